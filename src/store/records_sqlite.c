@@ -365,9 +365,9 @@ static enum di_err open_db(struct sqlite_store *s)
     if (err == DI_OK)
         err = sqlite_run(s->db, "PRAGMA synchronous = FULL; PRAGMA busy_timeout = 2000;"
                                 "PRAGMA journal_size_limit = 67108864");
+    /* Without a limit of errors as its argument: SQLite 3.46 takes that for a table's name. */
     if (err == DI_OK && file_size(s->path) <= QUICK_CHECK_MAX)
-        err =
-            sqlite_query_int(s->db, "SELECT quick_check = 'ok' FROM pragma_quick_check(1)", &good);
+        err = sqlite_query_int(s->db, "SELECT quick_check = 'ok' FROM pragma_quick_check", &good);
     if (err == DI_OK && !good)
         err = DI_CORRUPT;
     if (err == DI_OK)
