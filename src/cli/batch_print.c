@@ -76,7 +76,7 @@ static bool add_lacking(void *arg, const struct rfc_entry *e)
 static enum cli_exit print_index(struct batch_session *s, struct slice pattern, struct buf *out)
 {
     bool missing = pattern_is_missing(pattern);
-    struct index_table t = {.pattern = missing ? SLICE("") : pattern};
+    struct index_table t = {.pattern = missing ? slice_of("") : pattern};
     struct lacking lacking = {.to = &t};
     struct peer_table peers = {0};
 

@@ -277,7 +277,8 @@ static int check_fields(const struct wire_request *r, uint64_t seen, struct wire
 int wire_request_parse(const char *head, size_t len, struct wire_request *out,
                        struct wire_fault *fault)
 {
-    struct head_walk walk = {.rest = head_skip_empty_lines((struct slice){head, len})};
+    const struct slice all = {head, len};
+    struct head_walk walk = {.rest = head_skip_empty_lines(all)};
     struct wire_fault wrong = {0};
     struct head_first first;
     struct head_line line;

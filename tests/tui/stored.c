@@ -56,7 +56,7 @@ static struct screen *add(struct album *a, const char *name, const struct screen
     assert_true(a->count <= SCREENS_MAX);
     if (base != NULL)
         *s = *base;
-    snprintf(s->name, sizeof(s->name), "%s", name);
+    assert_true(snprintf(s->name, sizeof(s->name), "%s", name) < (int)sizeof(s->name));
     return s;
 }
 

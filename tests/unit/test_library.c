@@ -48,7 +48,7 @@ static void assert_cached(const char *names)
     assert_int_equal(sqlite3_prepare_v2(db, "SELECT group_concat(name) FROM hash", -1, &stmt, NULL),
                      SQLITE_OK);
     assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
-    assert_string_equal(sqlite3_column_text(stmt, 0), names);
+    assert_string_equal((const char *)sqlite3_column_text(stmt, 0), names);
     sqlite3_finalize(stmt);
     sqlite3_close(db);
 }
