@@ -1,11 +1,12 @@
 /*
- * See sha256_blocks.h. FIPS 180-4, section 6.2. On one core of an AMD EPYC the instructions hash 1.7
- * GB/s, the plain loop 0.45.
+ * See sha256_blocks.h. FIPS 180-4, section 6.2. Without instructions for it, hashing is the largest
+ * part of a download's work: docs/PERFORMANCE.md has the speed of each way.
  */
 #include "sha256_blocks.h"
 
 #include <pthread.h>
 #include <stdbool.h>
+#include <string.h>
 
 #if defined(__x86_64__)
 #include <cpuid.h>
@@ -25,48 +26,56 @@ static const uint32_t round_constants[64] = {
     0x19a4c116, 0x1e376c08, 0x2748774c, 0x34b0bcb5, 0x391c0cb3, 0x4ed8aa4a, 0x5b9cca4f, 0x682e6ff3,
     0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2};
 
-static inline uint32_t rotate(uint32_t x, int right)
+/* Inlined, so that it is compiled for the processor that its caller is for. */
+#define INLINE static inline __attribute__((always_inline))
+#define ROTATE(x, right) ((x) >> (right) | (x) << (32 - (right)))
+
+/* The message schedule does not depend on the state. So it is computed for several blocks at once. */
+#define LANES ((size_t)8)
+typedef uint32_t lanes __attribute__((vector_size(LANES * sizeof(uint32_t))));
+
+/* Sets what each round adds, for the first LANES blocks. The first stands in for missing ones. */
+INLINE void schedule(lanes w[64], const uint8_t *p, size_t blocks)
 {
-    return x >> right | x << (32 - right);
+    for (size_t lane = 0; lane < LANES; lane++) {
+        const uint8_t *q = p + 64 * (lane < blocks ? lane : 0);
+#pragma GCC unroll 16
+        for (int i = 0; i < 16; i++, q += 4)
+            w[i][lane] = (uint32_t)q[0] << 24 | (uint32_t)q[1] << 16 | (uint32_t)q[2] << 8 | q[3];
+    }
+    for (int i = 16; i < 64; i++) {
+        lanes a = w[i - 15], b = w[i - 2];
+
+        w[i] = w[i - 16] + (ROTATE(a, 7) ^ ROTATE(a, 18) ^ a >> 3) + w[i - 7] +
+               (ROTATE(b, 17) ^ ROTATE(b, 19) ^ b >> 10);
+    }
+    for (int i = 0; i < 64; i++)
+        w[i] += round_constants[i];
 }
 
-static inline uint32_t big_endian(const uint8_t *p)
+INLINE void add_blocks(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
-    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
-}
+    lanes w[64];
 
-/* The next word of the message schedule takes the place of the one 16 before it. */
-static inline void schedule(uint32_t w[16], int i)
-{
-    uint32_t a = w[(i + 1) & 15], b = w[(i + 14) & 15];
+    for (size_t n = 0; n < blocks; n++) {
+        uint32_t v[8];
 
-    w[i & 15] += (rotate(a, 7) ^ rotate(a, 18) ^ a >> 3) + w[(i + 9) & 15] +
-                 (rotate(b, 17) ^ rotate(b, 19) ^ b >> 10);
-}
-
-void sha256_blocks_plain(uint32_t state[8], const uint8_t *p, size_t blocks)
-{
-    for (; blocks > 0; blocks--, p += 64) {
-        uint32_t w[16], v[8];
-
-        for (int i = 0; i < 8; i++)
-            v[i] = state[i];
+        if (n % LANES == 0)
+            schedule(w, p + 64 * n, blocks - n);
+        memcpy(v, state, sizeof(v));
 /* The variables a to h keep their places; in each round they change their names instead. */
 #define VAR(name) v[((name) - 'a' - i) & 7]
-#pragma GCC unroll 64
-        for (int i = 0; i < 64; i++) {
-            uint32_t a = VAR('a'), b = VAR('b'), c = VAR('c'), e = VAR('e');
-            uint32_t t = VAR('h') + (rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)) +
-                         ((e & VAR('f')) | (~e & VAR('g'))) + round_constants[i];
+        for (const lanes *next = w; next < w + 64; next += 8) {
+#pragma GCC unroll 8
+            for (int i = 0; i < 8; i++) {
+                uint32_t a = VAR('a'), b = VAR('b'), e = VAR('e'), g = VAR('g');
+                uint32_t t = VAR('h') + next[i][n % LANES] + (g ^ (e & (VAR('f') ^ g))) +
+                             (ROTATE(e, 6) ^ ROTATE(e, 11) ^ ROTATE(e, 25));
 
-            if (i < 16)
-                w[i] = big_endian(p + (size_t)4 * (size_t)i);
-            else
-                schedule(w, i);
-            t += w[i & 15];
-            VAR('d') += t;
-            VAR('h') =
-                t + (rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)) + ((a & b) | (a & c) | (b & c));
+                VAR('d') += t;
+                VAR('h') = t + (b ^ ((a ^ b) & (b ^ VAR('c')))) +
+                           (ROTATE(a, 2) ^ ROTATE(a, 13) ^ ROTATE(a, 22));
+            }
         }
 #undef VAR
         for (int i = 0; i < 8; i++)
@@ -74,7 +83,62 @@ void sha256_blocks_plain(uint32_t state[8], const uint8_t *p, size_t blocks)
     }
 }
 
+static void blocks_plain(uint32_t state[8], const uint8_t *p, size_t blocks)
+{
+    add_blocks(state, p, blocks);
+}
+
 #if defined(__x86_64__)
+
+__attribute__((target("avx2,bmi2"))) static void blocks_avx2(uint32_t state[8], const uint8_t *p,
+                                                             size_t blocks)
+{
+    add_blocks(state, p, blocks);
+}
+
+/*
+ * A round computes a new e and a new a in nearly the same way, so one register holds both. The new a
+ * needs the new e, so it runs two rounds behind: x[0] is (e, a of two rounds ago), x[1] to x[3] are
+ * the pairs before it. Ch(a ^ c, b, c) is Maj(a, b, c).
+ */
+__attribute__((target("avx512vl"))) static void blocks_avx512(uint32_t state[8], const uint8_t *p,
+                                                              size_t blocks)
+{
+    enum { E = 1, A = 2, CH = 0xca, XOR = 0x96 }; /* masks of lanes, and truth tables */
+#define PAIR(e, a) _mm_setr_epi32((int)(e), (int)(a), 0, 0)
+    lanes w[64];
+
+    for (size_t n = 0; n < blocks; n++) {
+        __m128i x[4] = {PAIR(state[4], state[2]), PAIR(state[5], state[3]), PAIR(state[6], 0),
+                        PAIR(state[7], 0)};
+
+        if (n % LANES == 0)
+            schedule(w, p + 64 * n, blocks - n);
+#pragma GCC unroll 66
+        for (int i = 0; i < 66; i++) {
+            __m128i t =
+                _mm_add_epi32(_mm_sign_epi32(x[3], PAIR(1, -1)), _mm_shuffle_epi32(x[1], 1));
+            __m128i chooser = _mm_mask_xor_epi32(x[0], A, x[0], x[2]);
+
+            t = _mm_mask_add_epi32(t, E, t, _mm_set1_epi32((int)w[i % 64][n % LANES]));
+            t = _mm_add_epi32(t, _mm_ternarylogic_epi32(chooser, x[1], x[2], CH));
+            t = _mm_add_epi32(t, _mm_ternarylogic_epi32(_mm_rorv_epi32(x[0], PAIR(6, 2)),
+                                                        _mm_rorv_epi32(x[0], PAIR(11, 13)),
+                                                        _mm_rorv_epi32(x[0], PAIR(25, 22)), XOR));
+            if (i < 2)
+                t = _mm_insert_epi32(t, (int)state[1 - i], 1);
+            if (i >= 60 && i < 64)
+                state[67 - i] += (uint32_t)_mm_cvtsi128_si32(t);
+            if (i >= 62)
+                state[65 - i] += (uint32_t)_mm_extract_epi32(t, 1);
+            x[3] = x[2];
+            x[2] = x[1];
+            x[1] = x[0];
+            x[0] = t;
+        }
+    }
+#undef PAIR
+}
 
 static bool has_instructions(void)
 {
@@ -166,27 +230,36 @@ __attribute__((target("+crypto"))) static void blocks_fast(uint32_t state[8], co
     vst1q_u32(state + 4, efgh);
 }
 
-#else
-
-static bool has_instructions(void)
-{
-    return false;
-}
-
-#define blocks_fast sha256_blocks_plain
-
 #endif
 
-static pthread_once_t chosen_once = PTHREAD_ONCE_INIT;
-static void (*chosen)(uint32_t state[8], const uint8_t *p, size_t blocks);
-
-static void choose(void)
+size_t sha256_ways(struct sha256_way out[SHA256_WAYS_MAX])
 {
-    chosen = has_instructions() ? blocks_fast : sha256_blocks_plain;
+    size_t count = 0;
+
+#if defined(__x86_64__) || (defined(__aarch64__) && defined(__linux__))
+    if (has_instructions())
+        out[count++] = (struct sha256_way){"SHA instructions", blocks_fast};
+#endif
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx512vl"))
+        out[count++] = (struct sha256_way){"AVX-512", blocks_avx512};
+    if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi2"))
+        out[count++] = (struct sha256_way){"AVX2", blocks_avx2};
+#endif
+    out[count++] = (struct sha256_way){"plain", blocks_plain};
+    return count;
+}
+
+static pthread_once_t ways_once = PTHREAD_ONCE_INIT;
+static struct sha256_way ways[SHA256_WAYS_MAX];
+
+static void find_ways(void)
+{
+    (void)sha256_ways(ways);
 }
 
 void sha256_blocks(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
-    (void)pthread_once(&chosen_once, choose);
-    chosen(state, p, blocks);
+    (void)pthread_once(&ways_once, find_ways);
+    ways[0].blocks(state, p, blocks);
 }

@@ -5,9 +5,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Adds the blocks to the state, with the processor's instructions for SHA-256 if it has them. */
+/* Adds the blocks to the state, in the fastest way that the processor has. */
 void sha256_blocks(uint32_t state[8], const uint8_t *p, size_t blocks);
-/* The same on any processor. */
-void sha256_blocks_plain(uint32_t state[8], const uint8_t *p, size_t blocks);
+
+#define SHA256_WAYS_MAX 4
+struct sha256_way {
+    const char *name;
+    void (*blocks)(uint32_t state[8], const uint8_t *p, size_t blocks);
+};
+/* Lists the ways that this processor has, the fastest first. Returns how many there are. */
+size_t sha256_ways(struct sha256_way out[SHA256_WAYS_MAX]);
 
 #endif

@@ -55,18 +55,27 @@ TEST(the_digest_does_not_depend_on_the_pieces)
     }
 }
 
-/* Both ways run here if the processor has the instructions. */
-TEST(instructions_and_plain_code_agree)
+/* The blocks end where the array ends, so that a sanitizer sees a read behind them. */
+TEST(all_ways_of_this_processor_agree)
 {
-    uint8_t bytes[64 * 5];
-    uint32_t fast[8] = {1, 2, 3, 4, 5, 6, 7, 8}, plain[8] = {1, 2, 3, 4, 5, 6, 7, 8};
+    struct sha256_way ways[SHA256_WAYS_MAX];
+    size_t count = sha256_ways(ways);
+    uint8_t bytes[64 * 20];
 
     for (size_t i = 0; i < sizeof(bytes); i++)
         bytes[i] = (uint8_t)(i * 37 + i / 7);
-    for (size_t blocks = 0; blocks <= 5; blocks++) {
-        sha256_blocks(fast, bytes, blocks);
-        sha256_blocks_plain(plain, bytes, blocks);
-        assert_memory_equal(fast, plain, sizeof(fast));
+    for (size_t blocks = 0; blocks <= 20; blocks++) {
+        const uint8_t *first = bytes + sizeof(bytes) - 64 * blocks;
+        uint32_t expected[8] = {1, 2, 3, 4, 5, 6, 7, 8};
+
+        for (size_t n = 0; n < blocks; n++)
+            sha256_blocks(expected, first + 64 * n, 1);
+        for (size_t i = 0; i < count; i++) {
+            uint32_t state[8] = {1, 2, 3, 4, 5, 6, 7, 8};
+
+            ways[i].blocks(state, first, blocks);
+            assert_memory_equal(state, expected, sizeof(state));
+        }
     }
 }
 
