@@ -72,16 +72,17 @@ void sha256_format(const struct sha256 *d, char out[SHA256_HEX_SIZE])
     out[SHA256_HEX_SIZE - 1] = '\0';
 }
 
-/* -1 if c is no hexadecimal digit. */
+/* -1 if c is no hexadecimal digit. A table, since no processor can predict the kind of a digit. */
 static int digit_value(char c)
 {
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
+    static const uint8_t plus_one[256] = {
+        ['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,
+        ['6'] = 7,  ['7'] = 8,  ['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12,
+        ['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16, ['A'] = 11, ['B'] = 12,
+        ['C'] = 13, ['D'] = 14, ['E'] = 15, ['F'] = 16,
+    };
+
+    return plus_one[(uint8_t)c] - 1;
 }
 
 bool sha256_parse(struct slice hex, struct sha256 *out)

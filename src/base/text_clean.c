@@ -75,6 +75,9 @@ size_t text_clean(char *dst, size_t dst_size, struct slice src)
 
     if (dst_size == 0)
         return 0;
+    /* Most texts are printable ASCII. */
+    for (; src.n > 0 && used < dst_size - 1 && *src.p >= ' ' && *src.p <= '~'; src.n--)
+        dst[used++] = *src.p++;
     while (src.n > 0) {
         uint32_t cp;
         size_t taken = text_utf8_next(src, &cp);
