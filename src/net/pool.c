@@ -25,6 +25,7 @@ static bool wants_waking_locked(struct net_pool *p)
     if (!has_jobs(p) || p->idle == 0 || p->waking || p->count - p->idle >= p->at_once)
         return false;
     p->waking = true;
+    p->waking_us = clock_mono_us();
     return true;
 }
 
@@ -63,12 +64,18 @@ struct net_conn *net_pool_drop(struct net_pool *p)
     return c;
 }
 
+/* Is there only one job, for which a worker has just been woken? */
+static bool is_handed_over_locked(const struct net_pool *p)
+{
+    return p->waking && p->jobs.first->next == NULL && clock_mono_us() < p->waking_us + PATIENCE_US;
+}
+
 void net_pool_wait_drained(struct net_pool *p)
 {
     bool in_time = true;
 
     lock_acquire(&p->lock);
-    if (has_jobs(p)) {
+    if (has_jobs(p) && !is_handed_over_locked(p)) {
         int64_t deadline_us = clock_mono_us() + PATIENCE_US;
 
         while (has_jobs(p) && in_time) {

@@ -235,6 +235,7 @@ struct net_pool {
     struct net_queue jobs; /* connections with work to do; the queue owns them */
     unsigned idle;         /* workers without a job */
     bool waking;           /* one of them has been signalled and is not up yet */
+    int64_t waking_us;     /* since then */
     bool listener_waits;   /* for drained */
     bool stop;
 };
@@ -254,7 +255,7 @@ struct net_conn *net_pool_drop(struct net_pool *p);
 /*
  * Listener, before it looks for more. Reading further messages while jobs wait for a worker only
  * makes the two take turns on the processor. So it waits until a worker has nothing left, a
- * millisecond at most.
+ * millisecond at most. It does not wait for a single job that a worker is about to take.
  */
 void net_pool_wait_drained(struct net_pool *p);
 
