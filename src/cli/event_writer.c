@@ -17,7 +17,7 @@
 #define KICK_US (20 * CLOCK_US_PER_MS)
 #define KICK_SIGNAL SIGUSR2
 /* Text without hurry waits so long after the last write, so that lines go out together. */
-#define GATHER_US (20 * CLOCK_US_PER_MS)
+#define GATHER_US (100 * CLOCK_US_PER_MS)
 #define PIECE_BYTES ((size_t)64 << 10)
 
 /* Returns 0 or an errno. */

@@ -33,8 +33,7 @@ static int64_t earlier(int64_t a_us, int64_t b_us)
 
 static int64_t next_due_us(struct library *lib)
 {
-    int64_t due_us = earlier(publish_due_us(lib), hash_cache_due_us(lib->cache));
-    due_us = earlier(due_us, lib->check_us);
+    int64_t due_us = earlier(hash_cache_due_us(lib->cache), lib->check_us);
     return scans_again(lib) ? earlier(due_us, lib->next_scan_us) : due_us;
 }
 
@@ -53,10 +52,7 @@ static void run(void *arg)
 
     while (!atomic_load(&lib->stop)) {
         publish_queued(lib);
-        int64_t rest_us = watch_rests_until_us(lib);
-        bool rests = clock_mono_us() < rest_us;
-        if (!rests)
-            watch_read(lib);
+        watch_read(lib);
         if (lib->mounts_changed)
             watch_look_at_mounts(lib);
         if (doc_table_take_changed(lib))
@@ -68,7 +64,9 @@ static void run(void *arg)
             library_scan(lib);
         if (now_us >= hash_cache_due_us(lib->cache))
             hash_cache_save(lib->cache);
-        watch_sleep(lib, rests ? earlier(next_due_us(lib), rest_us) : next_due_us(lib), !rests);
+        /* Each download causes several events. They wait until the next offer is due. */
+        int64_t offer_us = publish_due_us(lib);
+        watch_sleep(lib, earlier(offer_us, next_due_us(lib)), offer_us == INT64_MAX);
     }
     publish_stop(lib);
     hash_cache_save(lib->cache);

@@ -36,13 +36,13 @@ struct doc_table {
 
 struct publisher {
     struct thread thread;
-    size_t max;         /* parts in all queues: each has a descriptor */
-    int64_t offered_us; /* the last offer; the library thread's own */
+    size_t max; /* parts in all queues: each has a descriptor */
 
     struct lock lock;
     /* guarded by lock */
     struct library_part *to_offer, *to_commit, *to_settle; /* in the order in which they came */
     size_t count;                                          /* in all queues, and between them */
+    int64_t began_us, offered_us;                          /* the first offer in a row; the last */
     int64_t commit_us;                                     /* when to commit, if more is coming */
     struct cond room;                                      /* count fell */
     struct cond work; /* there is something to commit, or stop */
@@ -78,10 +78,9 @@ struct library {
     int watch_fd;            /* inotify; -1: none */
     struct watched *watched; /* the directories that it watches, the library's own first */
     size_t watched_count, watched_cap;
-    bool scans_often;  /* inotify does not tell everything: see watch.c */
-    int64_t events_us; /* when the latest events were read */
-    bool gone;         /* the directory was deleted or moved away */
-    int mounts_fd;     /* tells when something is mounted or unmounted; -1: nothing does */
+    bool scans_often; /* inotify does not tell everything: see watch.c */
+    bool gone;        /* the directory was deleted or moved away */
+    int mounts_fd;    /* tells when something is mounted or unmounted; -1: nothing does */
     bool mounts_changed;
     int64_t check_us;          /* when to see whether the directory is gone; INT64_MAX: no need */
     bool rescan;               /* something was missed: scan at once */
@@ -177,11 +176,6 @@ void watch_directory(struct library *lib, const char *path);
 void watch_sleep(struct library *lib, int64_t until_us, bool watching);
 /* Reads the events that have come, and acts on them. */
 void watch_read(struct library *lib);
-/*
- * Until when events may wait; 0: read them as they come. A download causes several events, and
- * reading those of many together saves waking up for each.
- */
-int64_t watch_rests_until_us(struct library *lib);
 /*
  * Something was mounted or unmounted. If the library's path leads to another directory now, offers
  * what is there.

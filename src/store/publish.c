@@ -8,8 +8,8 @@
  *
  * A verified document is right whatever happens to our disk, so others may have it at once. Each
  * offer costs every neighbour a message, and each commit costs the disk a flush. So while more
- * documents are coming, offers are OFFER_GAP_US apart, and a document waits up to COMMIT_GAP_US for
- * others to be committed with.
+ * documents are coming, both wait for others. The longer documents have been coming, the less a
+ * moment counts, and the longer are these gaps.
  *
  * If a number was listed under another name (8609_title.txt), the published rfcN.txt takes its
  * place, since that name wins. The other file stays as it is.
@@ -33,10 +33,13 @@
  */
 #define QUEUE_MIN 8
 #define QUEUE_MAX 1024
-#define OFFER_GAP_US (40 * CLOCK_US_PER_MS)
+/* Offers are a tenth of the time apart for which documents have been coming, within limits. */
+#define GAP_MIN_US (40 * CLOCK_US_PER_MS)
+#define GAP_MAX_US (200 * CLOCK_US_PER_MS)
+#define QUIET_US CLOCK_US_PER_S           /* after such a pause that time begins anew */
 #define LAST_GAP_US (4 * CLOCK_US_PER_MS) /* of offers, while no more is coming */
-#define COMMIT_GAP_US (250 * CLOCK_US_PER_MS)
-#define COMMIT_FULL 128 /* so many documents wait for no more */
+#define COMMIT_GAPS 4                     /* a commit waits for so many offers */
+#define COMMIT_FULL 128                   /* so many documents wait for no more */
 /*
  * Syncing files one by one costs a flush of the disk for each. From so many on the whole file
  * system is synced instead: one flush, though it also waits for what others have written there.
@@ -57,14 +60,30 @@ static struct library_part *take(struct publisher *pub, struct library_part **qu
     return batch;
 }
 
-static void pass_on(struct publisher *pub, struct library_part *batch, struct library_part **to)
+static int64_t gap_us_locked(const struct publisher *pub)
 {
-    lock_acquire(&pub->lock);
-    if (to == &pub->to_commit && *to == NULL)
-        pub->commit_us = clock_mono_us() + COMMIT_GAP_US;
-    DL_CONCAT(*to, batch);
-    cond_signal(&pub->work);
-    lock_release(&pub->lock);
+    int64_t gap_us = (pub->offered_us - pub->began_us) / 10;
+    if (gap_us > GAP_MAX_US)
+        return GAP_MAX_US;
+    return gap_us > GAP_MIN_US ? gap_us : GAP_MIN_US;
+}
+
+/* Is the gap after the last offer over? Until then the library's thread needs no waking. */
+static bool is_gap_over_locked(const struct publisher *pub)
+{
+    return clock_mono_us() >= pub->offered_us + gap_us_locked(pub);
+}
+
+/* When the next commit is due. Where few descriptors are allowed, no document waits for others. */
+static int64_t commit_due_us_locked(struct library *lib)
+{
+    struct publisher *pub = &lib->publisher;
+    const struct library_part *p = NULL;
+    size_t count = 0, full = pub->max < (size_t)2 * COMMIT_FULL ? 1 : COMMIT_FULL;
+    lock_assert_held(&pub->lock);
+    DL_COUNT(pub->to_commit, p, count);
+    bool more = atomic_load(&lib->open_parts) > 0 || pub->to_offer != NULL;
+    return more && !pub->stop && count < full ? pub->commit_us : 0;
 }
 
 bool library_has_part_room(struct library *lib)
@@ -87,7 +106,7 @@ void library_publish(struct library *lib, struct library_part *p, const char *ti
     while (pub->count >= pub->max)
         cond_wait(&pub->room, &pub->lock);
     pub->count++;
-    bool first = pub->to_offer == NULL;
+    bool first = pub->to_offer == NULL && is_gap_over_locked(pub);
     DL_APPEND(pub->to_offer, p);
     p->is_open = false;
     bool last = atomic_fetch_sub(&lib->open_parts, 1) == 1;
@@ -133,7 +152,6 @@ static void offer_queued(struct library *lib)
     struct library_part *batch = take(pub, &pub->to_offer), *p = NULL;
     if (batch == NULL)
         return;
-    pub->offered_us = clock_mono_us();
     DL_FOREACH (batch, p) {
         p->err = !p->verified ? DI_INVALID : lib->gone ? DI_NOT_FOUND : DI_OK;
         p->replaces = doc_table_peek(lib, doc_key(p->rfc, LIBRARY_TXT)) != NULL;
@@ -141,7 +159,18 @@ static void offer_queued(struct library *lib)
         if (p->err == DI_OK && look_at_part(p))
             (void)list_as(lib, p, p->name);
     }
-    pass_on(pub, batch, &pub->to_commit);
+    int64_t now_us = clock_mono_us();
+    lock_acquire(&pub->lock);
+    if (now_us - pub->offered_us >= QUIET_US)
+        pub->began_us = now_us;
+    pub->offered_us = now_us;
+    bool first = pub->to_commit == NULL;
+    if (first)
+        pub->commit_us = now_us + COMMIT_GAPS * gap_us_locked(pub);
+    DL_CONCAT(pub->to_commit, batch);
+    if (first || commit_due_us_locked(lib) == 0)
+        cond_signal(&pub->work);
+    lock_release(&pub->lock);
 }
 
 /* ---- commit --------------------------------------------------------------------------------- */
@@ -205,18 +234,6 @@ static void commit(int dir_fd, struct library_part *batch)
             p->err = err;
 }
 
-/* When the next commit is due. Where few descriptors are allowed, no document waits for others. */
-static int64_t commit_due_us_locked(struct library *lib)
-{
-    struct publisher *pub = &lib->publisher;
-    const struct library_part *p = NULL;
-    size_t count = 0, full = pub->max < (size_t)2 * COMMIT_FULL ? 1 : COMMIT_FULL;
-    lock_assert_held(&pub->lock);
-    DL_COUNT(pub->to_commit, p, count);
-    bool more = atomic_load(&lib->open_parts) > 0 || pub->to_offer != NULL;
-    return more && !pub->stop && count < full ? pub->commit_us : 0;
-}
-
 /* Puts batches on the disk until the library closes. */
 static void run_publisher(void *arg)
 {
@@ -234,7 +251,9 @@ static void run_publisher(void *arg)
             pub->to_commit = NULL;
             lock_release(&pub->lock);
             commit(lib->dir_fd, batch);
-            pass_on(pub, batch, &pub->to_settle);
+            lock_acquire(&pub->lock);
+            DL_CONCAT(pub->to_settle, batch);
+            lock_release(&pub->lock);
             library_wake(lib);
             lock_acquire(&pub->lock);
         }
@@ -362,9 +381,11 @@ int64_t publish_due_us(struct library *lib)
 {
     struct publisher *pub = &lib->publisher;
     lock_acquire(&pub->lock);
-    bool empty = pub->to_offer == NULL;
+    int64_t due_us = pub->offered_us + gap_us_locked(pub);
+    if (pub->to_offer == NULL && is_gap_over_locked(pub))
+        due_us = INT64_MAX;
+    else if (pub->to_offer != NULL && atomic_load(&lib->open_parts) == 0)
+        due_us = pub->offered_us + LAST_GAP_US;
     lock_release(&pub->lock);
-    if (empty)
-        return INT64_MAX;
-    return pub->offered_us + (atomic_load(&lib->open_parts) > 0 ? OFFER_GAP_US : LAST_GAP_US);
+    return due_us;
 }

@@ -29,7 +29,7 @@
     (IN_CLOSE_WRITE | IN_MOVED_TO | IN_MOVED_FROM | IN_CREATE | IN_DELETE | IN_ATTRIB)
 #define SELF_EVENTS (IN_DELETE_SELF | IN_MOVE_SELF)
 #define CHECK_US CLOCK_US_PER_S
-#define REST_US (40 * CLOCK_US_PER_MS)
+#define READS_MAX 16 /* of events, before the thread does its other work */
 
 /* ---- directories ---------------------------------------------------------------------------- */
 
@@ -263,11 +263,6 @@ static void on_event(struct library *lib, const struct inotify_event *ev)
     }
 }
 
-int64_t watch_rests_until_us(struct library *lib)
-{
-    return atomic_load(&lib->open_parts) > 0 ? lib->events_us + REST_US : 0;
-}
-
 void watch_read(struct library *lib)
 {
     if (lib->watch_fd < 0)
@@ -280,12 +275,13 @@ void watch_read(struct library *lib)
         char bytes[16384];
         struct inotify_event align;
     } buf;
-    ssize_t n = read(lib->watch_fd, &buf, sizeof buf);
-    if (n > 0)
-        lib->events_us = clock_mono_us();
-    for (size_t at = 0; n > 0 && at < (size_t)n && !lib->gone;) {
-        const struct inotify_event *ev = (const void *)(buf.bytes + at);
-        on_event(lib, ev);
-        at += sizeof *ev + ev->len;
+    ssize_t n = sizeof buf;
+    for (int i = 0; i < READS_MAX && n > (ssize_t)sizeof buf / 2; i++) {
+        n = read(lib->watch_fd, &buf, sizeof buf);
+        for (size_t at = 0; n > 0 && at < (size_t)n && !lib->gone;) {
+            const struct inotify_event *ev = (const void *)(buf.bytes + at);
+            on_event(lib, ev);
+            at += sizeof *ev + ev->len;
+        }
     }
 }
