@@ -129,13 +129,15 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     neighbours_tell_news(n);
 }
 
-void neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled)
+int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled)
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
+    int64_t asked_us = e != NULL ? e->asked_us : 0;
     if (e != NULL)
         e->polled = polled;
     lock_release(&n->lock);
+    return asked_us;
 }
 
 size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t max)

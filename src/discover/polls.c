@@ -1,10 +1,13 @@
 /* Long polls to the partners. Each has a thread, which asks it for news again and again. */
 #include "polls.h"
 
+#include "merge.h"
+
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
+#include "p2pdi/download/download.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -21,11 +24,14 @@
 #define PAUSE_SHARE 20
 /* If that is longer, rounds ask this partner (rounds.c). */
 #define REST_MAX_US (200 * CLOCK_US_PER_MS)
+/* While the downloads have no use for news, questions are that far apart. */
+#define BUSY_PAUSE_US CLOCK_US_PER_S
 
 /* The thread that polls one partner. */
 struct poller {
     struct polls *owner;
     struct addr partner;
+    int64_t asked_us; /* when it was last asked before this thread began; 0: never */
     struct thread thread;
     _Atomic(bool) ended;
 };
@@ -110,9 +116,12 @@ static void poll_partner(void *arg)
     struct client *kept = NULL;
     enum di_err err = DI_OK;
     int64_t since_us = clock_mono_us(); /* when the news began to come */
-    while (err == DI_OK && !p->over) {
+    int64_t asked_us = poller->asked_us;
+    while (err == DI_OK && downloads_await_need(p->queries->downloads, &poller->partner,
+                                                asked_us + BUSY_PAUSE_US, &p->over)) {
         bool changed = false;
-        int64_t asked_us = clock_mono_us(), before_us = processor_us();
+        int64_t before_us = processor_us();
+        asked_us = clock_mono_us();
         err = poll_once(poller, &kept, &changed);
         int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (processor_us() - before_us);
         bool was_quiet = now_us - asked_us >= QUIET_US;
@@ -127,7 +136,7 @@ static void poll_partner(void *arg)
             err = stop_sleep(&p->env->stop, again_us);
     }
     client_close(kept);
-    neighbours_set_polled(p->neighbours, &poller->partner, false);
+    (void)neighbours_set_polled(p->neighbours, &poller->partner, false);
     poller->ended = true;
 }
 
@@ -154,9 +163,9 @@ static void begin(struct polls *p, const struct addr *partner)
     poller->partner = *partner;
     poller->ended = false;
     snprintf(name, sizeof(name), "poll %u", (unsigned)i % 1000);
-    neighbours_set_polled(p->neighbours, partner, true);
+    poller->asked_us = neighbours_set_polled(p->neighbours, partner, true);
     if (thread_start(&poller->thread, name, poll_partner, poller) != DI_OK)
-        neighbours_set_polled(p->neighbours, partner, false);
+        (void)neighbours_set_polled(p->neighbours, partner, false);
 }
 
 static bool is_among(const struct addr *list, size_t count, const struct addr *a)
@@ -194,6 +203,7 @@ void polls_end(struct polls *p)
 {
     p->over = true;
     net_waker_wake(p->interrupt);
+    downloads_wake_awaiting(p->queries->downloads);
     for (size_t i = 0; i < POLLERS_MAX; i++)
         thread_join(&p->pollers[i].thread);
     net_waker_reset(p->interrupt);

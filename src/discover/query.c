@@ -38,11 +38,12 @@ void queries_free(struct queries *q)
 }
 
 static enum di_err connect(struct queries *q, const struct addr *to,
-                           const struct patience *patience, int64_t connect_us, struct client **out)
+                           const struct patience *patience, int64_t connect_us, size_t cap,
+                           struct client **out)
 {
     int64_t until_us = clock_mono_us() + connect_us;
     int64_t first_us = patience->first_us != 0 ? patience->first_us : patience->deadline_us;
-    return client_open(&q->env->sink, to, CLIENT_BUFFER, patience->waker,
+    return client_open(&q->env->sink, to, cap, patience->waker,
                        until_us < first_us ? until_us : first_us, out);
 }
 
@@ -71,7 +72,8 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         client_limit(shared, NULL); /* the limit does not delay an index, but counts it: below */
     *reused = *link != NULL;
     struct reply reply;
-    enum di_err err = *reused ? DI_OK : connect(q, from, patience, claim->connect_us, link);
+    size_t cap = kept != NULL ? CALL_BUFFER : CLIENT_BUFFER;
+    enum di_err err = *reused ? DI_OK : connect(q, from, patience, claim->connect_us, cap, link);
     if (err == DI_OK) {
         err = client_call(&q->env->sink, from, &request, patience, link, &reply);
         claim->heard = reply.head.status != 0;

@@ -23,7 +23,10 @@
 #define AGAIN_LAST_US (60 * CLOCK_US_PER_S)
 /* Before a document has no holder left, the downloads have tried the last one for about so long. */
 #define TRIED_US (40 * CLOCK_US_PER_S)
-/* Neighbours that a round asks besides the partners; more while something lacks a holder. */
+/*
+ * Neighbours that a round asks besides the partners. While documents are coming, it asks one for each
+ * idle thread at most. It asks more while something lacks a holder.
+ */
 #define ASKED_BESIDES 4
 #define ASKED_IN_NEED 48
 
@@ -114,8 +117,10 @@ static enum di_err ask_neighbours(struct rounds *r, bool need, int64_t since_us)
     struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
                                 .first_us = need ? now_us + PEER_PROMPT_US : 0,
                                 .waker = r->env->stop.waker};
-    enum di_err err = query_all(p->queries, RFC_SCOPE_OWN, need ? ASKED_IN_NEED : ASKED_BESIDES,
-                                false, &patience);
+    size_t idle = downloads_count_idle(p->downloads);
+    size_t besides = idle < ASKED_BESIDES ? idle : ASKED_BESIDES;
+    enum di_err err =
+        query_all(p->queries, RFC_SCOPE_OWN, need ? ASKED_IN_NEED : besides, false, &patience);
     if (!need || err == DI_CANCELLED || !downloads_lack_holders(p->downloads) ||
         !neighbours_all_asked(p->neighbours, since_us) || !neighbours_any_failed(p->neighbours))
         return err;

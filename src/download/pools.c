@@ -24,6 +24,7 @@ enum di_err downloads_new(struct peer_env *env, const struct download_parts *par
     d->seed = env->cfg.seed;
     lock_init(&d->lock);
     cond_init(&d->published);
+    cond_init(&d->needs);
     *out = d;
     return DI_OK;
 }
@@ -47,6 +48,7 @@ void downloads_free(struct downloads *d)
         m = after;
     }
     numbers_fini(&d->refused);
+    cond_fini(&d->needs);
     cond_fini(&d->published);
     lock_fini(&d->lock);
     free(d->finished);

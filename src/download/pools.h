@@ -6,6 +6,7 @@
  *     waits       callers that wait for documents
  *     transfers   what is under way, what is finished, and ranges that outlive a failed transfer
  *     pools       the schedulers, and what they are told about offers and holders
+ *     needs       tells whether news of other peers would give a thread work
  *     outcome     publishes a document, or gives it up
  *     session     tells the scheduler how one connection to a holder goes
  *     body        stores the body of an answer
@@ -44,6 +45,7 @@ struct pool {
     unsigned plans; /* being made: see pool_plan_begin */
     enum pool_search search;
     size_t thread_count;
+    size_t resting; /* of them: those that wait for work */
     struct thread *threads;
     struct transfer *transfers; /* under way */
     struct transfer *failed;    /* kept for their ranges, which the next transfer goes on with */
@@ -74,6 +76,7 @@ struct downloads {
     size_t finished_count;          /* ever */
     struct publishing *publishing;  /* table by number */
     struct cond published;
+    struct cond needs;       /* a holder has nothing more for a thread */
     struct missing *missing; /* table by number */
     struct numbers refused;  /* documents that the user does not want; ascending */
     struct plan_mark planned;

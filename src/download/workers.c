@@ -75,10 +75,14 @@ static void run(void *arg)
     while (!pool->stop) {
         struct session s = {.pool = pool, .owner = d, .body = &body};
         int64_t retry_us = INT64_MAX;
-        if (sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK)
+        if (sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
             work_locked(&s);
-        else
+            cond_broadcast(&d->needs); /* they get the lock once this thread works or rests again */
+        } else {
+            pool->resting++;
             rest_locked(pool, retry_us, &body);
+            pool->resting--;
+        }
     }
     lock_release(&d->lock);
     body_fini(&body);

@@ -165,6 +165,18 @@ bool sched_has_exhausted(const struct sched *s)
     return s->exhausted != NULL;
 }
 
+bool sched_has_unrequested(const struct sched *s)
+{
+    return s->listed > 0 || s->exhausted != NULL;
+}
+
+bool sched_has_work_at(const struct sched *s, const struct addr *holder)
+{
+    const struct holder *h = plan_holder(s, holder);
+
+    return h != NULL && ready_count(&h->ready) > 0;
+}
+
 size_t sched_exhausted(const struct sched *s, uint32_t *out, size_t max)
 {
     size_t count = 0;

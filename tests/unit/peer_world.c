@@ -150,6 +150,7 @@ void node_start(struct node *n, const struct world *w)
         .downloads = 4,
         .compress = n->compress,
         .up_rate = n->up_rate,
+        .downloads = n->downloads,
         .down_rate = n->down_rate,
         .seed = 1,
         .on_event = on_event,

@@ -120,3 +120,27 @@ TEST_WITH(news_comes_over_a_kept_connection, world_setup, world_teardown)
     node_fini(&b);
     node_fini(&a);
 }
+
+/* These holders always have news, and each keeps a thread busy. */
+TEST_WITH(a_peer_without_an_idle_thread_seldom_asks_for_news, world_setup, world_teardown)
+{
+    struct fake holders[2];
+    struct node n;
+    node_init(&n, "n");
+    n.downloads = 2;
+    for (uint32_t i = 0; i < n.downloads; i++)
+        fake_start_at(&holders[i], &world, FAKE_STALLS, 1000, 90 + i, 5, 50000);
+    node_start(&n, &world);
+    assert_int_equal(peer_sync(n.peer), DI_OK);
+    node_wait(&n, PEER_EV_START, 0, n.downloads);
+    int64_t start_us = clock_mono_us();
+    size_t asked = holders[0].index_requests;
+    while (holders[0].index_requests < asked + 5 && clock_mono_us() < start_us + WORLD_WAIT_US)
+        (void)poll(NULL, 0, 10);
+    assert_true(holders[0].index_requests >= asked + 5);
+    /* The first two questions may have been planned while a thread was idle. */
+    assert_true(clock_mono_us() - start_us >= 2 * CLOCK_US_PER_S);
+    node_fini(&n);
+    for (uint32_t i = 0; i < n.downloads; i++)
+        fake_stop(&holders[i]);
+}

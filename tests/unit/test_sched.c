@@ -475,3 +475,21 @@ TEST(news_of_a_request_that_has_ended_is_ignored)
     assert_int_equal(sched_pending(s), 0);
     sched_free(s);
 }
+
+TEST(a_holder_has_work_until_all_that_it_offers_is_requested)
+{
+    struct sched *s = make();
+    const struct addr first = addr_of(1), second = addr_of(2);
+
+    want(s, 1);
+    assert_true(sched_has_unrequested(s));
+    assert_false(sched_has_work_at(s, &first));
+    offer(s, 1, 1);
+    assert_true(sched_has_unrequested(s));
+    assert_true(sched_has_work_at(s, &first));
+    assert_false(sched_has_work_at(s, &second));
+    (void)next_at(s, up_at(s, 0), 0);
+    assert_false(sched_has_unrequested(s));
+    assert_false(sched_has_work_at(s, &first));
+    sched_free(s);
+}

@@ -142,8 +142,8 @@ enum di_err neighbours_lookup_begin(struct neighbours *n, const struct addr *a, 
     DI_MUST_CHECK;
 void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_err outcome,
                            const struct claim *claim);
-/* A long poll to it begins or ends. */
-void neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled);
+/* A long poll to it begins or ends. Returns when it was last asked; 0: never. */
+int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled);
 /* Copies at most max of those that were asked, and how that went. Returns how many there are. */
 size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t max);
 

@@ -148,6 +148,18 @@ struct plan_mark downloads_last_plan(struct downloads *d);
  */
 bool downloads_give_up(struct downloads *d, struct plan_mark since);
 
+/* ---- the need for news ----------------------------------------------------------------------- */
+
+/* Counts the threads that have no holder to ask. SIZE_MAX: nothing is wanted. */
+size_t downloads_count_idle(struct downloads *d);
+/*
+ * Waits while documents are coming and news of that peer would give no thread work, at most until
+ * then. false: *over is set. Call downloads_wake_awaiting after setting it.
+ */
+bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t until_us,
+                          const _Atomic(bool) *over);
+void downloads_wake_awaiting(struct downloads *d);
+
 /* ---- looking --------------------------------------------------------------------------------- */
 
 struct peer_transfer {

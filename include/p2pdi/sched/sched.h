@@ -246,6 +246,9 @@ struct sched_tried {
 bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
                          size_t *count);
 bool sched_has_exhausted(const struct sched *s);
+/* Is a document wanted for which no request is in flight? Does that holder offer such a one? */
+bool sched_has_unrequested(const struct sched *s);
+bool sched_has_work_at(const struct sched *s, const struct addr *holder);
 /* Copies the numbers of at most max of them, and returns how many there are. */
 size_t sched_exhausted(const struct sched *s, uint32_t *out, size_t max);
 /* How many are wanted, and neither done nor taken out? */

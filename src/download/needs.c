@@ -1,0 +1,55 @@
+/*
+ * Tells the threads that ask other peers for news whether the downloads have a use for them. A
+ * question takes about as much processor time as a document. Any thread.
+ */
+#include "transfers.h"
+
+#include <utlist.h>
+
+/* Could news of that peer (NULL: of any) give an idle thread of the pool work? */
+static bool has_use_locked(const struct pool *pool, const struct addr *peer)
+{
+    bool wants_all = pool->owner->wants_all;
+    if (peer == NULL) /* another holder may also help with a slow request */
+        return wants_all || sched_pending(pool->sched) > 0;
+    return (wants_all || sched_has_unrequested(pool->sched)) &&
+           !sched_has_work_at(pool->sched, peer);
+}
+
+static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
+{
+    size_t threads = 0, pending = HASH_COUNT(d->publishing);
+    const struct pool *pool = NULL;
+    lock_assert_held(&d->lock);
+    DL_FOREACH (d->pools, pool) {
+        pending += sched_pending(pool->sched);
+        threads += has_use_locked(pool, peer) ? pool->resting : 0;
+    }
+    return pending > 0 ? threads : SIZE_MAX;
+}
+
+size_t downloads_count_idle(struct downloads *d)
+{
+    lock_acquire(&d->lock);
+    size_t threads = count_idle_locked(d, NULL);
+    lock_release(&d->lock);
+    return threads;
+}
+
+bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t until_us,
+                          const _Atomic(bool) *over)
+{
+    lock_acquire(&d->lock);
+    while (!*over && count_idle_locked(d, peer) == 0 &&
+           cond_wait_until(&d->needs, &d->lock, until_us))
+        continue;
+    lock_release(&d->lock);
+    return !*over;
+}
+
+void downloads_wake_awaiting(struct downloads *d)
+{
+    lock_acquire(&d->lock);
+    cond_broadcast(&d->needs);
+    lock_release(&d->lock);
+}
