@@ -198,11 +198,13 @@ static void on_time(struct loop *l)
 
 /* ---- the loop ---- */
 
-static int timeout_ms(const struct loop *l)
+static int timeout_ms(const struct loop *l, int64_t latest_us)
 {
     struct net_server *s = l->s;
     int64_t at = net_throttle_when(&s->throttle);
 
+    if (latest_us < at)
+        at = latest_us;
     if (atomic_load_explicit(&s->open, memory_order_relaxed) > 0 && next_sweep_us(l) < at)
         at = next_sweep_us(l);
     if (s->acceptor.paused && s->acceptor.resume_us < at)
@@ -221,9 +223,8 @@ static void round_of_events(struct loop *l)
     struct epoll_event events[EVENTS];
     bool accepting = false;
 
-    net_pool_wait_drained(&s->pool);
-
-    int n = epoll_wait(s->epoll_fd, events, EVENTS, timeout_ms(l));
+    int64_t latest_us = net_pool_wait_drained(&s->pool) ? l->now_us + NET_LOOK_US : INT64_MAX;
+    int n = epoll_wait(s->epoll_fd, events, EVENTS, timeout_ms(l, latest_us));
 
     if (n < 0 && errno != EINTR)
         clock_nap(); /* the rest is still done, above all the end of the server */

@@ -70,12 +70,14 @@ static bool is_handed_over_locked(const struct net_pool *p)
     return p->waking && p->jobs.first->next == NULL && clock_mono_us() < p->waking_us + PATIENCE_US;
 }
 
-void net_pool_wait_drained(struct net_pool *p)
+bool net_pool_wait_drained(struct net_pool *p)
 {
     bool in_time = true;
 
     lock_acquire(&p->lock);
-    if (has_jobs(p) && !is_handed_over_locked(p)) {
+    bool is_left = has_jobs(p) && is_handed_over_locked(p);
+
+    if (has_jobs(p) && !is_left) {
         int64_t deadline_us = clock_mono_us() + PATIENCE_US;
 
         while (has_jobs(p) && in_time) {
@@ -88,6 +90,7 @@ void net_pool_wait_drained(struct net_pool *p)
             cond_broadcast(&p->wake);
     }
     lock_release(&p->lock);
+    return is_left;
 }
 
 /* Until there is a job, or the pool stops. */
@@ -102,8 +105,8 @@ static void idle_locked(struct net_pool *p)
         lock_acquire(&p->lock);
     }
     while (!p->stop && !has_jobs(p)) {
+        p->waking = false; /* another worker was quicker to take the job */
         cond_wait(&p->wake, &p->lock);
-        p->waking = false; /* even if another worker was quicker to take the job */
     }
     p->waking = false;
     p->idle--;

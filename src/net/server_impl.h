@@ -255,9 +255,10 @@ struct net_conn *net_pool_drop(struct net_pool *p);
 /*
  * Listener, before it looks for more. Reading further messages while jobs wait for a worker only
  * makes the two take turns on the processor. So it waits until a worker has nothing left, a
- * millisecond at most. It does not wait for a single job that a worker is about to take.
+ * millisecond at most. true: it did not wait for a single job that a worker is about to take, and
+ * has to call this again soon, in case that worker does not wake.
  */
-void net_pool_wait_drained(struct net_pool *p);
+bool net_pool_wait_drained(struct net_pool *p);
 
 /* ---- the server ---- */
 

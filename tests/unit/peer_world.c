@@ -147,7 +147,6 @@ void node_start(struct node *n, const struct world *w)
         .library = n->dir,
         .state = &n->state,
         .workers = 2,
-        .downloads = 4,
         .compress = n->compress,
         .up_rate = n->up_rate,
         .downloads = n->downloads,
