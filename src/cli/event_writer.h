@@ -38,8 +38,8 @@ struct event_writer {
 
 void event_writer_init(struct event_writer *w);
 /*
- * Copies the text into the queue. It comes out whole and in order. Without hurry it may wait a few
- * milliseconds, to be written together with what follows. If the queue is full the caller waits,
+ * Copies the text into the queue. It comes out whole and in order. Without hurry it may wait a tenth
+ * of a second, to be written together with what follows. If the queue is full the caller waits,
  * but at most half a second after a signal that ends the program; then the rest is dropped.
  */
 void event_writer_put(struct event_writer *w, int fd, const char *text, size_t len, bool hurry);

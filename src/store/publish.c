@@ -6,7 +6,7 @@
  *     settle    library thread     lists the document under its own name and tells the caller that
  *                                  it is safe; or takes it out again
  *
- * A verified document is right whatever happens to our disk, so others may have it at once. Each
+ * A verified document is right whatever happens to our disk, so others may have it before. Each
  * offer costs every neighbour a message, and each commit costs the disk a flush. So while more
  * documents are coming, both wait for others. The longer documents have been coming, the less a
  * moment counts, and the longer are these gaps.
@@ -38,8 +38,9 @@
 #define GAP_MAX_US (200 * CLOCK_US_PER_MS)
 #define QUIET_US CLOCK_US_PER_S           /* after such a pause that time begins anew */
 #define LAST_GAP_US (4 * CLOCK_US_PER_MS) /* of offers, while no more is coming */
-#define COMMIT_GAPS 4                     /* a commit waits for so many offers */
-#define COMMIT_FULL 128                   /* so many documents wait for no more */
+#define COMMIT_GAP_MAX_US (400 * CLOCK_US_PER_MS)
+#define COMMIT_GAPS 4   /* a commit waits for so many offers */
+#define COMMIT_FULL 128 /* so many documents wait for no more */
 /*
  * Syncing files one by one costs a flush of the disk for each. From so many on the whole file
  * system is synced instead: one flush, though it also waits for what others have written there.
@@ -74,6 +75,12 @@ static bool is_gap_over_locked(const struct publisher *pub)
     return clock_mono_us() >= pub->offered_us + gap_us_locked(pub);
 }
 
+/* Must offers not wait for more, since none is coming, or since there is little room for it? */
+static bool is_urgent_locked(const struct library *lib)
+{
+    return atomic_load(&lib->open_parts) == 0 || lib->publisher.count >= lib->publisher.max / 2;
+}
+
 /* When the next commit is due. Where few descriptors are allowed, no document waits for others. */
 static int64_t commit_due_us_locked(struct library *lib)
 {
@@ -105,13 +112,15 @@ void library_publish(struct library *lib, struct library_part *p, const char *ti
     lock_acquire(&pub->lock);
     while (pub->count >= pub->max)
         cond_wait(&pub->room, &pub->lock);
-    pub->count++;
+    bool was_due = pub->to_offer != NULL && is_urgent_locked(lib);
     bool first = pub->to_offer == NULL && is_gap_over_locked(pub);
+    pub->count++;
     DL_APPEND(pub->to_offer, p);
     p->is_open = false;
-    bool last = atomic_fetch_sub(&lib->open_parts, 1) == 1;
+    (void)atomic_fetch_sub(&lib->open_parts, 1);
+    bool is_due = first || (!was_due && is_urgent_locked(lib));
     lock_release(&pub->lock);
-    if (first || last) /* the last one is due earlier */
+    if (is_due)
         library_wake(lib);
 }
 
@@ -165,8 +174,9 @@ static void offer_queued(struct library *lib)
         pub->began_us = now_us;
     pub->offered_us = now_us;
     bool first = pub->to_commit == NULL;
+    int64_t wait_us = COMMIT_GAPS * gap_us_locked(pub);
     if (first)
-        pub->commit_us = now_us + COMMIT_GAPS * gap_us_locked(pub);
+        pub->commit_us = now_us + (wait_us < COMMIT_GAP_MAX_US ? wait_us : COMMIT_GAP_MAX_US);
     DL_CONCAT(pub->to_commit, batch);
     if (first || commit_due_us_locked(lib) == 0)
         cond_signal(&pub->work);
@@ -384,7 +394,7 @@ int64_t publish_due_us(struct library *lib)
     int64_t due_us = pub->offered_us + gap_us_locked(pub);
     if (pub->to_offer == NULL && is_gap_over_locked(pub))
         due_us = INT64_MAX;
-    else if (pub->to_offer != NULL && atomic_load(&lib->open_parts) == 0)
+    else if (pub->to_offer != NULL && is_urgent_locked(lib))
         due_us = pub->offered_us + LAST_GAP_US;
     lock_release(&pub->lock);
     return due_us;

@@ -162,7 +162,7 @@ enum di_err library_part_take_ranges(struct library_part *p, struct library_rang
 
 /*
  * Publishes a verified part, and takes it, whatever happens. The document can be looked up and
- * served at once (events.added). Then it is made safe, in a batch with others: data to the disk,
+ * served within 0.2 s (events.added). Then it is made safe, in a batch with others: data to the disk,
  * rename to rfcN.txt, directory to the disk. At last the library's thread calls done(arg, err); if
  * it failed, after events.removed. title: from the index, may be empty. Blocks while too many
  * documents are being published, so it must not be called from the callbacks.
