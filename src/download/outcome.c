@@ -76,6 +76,8 @@ static void on_published(void *arg, enum di_err err)
     if (err == DI_OK)
         missing_forget_locked(d, &(struct numbers){.n = &p->rfc, .count = 1});
     cond_broadcast(&d->published);
+    if (d->publishing == NULL)
+        cond_broadcast(&d->needs);
     lock_release(&d->lock);
     if (err == DI_OK) {
         d->env->told_unstored = false;

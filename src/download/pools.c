@@ -122,6 +122,7 @@ void pool_plan_end(struct pool *pool)
 {
     lock_acquire(&pool->owner->lock);
     pool->plans--;
+    cond_broadcast(&pool->owner->needs);
     pool_wake_locked(pool);
     lock_release(&pool->owner->lock);
 }
@@ -320,18 +321,6 @@ bool downloads_are_stuck(struct downloads *d)
         stuck = stuck || (pool->search == POOL_STUCK && pool_is_stuck_locked(pool));
     lock_release(&d->lock);
     return stuck;
-}
-
-void downloads_wanted(struct downloads *d, const uint32_t *rfcs, size_t count, bool *out)
-{
-    lock_acquire(&d->lock);
-    for (size_t i = 0; i < count; i++) {
-        struct pool *pool = NULL;
-        out[i] = false;
-        DL_FOREACH (d->pools, pool)
-            out[i] = out[i] || sched_is_wanted(pool->sched, rfcs[i]);
-    }
-    lock_release(&d->lock);
 }
 
 void downloads_wake(struct downloads *d)

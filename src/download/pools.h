@@ -76,7 +76,7 @@ struct downloads {
     size_t finished_count;          /* ever */
     struct publishing *publishing;  /* table by number */
     struct cond published;
-    struct cond needs;       /* a holder has nothing more for a thread */
+    struct cond needs;       /* news of other peers may have become useful */
     struct missing *missing; /* table by number */
     struct numbers refused;  /* documents that the user does not want; ascending */
     struct plan_mark planned;

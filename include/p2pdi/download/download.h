@@ -117,8 +117,6 @@ struct outlook {
 struct outlook downloads_outlook(struct downloads *d);
 /* Adds their numbers, from first to last. */
 void downloads_list(struct downloads *d, uint32_t first, uint32_t last, struct numbers *out);
-/* Which of these are wanted and not here? */
-void downloads_wanted(struct downloads *d, const uint32_t *rfcs, size_t count, bool *out);
 
 /* ---- documents without a holder -------------------------------------------------------------- */
 
