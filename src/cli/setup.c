@@ -7,6 +7,7 @@
 #include "p2pdi/client/find.h"
 #include "p2pdi/net/stream.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -250,8 +251,10 @@ static enum cli_exit open_library(const struct options *o, struct setup_peer *ou
         err = state_peer_name(options_text(o, OPT_RS), path, name);
     if (err == DI_OK)
         return CLI_EXIT_OK;
-    problem_set(p, "", di_err_text(err), "cannot open library %.150s", path);
-    if (err == DI_NOT_FOUND)
+    bool is_below_file = err == DI_NOT_FOUND && access(path, F_OK) != 0 && errno == ENOTDIR;
+    problem_set(p, "", is_below_file ? "a part of its path is a file" : di_err_text(err),
+                "cannot open library %.150s", path);
+    if (err == DI_NOT_FOUND && !is_below_file)
         problem_hint(p, "mkdir -p %c%.200s%c", quote_of(path), path, quote_of(path));
     else
         setup_hint_directory(o, OPT_SHARE, err, path, p);
