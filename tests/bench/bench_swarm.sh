@@ -198,7 +198,9 @@ ours() {
     {
         echo "cpu $cpu"
         echo "frames $(($(net_sent h0) - sent0))"
-        awk '{printf "idle %.0f\nstolen %.0f\n", 100 * ($5 - $2) / ($4 - $1), 100 * ($6 - $3) / ($4 - $1)}' <<<"$now"
+        # Seconds of each processor. Idle time would not do: the last look comes up to $pause_s after the end.
+        awk -v ticks=$(($(getconf CLK_TCK) * $(nproc))) \
+            '{printf "busy %.3f\nstolen %.0f\n", ($4 - $1 - ($5 - $2)) / ticks, 100 * ($6 - $3) / ($4 - $1)}' <<<"$now"
         sed -n 's/^p2pdi_bytes_sent_total[^ ]* /metric /p' "$dir/metrics"
     } >"$dir/notes"
     [[ -z $keep ]] || { mkdir -p "$keep" && cp "$dir"/*.out "$dir"/*.err "$dir"/metrics "$dir"/notes "$keep"; }
@@ -232,7 +234,7 @@ explain() {
                 note["metric"] / payload, note["frames"] / payload, 100 * note["frames"] * 8 / (last * first_rate(link)), firsts / n, most, got - firsts, got
             sent = wire / (got / n * payload + 1e-9)
             print sent >sent_file
-            printf "      on the wire %.2f of the bytes, %.2f x the fluid bound of these; failed %d; processor seconds (user+system): %s; machine idle %s%%, stolen by its host %s%%\n", sent, last / fluid / (sent + 1e-9), failed, cpu, note["idle"], note["stolen"]
+            printf "      on the wire %.2f of the bytes, %.2f x the fluid bound of these; failed %d; processor seconds (user+system): %s; processors %.0f%% busy, stolen by its host %s%%\n", sent, last / fluid / (sent + 1e-9), failed, cpu, 100 * note["busy"] / last, note["stolen"]
         }
         function first_rate(s) {return s * (s ~ /gbit$/ ? 1e9 : s ~ /mbit$/ ? 1e6 : 1e3)}' "$dir/notes" "${files[@]}"
 }
