@@ -79,6 +79,14 @@ bool addr_equal(const struct addr *a, const struct addr *b)
     return addr_same_host(a, b) && a->port == b->port;
 }
 
+bool addr_is_among(const struct addr *list, size_t count, const struct addr *a)
+{
+    for (size_t i = 0; i < count; i++)
+        if (addr_equal(&list[i], a))
+            return true;
+    return false;
+}
+
 int addr_compare(const struct addr *a, const struct addr *b)
 {
     int hosts = memcmp(a->ip, b->ip, sizeof(a->ip));

@@ -19,11 +19,6 @@ static char peek(struct slice s)
     return typed_char(s, &len);
 }
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
 static bool skip_rfc(struct slice *s)
 {
@@ -31,7 +26,7 @@ static bool skip_rfc(struct slice *s)
         return false;
     struct slice after = *s;
     typed_skip(&after, TYPED_BLANKS "-_:.#");
-    if (is_digit(peek(after)))
+    if (text_is_digit(peek(after)))
         *s = after;
     return true;
 }
@@ -41,9 +36,9 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
     struct slice at = *s;
     uint64_t value = 0;
 
-    if (!is_digit(peek(at)) && (!skip_rfc(&at) || !is_digit(peek(at))))
+    if (!text_is_digit(peek(at)) && (!skip_rfc(&at) || !text_is_digit(peek(at))))
         return false;
-    while (is_digit(peek(at))) {
+    while (text_is_digit(peek(at))) {
         size_t len = 0;
         value = value * 10 + (uint64_t)(typed_char(at, &len) - '0');
         if (value > max)
@@ -71,7 +66,7 @@ static bool take_dash(struct slice *s)
     struct slice number = at;
     typed_skip(&number, TYPED_BLANKS);
     (void)skip_rfc(&number);
-    if (!dash && !is_digit(peek(number)))
+    if (!dash && !text_is_digit(peek(number)))
         return false;
     *s = at;
     return true;
@@ -133,7 +128,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
     for (;;) {
         typed_skip(rest, BEFORE);
         struct slice s = *rest;
-        bool digit = is_digit(peek(s));
+        bool digit = text_is_digit(peek(s));
         *word = s;
         if (s.n == 0)
             return RFC_SET_END;

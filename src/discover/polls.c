@@ -168,14 +168,6 @@ static void begin(struct polls *p, const struct addr *partner)
         (void)neighbours_set_polled(p->neighbours, partner, false);
 }
 
-static bool is_among(const struct addr *list, size_t count, const struct addr *a)
-{
-    for (size_t i = 0; i < count; i++)
-        if (addr_equal(&list[i], a))
-            return true;
-    return false;
-}
-
 void polls_keep(struct polls *p, unsigned wait_s)
 {
     struct addr *partners = NULL;
@@ -189,7 +181,7 @@ void polls_keep(struct polls *p, unsigned wait_s)
         if (poller->ended)
             thread_join(&poller->thread);
         else if (poller->thread.started)
-            any_left = any_left || !is_among(partners, count, &poller->partner);
+            any_left = any_left || !addr_is_among(partners, count, &poller->partner);
     }
     if (any_left) /* it may come back while its last poll is still open */
         polls_end(p);

@@ -28,14 +28,6 @@ static bool next_word(struct slice *rest, struct server *s)
     return false;
 }
 
-static bool has(const struct addr *list, size_t count, const struct addr *a)
-{
-    for (size_t i = 0; i < count; i++)
-        if (addr_equal(&list[i], a))
-            return true;
-    return false;
-}
-
 /* Looks the name up. Its addresses come in the order of cfg, which begins with one that answers. */
 static void find_addresses(const struct peer_config *cfg, struct server *s)
 {
@@ -44,7 +36,8 @@ static void find_addresses(const struct peer_config *cfg, struct server *s)
     if (cfg->rs_count == 0 || net_resolve(s->host, s->port, found, PEER_RS_MAX, &count) != DI_OK)
         return;
     for (size_t i = 0; i < cfg->rs_count; i++)
-        if (has(found, count, &cfg->rs[i]) && !has(s->addr, s->count, &cfg->rs[i]))
+        if (addr_is_among(found, count, &cfg->rs[i]) &&
+            !addr_is_among(s->addr, s->count, &cfg->rs[i]))
             s->addr[s->count++] = cfg->rs[i];
 }
 
@@ -52,7 +45,7 @@ static bool is_known(const struct server *list, size_t count, const struct serve
 {
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < s->count; k++)
-            if (has(list[i].addr, list[i].count, &s->addr[k]))
+            if (addr_is_among(list[i].addr, list[i].count, &s->addr[k]))
                 return true;
     return false;
 }

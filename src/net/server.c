@@ -194,8 +194,8 @@ static void give(struct net_server *s, struct net_token token, struct net_answer
     net_answer_free(answer); /* what the connection did not take */
 }
 
-void net_server_answer_shared(struct net_server *s, struct net_token token, struct buf *head,
-                              const struct net_shared *pieces, size_t count)
+void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,
+                       const struct net_shared *pieces, size_t count)
 {
     struct net_answer answer = {.head = *head, .count = count};
 
@@ -213,11 +213,6 @@ void net_server_serve_again(struct net_server *s, struct net_token token, struct
     buf_init(&answer.head, SIZE_MAX);
     buf_append(&answer.head, request.p, request.n);
     give(s, token, &answer);
-}
-
-void net_server_answer(struct net_server *s, struct net_token token, struct buf *answer)
-{
-    net_server_answer_shared(s, token, answer, NULL, 0);
 }
 
 void net_server_wake(struct net_server *s)

@@ -294,7 +294,7 @@ void service_answer(struct service *s, struct net_token token, const struct addr
 {
     struct net_shared pieces[NET_SHARED_MAX];
     size_t count = cut(s, remote, head, body, pieces);
-    net_server_answer_shared(s->server, token, head, pieces, count);
+    net_server_answer(s->server, token, head, pieces, count);
 }
 
 void service_answer_failure(struct service *s, struct net_token token, const struct addr *remote,

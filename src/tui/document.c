@@ -16,11 +16,6 @@
 #define TAB_STOP 8
 #define TOP_LINES 16 /* where a document says what it obsoletes */
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 static size_t indent_of(const char *s)
 {
     return strspn(s, " ");
@@ -68,7 +63,7 @@ static bool is_page_footer(const char *s)
 /* "RFC 8609   CCNx TLV   July 2019" */
 static bool is_page_header(const char *s)
 {
-    return strncmp(s, "RFC ", 4) == 0 && is_digit(s[4 + strspn(s + 4, " ")]) &&
+    return strncmp(s, "RFC ", 4) == 0 && text_is_digit(s[4 + strspn(s + 4, " ")]) &&
            strstr(s, "  ") != NULL;
 }
 
@@ -158,13 +153,13 @@ static int numbered_depth(const char *s)
     if (*p >= 'A' && *p <= 'Z' && p[1] == '.')
         p++;
     else
-        while (is_digit(*p))
+        while (text_is_digit(*p))
             p++;
     if (p == s || p - s > 3)
         return -1;
-    while (*p == '.' && is_digit(p[1])) {
+    while (*p == '.' && text_is_digit(p[1])) {
         depth++;
-        for (p++; is_digit(*p);)
+        for (p++; text_is_digit(*p);)
             p++;
     }
     if (*p == '.')
@@ -177,7 +172,7 @@ static bool is_contents_row(const char *s)
     size_t n = strlen(s);
 
     return strstr(s, "....") != NULL || strstr(s, ". . .") != NULL ||
-           (n > 2 && is_digit(s[n - 1]) && strstr(s, "   ") != NULL);
+           (n > 2 && text_is_digit(s[n - 1]) && strstr(s, "   ") != NULL);
 }
 
 static bool is_known_title(const char *s)
@@ -283,7 +278,7 @@ static size_t number_at(const char *s, uint32_t *value)
     size_t n = 0;
     uint64_t v;
 
-    while (is_digit(s[n]))
+    while (text_is_digit(s[n]))
         n++;
     if (n == 0 || n > 6 || !text_parse_u64((struct slice){s, n}, 999999, &v) || v == 0)
         return 0;
@@ -306,7 +301,7 @@ static size_t list_gap(const char *s)
     for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++) {
         size_t n = strlen(gaps[i]);
 
-        if (strncmp(s, gaps[i], n) == 0 && is_digit(s[n]))
+        if (strncmp(s, gaps[i], n) == 0 && text_is_digit(s[n]))
             return n;
     }
     return 0;

@@ -59,15 +59,10 @@ static bool starts_with(struct slice s, const char *prefix)
     return s.n >= n && memcmp(s.p, prefix, n) == 0;
 }
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* "digit.digit" */
 static bool parse_version(struct slice s, unsigned *major, unsigned *minor)
 {
-    if (s.n != 3 || !is_digit(s.p[0]) || s.p[1] != '.' || !is_digit(s.p[2]))
+    if (s.n != 3 || !text_is_digit(s.p[0]) || s.p[1] != '.' || !text_is_digit(s.p[2]))
         return false;
     *major = (unsigned)(s.p[0] - '0');
     *minor = (unsigned)(s.p[2] - '0');

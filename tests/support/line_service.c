@@ -113,7 +113,7 @@ static void answer(struct line_service *ls, struct net_token token, const char *
         piece.len = strlen(shared);
         borrow(ls);
     }
-    net_server_answer_shared(ls->server, token, &b, &piece, shared != NULL);
+    net_server_answer(ls->server, token, &b, &piece, shared != NULL);
     buf_fini(&b);
 }
 

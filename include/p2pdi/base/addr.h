@@ -34,6 +34,7 @@ uint16_t addr_zone(const struct addr *a);
 void addr_set_zone(struct addr *a, uint32_t zone);
 /* These two take an address without a zone for the same as that address with one. */
 bool addr_equal(const struct addr *a, const struct addr *b);
+bool addr_is_among(const struct addr *list, size_t count, const struct addr *a);
 bool addr_same_host(const struct addr *a, const struct addr *b);
 int addr_compare(const struct addr *a, const struct addr *b); /* total order, by bytes */
 

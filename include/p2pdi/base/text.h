@@ -30,6 +30,10 @@ static inline char text_lower(char c)
 {
     return (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
 }
+static inline bool text_is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
 /* Decimal digits only, the whole slice, value <= max; false otherwise, never a wrap. */
 bool text_parse_u64(struct slice s, uint64_t max, uint64_t *out);
 bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out);

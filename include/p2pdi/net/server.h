@@ -163,15 +163,11 @@ struct net_token net_conn_park(struct net_conn *c);
  * Answers a parked request; then the messages behind it are served. Takes the buffer's memory. A
  * token whose connection has closed is ignored. May be called before the serve() that parked has
  * returned. A client that sends no more (it said so, or vanished without a reset) counts as gone
- * after two seconds of being parked.
+ * after two seconds of being parked. Behind head come count shared pieces, at most NET_SHARED_MAX.
+ * The server releases them in any case.
  */
-void net_server_answer(struct net_server *s, struct net_token token, struct buf *answer);
-/*
- * The same, with count shared pieces behind it, at most NET_SHARED_MAX. The server releases them in
- * any case.
- */
-void net_server_answer_shared(struct net_server *s, struct net_token token, struct buf *head,
-                              const struct net_shared *pieces, size_t count);
+void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,
+                       const struct net_shared *pieces, size_t count);
 /*
  * Gives a parked request to serve() again, as if it had just come. Copies it: all of the message
  * that serve() got.
