@@ -71,10 +71,10 @@ TEST(all_ways_of_this_processor_agree)
         for (size_t n = 0; n < blocks; n++)
             sha256_blocks(expected, first + 64 * n, 1);
         for (size_t i = 0; i < count; i++) {
-            uint32_t state[8] = {1, 2, 3, 4, 5, 6, 7, 8};
+            uint32_t got[8] = {1, 2, 3, 4, 5, 6, 7, 8};
 
-            ways[i].blocks(state, first, blocks);
-            assert_memory_equal(state, expected, sizeof(state));
+            ways[i].blocks(got, first, blocks);
+            assert_memory_equal(got, expected, sizeof(got));
         }
     }
 }
