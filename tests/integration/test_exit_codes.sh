@@ -150,7 +150,7 @@ for signal in INT:130 TERM:143 HUP:143; do
     say c register hold
     event c registered
     for _ in {1..50}; do # timeout(1) sends it twice at once
-        kill "-${signal%:*}" "${pid[c]}"
+        kill "-${signal%:*}" "${pid[c]}" 2>/dev/null || break # it has ended already
     done
     event c left
     ended c "${signal#*:}"
