@@ -164,7 +164,8 @@ ended c 130
 start_peer e
 say e register hold
 event e registered
-kill -STOP "${pid[rs]}"
+kill -STOP "${pid[rs]}" # its threads stop a moment later
+while grep -qsE '^State:\s+[RSD]' "/proc/${pid[rs]}"/task/*/status; do sleep 0.01; done
 kill -INT "${pid[e]}"
 kill -TERM "${pid[e]}"
 ended e 143
