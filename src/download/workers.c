@@ -77,7 +77,8 @@ static void run(void *arg)
         int64_t retry_us = INT64_MAX;
         if (sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
             work_locked(&s);
-            cond_broadcast(&d->needs); /* they get the lock once this thread works or rests again */
+            /* The pollers get the lock only when this thread works or rests again. */
+            cond_broadcast(&d->needs);
         } else {
             pool->resting++;
             rest_locked(pool, retry_us, &body);

@@ -105,7 +105,7 @@ static void idle_locked(struct net_pool *p)
         lock_acquire(&p->lock);
     }
     while (!p->stop && !has_jobs(p)) {
-        p->waking = false; /* another worker was quicker to take the job */
+        p->waking = false; /* no job is left for a worker that was woken */
         cond_wait(&p->wake, &p->lock);
     }
     p->waking = false;

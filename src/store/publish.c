@@ -6,10 +6,10 @@
  *     settle    library thread     lists the document under its own name and tells the caller that
  *                                  it is safe; or takes it out again
  *
- * A verified document is right whatever happens to our disk, so others may have it before. Each
- * offer costs every neighbour a message, and each commit costs the disk a flush. So while more
- * documents are coming, both wait for others. The longer documents have been coming, the less a
- * moment counts, and the longer are these gaps.
+ * A verified document is right whatever happens to our disk, so it is offered before its commit.
+ * Each offer costs every neighbour a message, and each commit costs the disk a flush. So while more
+ * documents are coming, both are done in batches. The gaps between batches grow in a long download,
+ * where a short delay matters less.
  *
  * If a number was listed under another name (8609_title.txt), the published rfcN.txt takes its
  * place, since that name wins. The other file stays as it is.
@@ -33,7 +33,7 @@
  */
 #define QUEUE_MIN 8
 #define QUEUE_MAX 1024
-/* Offers are a tenth of the time apart for which documents have been coming, within limits. */
+/* The gap between offers is a tenth of how long documents have been coming, within limits. */
 #define GAP_MIN_US (40 * CLOCK_US_PER_MS)
 #define GAP_MAX_US (200 * CLOCK_US_PER_MS)
 #define QUIET_US CLOCK_US_PER_S           /* after such a pause that time begins anew */
@@ -75,7 +75,7 @@ static bool is_gap_over_locked(const struct publisher *pub)
     return clock_mono_us() >= pub->offered_us + gap_us_locked(pub);
 }
 
-/* Must offers not wait for more, since none is coming, or since there is little room for it? */
+/* Is no further document coming, or is the queue half full? Then offers do not wait for the gap. */
 static bool is_urgent_locked(const struct library *lib)
 {
     return atomic_load(&lib->open_parts) == 0 || lib->publisher.count >= lib->publisher.max / 2;
