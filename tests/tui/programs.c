@@ -73,6 +73,25 @@ void program_address(struct vt *v, const char *variable)
     assert_int_equal(setenv(variable, at, 1), 0);
 }
 
+static bool is_under_way(struct vt *v, void *arg)
+{
+    const int *all = arg;
+
+    for (int done = 1; done < *all; done++) {
+        char count[32];
+
+        snprintf(count, sizeof(count), " %d/%d", done, *all);
+        if (vt_find(v, count) >= 0)
+            return true;
+    }
+    return false;
+}
+
+void program_wait_under_way(struct vt *v, int all)
+{
+    vt_wait_for(v, "a peer with some of its documents", is_under_way, &all);
+}
+
 void program_quit(struct vt *v)
 {
     vt_send(v, "qy");

@@ -24,6 +24,8 @@ void program_rs_again(struct vt *v);
 void program_peer(struct vt *v, int rows, int cols, const char *name, const char *options);
 /* Waits for a program's own address on the screen, and sets the variable to it. */
 void program_address(struct vt *v, const char *variable);
+/* Waits until a peer has some of all its documents, as in " 3/8". A screen may skip any one count. */
+void program_wait_under_way(struct vt *v, int all);
 /* Quits, also if it asks, and checks that the program succeeds and leaves the terminal as it was. */
 void program_quit(struct vt *v);
 /* Writes an RFC into $DIR/NAME. After the text it has that many lines, and a reference to 90077. */

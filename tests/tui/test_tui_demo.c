@@ -104,7 +104,7 @@ TEST(control_c_leaves_what_was_measured)
     for (int i = 0; i < 3; i++) {
         program_run(&v, vt_sizes[i][0], vt_sizes[i][1], DEMO);
         vt_wait(&v, "1 of 3");
-        vt_wait(&v, " 1/8"); /* documents of a peer */
+        program_wait_under_way(&v, 8);
         vt_send(&v, "\003");
         vt_wait_end(&v);
         assert_true(vt_find(&v, "Task 1, centralised: interrupted after ") >= 0);

@@ -144,8 +144,8 @@ TEST(control_c_leaves_what_an_experiment_has_measured)
 
     run(&v, "", "experiment --peers 3 --files 40 --up 2m");
     vt_resize(&v, 60, 100);
-    vt_wait(&v, "[2/4]");
-    vt_wait(&v, " 1/40");
+    vt_wait(&v, "[2/4] Task 2, distributed, best case: downloading");
+    program_wait_under_way(&v, 40);
     vt_send(&v, "\003");
     vt_wait(&v, "case: interrupted after "); /* which of the two depends on the machine's speed */
     vt_wait(&v, "Task 1, centralised    ");  /* in the table of totals */
