@@ -212,7 +212,7 @@ ring_client() { read -r _ <"$dir/ring$1"; }
 
 # Puts the seconds of each client into $dir/atHOST, those until all is on the disk into $dir/synced.
 rival() {
-    local name=$1 c t0 waits=() ended now
+    local name=$1 c t0 until_s waits=() ended now
     servers=()
     for c in "${clients[@]}"; do mkdir -p "$dir/got$c"; done
     ! declare -F "${name}_serve" >/dev/null || "${name}_serve"
@@ -229,10 +229,9 @@ rival() {
     done
     pids+=("${waits[@]}")
     ended=''
-    for ((i = 0; ; i++)); do
-        sleep 0.1
-        alive "${waits[@]}" || break
-        if awk -v a="$t0" -v b="$EPOCHREALTIME" -v l="$limit_s" 'BEGIN {exit !(b - a > l)}'; then
+    until_s=$((SECONDS + limit_s))
+    while sleep "$pause_s" && alive "${waits[@]}"; do
+        if ((SECONDS > until_s)); then
             echo "$name: not complete after $limit_s s" >&2
             ended=late
             break
