@@ -12,11 +12,12 @@
 /* A transfer that brought so much was worth it, even if it broke off. */
 #define PROGRESS_BYTES (UINT64_C(64) * 1024)
 /*
- * As many requests are in flight as are answered in a round trip and this time, which keeps holder
- * and link busy. More would be asked of this holder too early: other holders could have brought
- * them, and peers that ask the same holder would hear too late what the others got.
+ * As many requests are in flight as are answered in two round trips and this time. The caller sends
+ * more when half of them are answered, so the other half has to last for a round trip. More would be
+ * asked of this holder too early: other holders could have brought them, and peers that ask the same
+ * holder would hear too late what the others got.
  */
-#define WINDOW_AHEAD_US INT64_C(30000)
+#define WINDOW_AHEAD_US INT64_C(10000)
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
@@ -170,7 +171,7 @@ static void measure(const struct sched *s, struct link *l, const struct request 
     if (l->answer_us == 0)
         l->answer_us = 1;
 
-    int64_t wanted = 1 + (l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
+    int64_t wanted = 1 + (2 * l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
 
     l->holder->is_fast = wanted > s->cfg.window_max;
     if (l->window < wanted && l->window < s->cfg.window_max)

@@ -186,16 +186,22 @@ TEST(another_holder_is_tried_when_connecting_takes_long)
     sched_free(s);
 }
 
+struct flow {
+    size_t most;          /* requests in flight */
+    int64_t busy_percent; /* of the holder's time */
+};
+
 /*
- * A holder at such a distance answers one request after the other, as fast as it can. How many are
- * in flight after a while?
+ * A holder at such a distance answers one request after the other, as fast as it can. Requests go
+ * out when half of those in flight are answered, as a session sends them. What does that settle at?
  */
-static unsigned settled_window(int64_t round_trip_us, int64_t answer_us)
+static struct flow settled_flow(int64_t round_trip_us, int64_t answer_us)
 {
     struct sched *s = make_with(64, 1, false, 1);
     struct sched_request q[600];
+    struct flow flow = {0};
     int64_t due_us[600], free_us = 0, now_us = 0;
-    size_t asked = 0, answered = 0;
+    size_t asked = 0;
 
     for (uint32_t rfc = 1; rfc <= 600; rfc++) {
         want(s, rfc);
@@ -204,30 +210,40 @@ static unsigned settled_window(int64_t round_trip_us, int64_t answer_us)
 
     struct opened o = up_at(s, 0);
 
-    for (;;) {
-        for (; sched_next(s, o.link, now_us, &q[asked]); asked++) {
-            int64_t there_us = now_us + round_trip_us;
+    for (size_t answered = 0; answered <= 400; answered++) {
+        if (asked - answered <= flow.most / 2) {
+            for (; sched_next(s, o.link, now_us, &q[asked]); asked++) {
+                int64_t there_us = now_us + round_trip_us;
 
-            free_us = (free_us > there_us ? free_us : there_us) + answer_us;
-            due_us[asked] = free_us;
+                free_us = (free_us > there_us ? free_us : there_us) + answer_us;
+                due_us[asked] = free_us;
+            }
+            flow.most = asked - answered;
         }
-        if (answered == 400)
-            break;
         now_us = due_us[answered];
-        sched_on_done(s, o.link, q[answered++].id, now_us);
+        sched_on_done(s, o.link, q[answered].id, now_us);
     }
     sched_free(s);
-    return (unsigned)(asked - answered);
+    flow.busy_percent = 100 * (200 * answer_us) / (due_us[400] - due_us[200]);
+    return flow;
 }
 
 TEST(as_many_requests_are_in_flight_as_keep_the_holder_busy)
 {
-    unsigned near_and_slow = settled_window(300, 6000), far = settled_window(50000, 6000);
+    for (int64_t round_trip_us = 300; round_trip_us < 160000; round_trip_us *= 2) {
+        struct flow flow = settled_flow(round_trip_us, 6000);
 
-    /* Documents that are asked for too early cannot be asked of others. */
-    assert_in_range(near_and_slow, 2, 10);
-    assert_in_range(far, 50000 / 6000 + 1, 3 * 50000 / 6000);
-    assert_int_equal(settled_window(100, 100), 64);
+        assert_in_range(flow.busy_percent, 95, 100);
+        /* Documents that are asked for too early cannot be asked of others. */
+        assert_in_range(flow.most, 2, 10 + 3 * round_trip_us / 6000);
+    }
+    assert_int_equal(settled_flow(100, 100).most, 64);
+}
+
+TEST(a_far_holder_of_short_documents_gets_the_most_requests)
+{
+    assert_int_equal(settled_flow(60000, 1000).most, 64);
+    assert_int_equal(settled_flow(300000, 100).most, 64);
 }
 
 TEST(towards_the_end_links_share_what_is_left)
@@ -349,7 +365,7 @@ static bool is_another_link_due(unsigned links_max, int64_t answer_us)
 
 TEST(a_second_link_is_due_when_the_first_cannot_keep_the_holder_busy)
 {
-    assert_true(is_another_link_due(2, 10000));
+    assert_true(is_another_link_due(2, 4000));
     assert_false(is_another_link_due(2, 15000)); /* four requests in flight are enough */
-    assert_false(is_another_link_due(1, 10000)); /* no more are allowed */
+    assert_false(is_another_link_due(1, 4000));  /* no more are allowed */
 }
