@@ -23,7 +23,7 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
     lock_assert_held(&d->lock);
     DL_FOREACH (d->pools, pool) {
         pending += sched_pending(pool->sched);
-        threads += has_use_locked(pool, peer) ? pool->resting : 0;
+        threads += has_use_locked(pool, peer) ? pool->thread_count - pool->working : 0;
     }
     return pending > 0 ? threads : SIZE_MAX;
 }

@@ -45,7 +45,7 @@ struct pool {
     unsigned plans; /* being made: see pool_plan_begin */
     enum pool_search search;
     size_t thread_count;
-    size_t resting; /* of them: those that wait for work */
+    size_t working; /* of them: those that have a holder */
     struct thread *threads;
     struct transfer *transfers; /* under way */
     struct transfer *failed;    /* kept for their ranges, which the next transfer goes on with */

@@ -76,13 +76,13 @@ static void run(void *arg)
         struct session s = {.pool = pool, .owner = d, .body = &body};
         int64_t retry_us = INT64_MAX;
         if (sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
+            pool->working++;
             work_locked(&s);
+            pool->working--;
             /* The pollers get the lock only when this thread works or rests again. */
             cond_broadcast(&d->needs);
         } else {
-            pool->resting++;
             rest_locked(pool, retry_us, &body);
-            pool->resting--;
         }
     }
     lock_release(&d->lock);
