@@ -17,10 +17,9 @@
 #define POLLERS_MAX 64
 /* A partner is quiet after that long without news. One that answers sooner holds nothing back. */
 #define QUIET_US CLOCK_US_PER_S
-/* The next question comes later by a tenth of how long news have been coming, within limits... */
-#define PAUSE_MIN_US (30 * CLOCK_US_PER_MS)
-#define PAUSE_MAX_US (250 * CLOCK_US_PER_MS)
-/* ...and so many times later what it took the processor to read the last answer. */
+/* Questions are at least that far apart. The partner itself gathers its news (store/publish.c). */
+#define PAUSE_US (10 * CLOCK_US_PER_MS)
+/* A poller rests so many times as long as it took the processor to read the last answer. */
 #define PAUSE_SHARE 20
 /* If that is longer, rounds ask this partner (rounds.c). */
 #define REST_MAX_US (200 * CLOCK_US_PER_MS)
@@ -75,14 +74,6 @@ void polls_free(struct polls *p)
 
 /* ---- one partner ----------------------------------------------------------------------------- */
 
-static int64_t pause_after(int64_t since_us, int64_t now_us)
-{
-    int64_t pause_us = (now_us - since_us) / 10;
-    if (pause_us < PAUSE_MIN_US)
-        pause_us = PAUSE_MIN_US;
-    return pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US;
-}
-
 /* The processor time of this thread. */
 static int64_t processor_us(void)
 {
@@ -115,7 +106,6 @@ static void poll_partner(void *arg)
     struct polls *p = poller->owner;
     struct client *kept = NULL;
     enum di_err err = DI_OK;
-    int64_t since_us = clock_mono_us(); /* when the news began to come */
     int64_t asked_us = poller->asked_us;
     while (err == DI_OK && downloads_await_need(p->queries->downloads, &poller->partner,
                                                 asked_us + BUSY_PAUSE_US, &p->over)) {
@@ -124,12 +114,9 @@ static void poll_partner(void *arg)
         asked_us = clock_mono_us();
         err = poll_once(poller, &kept, &changed);
         int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (processor_us() - before_us);
-        bool was_quiet = now_us - asked_us >= QUIET_US;
-        if (was_quiet)
-            since_us = now_us;
-        if (changed ? rest_us > REST_MAX_US : !was_quiet)
+        if (changed ? rest_us > REST_MAX_US : now_us - asked_us < QUIET_US)
             break;
-        int64_t again_us = asked_us + pause_after(since_us, asked_us);
+        int64_t again_us = asked_us + PAUSE_US;
         if (now_us + rest_us > again_us)
             again_us = now_us + rest_us;
         if (err == DI_OK && changed)

@@ -8,7 +8,7 @@
  *
  * A verified document is right whatever happens to our disk, so it is offered before its commit.
  * Each offer costs every neighbour a message, and each commit costs the disk a flush. So while more
- * documents are coming, both are done in batches. The gaps between batches grow in a long download,
+ * documents are coming, both are done in batches. The gap between offers grows in a long download,
  * where a short delay matters less.
  *
  * If a number was listed under another name (8609_title.txt), the published rfcN.txt takes its
@@ -34,12 +34,11 @@
 #define QUEUE_MIN 8
 #define QUEUE_MAX 1024
 /* The gap between offers is a tenth of how long documents have been coming, within limits. */
-#define GAP_MIN_US (40 * CLOCK_US_PER_MS)
+#define GAP_MIN_US (10 * CLOCK_US_PER_MS)
 #define GAP_MAX_US (200 * CLOCK_US_PER_MS)
 #define QUIET_US CLOCK_US_PER_S           /* after such a pause that time begins anew */
 #define LAST_GAP_US (4 * CLOCK_US_PER_MS) /* of offers, while no more is coming */
-#define COMMIT_GAP_MAX_US (400 * CLOCK_US_PER_MS)
-#define COMMIT_GAPS 4   /* a commit waits for so many offers */
+#define COMMIT_GAP_US (300 * CLOCK_US_PER_MS)
 #define COMMIT_FULL 128 /* so many documents wait for no more */
 /*
  * Syncing files one by one costs a flush of the disk for each. From so many on the whole file
@@ -174,9 +173,8 @@ static void offer_queued(struct library *lib)
         pub->began_us = now_us;
     pub->offered_us = now_us;
     bool first = pub->to_commit == NULL;
-    int64_t wait_us = COMMIT_GAPS * gap_us_locked(pub);
     if (first)
-        pub->commit_us = now_us + (wait_us < COMMIT_GAP_MAX_US ? wait_us : COMMIT_GAP_MAX_US);
+        pub->commit_us = now_us + COMMIT_GAP_US;
     DL_CONCAT(pub->to_commit, batch);
     if (first || commit_due_us_locked(lib) == 0)
         cond_signal(&pub->work);
