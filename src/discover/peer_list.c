@@ -153,8 +153,10 @@ void neighbours_tell_ids(struct neighbours *n)
     neighbours.self = registrar_look(n->with.registrar).peer_id;
     lock_acquire(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
-        if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX)
+        if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX) {
+            neighbours.at[neighbours.count] = e->addr;
             neighbours.others[neighbours.count++] = e->row.peer;
+        }
     }
     lock_release(&n->lock);
     downloads_set_neighbours(n->with.downloads, &neighbours);

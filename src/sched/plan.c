@@ -40,13 +40,16 @@ static uint64_t draw(uint32_t rfc, uint32_t id)
     return x ^ (x >> 31);
 }
 
-static unsigned rank_of(const struct sched *s, uint32_t rfc)
+/* The first holder does not count: nobody would begin with its share. */
+static unsigned rank_of(const struct sched *s, const struct wanted_doc *d)
 {
-    uint64_t mine = draw(rfc, s->neighbours.self);
+    const struct sched_neighbours *n = &s->neighbours;
+    uint64_t mine = draw(d->rfc, n->self);
     unsigned rank = 0;
 
-    for (size_t i = 0; i < s->neighbours.count && rank < RANK_MAX; i++)
-        rank += draw(rfc, s->neighbours.others[i]) < mine;
+    for (size_t i = 0; d->offers != NULL && i < n->count && rank < RANK_MAX; i++)
+        rank +=
+            draw(d->rfc, n->others[i]) < mine && !addr_equal(&n->at[i], &d->offers->holder->addr);
     return rank;
 }
 
@@ -214,7 +217,7 @@ static enum di_err holder_get(struct sched *s, const struct addr *addr, struct h
 void plan_rank(struct sched *s)
 {
     for (struct wanted_doc *d = s->docs; d != NULL; d = d->hh.next) {
-        d->rank = rank_of(s, d->rfc);
+        d->rank = rank_of(s, d);
         place_all(d);
     }
 }
@@ -247,7 +250,6 @@ enum di_err plan_want(struct sched *s, uint32_t rfc, struct wanted_doc **out)
         if (d == NULL)
             return DI_NOMEM;
         d->rfc = rfc;
-        d->rank = rank_of(s, rfc);
         HASH_ADD(hh, s->docs, rfc, sizeof(d->rfc), d);
         if (!hash_was_added(d)) {
             free(d);
@@ -423,6 +425,8 @@ enum di_err plan_offer(struct sched *s, struct wanted_doc *d, const struct addr 
         plan_holder_release(s, h);
         return DI_NOMEM;
     }
+    if (o == d->offers && !d->is_listed)
+        d->rank = rank_of(s, d);
     if (o->edition != ed)
         change_edition(s, o, ed);
     else if (!o->is_live && o->why == SCHED_LEFT && h->state == HOLDER_SHUNNED)

@@ -104,8 +104,10 @@ void pipes_begin(struct world *w, uint32_t who)
     get_to_know(w, who, w->cfg.near, true);
     get_to_know(w, who, ASKED_FIRST, false);
     for (; neighbours.count < p->neighbour_count && neighbours.count < SCHED_NEIGHBOURS_MAX;
-         neighbours.count++)
+         neighbours.count++) {
         neighbours.others[neighbours.count] = p->neighbours[neighbours.count].other + 1;
+        neighbours.at[neighbours.count] = pipes_addr(p->neighbours[neighbours.count].other);
+    }
     if (!w->cfg.is_alone)
         sched_set_neighbours(p->sched, &neighbours);
     pipes_after(w, ROUND_US, ROUND, who, 0, 0, 0);

@@ -300,6 +300,39 @@ TEST(peers_that_begin_together_begin_with_different_documents)
     }
 }
 
+/* Two begin at once, and know each other and the holder. Their first choices leave nothing out. */
+TEST(the_holder_has_no_share_of_the_first_documents)
+{
+    bool is_taken[201] = {false};
+    size_t taken = 0;
+
+    for (uint32_t self = 2; self <= 3; self++) {
+        struct sched *s = make_with(1, 1, false, 1);
+        struct sched_neighbours neighbours = {.self = self,
+                                              .others = {1, 5 - self},
+                                              .at = {addr_of(1), addr_of(5 - self)},
+                                              .count = 2};
+
+        sched_set_neighbours(s, &neighbours);
+        for (uint32_t rfc = 1; rfc <= 200; rfc++) {
+            want(s, rfc);
+            offer(s, rfc, 1);
+        }
+
+        struct opened o = up_at(s, 0);
+
+        for (int i = 0; i < 115; i++) { /* a half, and some for chance */
+            struct sched_request q = next_at(s, o, 0);
+
+            taken += !is_taken[q.rfc];
+            is_taken[q.rfc] = true;
+            sched_on_done(s, o.link, q.id, 0);
+        }
+        sched_free(s);
+    }
+    assert_int_equal(taken, 200);
+}
+
 TEST(rarity_counts_more_than_which_neighbour_takes_a_document_first)
 {
     struct sched *s = make_with(1, 1, false, 1);

@@ -104,6 +104,7 @@ void sched_forgive(struct sched *s, const struct addr *holder);
 struct sched_neighbours {
     uint32_t self;
     uint32_t others[SCHED_NEIGHBOURS_MAX];
+    struct addr at[SCHED_NEIGHBOURS_MAX]; /* where these serve */
     size_t count;
 };
 /*
