@@ -9,7 +9,6 @@
 #define ZLIB_CONST
 #include "coding_impl.h"
 
-#include "p2pdi/base/memory.h"
 #include "p2pdi/base/thread.h"
 
 #include <limits.h>
@@ -48,7 +47,6 @@ uint64_t coding_bound(uint64_t len)
  */
 #define HASH_LOG 15
 #define CHAIN_LOG 14
-#define CONTEXT_BYTES ((size_t)1 << 20) /* two threads may need one at the same time */
 
 /* 0 is the level's own size. */
 static bool set_up(ZSTD_CCtx *context, int level)
@@ -63,10 +61,8 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
                                size_t *used)
 {
     ZSTD_CCtx *context = coding_take_kept(&contexts);
-    if (context == NULL) {
-        memory_prepare(CONTEXT_BYTES);
+    if (context == NULL)
         context = ZSTD_createCCtx();
-    }
     if (context == NULL)
         return DI_NOMEM;
     size_t n = set_up(context, level) ? ZSTD_compress2(context, out, cap, bytes, len) : (size_t)-1;

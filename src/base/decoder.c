@@ -4,8 +4,6 @@
  */
 #include "coding_impl.h"
 
-#include "p2pdi/base/memory.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <zstd_errors.h>
@@ -13,7 +11,6 @@
 #define WINDOW_LOG_MAX 23 /* 8 MiB: "reliability: decompression bombs" */
 #define OUT_BYTES ((size_t)CODING_SHORT)
 #define MAGIC_SIZE 4 /* of a frame */
-#define CONTEXT_BYTES ((size_t)96 << 10)
 
 struct decoder {
     ZSTD_DCtx *context;
@@ -59,7 +56,6 @@ enum di_err decoder_new(struct decoder **out)
     *out = d;
     if (d != NULL)
         return decoder_begin(d, 0);
-    memory_prepare(sizeof(*d) + CONTEXT_BYTES);
     d = malloc(sizeof(*d));
     if (d == NULL)
         return DI_NOMEM;

@@ -7,7 +7,6 @@
 #include "signals.h"
 
 #include "p2pdi/base/clock.h"
-#include "p2pdi/base/memory.h"
 #include "p2pdi/base/version.h"
 
 #include <errno.h>
@@ -74,9 +73,6 @@ static void raise_descriptor_limit(void)
     }
 }
 
-/* What a peer has allocated when its first download begins. */
-#define START_BYTES ((size_t)448 << 10)
-
 /*
  * Many threads allocate and free buffers of documents. glibc would give each thread a heap of its
  * own, grow it page by page, and return the pages after each document.
@@ -87,7 +83,6 @@ static void tune_heap(void)
     (void)mallopt(M_TOP_PAD, 512 << 10);
     (void)mallopt(M_TRIM_THRESHOLD, 8 << 20);
     (void)mallopt(M_MMAP_THRESHOLD, 4 << 20);
-    memory_prepare(START_BYTES);
 }
 
 /* Looks for --json before the options are checked, so that an error in them is an event, too. */

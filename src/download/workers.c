@@ -6,14 +6,11 @@
 #include "body.h"
 #include "fetch.h"
 
-#include "p2pdi/base/memory.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <utlist.h>
 
 #define LINKS_PER_HOLDER 2
-#define FIRST_BYTES ((size_t)1 << 20) /* of memory for the first documents */
 
 /* Reports that the pool is stuck, if nobody knows yet. false: the pool has changed meanwhile. */
 static bool report_stuck_locked(struct pool *pool)
@@ -114,7 +111,6 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
         return DI_NOMEM;
     *pool = (struct pool){.owner = d, .serial = serial, .thread_count = threads};
     cond_init(&pool->work);
-    memory_prepare(FIRST_BYTES);
     pool->threads = calloc(threads, sizeof(*pool->threads));
     enum di_err err = pool->threads == NULL ? DI_NOMEM : sched_new(&cfg, d->seed, &pool->sched);
     for (size_t i = 0; i < threads && err == DI_OK; i++) {

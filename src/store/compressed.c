@@ -8,7 +8,6 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/hash.h"
-#include "p2pdi/base/memory.h"
 #include "p2pdi/base/thread.h"
 
 #include <malloc.h>
@@ -30,9 +29,6 @@
  */
 #define LEVEL 3
 #define COMPRESSOR_RATE UINT64_C(280000000) /* bytes a second */
-/* Memory is got in such steps, and more of it, because others need some meanwhile. */
-#define MEMORY_STEP ((size_t)256 << 10)
-#define MEMORY_AHEAD (3 * MEMORY_STEP)
 
 /* No padding: it is hashed as bytes. */
 struct compressed_key {
@@ -53,7 +49,6 @@ struct compressed {
 
 struct compressed_cache {
     size_t max_bytes;
-    atomic_size_t made_bytes; /* of all documents so far */
     struct thread sweeper;
 
     struct lock lock;
@@ -78,13 +73,9 @@ void compressed_unref(void *compressed)
         free(d);
 }
 
-static struct compressed *compressed_new(struct compressed_cache *c,
-                                         const struct compressed_key *key, const void *bytes,
+static struct compressed *compressed_new(const struct compressed_key *key, const void *bytes,
                                          size_t len)
 {
-    size_t made = atomic_fetch_add_explicit(&c->made_bytes, len, memory_order_relaxed);
-    if (made == 0 || made / MEMORY_STEP != (made + len) / MEMORY_STEP)
-        memory_prepare(MEMORY_AHEAD);
     struct compressed *d = malloc(sizeof(*d) + len);
     if (d == NULL)
         return NULL;
@@ -169,7 +160,7 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document, u
     const struct compressed_key key = {*document, CODING_ZSTD};
     if (len == 0 || len > WORTH_MAX(size_bytes) || size_bytes > COMPRESSED_DOCUMENT_MAX)
         return;
-    struct compressed *d = compressed_new(c, &key, bytes, len);
+    struct compressed *d = compressed_new(&key, bytes, len);
     if (d == NULL)
         return;
     lock_acquire(&c->lock);
@@ -185,9 +176,8 @@ int compressed_level(uint64_t link_rate)
 }
 
 /* Length 0 if compressing saves too little. */
-static enum di_err compress(struct compressed_cache *c, const struct compressed_key *key,
-                            const struct library_doc *doc, struct library_file *file, int level,
-                            struct compressed **out)
+static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
+                            struct library_file *file, int level, struct compressed **out)
 {
     const void *text = NULL;
     void *owned = NULL;
@@ -197,7 +187,7 @@ static enum di_err compress(struct compressed_cache *c, const struct compressed_
     if (err == DI_OK)
         err = coding_encode((enum coding)key->coding, level, text, (size_t)doc->size_bytes, &coded);
     if (err == DI_OK || err == DI_LIMIT) {
-        *out = compressed_new(c, key, buf_bytes(&coded), coded.len);
+        *out = compressed_new(key, buf_bytes(&coded), coded.len);
         err = *out == NULL ? DI_NOMEM : DI_OK;
     }
     buf_fini(&coded);
@@ -228,7 +218,7 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
     HASH_ADD(hh, c->table, key, sizeof(mine.key), &mine);
     lock_release(&c->lock);
 
-    enum di_err err = compress(c, &mine.key, doc, file, level, &d);
+    enum di_err err = compress(&mine.key, doc, file, level, &d);
 
     lock_acquire(&c->lock);
     if (hash_was_added(&mine))
