@@ -2,21 +2,8 @@
 #ifndef P2PDI_DISCOVER_MERGE_H
 #define P2PDI_DISCOVER_MERGE_H
 
-#include "p2pdi/base/thread.h"
 #include "p2pdi/discover/query.h"
 #include "p2pdi/wire/rows.h"
-
-struct queries {
-    struct peer_env *env;
-    struct catalog *catalog;
-    struct downloads *downloads;
-    struct neighbours *neighbours;
-    /*
-     * Held while a long table is decoded and merged: a few bytes may become one, so there is one at
-     * a time. Taken before all other locks.
-     */
-    struct lock decoding;
-};
 
 /*
  * Merges the table in an answer 200. own: all rows are the sender's own documents (Scope: own).

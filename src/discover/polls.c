@@ -1,12 +1,9 @@
 /* Long polls to the partners. Each has a thread, which asks it for news again and again. */
 #include "polls.h"
 
-#include "merge.h"
-
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/discover/neighbours.h"
-#include "p2pdi/discover/query.h"
 #include "p2pdi/download/download.h"
 
 #include <stdatomic.h>
@@ -36,17 +33,14 @@ struct poller {
 };
 
 struct polls {
-    struct peer_env *env;
-    struct neighbours *neighbours;
-    struct queries *queries;
+    struct queries *with;
     struct net_waker *interrupt; /* ends all polls that wait */
     _Atomic(bool) over;          /* all threads end */
     _Atomic(unsigned) wait_s;
     struct poller pollers[POLLERS_MAX];
 };
 
-enum di_err polls_new(struct peer_env *env, struct neighbours *neighbours, struct queries *queries,
-                      struct polls **out)
+enum di_err polls_new(struct queries *with, struct polls **out)
 {
     struct polls *p = calloc(1, sizeof(*p));
     if (p == NULL)
@@ -56,9 +50,7 @@ enum di_err polls_new(struct peer_env *env, struct neighbours *neighbours, struc
         free(p);
         return err;
     }
-    p->env = env;
-    p->neighbours = neighbours;
-    p->queries = queries;
+    p->with = with;
     *out = p;
     return DI_OK;
 }
@@ -91,8 +83,7 @@ static enum di_err poll_once(const struct poller *poller, struct client **kept, 
         .deadline_us = clock_mono_us() + wait_s * CLOCK_US_PER_S + PEER_POLL_GRACE_US,
         .waker = p->interrupt,
     };
-    enum di_err err =
-        query_one(p->queries, &poller->partner, RFC_SCOPE_OWN, &patience, kept, changed);
+    enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &patience, kept, changed);
     if (err == DI_IN_USE) { /* another thread gets its news; polling goes on after that */
         *changed = true;
         return DI_OK;
@@ -107,7 +98,7 @@ static void poll_partner(void *arg)
     struct client *kept = NULL;
     enum di_err err = DI_OK;
     int64_t asked_us = poller->asked_us;
-    while (err == DI_OK && downloads_await_need(p->queries->downloads, &poller->partner,
+    while (err == DI_OK && downloads_await_need(p->with->downloads, &poller->partner,
                                                 asked_us + BUSY_PAUSE_US, &p->over)) {
         bool changed = false;
         int64_t before_us = processor_us();
@@ -120,10 +111,10 @@ static void poll_partner(void *arg)
         if (now_us + rest_us > again_us)
             again_us = now_us + rest_us;
         if (err == DI_OK && changed)
-            err = stop_sleep(&p->env->stop, again_us);
+            err = stop_sleep(&p->with->env->stop, again_us);
     }
     client_close(kept);
-    (void)neighbours_set_polled(p->neighbours, &poller->partner, false);
+    (void)neighbours_set_polled(p->with->neighbours, &poller->partner, false);
     poller->ended = true;
 }
 
@@ -150,9 +141,9 @@ static void begin(struct polls *p, const struct addr *partner)
     poller->partner = *partner;
     poller->ended = false;
     snprintf(name, sizeof(name), "poll %u", (unsigned)i % 1000);
-    poller->asked_us = neighbours_set_polled(p->neighbours, partner, true);
+    poller->asked_us = neighbours_set_polled(p->with->neighbours, partner, true);
     if (thread_start(&poller->thread, name, poll_partner, poller) != DI_OK)
-        (void)neighbours_set_polled(p->neighbours, partner, false);
+        (void)neighbours_set_polled(p->with->neighbours, partner, false);
 }
 
 void polls_keep(struct polls *p, unsigned wait_s)
@@ -161,7 +152,7 @@ void polls_keep(struct polls *p, unsigned wait_s)
     size_t count = 0;
     bool any_left = false;
     p->wait_s = wait_s;
-    if (neighbours_list(p->neighbours, 0, true, &partners, &count) != DI_OK)
+    if (neighbours_list(p->with->neighbours, 0, true, &partners, &count) != DI_OK)
         return;
     for (size_t i = 0; i < POLLERS_MAX; i++) {
         struct poller *poller = &p->pollers[i];
@@ -182,7 +173,7 @@ void polls_end(struct polls *p)
 {
     p->over = true;
     net_waker_wake(p->interrupt);
-    downloads_wake_awaiting(p->queries->downloads);
+    downloads_wake_awaiting(p->with->downloads);
     for (size_t i = 0; i < POLLERS_MAX; i++)
         thread_join(&p->pollers[i].thread);
     net_waker_reset(p->interrupt);

@@ -2,14 +2,11 @@
 #ifndef P2PDI_DISCOVER_POLLS_H
 #define P2PDI_DISCOVER_POLLS_H
 
-#include "p2pdi/client/env.h"
+#include "p2pdi/discover/query.h"
 
-struct neighbours;
 struct polls;
-struct queries;
 
-enum di_err polls_new(struct peer_env *env, struct neighbours *neighbours, struct queries *queries,
-                      struct polls **out) DI_MUST_CHECK;
+enum di_err polls_new(struct queries *with, struct polls **out) DI_MUST_CHECK;
 void polls_free(struct polls *p);
 /*
  * Polls all partners and those that the user named, wait_s at a time, and no others. Polling one

@@ -2,7 +2,6 @@
 #include "p2pdi/discover/query.h"
 
 #include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/client/at_once.h"
 #include "p2pdi/discover/neighbours.h"
@@ -13,29 +12,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum di_err queries_new(struct peer_env *env, struct catalog *catalog, struct downloads *downloads,
-                        struct neighbours *neighbours, struct queries **out)
-{
-    struct queries *q = calloc(1, sizeof(*q));
-    if (q == NULL)
-        return DI_NOMEM;
-    q->env = env;
-    q->catalog = catalog;
-    q->downloads = downloads;
-    q->neighbours = neighbours;
-    lock_init(&q->decoding);
-    *out = q;
-    return DI_OK;
-}
-
-void queries_free(struct queries *q)
-{
-    if (q == NULL)
-        return;
-    lock_fini(&q->decoding);
-    free(q);
-}
 
 static enum di_err connect(struct queries *q, const struct addr *to,
                            const struct patience *patience, int64_t connect_us, size_t cap,

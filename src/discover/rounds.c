@@ -62,7 +62,7 @@ void rounds_want_missing(struct rounds *r)
         err = downloads_want(d, &missing);
     numbers_fini(&missing);
     if (err != DI_OK)
-        emit_trouble(r->env, "what is missing cannot be planned", err);
+        emit_trouble(r->with->env, "what is missing cannot be planned", err);
 }
 
 /* Doubles the pause until the next round while nothing changes and nothing is missing. */
@@ -82,7 +82,7 @@ static void ask_rs(struct rounds *r)
 {
     bool changed = false;
     struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
-                                .waker = r->env->stop.waker};
+                                .waker = r->with->env->stop.waker};
     r->listed_us = clock_mono_us();
     if (r->rs_silent) /* a server that was silent before gets little time */
         patience.first_us = clock_mono_us() + PEER_PROMPT_US;
@@ -107,7 +107,7 @@ static void ask_rs(struct rounds *r)
  */
 static enum di_err ask_neighbours(struct rounds *r, bool need, int64_t since_us)
 {
-    const struct seeker_parts *p = r->with;
+    struct queries *p = r->with;
     if (need) /* what all have decides what is given up: this round asks the partners too */
         polls_end(r->polls);
     else /* the partners' news must not wait for the slowest of the others */
@@ -116,16 +116,15 @@ static enum di_err ask_neighbours(struct rounds *r, bool need, int64_t since_us)
     /* Most answer at once. A slow one may be the only holder: it gets more time below. */
     struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
                                 .first_us = need ? now_us + PEER_PROMPT_US : 0,
-                                .waker = r->env->stop.waker};
+                                .waker = r->with->env->stop.waker};
     size_t idle = downloads_count_idle(p->downloads);
     size_t besides = idle < ASKED_BESIDES ? idle : ASKED_BESIDES;
-    enum di_err err =
-        query_all(p->queries, RFC_SCOPE_OWN, need ? ASKED_IN_NEED : besides, false, &patience);
+    enum di_err err = query_all(p, RFC_SCOPE_OWN, need ? ASKED_IN_NEED : besides, false, &patience);
     if (!need || err == DI_CANCELLED || !downloads_lack_holders(p->downloads) ||
         !neighbours_all_asked(p->neighbours, since_us) || !neighbours_any_failed(p->neighbours))
         return err;
     patience.deadline_us = patience.first_us = clock_mono_us() + PEER_CALL_US;
-    return query_failed(p->queries, RFC_SCOPE_OWN, &patience);
+    return query_failed(p, RFC_SCOPE_OWN, &patience);
 }
 
 /* Asks for the documents that lack a holder, if they are few. Otherwise indexes are quicker. */
@@ -136,7 +135,7 @@ static bool find_documents(struct rounds *r, int64_t since_us)
     size_t count = downloads_lacking(d, rfcs, LOOKUP_MAX);
     if (count == 0 || count > LOOKUP_MAX || downloads_wants_all(d))
         return false;
-    (void)query_documents(r->with->queries, NULL, rfcs, count, ASKED_IN_NEED, since_us);
+    (void)query_documents(r->with, NULL, rfcs, count, ASKED_IN_NEED, since_us);
     return true;
 }
 
@@ -146,7 +145,7 @@ void rounds_find_helpers(struct rounds *r)
     ask_rs(r);
     downloads_list(r->with->downloads, 1, WIRE_RFC_MAX, &wanted);
     if (wanted.err == DI_OK && wanted.count > 0 && wanted.count <= LOOKUP_MAX)
-        (void)query_documents(r->with->queries, NULL, wanted.n, wanted.count, ASKED_IN_NEED, 0);
+        (void)query_documents(r->with, NULL, wanted.n, wanted.count, ASKED_IN_NEED, 0);
     numbers_fini(&wanted);
 }
 

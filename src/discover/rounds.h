@@ -5,7 +5,7 @@
 #ifndef P2PDI_DISCOVER_ROUNDS_H
 #define P2PDI_DISCOVER_ROUNDS_H
 
-#include "p2pdi/discover/seek.h"
+#include "p2pdi/discover/query.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,8 +17,7 @@ struct polls;
 
 /* What earlier rounds have shown. */
 struct rounds {
-    struct peer_env *env;
-    const struct seeker_parts *with;
+    struct queries *with;
     struct polls *polls;
 
     int64_t pause_us;                   /* until the next round while no call waits for documents */

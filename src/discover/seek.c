@@ -25,8 +25,7 @@
 #define HELPERS_EVERY_US (10 * CLOCK_US_PER_S)
 
 struct seeker {
-    struct peer_env *env;
-    struct seeker_parts with;
+    struct queries *with;
     struct thread thread;
     struct net_waker *interrupt; /* ends the poll to the RS */
     struct polls *polls;         /* to the partners; only the thread uses them */
@@ -45,21 +44,20 @@ struct seeker {
     bool stop;
 };
 
-enum di_err seeker_new(struct peer_env *env, const struct seeker_parts *parts, struct seeker **out)
+enum di_err seeker_new(struct queries *with, struct seeker **out)
 {
     struct seeker *s = calloc(1, sizeof(*s));
     if (s == NULL)
         return DI_NOMEM;
     enum di_err err = net_waker_new(&s->interrupt);
     if (err == DI_OK)
-        err = polls_new(env, parts->neighbours, parts->queries, &s->polls);
+        err = polls_new(with, &s->polls);
     if (err != DI_OK) {
         net_waker_free(s->interrupt);
         free(s);
         return err;
     }
-    s->env = env;
-    s->with = *parts;
+    s->with = with;
     lock_init(&s->lock);
     cond_init(&s->changed);
     *out = s;
@@ -119,7 +117,7 @@ void seeker_on_stuck(struct seeker *s)
 {
     lock_acquire(&s->lock);
     /* A round that is running may bring what is missing: its end shows. */
-    if (!s->in_round && downloads_are_stuck(s->with.downloads))
+    if (!s->in_round && downloads_are_stuck(s->with->downloads))
         look_locked(s);
     else
         cond_broadcast(&s->changed);
@@ -147,7 +145,7 @@ void seeker_watch(struct seeker *s, bool on)
 void seeker_sync(struct seeker *s, bool on)
 {
     lock_acquire(&s->lock);
-    downloads_want_all(s->with.downloads, on);
+    downloads_want_all(s->with->downloads, on);
     s->ending = !on;
     if (on)
         look_locked(s);
@@ -158,9 +156,9 @@ void seeker_sync(struct seeker *s, bool on)
 
 static bool is_idle_locked(const struct seeker *s)
 {
-    bool ending = s->ending && downloads_pending(s->with.downloads) > 0;
-    bool busy = s->needed > 0 || downloads_wants_all(s->with.downloads) || ending || s->watched;
-    return !busy || stop_is_requested(&s->env->stop);
+    bool ending = s->ending && downloads_pending(s->with->downloads) > 0;
+    bool busy = s->needed > 0 || downloads_wants_all(s->with->downloads) || ending || s->watched;
+    return !busy || stop_is_requested(&s->with->env->stop);
 }
 
 static void pass_time(struct seeker *s, int64_t until_us)
@@ -200,9 +198,10 @@ static void poll_all(struct seeker *s, struct rounds *r, int64_t *rounds_end_us)
         .waker = s->interrupt,
     };
     polls_keep(s->polls, wait_s);
-    if (neighbours_is_sample(s->with.neighbours))
+    if (neighbours_is_sample(s->with->neighbours))
         pass_time(s, until_us); /* the RS does not tell changes of a sample */
-    else if (neighbours_refresh(s->with.neighbours, &patience, false, &changed) == DI_OK && changed)
+    else if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_OK &&
+             changed)
         look_at_new_list(s, rounds_end_us);
     if (changed)
         rounds_on_new_list(r);
@@ -212,7 +211,7 @@ static void poll_all(struct seeker *s, struct rounds *r, int64_t *rounds_end_us)
 /* Are few documents wanted, and no others awaited? */
 static bool wants_few_locked(const struct seeker *s)
 {
-    struct downloads *d = s->with.downloads;
+    struct downloads *d = s->with->downloads;
     return !s->round_due && !s->watched && !downloads_wants_all(d) && !downloads_outlook(d).grows &&
            downloads_pending(d) <= FEW;
 }
@@ -220,13 +219,13 @@ static bool wants_few_locked(const struct seeker *s)
 /* Does one of these lack a holder? Then the next round asks for it. */
 static bool lacks_few_locked(const struct seeker *s)
 {
-    return wants_few_locked(s) && downloads_lack_holders(s->with.downloads);
+    return wants_few_locked(s) && downloads_lack_holders(s->with->downloads);
 }
 
 /* Waits while documents come. Leaves the lock meanwhile. */
 static void look_on_locked(struct seeker *s, struct rounds *r, int64_t *helpers_us)
 {
-    int64_t now_us = clock_mono_us(), begun_us = downloads_last_plan(s->with.downloads).last_us;
+    int64_t now_us = clock_mono_us(), begun_us = downloads_last_plan(s->with->downloads).last_us;
     lock_assert_held(&s->lock);
     *helpers_us = *helpers_us > begun_us ? *helpers_us : begun_us;
     if (now_us < *helpers_us + HELPERS_EVERY_US) {
@@ -256,8 +255,7 @@ static void rest_locked(struct seeker *s)
 static void run(void *arg)
 {
     struct seeker *s = arg;
-    struct rounds r = {
-        .env = s->env, .with = &s->with, .polls = s->polls, .pause_us = ROUND_EVERY_US};
+    struct rounds r = {.with = s->with, .polls = s->polls, .pause_us = ROUND_EVERY_US};
     int64_t last_us = 0;       /* when the last round began */
     int64_t rounds_end_us = 0; /* see look_at_new_list */
     int64_t helpers_us = 0;    /* when more holders were last looked for */
@@ -269,7 +267,7 @@ static void run(void *arg)
             rest_locked(s);
             last_us = clock_mono_us(); /* the call that ends the rest has just asked all */
             polled = false;
-        } else if (wants_few_locked(s) && downloads_are_coming(s->with.downloads, FEW)) {
+        } else if (wants_few_locked(s) && downloads_are_coming(s->with->downloads, FEW)) {
             look_on_locked(s, &r, &helpers_us);
         } else if (s->round_due || clock_mono_us() >= due_us) {
             s->round_due = false;
@@ -280,7 +278,7 @@ static void run(void *arg)
             bool again = rounds_run(&r);
             lock_acquire(&s->lock);
             s->in_round = false;
-            s->round_due = s->round_due || again || downloads_are_stuck(s->with.downloads);
+            s->round_due = s->round_due || again || downloads_are_stuck(s->with->downloads);
         } else if (!lacks_few_locked(s) && s->pauses > 0) {
             lock_release(&s->lock);
             polls_end(s->polls);

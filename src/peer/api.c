@@ -243,10 +243,10 @@ static enum di_err ask_everyone(struct peer *p, const struct patience *patience)
 {
     struct patience brief = *patience;
     brief.first_us = clock_mono_us() + PEER_PROMPT_US;
-    enum di_err err = query_all(p->queries, RFC_SCOPE_ALL, SIZE_MAX, true, &brief);
+    enum di_err err = query_all(&p->queries, RFC_SCOPE_ALL, SIZE_MAX, true, &brief);
     if (err == DI_CANCELLED || !neighbours_any_failed(p->neighbours))
         return err;
-    enum di_err late = query_failed(p->queries, RFC_SCOPE_ALL, patience);
+    enum di_err late = query_failed(&p->queries, RFC_SCOPE_ALL, patience);
     return err == DI_OK && late != DI_CANCELLED ? DI_OK : late;
 }
 
@@ -260,7 +260,7 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
         neighbours_add_named(p->neighbours, from);
         seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
         do {
-            err = query_one(p->queries, from, RFC_SCOPE_ALL, &patience, NULL, &changed);
+            err = query_one(&p->queries, from, RFC_SCOPE_ALL, &patience, NULL, &changed);
         } while (err == DI_IN_USE && clock_mono_us() < patience.deadline_us &&
                  stop_sleep(&p->env.stop, clock_mono_us() + IN_USE_US) == DI_OK);
         seeker_pause_polls(p->seeker, false);

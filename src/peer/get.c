@@ -71,13 +71,13 @@ static enum di_err ask_some(struct asking *a, bool again)
     const struct addr *only = a->what->has_from ? &a->what->from : NULL;
     bool changed = false;
     if (a->few.count > 0)
-        return query_documents(p->queries, only, a->few.n, a->few.count, ASKED_FIRST, a->start_us);
+        return query_documents(&p->queries, only, a->few.n, a->few.count, ASKED_FIRST, a->start_us);
     if (only != NULL)
-        return query_one(p->queries, only, RFC_SCOPE_OWN, &patience, NULL, &changed);
+        return query_one(&p->queries, only, RFC_SCOPE_OWN, &patience, NULL, &changed);
     if (again)
-        return query_failed(p->queries, RFC_SCOPE_OWN, &patience);
+        return query_failed(&p->queries, RFC_SCOPE_OWN, &patience);
     patience.first_us = clock_mono_us() + PEER_PROMPT_US;
-    return query_all(p->queries, RFC_SCOPE_OWN, ASKED_FIRST, true, &patience);
+    return query_all(&p->queries, RFC_SCOPE_OWN, ASKED_FIRST, true, &patience);
 }
 
 /* Are there neighbours that were not asked, and may they be needed? */

@@ -34,7 +34,7 @@ struct peer {
     struct waits *waits;
     struct downloads *downloads;
     struct neighbours *neighbours;
-    struct queries *queries;
+    struct queries queries;
     struct seeker *seeker;
 
     _Atomic(unsigned) library_told; /* see tell_library */

@@ -166,16 +166,12 @@ static enum di_err make_discovering(struct peer *p)
     const struct neighbours_parts known = {
         .catalog = p->catalog, .downloads = p->downloads, .registrar = p->registrar, .rs = p->rs};
     enum di_err err = neighbours_new(&p->env, &known, &p->neighbours);
-    if (err == DI_OK)
-        err = queries_new(&p->env, p->catalog, p->downloads, p->neighbours, &p->queries);
-    const struct seeker_parts parts = {.catalog = p->catalog,
-                                       .downloads = p->downloads,
-                                       .neighbours = p->neighbours,
-                                       .queries = p->queries,
-                                       .rs = p->rs};
-    if (err == DI_OK)
-        err = seeker_new(&p->env, &parts, &p->seeker);
-    return err;
+    p->queries.env = &p->env;
+    p->queries.catalog = p->catalog;
+    p->queries.downloads = p->downloads;
+    p->queries.neighbours = p->neighbours;
+    p->queries.rs = p->rs;
+    return err == DI_OK ? seeker_new(&p->queries, &p->seeker) : err;
 }
 
 static enum di_err make_parts(struct peer *p)
@@ -216,6 +212,7 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     snprintf(why, 256, "%s", di_err_text(DI_NOMEM));
     if (p == NULL)
         return DI_NOMEM;
+    lock_init(&p->queries.decoding);
     enum di_err err = env_init(&p->env, cfg);
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
@@ -282,7 +279,7 @@ void peer_stop(struct peer *p)
     if (p->env.library != NULL)
         library_close(p->env.library);
     seeker_free(p->seeker);
-    queries_free(p->queries);
+    lock_fini(&p->queries.decoding);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

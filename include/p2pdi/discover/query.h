@@ -5,6 +5,7 @@
 #ifndef P2PDI_DISCOVER_QUERY_H
 #define P2PDI_DISCOVER_QUERY_H
 
+#include "p2pdi/base/thread.h"
 #include "p2pdi/client/client.h"
 #include "p2pdi/client/env.h"
 #include "p2pdi/index/rfc_index.h"
@@ -12,14 +13,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct catalog;
-struct downloads;
-struct neighbours;
-struct queries;
-
-enum di_err queries_new(struct peer_env *env, struct catalog *catalog, struct downloads *downloads,
-                        struct neighbours *neighbours, struct queries **out) DI_MUST_CHECK;
-void queries_free(struct queries *q);
+/* What the search for holders works with. The peer sets it up. */
+struct queries {
+    struct peer_env *env;
+    struct catalog *catalog;
+    struct downloads *downloads;
+    struct neighbours *neighbours;
+    struct rs_client *rs;
+    /*
+     * Held while a long table is decoded and merged: a few bytes may become one, so there is one at
+     * a time. Taken before all other locks.
+     */
+    struct lock decoding;
+};
 
 /*
  * Asks one peer for its own documents or for all that it knows. The table of neighbours also keeps

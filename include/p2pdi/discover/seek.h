@@ -5,28 +5,14 @@
 #ifndef P2PDI_DISCOVER_SEEK_H
 #define P2PDI_DISCOVER_SEEK_H
 
-#include "p2pdi/client/env.h"
+#include "p2pdi/discover/query.h"
 
 #include <stdbool.h>
 
-struct catalog;
-struct downloads;
-struct neighbours;
-struct queries;
-struct rs_client;
 struct seeker;
 
-/* The modules that it works with; they outlive it. */
-struct seeker_parts {
-    struct catalog *catalog;
-    struct downloads *downloads;
-    struct neighbours *neighbours;
-    struct queries *queries;
-    struct rs_client *rs;
-};
-
-enum di_err seeker_new(struct peer_env *env, const struct seeker_parts *parts, struct seeker **out)
-    DI_MUST_CHECK;
+/* with outlives the seeker. */
+enum di_err seeker_new(struct queries *with, struct seeker **out) DI_MUST_CHECK;
 enum di_err seeker_start(struct seeker *s) DI_MUST_CHECK;
 void seeker_stop(struct seeker *s);
 void seeker_free(struct seeker *s);
