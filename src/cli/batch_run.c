@@ -173,8 +173,7 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
 static void run_cancel(struct batch_session *s, const struct batch_command *c)
 {
     static const struct rfc_range everything = {1, UINT32_MAX};
-    size_t count =
-        peer_drop_ranges(s->peer, c->all ? &everything : c->ranges, c->all ? 1 : c->count);
+    size_t count = peer_drop(s->peer, c->all ? &everything : c->ranges, c->all ? 1 : c->count);
 
     if (count == 0)
         events_say(s->events, "nothing to cancel: %s",

@@ -140,7 +140,7 @@ static void on_command(void *ctx, const char *text)
 
 static size_t on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
-    return peer_drop_ranges(((struct screen *)ctx)->peer, ranges, count);
+    return peer_drop(((struct screen *)ctx)->peer, ranges, count);
 }
 
 static void on_choose(void *ctx, uint32_t peer)

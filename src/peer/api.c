@@ -313,7 +313,7 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len)
     return err;
 }
 
-size_t peer_drop_ranges(struct peer *p, const struct rfc_range *ranges, size_t range_count)
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
 {
     struct numbers wanted = {0}, each = {0}; /* two calls may want the same document */
     bool all = false;

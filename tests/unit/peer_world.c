@@ -219,6 +219,11 @@ static size_t count_locked(struct node *n, enum peer_event_kind kind, uint32_t r
     return count;
 }
 
+size_t node_drop(struct node *n, uint32_t first, uint32_t last)
+{
+    return peer_drop(n->peer, &(struct rfc_range){first, last}, 1);
+}
+
 size_t node_seen(struct node *n, enum peer_event_kind kind, uint32_t rfc, struct seen *last)
 {
     lock_acquire(&n->lock);

@@ -71,6 +71,8 @@ uint64_t node_cookie(struct node *n);
 /* Downloads a document, or all that it lacks. from: only from that holder; may be NULL. */
 struct peer_result node_get(struct node *n, uint32_t rfc, const struct addr *from);
 struct peer_result node_get_all(struct node *n);
+/* Cancels the downloads of these documents. Returns how many were wanted. */
+size_t node_drop(struct node *n, uint32_t first, uint32_t last);
 /* Counts the events of that kind about that document (0: any). *last is the last one; last may be NULL. */
 size_t node_seen(struct node *n, enum peer_event_kind kind, uint32_t rfc, struct seen *last);
 /* Waits until there are so many. */

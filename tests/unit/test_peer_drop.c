@@ -80,7 +80,7 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
 
     int64_t dropped_us = clock_mono_us();
 
-    assert_int_equal(peer_drop(n.peer, 500, 500), 1);
+    assert_int_equal(node_drop(&n, 500, 500), 1);
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
     assert_int_equal(g.result.done + g.result.failed, 0);
@@ -110,7 +110,7 @@ TEST_WITH(sync_does_not_want_a_cancelled_document, world_setup, world_teardown)
     node_start(&n, &world);
     assert_int_equal(peer_sync(n.peer), DI_OK);
     wait_for_bytes(&n, SIZE / 4);
-    assert_int_equal(peer_drop(n.peer, 500, 500), 1);
+    assert_int_equal(node_drop(&n, 500, 500), 1);
     a.bytes = SIZE;
 
     /* It still wants new documents. When this one is here, sync has had the time to ask for all. */
@@ -150,7 +150,7 @@ TEST_WITH(other_requests_on_the_connection_of_a_cancelled_one_succeed, world_set
 
     for (uint32_t rfc = all.first; rfc <= all.last; rfc += 2) {
         if (node_seen(&n, PEER_EV_DONE, rfc, NULL) == 0) {
-            dropped += peer_drop(n.peer, rfc, rfc);
+            dropped += node_drop(&n, rfc, rfc);
         }
     }
     thread_join(&thread);
@@ -177,11 +177,11 @@ TEST_WITH(all_downloads_can_be_cancelled_at_once, world_setup, world_teardown)
     fake_start(&a, &world, FAKE_STALLS, 500, 5, SIZE);
     a.bytes = SIZE / 4;
     node_start(&n, &world);
-    assert_int_equal(peer_drop(n.peer, 1, UINT32_MAX), 0);
+    assert_int_equal(node_drop(&n, 1, UINT32_MAX), 0);
     assert_int_equal(thread_start(&thread, "get", get, &g), DI_OK);
     wait_for_bytes(&n, SIZE / 4);
-    assert_int_equal(peer_drop(n.peer, 501, UINT32_MAX), 0);
-    assert_int_equal(peer_drop(n.peer, 1, UINT32_MAX), 1);
+    assert_int_equal(node_drop(&n, 501, UINT32_MAX), 0);
+    assert_int_equal(node_drop(&n, 1, UINT32_MAX), 1);
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
     assert_true(g.result.cancelled);
@@ -210,12 +210,12 @@ TEST_WITH(thousands_are_cancelled_by_one_call, world_setup, world_teardown)
     assert_int_equal(thread_start(&thread, "get", get, &g), DI_OK);
     for (; status.pending < 4000; (void)poll(NULL, 0, 5))
         peer_status(n.peer, &status);
-    assert_int_equal(peer_drop_ranges(n.peer, dropped, 2000), 2000);
+    assert_int_equal(peer_drop(n.peer, dropped, 2000), 2000);
     peer_status(n.peer, &status);
     assert_int_equal(status.pending, 2000);
     assert_int_equal(node_seen(&n, PEER_EV_DROPPED, 0, &last), 2000);
     assert_int_equal(last.ev.count, 2000); /* so that a screen can tell them from a single one */
-    assert_int_equal(peer_drop(n.peer, 1, UINT32_MAX), 2000);
+    assert_int_equal(node_drop(&n, 1, UINT32_MAX), 2000);
     thread_join(&thread);
     assert_int_equal(g.result.failed, 0);
     a.keeps_index = false;

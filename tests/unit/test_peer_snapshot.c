@@ -233,7 +233,7 @@ SHOWN_TEST(a_slow_download_is_seen_growing_and_can_be_dropped)
     UNTIL((first = bytes_come()) > 0);
     UNTIL(bytes_come() > first);
     UNTIL(look()->peer.down.count > 0);
-    assert_in_range(peer_drop(node.peer, 8601, 8603), 1, 3);
+    assert_in_range(node_drop(&node, 8601, 8603), 1, 3);
     thread_join(&getter);
     assert_int_equal(got, DI_OK);
     assert_int_equal(result.done, 0);
@@ -292,7 +292,7 @@ SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
     uint64_t left = s->left_bytes;
     UNTIL(look()->peer.left_bytes < left && shown->content.peer.down_bps > 0);
     assert_in_range(shown->content.peer.down_bps, 50000, 400000);
-    assert_in_range(peer_drop(node.peer, 1, 9999), 1, 63);
+    assert_in_range(node_drop(&node, 1, 9999), 1, 63);
     thread_join(&getter);
     UNTIL(transfer_row(8760) == NULL);
     assert_int_equal(look()->peer.left_bytes, 0);
@@ -314,7 +314,7 @@ SHOWN_TEST(a_screen_that_is_opened_late_shows_the_downloads_under_way)
     const struct snap_transfer *t = rows_at(&shown->content.transfers, 0);
     assert_true(t->start_us > 0 && t->start_us < clock_mono_us());
     assert_true(addr_equal(&t->addr, peer_addr(holder.peer)));
-    assert_in_range(peer_drop(node.peer, 1, 9999), 1, 3);
+    assert_in_range(node_drop(&node, 1, 9999), 1, 3);
     thread_join(&getter);
     peer_view_free(late);
 }
@@ -336,7 +336,7 @@ SHOWN_TEST(a_peer_sees_who_takes_its_documents)
     assert_in_range(u->rfc, 8601, 8603);
     assert_in_range(u->bps, 50000, 400000);
     assert_non_null(strstr(shared_text_str(u->title), "Document 860"));
-    assert_in_range(peer_drop(node.peer, 1, 9999), 1, 3);
+    assert_in_range(node_drop(&node, 1, 9999), 1, 3);
     thread_join(&getter);
     node_stop(&node);
     node_stop(&holder);

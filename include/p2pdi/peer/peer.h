@@ -146,12 +146,7 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
  * Cancels the downloads of the documents in all ranges. peer_sync does not want them again, and
  * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted.
  */
-size_t peer_drop_ranges(struct peer *p, const struct rfc_range *ranges, size_t count);
-/* The same for one range. */
-static inline size_t peer_drop(struct peer *p, uint32_t first, uint32_t last)
-{
-    return peer_drop_ranges(p, &(struct rfc_range){first, last}, 1);
-}
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */
 
