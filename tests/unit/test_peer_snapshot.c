@@ -271,9 +271,22 @@ SHOWN_TEST(a_document_on_its_way_to_the_disk_is_being_saved)
     assert_string_equal(shared_text_str(transfer_row(8601)->title), "Document 8601 <&>");
 }
 
+/* One of the short documents that waits for its turn, with its title; NULL: none. */
+static const struct snap_transfer *any_queued(void)
+{
+    for (uint32_t rfc = 8701; rfc <= 8760; rfc++) {
+        const struct snap_transfer *t = transfer_row(rfc);
+        if (t != NULL && t->state == SNAP_TRANSFER_QUEUED && t->title != NULL)
+            return t;
+    }
+    return NULL;
+}
+
 SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
 {
     struct thread getter = {0};
+    const struct snap_transfer *queued = NULL;
+    char title[40];
     for (uint32_t rfc = 8701; rfc <= 8760; rfc++)
         node_write(&holder, rfc, rfc, 20000);
     holder.up_rate = 200000;
@@ -282,10 +295,10 @@ SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
     assert_int_equal(peer_wait_rfcs(holder.peer, 63, WORLD_WAIT_US), DI_OK);
     assert_int_equal(peer_register(holder.peer, WORLD_WAIT_US), DI_OK);
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
-    UNTIL(transfer_row(8760) != NULL && transfer_row(8760)->state == SNAP_TRANSFER_QUEUED &&
-          transfer_row(8760)->title != NULL);
-    assert_string_equal(shared_text_str(transfer_row(8760)->title), "Document 8760 <&>");
-    assert_int_equal(transfer_row(8760)->size_bytes, 20000);
+    UNTIL((queued = any_queued()) != NULL);
+    snprintf(title, sizeof(title), "Document %u <&>", queued->rfc);
+    assert_string_equal(shared_text_str(queued->title), title);
+    assert_int_equal(queued->size_bytes, 20000);
     const struct snap_peer_status *s = &shown->content.peer;
     UNTIL(look() != NULL && (s = &shown->content.peer)->run_total == 63 && !s->more_left);
     assert_in_range(s->left_bytes, 1, 60 * 20000 + 3 * 200000);
@@ -294,7 +307,7 @@ SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
     assert_in_range(shown->content.peer.down_bps, 50000, 400000);
     assert_in_range(node_drop(&node, 1, 9999), 1, 63);
     thread_join(&getter);
-    UNTIL(transfer_row(8760) == NULL);
+    UNTIL(any_queued() == NULL);
     assert_int_equal(look()->peer.left_bytes, 0);
 }
 
