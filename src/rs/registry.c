@@ -49,10 +49,10 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
         snprintf(why, 256, "the name of the state directory is too long");
         return DI_INVALID;
     }
-    enum di_err err = record_store_open_sqlite(path, &g->store, why);
+    enum di_err err = record_store_open(path, &g->store, why);
     if (err != DI_OK)
         return err;
-    err = g->store->ops->load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
+    err = record_store_load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
     if (err != DI_OK)
         snprintf(why, 256, "the records could not be read: %s", di_err_text(err));
     else if (restoring.left_out > 0)
@@ -107,7 +107,7 @@ void registry_close(struct registry *g)
         lock_acquire(&g->lock);
         (void)registry_tick_locked(g); /* the clock may have been corrected since the last one */
         lock_release(&g->lock);
-        g->store->ops->close(g->store);
+        record_store_close(g->store);
     }
     tethers_free(&g->tethers);
     leave(g);
@@ -123,9 +123,9 @@ struct storing {
 static bool store_expiry(void *arg, const struct peer_record *r)
 {
     const struct storing *to = arg;
-    const struct record_store_ops *ops = to->g->store->ops;
     /* What fails is stored with the peer's next renewal. */
-    return ops->renew(to->g->store, &r->cookie, to->wall_s + r->ttl_s - PEER_TTL_S) == DI_OK;
+    return record_store_renew(to->g->store, &r->cookie, to->wall_s + r->ttl_s - PEER_TTL_S) ==
+           DI_OK;
 }
 
 /*
@@ -317,7 +317,7 @@ enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, 
                                  void *arg)
 {
     lock_assert_held(&g->lock);
-    return g->store->ops->put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), durable, arg);
+    return record_store_put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), durable, arg);
 }
 
 /* A host that has IPv4 and IPv6 may use one for this message and the other for the next. */
@@ -363,7 +363,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (err == DI_OK && g->changed != NULL)
         g->changed(g->changed_arg, r);
     bool written =
-        err != DI_OK || !r->active || g->store->ops->renew(g->store, &cookie, t.wall_s) == DI_OK;
+        err != DI_OK || !r->active || record_store_renew(g->store, &cookie, t.wall_s) == DI_OK;
     lock_release(&g->lock);
     if (!written)
         log_write(LOG_WARN, "rs: the store is behind: a renewal was not written");

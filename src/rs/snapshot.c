@@ -236,8 +236,7 @@ struct snapshot *rs_snapshot(struct rs *rs)
         fill(rs->registry, v);
     lock_release(&rs->registry->lock);
 
-    struct record_store *store = rs->registry->store;
-    uint64_t store_bytes = store->ops->size_bytes != NULL ? store->ops->size_bytes(store) : 0;
+    uint64_t store_bytes = record_store_size_bytes(rs->registry->store);
     lock_acquire(&v->lock);
     status_locked(rs, v, store_bytes);
     struct snapshot *s = snap_board_snapshot(&v->board);

@@ -50,8 +50,7 @@ struct batch {
     struct waiting_renewal *renewals;
 };
 
-struct sqlite_store {
-    struct record_store base; /* first: what callers hold */
+struct record_store {
     char *path;
     char *wal_path;
     struct thread thread;
@@ -73,14 +72,9 @@ struct sqlite_store {
     bool closing;
 };
 
-static struct sqlite_store *store_of(struct record_store *s)
-{
-    return (struct sqlite_store *)s;
-}
-
 /* ---- callers -------------------------------------------------------------------------------- */
 
-static void drop_renewal_locked(struct sqlite_store *s, const struct sha256 *cookie)
+static void drop_renewal_locked(struct record_store *s, const struct sha256 *cookie)
 {
     struct waiting_renewal *w = NULL;
     HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
@@ -98,10 +92,10 @@ static void free_puts(struct record_row *puts)
 }
 
 /* Records that are queued together are in the same batch, and so in the same transaction. */
-static enum di_err put(struct record_store *base, const struct stored_record *records, size_t count,
-                       int64_t wall_s, void (*durable)(void *arg, enum di_err err), void *arg)
+enum di_err record_store_put(struct record_store *s, const struct stored_record *records,
+                             size_t count, int64_t wall_s,
+                             void (*durable)(void *arg, enum di_err err), void *arg)
 {
-    struct sqlite_store *s = store_of(base);
     struct record_row *puts = NULL;
     assert(count > 0);
     for (size_t i = 0; i < count; i++) {
@@ -131,9 +125,8 @@ static enum di_err put(struct record_store *base, const struct stored_record *re
     return full ? DI_LIMIT : DI_OK;
 }
 
-static enum di_err renew(struct record_store *base, const struct sha256 *cookie, int64_t wall_s)
+enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
 {
-    struct sqlite_store *s = store_of(base);
     struct waiting_renewal *w = NULL;
     lock_acquire(&s->lock);
     HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
@@ -160,9 +153,8 @@ static uint64_t file_size(const char *path)
     return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-static uint64_t size_bytes(struct record_store *base)
+uint64_t record_store_size_bytes(struct record_store *s)
 {
-    struct sqlite_store *s = store_of(base);
     return file_size(s->path) + file_size(s->wal_path);
 }
 
@@ -172,7 +164,7 @@ static uint64_t size_bytes(struct record_store *base)
  * Waits for puts, for renewals that are due, or for the end, and takes them. False: closing, and
  * nothing is left.
  */
-static bool take_batch(struct sqlite_store *s, struct batch *out)
+static bool take_batch(struct record_store *s, struct batch *out)
 {
     lock_acquire(&s->lock);
     while (s->puts == NULL && !s->closing) {
@@ -192,14 +184,14 @@ static bool take_batch(struct sqlite_store *s, struct batch *out)
     return more;
 }
 
-static enum di_err write_renewal(struct sqlite_store *s, const struct waiting_renewal *w)
+static enum di_err write_renewal(struct record_store *s, const struct waiting_renewal *w)
 {
     (void)sqlite3_bind_blob(s->renew, 1, &w->cookie, sizeof w->cookie, SQLITE_STATIC);
     (void)sqlite3_bind_int64(s->renew, 2, w->expires_s);
     return sqlite_step(s->renew);
 }
 
-static enum di_err write_batch(struct sqlite_store *s, const struct batch *b)
+static enum di_err write_batch(struct record_store *s, const struct batch *b)
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
     for (const struct record_row *row = b->puts; row != NULL && err == DI_OK; row = row->next)
@@ -225,7 +217,7 @@ static void finish_batch(struct batch *b, enum di_err err)
 }
 
 /* Logs the first failure, and the first success after it. */
-static void report(struct sqlite_store *s, enum di_err err)
+static void report(struct record_store *s, enum di_err err)
 {
     if (err != DI_OK && !s->failing)
         log_write(LOG_ERROR, "records cannot be written to %s: %s (%s); trying on", s->path,
@@ -237,7 +229,7 @@ static void report(struct sqlite_store *s, enum di_err err)
 
 static void run(void *arg)
 {
-    struct sqlite_store *s = arg;
+    struct record_store *s = arg;
     struct batch b;
     while (take_batch(s, &b)) {
         if (b.puts == NULL && b.renewals == NULL)
@@ -282,7 +274,7 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
  * Corrects and deletes records on the disk, too. Else each start would grant a whole TTL again, and
  * read records that nobody needs.
  */
-static enum di_err tidy(struct sqlite_store *s, int64_t wall_s, size_t keep_max)
+static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
     enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
     int before = sqlite3_total_changes(s->db);
@@ -296,7 +288,7 @@ static enum di_err tidy(struct sqlite_store *s, int64_t wall_s, size_t keep_max)
     return err;
 }
 
-static enum di_err read_all(struct sqlite_store *s, int64_t wall_s,
+static enum di_err read_all(struct record_store *s, int64_t wall_s,
                             enum di_err (*visit)(void *arg, const struct stored_record *r),
                             void *arg)
 {
@@ -316,10 +308,10 @@ static enum di_err read_all(struct sqlite_store *s, int64_t wall_s,
     return err;
 }
 
-static enum di_err load(struct record_store *base, int64_t wall_s, size_t keep_max,
-                        enum di_err (*visit)(void *arg, const struct stored_record *r), void *arg)
+enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t keep_max,
+                              enum di_err (*visit)(void *arg, const struct stored_record *r),
+                              void *arg)
 {
-    struct sqlite_store *s = store_of(base);
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
     if (err == DI_OK)
         err = tidy(s, wall_s, keep_max);
@@ -334,7 +326,7 @@ static enum di_err load(struct record_store *base, int64_t wall_s, size_t keep_m
     return err;
 }
 
-static void store_free(struct sqlite_store *s)
+static void store_free(struct record_store *s)
 {
     (void)sqlite3_finalize(s->put);
     (void)sqlite3_finalize(s->forget);
@@ -347,9 +339,8 @@ static void store_free(struct sqlite_store *s)
     free(s);
 }
 
-static void close_store(struct record_store *base)
+void record_store_close(struct record_store *s)
 {
-    struct sqlite_store *s = store_of(base);
     lock_acquire(&s->lock);
     s->closing = true;
     cond_signal(&s->work);
@@ -358,7 +349,7 @@ static void close_store(struct record_store *base)
     store_free(s);
 }
 
-static enum di_err open_db(struct sqlite_store *s)
+static enum di_err open_db(struct record_store *s)
 {
     int good = 1;
     enum di_err err = sqlite_open_checked(s->path, &schema, &s->db);
@@ -379,16 +370,13 @@ static enum di_err open_db(struct sqlite_store *s)
     return err;
 }
 
-enum di_err record_store_open_sqlite(const char *path, struct record_store **out, char why[256])
+enum di_err record_store_open(const char *path, struct record_store **out, char why[256])
 {
-    static const struct record_store_ops ops = {
-        .load = load, .put = put, .renew = renew, .size_bytes = size_bytes, .close = close_store};
-    struct sqlite_store *s = calloc(1, sizeof *s);
+    struct record_store *s = calloc(1, sizeof *s);
     if (s == NULL) {
         (void)snprintf(why, 256, "out of memory");
         return DI_NOMEM;
     }
-    s->base.ops = &ops;
     lock_init(&s->lock);
     cond_init(&s->work);
     s->path = strdup(path);
@@ -406,6 +394,6 @@ enum di_err record_store_open_sqlite(const char *path, struct record_store **out
         store_free(s);
         return err;
     }
-    *out = &s->base;
+    *out = s;
     return DI_OK;
 }

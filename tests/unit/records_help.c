@@ -24,7 +24,7 @@ struct record_store *records_open(void)
 {
     struct record_store *s = NULL;
     char why[256] = "";
-    enum di_err err = record_store_open_sqlite(records_path, &s, why);
+    enum di_err err = record_store_open(records_path, &s, why);
     if (err != DI_OK)
         fail_msg("open: %s", why);
     return s;
@@ -52,7 +52,7 @@ enum di_err records_put_all(struct record_store *s, const struct stored_record *
 {
     struct help_waiter w;
     help_waiter_init(&w);
-    enum di_err err = s->ops->put(s, r, count, NOW_S, help_on_done, &w);
+    enum di_err err = record_store_put(s, r, count, NOW_S, help_on_done, &w);
     return err != DI_OK ? err : help_wait_done(&w);
 }
 
@@ -82,8 +82,8 @@ void records_load_most(int64_t wall_s, size_t keep_max, struct records_loaded *l
 {
     struct record_store *s = records_open();
     *l = (struct records_loaded){0};
-    assert_int_equal(s->ops->load(s, wall_s, keep_max, records_on_loaded, l), DI_OK);
-    s->ops->close(s);
+    assert_int_equal(record_store_load(s, wall_s, keep_max, records_on_loaded, l), DI_OK);
+    record_store_close(s);
 }
 
 void records_keep_one(uint32_t peer)
@@ -92,5 +92,5 @@ void records_keep_one(uint32_t peer)
     struct record_store *s = records_open();
     records_make(&r, peer);
     assert_int_equal(records_put(s, &r), DI_OK);
-    s->ops->close(s);
+    record_store_close(s);
 }

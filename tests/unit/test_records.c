@@ -20,8 +20,8 @@ TEST_WITH(a_record_comes_back_as_it_was_put, records_make_dir, NULL)
     struct record_store *s = records_open();
     records_make(&r, 7);
     assert_int_equal(records_put(s, &r), DI_OK);
-    assert_true(s->ops->size_bytes(s) > 0);
-    s->ops->close(s);
+    assert_true(record_store_size_bytes(s) > 0);
+    record_store_close(s);
 
     records_load_at(NOW_S + 200, &l);
     assert_int_equal(l.count, 1);
@@ -78,11 +78,11 @@ TEST_WITH(only_active_records_can_be_renewed, records_make_dir, NULL)
     b.record.ttl_s = 0;
     assert_int_equal(records_put(s, &a), DI_OK);
     assert_int_equal(records_put(s, &b), DI_OK);
-    assert_int_equal(s->ops->renew(s, &a.record.cookie, NOW_S + 50), DI_OK);
-    assert_int_equal(s->ops->renew(s, &a.record.cookie, NOW_S + 100), DI_OK);
-    assert_int_equal(s->ops->renew(s, &b.record.cookie, NOW_S + 100), DI_OK);
-    assert_int_equal(s->ops->renew(s, &unknown.record.cookie, NOW_S + 100), DI_OK);
-    s->ops->close(s);
+    assert_int_equal(record_store_renew(s, &a.record.cookie, NOW_S + 50), DI_OK);
+    assert_int_equal(record_store_renew(s, &a.record.cookie, NOW_S + 100), DI_OK);
+    assert_int_equal(record_store_renew(s, &b.record.cookie, NOW_S + 100), DI_OK);
+    assert_int_equal(record_store_renew(s, &unknown.record.cookie, NOW_S + 100), DI_OK);
+    record_store_close(s);
 
     records_load_at(NOW_S + 100, &l);
     assert_int_equal(l.count, 2);
@@ -113,12 +113,12 @@ TEST_WITH(a_renewal_is_written_within_about_a_second, records_make_dir, NULL)
     assert_int_equal(sqlite3_busy_timeout(db, 10000), SQLITE_OK);
     int64_t start_us = clock_mono_us();
     for (int i = 1; i <= 1000; i++) /* they change one row */
-        assert_int_equal(s->ops->renew(s, &r.record.cookie, NOW_S + i), DI_OK);
+        assert_int_equal(record_store_renew(s, &r.record.cookie, NOW_S + i), DI_OK);
     while (stored_expiry(db) != NOW_S + 1000 + PEER_TTL_S)
         if (clock_mono_us() - start_us > 30 * CLOCK_US_PER_S)
             fail_msg("not written after 30 s");
     sqlite3_close(db);
-    s->ops->close(s);
+    record_store_close(s);
 }
 
 TEST_WITH(a_put_replaces_an_earlier_renewal, records_make_dir, NULL)
@@ -128,10 +128,10 @@ TEST_WITH(a_put_replaces_an_earlier_renewal, records_make_dir, NULL)
     struct record_store *s = records_open();
     records_make(&r, 1);
     assert_int_equal(records_put(s, &r), DI_OK);
-    assert_int_equal(s->ops->renew(s, &r.record.cookie, NOW_S + 500), DI_OK);
+    assert_int_equal(record_store_renew(s, &r.record.cookie, NOW_S + 500), DI_OK);
     r.record.ttl_s = 100; /* as of NOW_S */
-    assert_int_equal(s->ops->put(s, &r, 1, NOW_S, NULL, NULL), DI_OK);
-    s->ops->close(s);
+    assert_int_equal(record_store_put(s, &r, 1, NOW_S, NULL, NULL), DI_OK);
+    record_store_close(s);
     records_load_at(NOW_S, &l);
     assert_int_equal(l.record[0].record.ttl_s, 100);
     free(l.record);
@@ -156,7 +156,7 @@ TEST_WITH(records_put_together_are_stored_all_or_none, records_make_dir, NULL)
     for (int allowed = 0; allowed <= 1; allowed++) {
         struct record_store *s = records_open();
         assert_int_equal(records_put_all(s, r, 2) == DI_OK, allowed);
-        s->ops->close(s);
+        record_store_close(s);
         records_load_at(NOW_S, &l);
         assert_int_equal(l.count, 1 + allowed);
         assert_int_equal(l.record[0].record.ttl_s == 100, allowed);
@@ -175,11 +175,11 @@ TEST_WITH(a_record_is_deleted_together_with_other_changes, records_make_dir, NUL
         records_make(&r[i], i + 1);
     struct record_store *s = records_open();
     assert_int_equal(records_put_all(s, r, 2), DI_OK);
-    assert_int_equal(s->ops->renew(s, &r[1].record.cookie, NOW_S), DI_OK);
+    assert_int_equal(record_store_renew(s, &r[1].record.cookie, NOW_S), DI_OK);
     r[1].forgotten = true;
     assert_int_equal(records_put_all(s, r + 1, 2), DI_OK);
     assert_int_equal(records_put(s, &r[1]), DI_OK); /* a second time does no harm */
-    s->ops->close(s);
+    record_store_close(s);
     records_load_at(NOW_S, &l);
     assert_int_equal(l.count, 2);
     assert_int_equal(l.record[0].record.peer, 1);
@@ -195,8 +195,8 @@ static void keep_inactive(uint32_t peer, int64_t registered_s, int64_t left_s)
     r.record.active = false;
     r.record.ttl_s = 0;
     r.record.last_registered_s = registered_s;
-    assert_int_equal(s->ops->put(s, &r, 1, left_s, NULL, NULL), DI_OK);
-    s->ops->close(s);
+    assert_int_equal(record_store_put(s, &r, 1, left_s, NULL, NULL), DI_OK);
+    record_store_close(s);
 }
 
 static void assert_loaded(int64_t wall_s, size_t keep_max, const char *ids)
@@ -250,8 +250,8 @@ TEST_WITH(a_failed_load_changes_nothing, records_make_dir, NULL)
     keep_inactive(1, 0, 0);
     records_keep_one(2);
     struct record_store *s = records_open();
-    assert_int_equal(s->ops->load(s, NOW_S, 100, refuse, NULL), DI_NOMEM);
-    s->ops->close(s);
+    assert_int_equal(record_store_load(s, NOW_S, 100, refuse, NULL), DI_NOMEM);
+    record_store_close(s);
     assert_loaded(0, 100, " 1 2");
 }
 
@@ -260,7 +260,7 @@ TEST_WITH(only_the_digest_of_the_cookie_is_kept, records_make_dir, NULL)
     sqlite3 *db = NULL;
     sqlite3_stmt *stmt = NULL;
     struct record_store *s = records_open();
-    s->ops->close(s);
+    record_store_close(s);
     assert_int_equal(sqlite3_open_v2(records_path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_prepare_v2(db, "SELECT name FROM pragma_table_info('peer') ORDER BY 1",
                                         -1, &stmt, NULL),

@@ -18,14 +18,14 @@ static void assert_refused_and_mended(void)
     struct record_store *s = NULL;
     char why[256] = "";
     char aside[600];
-    assert_int_equal(record_store_open_sqlite(records_path, &s, why), DI_CORRUPT);
+    assert_int_equal(record_store_open(records_path, &s, why), DI_CORRUPT);
     const char *command = strstr(why, "cd '");
     assert_non_null(command);
     assert_int_equal(system(command), 0);
     (void)snprintf(aside, sizeof aside, "%s/damaged-records.db", records_dir);
     assert_int_equal(access(aside, F_OK), 0);
     s = records_open();
-    s->ops->close(s);
+    record_store_close(s);
 }
 
 static void run_sql(const char *sql)
@@ -62,9 +62,9 @@ TEST_WITH(a_damaged_file_is_refused_and_the_command_sets_it_aside, records_make_
         struct stored_record r;
         for (uint32_t peer = 1; peer <= 200; peer++) {
             records_make(&r, peer);
-            assert_int_equal(s->ops->put(s, &r, 1, NOW_S, NULL, NULL), DI_OK);
+            assert_int_equal(record_store_put(s, &r, 1, NOW_S, NULL, NULL), DI_OK);
         }
-        s->ops->close(s);
+        record_store_close(s);
         damage[i]();
         assert_refused_and_mended();
     }
@@ -76,7 +76,7 @@ TEST_WITH(an_unfinished_new_file_is_ignored, records_make_dir, NULL)
     help_write_text(records_dir, "records.db.new", "half");
     help_write_text(records_dir, "records.db.new-journal", "half");
     struct record_store *s = records_open();
-    s->ops->close(s);
+    record_store_close(s);
     assert_false(help_exists(records_dir, "records.db.new"));
 }
 
@@ -112,8 +112,8 @@ TEST_WITH(each_field_of_a_row_is_checked, records_make_dir, NULL)
         (void)snprintf(sql, sizeof sql, "UPDATE peer SET %s", damages[i]);
         run_sql(sql);
         struct record_store *s = records_open();
-        enum di_err err = s->ops->load(s, NOW_S, 100, records_on_loaded, &l);
-        s->ops->close(s);
+        enum di_err err = record_store_load(s, NOW_S, 100, records_on_loaded, &l);
+        record_store_close(s);
         if (err != DI_CORRUPT)
             fail_msg("%s: %s", damages[i], di_err_text(err));
         free(l.record);
