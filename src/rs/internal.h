@@ -91,8 +91,7 @@ struct registry {
     void *changed_arg;
     int64_t clock_ahead_s; /* the wall clock of the stored times is so far ahead of clock_mono_us */
     struct tethers tethers;
-    bool has_covered; /* registry_is_covered_locked was true for some record */
-    unsigned users;   /* the RS, and each probe that is under way: the last one frees */
+    bool has_covered;                /* registry_is_covered_locked was true for some record */
     struct stored_record unsaved[3]; /* what the last change is to store */
     size_t unsaved_count;
 };
@@ -129,11 +128,7 @@ enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out) DI
 enum di_err registry_register_locked(struct registry *g, struct peer_record *r, bool must_exist,
                                      uint32_t run) DI_MUST_CHECK;
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r) DI_MUST_CHECK;
-/*
- * Before probes_ask, and when it has an answer: keeps in the record whether others can connect to the
- * peer at that address.
- */
-void registry_on_probe(struct registry *g);
+/* Keeps in the record whether others can connect to the peer at that address. */
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable);
 /*

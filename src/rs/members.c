@@ -160,10 +160,8 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
         free(o);
         return err;
     }
-    if (is_probed) { /* meanwhile the record goes to the disk */
-        registry_on_probe(g);
+    if (is_probed) /* meanwhile the record goes to the disk */
         probes_ask(rs_of(q)->probes, &r->addr, trip_us, on_probed, o);
-    }
     if (stored != DI_OK)
         on_durable(o, stored);
     q->peer = r->peer;
@@ -256,7 +254,6 @@ static void look_again(struct rs *rs, const struct peer_record *r)
     if (p == NULL)
         return;
     *p = (struct probe){rs->registry, r->cookie, r->addr};
-    registry_on_probe(rs->registry);
     probes_ask(rs->probes, &p->at, -1, on_looked, p);
 }
 

@@ -73,7 +73,6 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
     if (g == NULL)
         return DI_NOMEM;
     g->stats = stats;
-    g->users = 1;
     g->clock_ahead_s = clock_wall_s() - clock_mono_us() / CLOCK_US_PER_S;
     lock_init(&g->lock);
     enum di_err err = peer_index_new(run, records_max, &g->index);
@@ -87,18 +86,6 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
     return DI_OK;
 }
 
-static void leave(struct registry *g)
-{
-    lock_acquire(&g->lock);
-    bool is_last = --g->users == 0;
-    lock_release(&g->lock);
-    if (!is_last)
-        return;
-    peer_index_free(g->index);
-    lock_fini(&g->lock);
-    free(g);
-}
-
 void registry_close(struct registry *g)
 {
     if (g == NULL)
@@ -110,7 +97,9 @@ void registry_close(struct registry *g)
         record_store_close(g->store);
     }
     tethers_free(&g->tethers);
-    leave(g);
+    peer_index_free(g->index);
+    lock_fini(&g->lock);
+    free(g);
 }
 
 /* ---- looking --------------------------------------------------------------------------------- */
@@ -274,13 +263,6 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
     return DI_OK;
 }
 
-void registry_on_probe(struct registry *g)
-{
-    lock_acquire(&g->lock);
-    g->users++;
-    lock_release(&g->lock);
-}
-
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable)
 {
@@ -292,7 +274,6 @@ void registry_on_probed(struct registry *g, const struct sha256 *cookie, const s
         peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK)
         g->changed(g->changed_arg, &r);
     lock_release(&g->lock);
-    leave(g);
 }
 
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)

@@ -103,8 +103,8 @@ void rs_stop(struct rs *rs)
         return;
     /* The store owes answers until it is closed. The stopped server ignores them. */
     service_stop(&rs->service, STOP_GRACE_US);
+    probes_free(rs->probes); /* they write their answers into the registry */
     registry_close(rs->registry);
-    probes_free(rs->probes);
     rs_view_free(rs);
     service_fini(&rs->service);
     lock_fini(&rs->tracer.lock);
