@@ -8,8 +8,6 @@
 /* Not <netinet/tcp.h>: its struct tcp_info ends before the rates. */
 #include <linux/tcp.h>
 #include <netinet/in.h>
-#include <stdlib.h>
-#include <string.h>
 
 /*
  * Traffic shapers let the first bytes after a pause pass at once. So a sample from the beginning
@@ -58,19 +56,6 @@ int64_t net_conn_round_trip_us(const struct net_conn *c)
     socklen_t len = sizeof(info);
 
     return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt : 0;
-}
-
-void net_conn_send(struct net_conn *c, const void *bytes, size_t len)
-{
-    char *copy = malloc(len);
-
-    if (copy != NULL)
-        memcpy(copy, bytes, len);
-    else
-        c->out.failed = true;
-    net_output_add(&c->out,
-                   &(struct net_piece){
-                       .bytes = copy, .len = copy == NULL ? 0 : len, .release = free, .arg = copy});
 }
 
 void net_conn_send_buf(struct net_conn *c, struct buf *b)

@@ -1,6 +1,8 @@
 /* The service and client of line_service.h. serve() runs in workers, the rest in the test. */
 #include "line_service.h"
 
+#include "send_copy.h"
+
 #include "p2pdi/base/clock.h"
 #include "p2pdi/net/tether.h"
 
@@ -140,27 +142,27 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
     line[len] = '\0';
     buf_init(&b, LINE_MAX_BYTES);
     if (strncmp(line, "echo ", 5) == 0) {
-        net_conn_send(c, line + 5, len - 5);
+        send_copy(c, line + 5, len - 5);
     } else if (strncmp(line, "close ", 6) == 0) {
         buf_append(&b, line + 6, len - 6);
         net_conn_send_buf(c, &b);
         net_conn_close_after(c);
     } else if (strncmp(line, "tie ", 4) == 0) {
-        net_conn_send(c, line + 4, len - 4);
+        send_copy(c, line + 4, len - 4);
         ls->tether = net_tether_new(c);
     } else if (strncmp(line, "pause ", 6) == 0) {
-        net_conn_send(c, line + 6, len - 6);
+        send_copy(c, line + 6, len - 6);
         buf_append_str(&b, "later");
         net_conn_send_later(c, &b);
     } else if (strncmp(line, "zeros ", 6) == 0) {
         send_zeros(ls, c, strtoull(line + 6, NULL, 10));
     } else if (strcmp(line, "file\n") == 0) {
-        net_conn_send(c, "file:", 5);
+        send_copy(c, "file:", 5);
         borrow(ls);
         net_conn_send_read(c, read_file, 0, ls->file_len, give_back, ls);
-        net_conn_send(c, "\n", 1);
+        send_copy(c, "\n", 1);
     } else if (strncmp(line, "body ", 5) == 0) {
-        net_conn_send(c, "ok\n", 3);
+        send_copy(c, "ok\n", 3);
     } else if (strcmp(line, "park\n") == 0) {
         park(ls, c);
     } else if (strcmp(line, "self\n") == 0) {
@@ -170,14 +172,14 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
         answer(ls, token, "self\n", NULL);
     } else if (strcmp(line, "hold\n") == 0) {
         hold(ls);
-        net_conn_send(c, "held\n", 5);
+        send_copy(c, "held\n", 5);
     } else if (strcmp(line, "last\n") == 0) {
         hold(ls);
-        net_conn_send(c, "last\n", 5);
+        send_copy(c, "last\n", 5);
         net_conn_close_after(c);
     } else if (strcmp(line, "slow\n") == 0) {
         be_slow(ls);
-        net_conn_send(c, "slow\n", 5);
+        send_copy(c, "slow\n", 5);
     } else if (strcmp(line, "slows\n") == 0) {
         lock_acquire(&ls->lock);
         buf_printf(&b, "%u\n", ls->slow);
@@ -190,7 +192,7 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
         buf_printf(&b, "%s\n", text);
         net_conn_send_buf(c, &b);
     } else {
-        net_conn_send(c, "what?\n", 6);
+        send_copy(c, "what?\n", 6);
     }
     buf_fini(&b);
 }

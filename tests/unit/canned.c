@@ -1,6 +1,8 @@
 /* See canned.h. */
 #include "canned.h"
 
+#include "../support/send_copy.h"
+
 #include "p2pdi/base/clock.h"
 #include "p2pdi/service/service.h"
 
@@ -37,7 +39,7 @@ static void serve(void *ctx, struct net_conn *conn, const char *message, size_t 
         cond_broadcast(&c->was_asked);
     }
     if (answer != NULL)
-        net_conn_send(conn, answer, bytes);
+        send_copy(conn, answer, bytes);
     else
         net_conn_close_after(conn);
     lock_release(&c->lock);

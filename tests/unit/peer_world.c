@@ -1,6 +1,8 @@
 /* See peer_world.h. */
 #include "peer_world.h"
 
+#include "../support/send_copy.h"
+
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/coding.h"
@@ -293,7 +295,7 @@ static void fake_send(const struct fake *f, struct net_conn *c, int status, cons
     wire_head_end(&head);
     net_conn_send_buf(c, &head);
     if (sent > 0)
-        net_conn_send(c, bytes, sent);
+        send_copy(c, bytes, sent);
 }
 
 static void fake_compressed(const struct fake *f, struct net_conn *c)

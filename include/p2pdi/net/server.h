@@ -131,9 +131,7 @@ const struct addr *net_conn_local(struct net_conn *c);
 uint64_t net_conn_rate(const struct net_conn *c);
 /* How long a packet to the client and its answer take, as the system measures it. 0: not known. */
 int64_t net_conn_round_trip_us(const struct net_conn *c);
-/* Copies. Lack of memory closes the connection. */
-void net_conn_send(struct net_conn *c, const void *bytes, size_t len);
-/* Takes the buffer's memory (leaves it empty). */
+/* Takes the buffer's memory (leaves it empty). A buffer that has failed closes the connection. */
 void net_conn_send_buf(struct net_conn *c, struct buf *b);
 /* Borrows bytes as struct net_shared says. */
 void net_conn_send_shared(struct net_conn *c, const void *bytes, size_t len,
