@@ -21,17 +21,7 @@
 
 enum di_err socket_error(int errnum)
 {
-    switch (errnum) {
-    case EPIPE:
-    case ECONNRESET:
-    case ECONNABORTED:
-        return DI_CLOSED;
-    default: {
-        enum di_err err = di_err_from_errno(errnum);
-
-        return err == DI_OK ? DI_IO : err;
-    }
-    }
+    return errnum == 0 ? DI_IO : di_err_from_errno(errnum);
 }
 
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)

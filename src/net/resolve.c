@@ -22,14 +22,6 @@ static enum di_err error_of(int rc)
     }
 }
 
-static bool is_in(const struct addr *a, const struct addr *list, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (addr_equal(a, &list[i]))
-            return true;
-    return false;
-}
-
 /* One dead network must not hold up all addresses of the other (RFC 8305, section 4). */
 static void take_turns(struct addr *list, size_t count)
 {
@@ -83,7 +75,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
             continue;
         a.port = port;
         addr_set_zone(&a, sockaddr_zone(&sa));
-        if (!is_in(&a, out, *count))
+        if (!addr_is_among(out, *count, &a))
             out[(*count)++] = a;
     }
     freeaddrinfo(found);

@@ -4,13 +4,11 @@
  */
 #include "p2pdi/service/waiters.h"
 
+#include "p2pdi/base/array.h"
 #include "p2pdi/base/thread.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
-
-#define FIRST_SLOTS 64
 
 struct waiter {
     void *request; /* NULL: the slot is free */
@@ -22,7 +20,7 @@ struct waiters {
     _Atomic(size_t) count; /* includes the one that is being visited */
     struct lock lock;      /* guards all below */
     struct waiter *at;     /* by the connection's slot; grows with the slots that wait */
-    size_t used;
+    size_t used, cap;
 };
 
 enum di_err waiters_new(struct waiters **out)
@@ -53,16 +51,12 @@ bool waiters_is_empty(const struct waiters *w)
 
 static enum di_err make_room_locked(struct waiters *w, size_t slot)
 {
-    size_t count = slot < FIRST_SLOTS ? FIRST_SLOTS : 2 * slot;
     lock_assert_held(&w->lock);
-    if (slot < w->used)
-        return DI_OK;
-    struct waiter *at = realloc(w->at, count * sizeof(*at));
-    if (at == NULL)
-        return DI_NOMEM;
-    memset(at + w->used, 0, (count - w->used) * sizeof(*at));
-    w->at = at;
-    w->used = count;
+    while (w->used <= slot) {
+        if (!ARRAY_ROOM(w->at, w->used, w->cap))
+            return DI_NOMEM;
+        w->at[w->used++] = (struct waiter){0};
+    }
     return DI_OK;
 }
 

@@ -27,11 +27,7 @@ const char *library_format_mime(enum library_format f)
 
 static bool parse_number(struct slice digits, uint32_t *out)
 {
-    uint64_t n = 0;
-    if (!text_parse_u64(digits, NAME_RFC_MAX, &n) || n == 0)
-        return false;
-    *out = (uint32_t)n;
-    return true;
+    return text_parse_u32(digits, NAME_RFC_MAX, out) && *out != 0;
 }
 
 static struct slice skip(struct slice s, size_t n)
