@@ -48,10 +48,7 @@ static int bind_and_listen(const struct addr *a)
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
         setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent)) != 0 ||
         bind(fd, (struct sockaddr *)&sa, len) != 0 || listen(fd, BACKLOG) != 0) {
-        int errnum = errno;
-
-        close(fd);
-        errno = errnum;
+        close_if_open(fd);
         return -1;
     }
     return fd;
@@ -103,10 +100,8 @@ fail:
 
 void net_acceptor_close(struct net_acceptor *a)
 {
-    if (a->fd >= 0)
-        close(a->fd);
-    if (a->spare_fd >= 0)
-        close(a->spare_fd);
+    close_if_open(a->fd);
+    close_if_open(a->spare_fd);
     a->fd = a->spare_fd = -1;
 }
 

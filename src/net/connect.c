@@ -24,6 +24,15 @@ enum di_err socket_error(int errnum)
     return errnum == 0 ? DI_IO : di_err_from_errno(errnum);
 }
 
+void close_if_open(int fd)
+{
+    int errnum = errno;
+
+    if (fd >= 0)
+        close(fd);
+    errno = errnum;
+}
+
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)
 {
     for (;;) {

@@ -137,9 +137,7 @@ static int open_socket(const struct net_group *g, int family, uint16_t port)
                set(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
     if (good && bind(fd, (struct sockaddr *)&sa, len) == 0)
         return fd;
-    int errnum = errno;
-    close(fd);
-    errno = errnum;
+    close_if_open(fd);
     return -1;
 }
 
@@ -168,10 +166,8 @@ void net_group_close(struct net_group *g)
 {
     if (g == NULL)
         return;
-    if (g->fd4 >= 0)
-        close(g->fd4);
-    if (g->fd6 >= 0)
-        close(g->fd6);
+    close_if_open(g->fd4);
+    close_if_open(g->fd6);
     free(g);
 }
 
@@ -276,8 +272,7 @@ static bool is_on_link(const struct addr *a)
     /* Connecting a datagram socket only looks up the route, here without routers. */
     bool found = fd >= 0 && set(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
                  connect(fd, (struct sockaddr *)&sa, len) == 0;
-    if (fd >= 0)
-        close(fd);
+    close_if_open(fd);
     return found;
 }
 

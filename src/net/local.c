@@ -1,6 +1,8 @@
 /* See local.h. The calling thread. */
 #include "p2pdi/net/local.h"
 
+#include "connect.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -33,10 +35,7 @@ static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len)
     int result = n < (int)sizeof(to.sun_path)
                      ? use(fd, (const struct sockaddr *)&to, (socklen_t)sizeof(to))
                      : -1;
-    int errnum = errno;
-    if (opened >= 0)
-        close(opened);
-    errno = errnum;
+    close_if_open(opened);
     return result;
 }
 
@@ -46,8 +45,7 @@ static enum di_err fail(int fd)
                       : errno == EAGAIN     ? DI_BUSY
                                             : di_err_from_errno(errno);
 
-    if (fd >= 0)
-        close(fd);
+    close_if_open(fd);
     return err;
 }
 
@@ -55,11 +53,8 @@ static bool remove_old(const char *dir, const char *name)
 {
     int at = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
     bool gone = at >= 0 && (unlinkat(at, name, 0) == 0 || errno == ENOENT);
-    int errnum = errno;
 
-    if (at >= 0)
-        close(at);
-    errno = errnum;
+    close_if_open(at);
     return gone;
 }
 

@@ -1,4 +1,5 @@
 /* Starting and stopping a server, and what other threads may ask of it. */
+#include "connect.h"
 #include "server_impl.h"
 
 #include "p2pdi/base/clock.h"
@@ -113,8 +114,7 @@ static enum di_err start_threads(struct net_server *s)
 /* All but the pool. */
 static void free_server(struct net_server *s)
 {
-    if (s->epoll_fd >= 0)
-        close(s->epoll_fd);
+    close_if_open(s->epoll_fd);
     net_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
     net_throttle_fini(&s->throttle);

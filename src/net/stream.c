@@ -90,8 +90,7 @@ void net_stream_close(struct net_stream *s)
         return;
     if (s->limit != NULL)
         net_limit_leave(s->limit, &s->joined);
-    if (s->fd >= 0)
-        close(s->fd);
+    close_if_open(s->fd);
     free(s);
 }
 

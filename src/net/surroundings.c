@@ -5,6 +5,7 @@
  */
 #include "p2pdi/net/surroundings.h"
 
+#include "connect.h"
 #include "sockaddr.h"
 #include "waker.h"
 
@@ -38,10 +39,7 @@ static int open_routes(void)
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
 
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&groups, sizeof(groups)) != 0) {
-        int errnum = errno;
-
-        close(fd);
-        errno = errnum;
+        close_if_open(fd);
         return -1;
     }
     return fd;
@@ -132,10 +130,8 @@ void net_surroundings_free(struct net_surroundings *s)
         net_waker_wake(s->end);
     thread_join(&s->thread);
     net_waker_free(s->end);
-    if (s->routes_fd >= 0)
-        close(s->routes_fd);
-    if (s->clock_fd >= 0)
-        close(s->clock_fd);
+    close_if_open(s->routes_fd);
+    close_if_open(s->clock_fd);
     free(s);
 }
 
