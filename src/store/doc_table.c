@@ -195,21 +195,8 @@ static enum di_err open_file(struct library *lib, const struct doc *d, int *fd, 
  */
 static void report_changed(struct library *lib)
 {
-    lock_acquire(&lib->table.lock);
-    bool first = !lib->table.changed;
-    lib->table.changed = true;
-    lock_release(&lib->table.lock);
-    if (first)
+    if (!atomic_exchange(&lib->found_changed, true))
         library_wake(lib);
-}
-
-bool doc_table_take_changed(struct library *lib)
-{
-    lock_acquire(&lib->table.lock);
-    bool changed = lib->table.changed;
-    lib->table.changed = false;
-    lock_release(&lib->table.lock);
-    return changed;
 }
 
 enum di_err library_file_open(struct library *lib, const struct library_doc *doc,

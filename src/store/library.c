@@ -55,7 +55,7 @@ static void run(void *arg)
         watch_read(lib);
         if (lib->mounts_changed)
             watch_look_at_mounts(lib);
-        if (doc_table_take_changed(lib))
+        if (atomic_exchange(&lib->found_changed, false))
             lib->incomplete = true; /* the next scan hashes the file again */
         int64_t now_us = clock_mono_us();
         if (now_us >= lib->check_us)

@@ -31,7 +31,6 @@ struct doc_table {
     /* guarded by lock */
     struct doc *docs; /* by key; each holds a reference */
     struct file_cache files;
-    bool changed; /* a reader found a file that is not what was hashed */
 };
 
 struct publisher {
@@ -69,7 +68,8 @@ struct library {
 
     /* any thread */
     atomic_bool stop;
-    atomic_size_t open_parts; /* not yet published or closed */
+    atomic_bool found_changed; /* a reader found a file that is not what was hashed */
+    atomic_size_t open_parts;  /* not yet published or closed */
     struct doc_table table;
     struct leftovers leftovers;
     struct publisher publisher;
@@ -113,8 +113,6 @@ void doc_table_put(struct library *lib, struct doc *d);
 void doc_table_remove(struct library *lib, uint32_t key);
 /* The document of that key without a reference: only this thread takes it away. NULL: none. */
 struct doc *doc_table_peek(struct library *lib, uint32_t key);
-/* Has a reader found a changed file since the last call? */
-bool doc_table_take_changed(struct library *lib);
 
 /* ---- look.c --------------------------------------------------------------------------------- */
 
