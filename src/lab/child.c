@@ -176,12 +176,9 @@ enum di_err child_handle(struct child *c, const struct pollfd fds[2])
 
 bool child_reap(struct child *c)
 {
-    if (c->ended)
-        return true;
     if (c->pid <= 0 || c->out >= 0 || waitpid(c->pid, &c->status, WNOHANG) != c->pid)
         return false;
     c->pid = 0;
-    c->ended = true;
     close_fd(&c->in);
     return true;
 }

@@ -15,9 +15,8 @@ struct child {
     pid_t pid;   /* 0: not running (never started, or reaped) */
     int in, out; /* our ends, non-blocking; -1: closed */
     struct buf to, from;
-    bool closing; /* in is closed as soon as to is empty */
-    bool ended;
-    int status;     /* of waitpid; valid once ended */
+    bool closing;   /* in is closed as soon as to is empty */
+    int status;     /* of waitpid; valid once reaped */
     char log[4200]; /* where its standard error goes */
 };
 
@@ -38,7 +37,7 @@ void child_close_input(struct child *c);
 void child_poll(const struct child *c, struct pollfd fds[2]);
 /* Writes and reads what is possible. DI_NOMEM, DI_LIMIT (an endless line), errors of the system. */
 enum di_err child_handle(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
-/* True when its output has ended and it has been reaped: c->status says how. Never waits. */
+/* Reaps it if it and its output have ended. True that once: c->status says how. Never waits. */
 bool child_reap(struct child *c);
 /* The next whole line of its output without newline, NUL-terminated, valid until the next call. */
 char *child_line(struct child *c);

@@ -4,7 +4,6 @@
 #include "p2pdi/base/clock.h"
 #include "p2pdi/wire/line.h"
 
-#define CONNECTIONS_MAX 16384
 #define LISTS_HELD_MAX ((uint64_t)64 << 20)
 
 /* ---- called by net --------------------------------------------------------------------------- */
@@ -122,7 +121,6 @@ enum di_err service_start(struct service *s, struct net_server_config cfg, char 
         .dropped = on_dropped,
         .tick = on_tick,
     };
-    cfg.connections_max = CONNECTIONS_MAX;
     cfg.message_max = WIRE_HEAD_MAX;
     cfg.name = s->role->name;
     return net_server_start(&cfg, &callbacks, s, s->stats, &s->server, why);

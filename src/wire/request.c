@@ -52,11 +52,8 @@ static int parse_framed_first(struct slice words, struct wire_request *r, struct
 
     if (!head_is_token(method))
         return fail(fault, 400, "the method is empty or has a character it may not have");
-    if (slice_equal(method, SLICE("GET"))) {
-        if (document.p == NULL)
-            return fail(fault, 400, "GET asks for neither RFC-Index nor RFC and a number");
+    if (slice_equal(method, SLICE("GET")))
         return parse_document(document, r, fault);
-    }
     for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
         if (!slice_equal(method, slice_of(wire_method_words(plain[i]))))
             continue;
