@@ -15,11 +15,6 @@ static void draw_key(void)
     random_secret(hash_key, sizeof(hash_key));
 }
 
-static inline uint64_t rotl(uint64_t x, unsigned n)
-{
-    return (x << n) | (x >> (64 - n));
-}
-
 static inline void sip_round(uint64_t v[4])
 {
     v[0] += v[1];

@@ -46,11 +46,6 @@ void prng_seed(struct prng *p, uint64_t seed)
     }
 }
 
-static uint64_t rotl(uint64_t x, unsigned n)
-{
-    return (x << n) | (x >> (64 - n));
-}
-
 uint64_t prng_next(struct prng *p)
 {
     uint64_t *s = p->state;

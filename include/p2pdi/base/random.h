@@ -10,6 +10,12 @@ void random_secret(void *bytes, size_t len);
 /* A new cookie: 63 unpredictable bits, never 0. */
 uint64_t random_cookie(void);
 
+/* Rotates left by 1 to 63 bits, for xoshiro and SipHash. */
+static inline uint64_t rotl(uint64_t x, unsigned n)
+{
+    return (x << n) | (x >> (64 - n));
+}
+
 /* xoshiro256**; not for secrets. One thread at a time. */
 struct prng {
     uint64_t state[4];
