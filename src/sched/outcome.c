@@ -18,6 +18,8 @@
  * holder would hear too late what the others got.
  */
 #define WINDOW_AHEAD_US INT64_C(10000)
+/* If answers come faster, the link's thread may be the limit: it hashes and writes them, too. */
+#define FAST_US 2000
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
@@ -173,7 +175,7 @@ static void measure(const struct sched *s, struct link *l, const struct request 
 
     int64_t wanted = 1 + (2 * l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
 
-    l->holder->is_fast = wanted > s->cfg.window_max;
+    l->holder->is_fast = wanted > s->cfg.window_max || l->answer_us < FAST_US;
     if (l->window < wanted && l->window < s->cfg.window_max)
         l->window++;
     else if (l->window > wanted && l->window > 1)

@@ -378,10 +378,10 @@ TEST(limits_of_zero_count_as_one)
     sched_free(s);
 }
 
-/* Is another link worth it, after one answer that took so long? Four requests fit into a link. */
-static bool is_another_link_due(unsigned links_max, int64_t answer_us)
+/* Is another link worth it, after one answer that took so long? */
+static bool is_another_link_due(unsigned window_max, unsigned links_max, int64_t answer_us)
 {
-    struct sched *s = make_with(4, links_max, false, 1);
+    struct sched *s = make_with(window_max, links_max, false, 1);
 
     for (uint32_t rfc = 1; rfc <= 9; rfc++) {
         want(s, rfc);
@@ -398,7 +398,8 @@ static bool is_another_link_due(unsigned links_max, int64_t answer_us)
 
 TEST(a_second_link_is_due_when_the_first_cannot_keep_the_holder_busy)
 {
-    assert_true(is_another_link_due(2, 4000));
-    assert_false(is_another_link_due(2, 15000)); /* four requests in flight are enough */
-    assert_false(is_another_link_due(1, 4000));  /* no more are allowed */
+    assert_true(is_another_link_due(4, 2, 4000));
+    assert_false(is_another_link_due(4, 2, 15000)); /* four requests in flight are enough */
+    assert_false(is_another_link_due(4, 1, 4000));  /* no more are allowed */
+    assert_true(is_another_link_due(16, 2, 1500));  /* one thread may be too slow */
 }
