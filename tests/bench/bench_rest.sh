@@ -37,11 +37,12 @@ event() {
     return 1
 }
 # From the launch: what comes before the program's own clock is in it. The file was last written with its last event.
+# Its time is rounded down to the kernel's tick, which may put the program's start before its launch.
 since() { # T0 NAME
     awk -v t0="$1" -v wrote="$(stat -c %.6Y "$work/events")" -v name="\"event\":\"$2\"" '
         {match($0, /"t":[0-9.]+/); t = substr($0, RSTART + 4, RLENGTH - 4)}
         index($0, name) && at == "" {at = t}
-        END {printf "%.1f\n", 1000 * (wrote - t + at - t0)}' "$work/events"
+        END {printf "%.1f\n", 1000 * ((wrote - t > t0 ? wrote - t - t0 : 0) + at)}' "$work/events"
 }
 switches() { cat "/proc/$peer/task"/*/status | awk -v k="^$1voluntary" '$0 ~ k {s += $2} END {print s}'; }
 ticks() { awk '{sub(/.*\) /, ""); print $12 + $13}' "/proc/$peer/stat"; }
