@@ -26,7 +26,7 @@ static void run_late(void *arg)
 {
     while (is_held)
         clock_nap();
-    run_downloader(arg);
+    atomic_load(&run_downloader)(arg);
 }
 
 enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
