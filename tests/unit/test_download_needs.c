@@ -24,9 +24,10 @@ enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(
 
 static void run_late(void *arg)
 {
+    void (*run)(void *arg) = atomic_load(&run_downloader);
     while (is_held)
         clock_nap();
-    atomic_load(&run_downloader)(arg);
+    run(arg);
 }
 
 enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
