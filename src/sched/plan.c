@@ -40,16 +40,18 @@ static uint64_t draw(uint32_t rfc, uint32_t id)
     return x ^ (x >> 31);
 }
 
-/* The first holder does not count: nobody would begin with its share. */
+/* Counts the neighbours that should take the document first. Its first holder will not take it. */
 static unsigned rank_of(const struct sched *s, const struct wanted_doc *d)
 {
     const struct sched_neighbours *n = &s->neighbours;
     uint64_t mine = draw(d->rfc, n->self);
     unsigned rank = 0;
 
-    for (size_t i = 0; d->offers != NULL && i < n->count && rank < RANK_MAX; i++)
-        rank +=
-            draw(d->rfc, n->others[i]) < mine && !addr_equal(&n->at[i], &d->offers->holder->addr);
+    if (d->offers == NULL)
+        return 0; /* the first offer ranks it */
+    for (size_t i = 0; i < n->count && rank < RANK_MAX; i++)
+        if (!addr_equal(&n->at[i], &d->offers->holder->addr))
+            rank += draw(d->rfc, n->others[i]) < mine;
     return rank;
 }
 

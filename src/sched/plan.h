@@ -106,7 +106,7 @@ struct holder {
     int64_t not_before_us;                  /* no new link until then */
     int64_t busy_until_us;                  /* no request on any link until then */
     int64_t no_help_until_us;
-    bool is_fast; /* it answers sooner than one link can send requests */
+    bool is_fast; /* one link cannot keep it busy */
 };
 
 struct link;

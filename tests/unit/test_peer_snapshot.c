@@ -308,6 +308,7 @@ SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
     assert_in_range(node_drop(&node, 1, 9999), 1, 63);
     thread_join(&getter);
     UNTIL(any_queued() == NULL);
+    assert_in_range(look()->transfers.count, 0, 62); /* rows that only waited are gone */
     assert_int_equal(look()->peer.left_bytes, 0);
 }
 

@@ -11,7 +11,7 @@
 
 struct seeker;
 
-/* with outlives the seeker. */
+/* *with has to outlive the seeker. */
 enum di_err seeker_new(struct queries *with, struct seeker **out) DI_MUST_CHECK;
 enum di_err seeker_start(struct seeker *s) DI_MUST_CHECK;
 void seeker_stop(struct seeker *s);
