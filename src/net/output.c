@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 #define VECTORS 64
-#define READ_BYTES ((size_t)64 << 10)
+#define READ_BYTES ((size_t)128 << 10)
 
 static void release(const struct net_piece *p)
 {

@@ -18,7 +18,7 @@
  * What is left of the descriptor limit for other files: a quarter for documents that are served, of
  * which no more than this are kept open, and some for the rest.
  */
-#define DOCUMENT_FDS 4096
+#define DOCUMENT_FDS 16384
 #define OTHER_FDS 320
 
 #define IDLE_US (60 * CLOCK_US_PER_S)

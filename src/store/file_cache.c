@@ -8,10 +8,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define COUNT_MAX 4096
+#define COUNT_MAX 16384 /* more than there are RFCs */
 #define COUNT_MIN 8
 #define SMALL_BYTES ((size_t)64 << 10) /* larger documents are never kept in memory */
 #define BYTES_MAX ((size_t)8 << 20)
+#define HITS_MIN 8 /* copying a document that is seldom asked for costs more than it saves */
 #define STATUS_TRIES 4
 
 size_t file_quarter(size_t least, size_t most)
@@ -53,6 +54,7 @@ struct library_file *file_cache_get_locked(struct file_cache *fc, struct doc *d)
     struct library_file *f = d->file;
     if (f == NULL)
         return NULL;
+    f->hits += f->hits < HITS_MIN;
     if (fc->list != f) {
         DL_DELETE(fc->list, f);
         DL_PREPEND(fc->list, f);
@@ -92,8 +94,8 @@ struct library_file *file_cache_put_locked(struct file_cache *fc, struct doc *d,
 bool file_cache_wants_bytes_locked(const struct file_cache *fc, const struct library_file *f)
 {
     size_t size = f->id.size_bytes;
-    return f->doc != NULL && f->bytes == NULL && size > 0 && size <= SMALL_BYTES &&
-           fc->bytes + size <= BYTES_MAX;
+    return f->doc != NULL && f->hits == HITS_MIN && f->bytes == NULL && size > 0 &&
+           size <= SMALL_BYTES && fc->bytes + size <= BYTES_MAX;
 }
 
 const void *library_file_bytes(const struct library_file *f)

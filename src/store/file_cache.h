@@ -1,6 +1,6 @@
 /*
  * Open files of documents that were served lately, and the bytes of small ones that are served
- * again. Functions marked _locked are called under the lock of the table of documents and make no
+ * often. Functions marked _locked are called under the lock of the table of documents and make no
  * system call. A file that leaves the cache is returned, to be released (library_file_release)
  * after unlocking.
  */
@@ -22,6 +22,7 @@ struct library_file {
     /* guarded by the table's lock */
     struct doc *doc; /* not referenced: it holds us while listed; NULL: not in the cache */
     struct library_file *prev, *next;
+    unsigned hits; /* how often the cache has handed it out, up to what counts as often */
 };
 
 struct file_cache {
@@ -50,7 +51,7 @@ struct library_file *file_cache_put_locked(struct file_cache *fc, struct doc *d,
                                            struct library_file *f) DI_MUST_CHECK;
 /* Takes d's file out and returns it (may be NULL). */
 struct library_file *file_cache_drop_locked(struct file_cache *fc, struct doc *d) DI_MUST_CHECK;
-/* Is f small, not in memory yet, and is there room for it? */
+/* Is f small, asked for often, not in memory yet, and is there room for it? */
 bool file_cache_wants_bytes_locked(const struct file_cache *fc, const struct library_file *f);
 
 #endif

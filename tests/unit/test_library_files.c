@@ -55,17 +55,17 @@ static bool is_in_memory(const struct library_doc *d)
     return there;
 }
 
-TEST_WITH(small_documents_are_kept_in_memory_when_asked_for_again, make_dirs, NULL)
+TEST_WITH(small_documents_are_kept_in_memory_when_asked_for_often, make_dirs, NULL)
 {
     static char large[65537];
     help_write_text(dir, "rfc1.txt", "small");
     help_write_file(dir, "rfc2.txt", large, sizeof large);
     help_library_open(&h, dir, state_dir);
     const struct library_doc *small_doc = help_get(&h, 1), *large_doc = help_get(&h, 2);
-    assert_false(is_in_memory(small_doc));
-    (void)is_in_memory(small_doc);
+    for (int i = 0; i < 8; i++)
+        assert_false(is_in_memory(small_doc));
     assert_true(is_in_memory(small_doc));
-    for (int i = 0; i < 5; i++)
+    for (int i = 0; i < 20; i++)
         assert_false(is_in_memory(large_doc));
     assert_file(small_doc, "small");
     library_doc_unref(small_doc);
