@@ -15,6 +15,7 @@
 
 /* Decoding makes no list longer than this: half of a row is its digest, which does not compress. */
 #define DECODED_RATIO_MAX 100
+#define ROW_BYTES 256 /* few rows of an index are longer */
 #define DECODED_MIN ((size_t)64 << 10)
 
 /* After so long, and that often, a list is reported that is still coming. */
@@ -343,6 +344,9 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
                           first_by_us(patience), &out->client);
     if (err == DI_OK)
         err = exchange(out->client, &message, patience, out);
+    if (err == DI_OK && patience->rows_max > 0 &&
+        out->head.content_length > patience->rows_max * ROW_BYTES)
+        err = DI_LIMIT; /* older peers ignore Limit */
     if (err == DI_OK && out->head.has_content_length)
         err = read_body(out, deadline_us);
     buf_fini(&message);

@@ -15,6 +15,8 @@
 
 /* A neighbour that has just answered need not be asked again. */
 #define AGAIN_US (5 * CLOCK_US_PER_S)
+/* From so many documents on, a short index is less work, and worth the round trip if it is long. */
+#define INDEX_FROM 16
 
 struct search {
     struct queries *q;
@@ -66,6 +68,19 @@ static enum di_err look_up(const struct search *s, const struct addr *peer, stru
     return err;
 }
 
+/* false: it is long, or another thread is waiting for it. */
+static bool ask_short_index(const struct search *s, const struct addr *peer)
+{
+    int64_t now_us = clock_mono_us();
+    bool changed = false;
+    struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
+                                .first_us = now_us + PEER_PROMPT_US,
+                                .waker = s->q->env->stop.waker,
+                                .rows_max = 2 * s->count};
+    enum di_err err = query_one(s->q, peer, RFC_SCOPE_OWN, &patience, NULL, &changed);
+    return err != DI_LIMIT && err != DI_IN_USE;
+}
+
 static void ask_one(void *arg, const struct addr *peer)
 {
     const struct search *s = arg;
@@ -75,7 +90,8 @@ static void ask_one(void *arg, const struct addr *peer)
     if (stop_is_requested(&q->env->stop))
         return;
     if (!originals_has(q->env->sink.originals, peer)) {
-        if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
+        if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK ||
+            (s->count >= INDEX_FROM && !claim.is_silent && ask_short_index(s, peer)))
             return;
         err = look_up(s, peer, &claim);
         neighbours_lookup_end(q->neighbours, peer, err, &claim);

@@ -41,6 +41,8 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     if (own && version[0] != '\0') {
         request.since = slice_of(version);
         request.wait_s = patience->wait_s;
+    } else {
+        request.limit = patience->rows_max;
     }
     struct client *shared = kept == NULL ? downloads_borrow(q->downloads, from) : NULL;
     struct client **link = kept != NULL ? kept : &shared;
@@ -77,7 +79,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = DI_BUSY;
         break;
     default:
-        err = reply_fault(&reply);
+        err = reply.head.status == 416 && request.limit > 0 ? DI_LIMIT : reply_fault(&reply);
     }
     /* Keeps only the version of its own rows: a table of all that it knows has another one. */
     if ((*changed && err != DI_OK) || !own)
@@ -103,7 +105,8 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + PEER_PROMPT_US;
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
-    neighbours_unclaim(q->neighbours, from, err, &claim);
+    bool is_declined = err == DI_LIMIT && now.rows_max > 0; /* that is no failure of the peer */
+    neighbours_unclaim(q->neighbours, from, is_declined ? DI_CANCELLED : err, &claim);
     return err;
 }
 

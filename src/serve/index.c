@@ -95,6 +95,15 @@ static bool wait_for_news(struct service_request *q, const struct index_query *k
     return true;
 }
 
+/* Does the peer hold more documents than that, or may it find more? */
+static bool holds_more(struct serve *s, uint64_t limit)
+{
+    struct catalog_counts n;
+    bool is_scanned = catalog_is_scanned(s->catalog); /* before the look */
+    catalog_count(s->catalog, &n);
+    return !is_scanned || n.owned > limit;
+}
+
 void serve_index(struct service_request *q)
 {
     struct serve *s = serve_of(q);
@@ -117,6 +126,10 @@ void serve_index(struct service_request *q)
 
     STATS_ADD(&s->env->stats, rfcquery_total, 1);
     s->events.reached_at(s->events.arg, local);
+    if (w->limit > 0 && w->scope_own && holds_more(s, w->limit)) {
+        service_send_error(q, 416, "more documents than Limit");
+        return;
+    }
     /* A peer that has just started would seem to hold less than it does. */
     if (k.rows.since[0] == '\0' && !catalog_is_scanned(s->catalog) &&
         wait_for_news(q, &k, NULL, SERVE_SCAN_US))

@@ -18,6 +18,12 @@ diff -r quick.rfcs got.rfcs
 line=$(grep '"complete"' get.log)
 (($(field us) < 5000000)) || fail "that took too long: $line"
 
+# Only the short index takes the place of the requests for single documents.
+expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share traced.rfcs --state "$work/traced.state"
+grep -q '^ *8630 The Test Document' traced.err || fail "the short index did not come"
+(($(grep -c 'P2P-DI/1.0 416 ' traced.err) >= 1)) || fail "the long index was not refused"
+! grep -q 'Content-Range: bytes 0-0/' traced.err || fail "the holder of the short index was asked for single documents"
+
 # Once all documents of a range are here, a get does not ask the server again because another holder is silent.
 kill -STOP "${pid[slow]}"
 expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share few.rfcs --state "$work/few.state"

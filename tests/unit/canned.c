@@ -28,6 +28,7 @@ static void serve(void *ctx, struct net_conn *conn, const char *message, size_t 
     if (is_good && q.method == WIRE_GET_RFC && !q.has_port) { /* a look, and no download */
         answer = "P2P-DI/1.0 404 Not Found\r\nContent-Length: 0\r\n\r\n";
         bytes = strlen(answer);
+        c->looks++;
     } else if (is_good) {
         const char **says = c->says[q.method];
         size_t at = c->asked[q.method]++, last = 0;

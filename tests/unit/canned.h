@@ -18,6 +18,7 @@ struct canned {
     const char *says[WIRE_METHOD_COUNT][CANNED_ANSWERS];
     size_t len[WIRE_METHOD_COUNT]; /* of the answers, if NULs are in them; 0: none are */
     _Atomic(size_t) asked[WIRE_METHOD_COUNT];
+    _Atomic(size_t) looks; /* requests that only ask whether it has a document: it has none */
 };
 
 /* All answers are unset: who asks is hung up on. */

@@ -379,6 +379,9 @@ static void fake_serve(void *ctx, struct net_conn *c, const char *message, size_
     struct wire_fault fault = {0};
     if (wire_request_parse(message, len, &q, &fault) != 0) {
         net_conn_close_after(c);
+    } else if (q.method == WIRE_GET_INDEX && q.limit > 0) { /* as if its index were long */
+        static const char refusal[] = "P2P-DI/1.0 416 Range Not Satisfiable\r\n\r\n";
+        send_copy(c, refusal, sizeof(refusal) - 1);
     } else if (q.method == WIRE_GET_INDEX) {
         if (f->index_requests++ == 0)
             f->index_port = net_conn_remote(c)->port;

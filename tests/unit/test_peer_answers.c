@@ -380,6 +380,33 @@ ANSWER_TEST(a_busy_holder_is_asked_again)
     }
 }
 
+ANSWER_TEST(many_documents_are_looked_up_one_by_one_only_if_the_index_is_long)
+{
+    static const struct {
+        const char *index;
+        bool is_long;
+    } cases[] = {
+        {P "200 OK" E "Index-Version: b.1" E "Content-Length: 41" E E INDEX_HEADER, false},
+        {P "416 Range Not Satisfiable" E E, true},
+        /* An older peer ignores Limit. Its rows never come. */
+        {P "200 OK" E "Index-Version: b.1" E "Content-Length: 500000" E E INDEX_HEADER, true},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct peer_get what = {.ranges = &(struct rfc_range){8601, 8620},
+                                      .count = 1,
+                                      .has_from = true,
+                                      .from = holder.addr};
+        struct peer_result result;
+        canned_say(&holder, WIRE_GET_INDEX, cases[i].index, NULL);
+        assert_int_equal(peer_get(node.peer, &what, &result), DI_OK);
+        assert_int_equal(result.silent_count, 0);
+        assert_true(holder.asked[WIRE_GET_INDEX] >= 1);
+        assert_int_equal(holder.looks > 0, cases[i].is_long);
+        (void)stop(state);
+        (void)start(state);
+    }
+}
+
 ANSWER_TEST(a_wrong_index_is_refused)
 {
     static const struct {

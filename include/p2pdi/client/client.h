@@ -27,6 +27,7 @@ struct patience {
     struct net_waker *waker; /* ends the call early: DI_CANCELLED. May be NULL */
     unsigned wait_s;         /* of a long poll: how long the server may wait for news */
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
+    size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
 };
 
 /* One thread at a time. */
