@@ -18,7 +18,8 @@
 #define PAUSE_MAX_US (60 * CLOCK_US_PER_S)
 #define OLD_PART_S (INT64_C(7) * 24 * 3600)
 #define HELPERS_MAX 16
-#define NAMED_MAX 20 /* files that are not offered, in the log of the first scan */
+#define JOBS_MAX 2048 /* at a time, since each has room for a long title */
+#define NAMED_MAX 20  /* files that are not offered, in the log of the first scan */
 
 /* A file to be hashed. */
 struct job {
@@ -31,6 +32,7 @@ struct job {
 struct scan {
     struct library *lib;
     struct listing files;
+    size_t new_count; /* the first of the files, which have to be hashed */
     struct job *jobs;
     size_t job_count;
     atomic_size_t next_job; /* that no helper has taken */
@@ -67,8 +69,8 @@ static void finish_job(struct library *lib, const struct job *job)
         look_take(lib, f, job->err, &job->hashed);
 }
 
-/* Lists each file when it is hashed, in order. Downloads are published meanwhile. */
-static void hash_all(struct scan *s)
+/* Lists each file when it is hashed, in order. Downloads are published meanwhile. false: not all. */
+static bool run_jobs(struct scan *s)
 {
     struct library *lib = s->lib;
     struct thread helpers[HELPERS_MAX] = {0};
@@ -84,7 +86,7 @@ static void hash_all(struct scan *s)
     if (err != DI_OK && !helpers[0].started) { /* one is enough */
         log_write(LOG_ERROR, "%s cannot be hashed: %s", lib->path, di_err_text(err));
         lib->incomplete = true;
-        return;
+        return false;
     }
     while (done < s->job_count && !atomic_load(&lib->stop)) {
         const struct job *job = &s->jobs[done];
@@ -102,11 +104,23 @@ static void hash_all(struct scan *s)
     atomic_store(&s->next_job, s->job_count);
     for (size_t i = 0; i < HELPERS_MAX; i++)
         thread_join(&helpers[i]);
+    return done == s->job_count;
+}
+
+static void hash_all(struct scan *s)
+{
+    for (size_t at = 0; at < s->new_count;) {
+        for (s->job_count = 0; s->job_count < JOBS_MAX && at < s->new_count; s->job_count++)
+            s->jobs[s->job_count] = (struct job){.file = &s->files.file[at++]};
+        s->next_job = 0;
+        if (!run_jobs(s))
+            return;
+    }
 }
 
 /* ---- comparing ------------------------------------------------------------------------------ */
 
-/* Lists the files that need no hashing; notes the others as jobs. */
+/* Lists the files that need no hashing; moves the others to the front. */
 static void compare(struct scan *s)
 {
     struct library *lib = s->lib;
@@ -122,7 +136,7 @@ static void compare(struct scan *s)
         if (hash_cache_find(lib->cache, f->name, &f->id, &known))
             look_list(lib, f->name, &known);
         else
-            s->jobs[s->job_count++].file = f;
+            s->files.file[s->new_count++] = *f;
     }
 }
 
@@ -204,7 +218,7 @@ void library_scan(struct library *lib)
     if (!lib->gone) {
         (void)look_at_titles(lib);
         enum di_err err = read_files(&s);
-        s.jobs = calloc(s.files.count + 1, sizeof *s.jobs);
+        s.jobs = calloc(s.files.count < JOBS_MAX ? s.files.count + 1 : JOBS_MAX, sizeof *s.jobs);
         if (err != DI_OK || s.jobs == NULL) {
             log_write(LOG_ERROR, "%s cannot be looked through: %s", lib->path,
                       di_err_text(err == DI_OK ? DI_NOMEM : err));
