@@ -10,6 +10,7 @@
 #define AFTER TYPED_BLANKS TYPED_QUOTES ",;&+/)]}"
 #define STOPS ".~:" /* may follow a part, before the next blank */
 #define WORD_SHOWN 60
+#define NUMBER_MAX 99999999 /* all callers take at least that */
 
 static char peek(struct slice s)
 {
@@ -52,21 +53,22 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
     return true;
 }
 
-/* Takes what stands between the numbers of a range. Only after a dash the second one may lack. */
+/* Takes what stands between the numbers of a range. The second may lack after "-" and "..". */
 static bool take_dash(struct slice *s)
 {
     struct slice at = *s;
     bool blank = typed_skip(&at, TYPED_BLANKS) > 0;
     bool dash = typed_skip(&at, "-") > 0;
+    size_t dots = dash ? 0 : typed_skip(&at, ".");
 
     /* "6to4" is a word of titles. */
-    if (!dash && typed_skip(&at, "~") == 0 && typed_skip(&at, ".") < 2 &&
-        !(blank && (typed_take(&at, "to") || typed_take(&at, "through"))))
+    if (dots == 1 || (!dash && dots == 0 && typed_skip(&at, "~") == 0 &&
+                      !(blank && (typed_take(&at, "to") || typed_take(&at, "through")))))
         return false;
     struct slice number = at;
     typed_skip(&number, TYPED_BLANKS);
     (void)skip_rfc(&number);
-    if (!dash && !text_is_digit(peek(number)))
+    if (!dash && dots != 2 && !text_is_digit(peek(number)))
         return false;
     *s = at;
     return true;
@@ -105,13 +107,18 @@ static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
     return is_end(*s);
 }
 
-/* May "8600-10" mean 8600-8610, as in the numbers of pages? */
-static bool is_short(const struct rfc_range *r)
+/* "8600-10" may mean 8600-8610, as in the numbers of pages. Returns that end; 0: it is no such. */
+static uint64_t long_end(const struct rfc_range *r)
 {
-    return r->first >= 1000 && r->last < 100 && r->first % 100 < r->last;
+    uint64_t scale = 10;
+    while (scale <= r->last)
+        scale *= 10;
+    if (r->first < 100 || r->first < scale || (r->first == scale && r->last >= 100))
+        return 0;
+    return r->first - r->first % scale + r->last + (r->first % scale > r->last ? scale : 0);
 }
 
-/* The file that a path or a URL names, if it is called after an RFC. */
+/* The file that a path or a URL names, if it is called after an RFC or lies in rfc/. */
 static struct slice file_name(struct slice path)
 {
     while (path.n > 0 && path.p[path.n - 1] == '/')
@@ -119,7 +126,8 @@ static struct slice file_name(struct slice path)
     const char *slash = path.n == 0 ? NULL : memrchr(path.p, '/', path.n);
     const char *begin = slash == NULL ? path.p : slash + 1;
     struct slice name = {begin, path.n - (size_t)(begin - path.p)}, after = name;
-    return skip_rfc(&after) ? name : (struct slice){0};
+    bool is_in_rfc = begin - path.p >= 4 && memcmp(begin - 4, "rfc/", 4) == 0;
+    return is_in_rfc || skip_rfc(&after) ? name : (struct slice){0};
 }
 
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
@@ -154,7 +162,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             found = name.n > 0 && take_range(&name, max, out) && name.n == 0;
         }
         *rest = s;
-        if (!found || (out->first == 0 && out->last == 0) || is_short(out))
+        if (!found || out->last == 0 || long_end(out) > 0)
             return RFC_SET_WORD;
         if (out->first > out->last)
             *out = (struct rfc_range){out->last, out->first};
@@ -162,6 +170,15 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             out->first = 1;
         return RFC_SET_RANGE;
     }
+}
+
+/* Then it came back as a word because of what follows it, as in "all -8609". */
+static bool is_good_alone(struct slice word)
+{
+    struct rfc_range r;
+    struct slice part;
+    enum rfc_set_part kind = rfc_set_next(&word, NUMBER_MAX, &r, &part);
+    return (kind == RFC_SET_RANGE || kind == RFC_SET_ALL) && word.n == 0;
 }
 
 bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
@@ -173,9 +190,11 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
 
     if (typed_take(&s, "bcp") || typed_take(&s, "std") || typed_take(&s, "fyi"))
         snprintf(more, sizeof(more), "the number of a series: give the RFC's own number");
-    else if (take_range(&s, UINT32_MAX, &r) && is_short(&r))
-        snprintf(more, sizeof(more), "not clear: write %u-%u or %u-%u", r.first,
-                 r.first - r.first % 100 + r.last, r.last, r.first);
+    else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
+        snprintf(more, sizeof(more), "not clear: write %u-%ju or %u-%u", r.first,
+                 (uintmax_t)long_end(&r), r.last, r.first);
+    else if (is_good_alone(word))
+        snprintf(more, sizeof(more), "followed by a dash: list what you want, as in 1-4,6-9");
     else if (name.n > 0 && take_number(&name, UINT32_MAX, &number) && peek(name) == '.')
         snprintf(more, sizeof(more), "no RFC number: write %u", number);
     else if (typed_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
