@@ -86,9 +86,10 @@ static bool is_copy_mark(struct slice s)
  */
 static bool cut_mark(struct slice *s)
 {
-    const char *query = memchr(s->p, '?', s->n);
-    if (query != NULL)
-        s->n = (size_t)(query - s->p);
+    struct slice query, whole = *s, before = slice_split(*s, '?', &query), stem = before;
+    enum library_format format = LIBRARY_TXT;
+    if (cut_suffix(&stem, &format) || !cut_suffix(&whole, &format)) /* else a title asks */
+        *s = before;
     size_t at = s->n;
     while (at > 0 && strchr(".(;", s->p[at - 1]) == NULL)
         at--;
@@ -155,6 +156,24 @@ static struct slice name_of(const char *path)
     return slice_of(slash == NULL ? path : slash + 1);
 }
 
+/*
+ * The text from the RFC's number on. "4048_RFC_1888_Is_Obsolete" has the title of RFC 4048, but
+ * "01_rfc8609" and "2024-05-01 RFC 8609 CCNx" begin with a counter and a date.
+ */
+static struct slice find_number(struct slice stem, bool *first)
+{
+    struct slice named = find_rfc(stem, first);
+    size_t digits = count_digits(stem), at = digits;
+    bool is_date = false;
+    if (digits == 0)
+        return named;
+    for (; at < stem.n && !isalpha((unsigned char)stem.p[at]); at++)
+        is_date = is_date || text_is_digit(stem.p[at]);
+    if (named.p == NULL || !slice_equal_nocase((struct slice){stem.p + at, 3}, SLICE("rfc")))
+        return stem;
+    return is_date || count_digits(named) == named.n ? named : stem;
+}
+
 /* Parses any other name. *words: what it has besides RFC, the number and suffixes. */
 static bool parse(const char *path, struct doc_name *out, struct slice *words)
 {
@@ -167,8 +186,7 @@ static bool parse(const char *path, struct doc_name *out, struct slice *words)
         continue;
     if (stem.n == 0 || stem.p[0] == '.')
         return false;
-    /* "8999_Updates_to_RFC_8609.txt" has the title of RFC 8999. */
-    struct slice rest = count_digits(stem) > 0 ? stem : find_rfc(stem, &first);
+    struct slice rest = find_number(stem, &first);
     size_t digits = count_digits(rest);
     if (!parse_number((struct slice){rest.p, digits}, &out->rfc))
         return false;

@@ -285,9 +285,9 @@ static bool contains(struct slice line, const char *words)
 
 static bool names_publisher(struct slice line)
 {
-    static const char *const publishers[] = {"Working Group",      "Task Force",
-                                             "Architecture Board", "Independent Submission",
-                                             "Editorial Stream",   "NWG/RFC"};
+    static const char *const publishers[] = {
+        "Working Group",          "Network Working",  "Task Force", "Architecture Board",
+        "Independent Submission", "Editorial Stream", "NWG/RFC"};
     for (size_t i = 0; i < sizeof publishers / sizeof publishers[0]; i++)
         if (contains(line, publishers[i]))
             return true;
@@ -300,8 +300,8 @@ static bool names_publisher(struct slice line)
  */
 static uint32_t number_in(struct slice line)
 {
-    static const char *const labels[] = {"Request for Comments", "Request for Comment",
-                                         "Requests for Comments", "NWG/RFC"};
+    static const char *const labels[] = {"Request for Comments: RFC", "Request for Comments",
+                                         "Request for Comment", "Requests for Comments", "NWG/RFC"};
     line = slice_trim(line);
     size_t at = 0, end = 0;
     for (size_t i = 0; at == 0 && i < sizeof labels / sizeof labels[0]; i++)
@@ -327,7 +327,8 @@ bool head_is_of_rfc(struct slice head, uint32_t *number)
     struct buf plain;
     *number = 0;
     head = first_page(head, &plain);
-    bool is_rfc = next_block(&head, &b) && names_publisher(b.line[0]);
+    bool is_rfc = next_block(&head, &b) &&
+                  (names_publisher(b.line[0]) || (b.count > 1 && names_publisher(b.line[1])));
     buf_fini(&plain);
     for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)
         *number = number_in(b.line[i]);

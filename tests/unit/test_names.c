@@ -49,6 +49,11 @@ TEST(names_are_read_as_people_write_them)
         {"rfc8609 copy 2.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"www.rfc-editor.org_rfc_rfc8609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
         {"CCNx Messages, RFC 8609.pdf", 8609, LIBRARY_PDF, NAME_DOUBTFUL},
+        {"RFC 8609: What is it?.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"rfc8609.pdf?as=a.txt", 8609, LIBRARY_PDF, NAME_SPELLED},
+        {"01_rfc8609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"2024-05-01 RFC 8609 CCNx.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},
+        {"4048_RFC_1888_Is_Obsolete.txt", 4048, LIBRARY_TXT, NAME_DOUBTFUL},
         {"8999_Updates_to_RFC_8609.txt", 8999, LIBRARY_TXT, NAME_DOUBTFUL},
 
         {"8609.txt", 8609, LIBRARY_TXT, NAME_DOUBTFUL},

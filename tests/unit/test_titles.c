@@ -187,6 +187,8 @@ TEST(the_head_of_an_rfc_names_a_publisher_and_a_number)
         {GROUP "request for comment # 9\n", 9},
         {"NWG/RFC# 9                    MRC 1-APR-78 44125\n", 9},
         {"Independent Submission\nRequests for Comments 19\n", 19},
+        {"Routing Operations       A. Author\n" GROUP "Request for Comments: 9\n", 9},
+        {"Network Working Goup\nRequest for Comments: RFC 9\n", 9},
         {GROUP "Obsoletes: 9\n", 0},
         {GROUP "Request for Comments: 4294967305\n", 0},
         {GROUP "Request for Comments:\n9\n", 0},
