@@ -20,7 +20,8 @@ struct hashed {
  */
 enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
                       struct hashed *out) DI_MUST_CHECK;
-/* The same with an open file, whose state is out->id. Others may read from fd meanwhile. */
-enum di_err hash_open_file(int fd, enum library_format format, struct hashed *out) DI_MUST_CHECK;
+/* The same with an open file, whose state is out->id. Others may read from fd meanwhile. name: for a warning if the text is not what the name says; may be NULL. */
+enum di_err hash_open_file(const char *name, int fd, enum library_format format, struct hashed *out)
+    DI_MUST_CHECK;
 
 #endif

@@ -208,8 +208,9 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
             buf_append(&r->l->names, e->d_name, strlen(e->d_name) + 1);
         return;
     }
+    const bool has_titles = strcmp(e->d_name, INDEX_FILE_NAME) == 0;
     /* A disk's own directory has lost+found, which only root can read. */
-    if (strcmp(e->d_name, INDEX_FILE_NAME) == 0 || strcmp(e->d_name, "lost+found") == 0)
+    if ((has_titles && dir[0] == '\0') || strcmp(e->d_name, "lost+found") == 0)
         return;
     if (dir[0] != '\0') {
         int n = snprintf(below, sizeof below, "%s/%s", dir, e->d_name);
@@ -220,7 +221,9 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
         }
     }
     unsigned char type = type_of(r, e, path);
-    if (type == DT_DIR)
+    if (has_titles)
+        leave_out(r, path, "titles are read from it only in the library's own directory", false);
+    else if (type == DT_DIR)
         take_directory(r, path);
     else if (type != DT_REG && type != DT_LNK && type != DT_UNKNOWN)
         leave_out(r, path, "it is no regular file", false);
@@ -432,7 +435,9 @@ enum di_err listing_read_titles(int dir_fd, struct rfc_titles **out, char why[LI
     char *text = NULL;
     size_t len = 0;
     enum di_err err = beneath_open(dir_fd, INDEX_FILE_NAME, &fd, &id);
-    (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: %s", di_err_text(err));
+    (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: %s",
+                   err == DI_INVALID ? "it is a link, or no regular file; copy the file here"
+                                     : di_err_text(err));
     if (err != DI_OK)
         return err;
     if (id.size_bytes > INDEX_FILE_MAX) {
