@@ -4,7 +4,10 @@
 #include "p2pdi/base/rfc_set.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
+
+#define PATH_SIZE 128
 
 /*
  * "/rfc/8609.txt", "/rfc8609.txt" and other formats. The number may be written as for a command:
@@ -20,10 +23,12 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     struct rfc_range range;
     struct slice word;
 
-    if (dot == NULL || dot < path.p + from || !isalnum((unsigned char)path.p[from]))
+    if (path.n <= from || !isalnum((unsigned char)path.p[from]))
         return false;
-    const struct slice suffix = {dot + 1, (size_t)(path.p + path.n - dot) - 1};
-    path = (struct slice){path.p + from, (size_t)(dot - path.p) - from};
+    const char *end = path.p + path.n;
+    const struct slice suffix =
+        dot != NULL ? (struct slice){dot + 1, (size_t)(end - dot) - 1} : SLICE("txt");
+    path = (struct slice){path.p + from, (size_t)((dot != NULL ? dot : end) - path.p) - from};
     if (rfc_set_next(&path, WIRE_RFC_MAX, &range, &word) != RFC_SET_RANGE || path.n > 0 ||
         range.first != range.last)
         return false;
@@ -34,6 +39,23 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     return false;
 }
 
+/* "%20" is a blank. What does not fit is no name of a document. */
+static struct slice decode_path(struct slice path, char out[PATH_SIZE])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < path.n; i++, n++) {
+        if (n == PATH_SIZE)
+            return SLICE("");
+        out[n] = path.p[i];
+        if (path.p[i] == '%' && i + 2 < path.n && isxdigit((unsigned char)path.p[i + 1]) &&
+            isxdigit((unsigned char)path.p[i + 2])) {
+            out[n] = (char)strtol((char[]){path.p[i + 1], path.p[i + 2], '\0'}, NULL, 16);
+            i += 2;
+        }
+    }
+    return (struct slice){out, n};
+}
+
 void serve_http(struct service_request *q)
 {
     static const struct service_path lists[] = {
@@ -41,11 +63,12 @@ void serve_http(struct service_request *q)
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
     };
+    char path[PATH_SIZE];
     uint32_t rfc = 0;
     enum library_format format;
 
     STATS_ADD(q->service->stats, http_total, 1);
-    if (parse_document(q->wire->target, &rfc, &format)) {
+    if (parse_document(decode_path(q->wire->target, path), &rfc, &format)) {
         serve_document(q, rfc, format);
     } else {
         const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));

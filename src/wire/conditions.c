@@ -101,25 +101,34 @@ static bool parse_date(struct slice s, int64_t now_s, int64_t *out_s)
 
 /* ---- entity tags ----------------------------------------------------------------------------- */
 
-/*
- * Does a list of tags name this digest? A strong comparison ignores those that begin with W/. The
- * value may go on over several fields, so look for what stands in quotes.
- */
-static bool names_digest(struct slice tags, const struct sha256 *digest, bool is_strong)
+/* Does a list of tags name this digest? A strong comparison ignores those that begin with W/. */
+static bool list_names(struct slice tags, const char *hex, bool is_strong)
 {
-    const size_t tag_size = SHA256_HEX_SIZE + 1; /* with both quotes */
-    const char *end = tags.p + tags.n;
-    const char *at = tags.p;
-    struct sha256 named;
-
-    while ((size_t)(end - at) >= tag_size &&
-           (at = memchr(at, '"', (size_t)(end - at) - tag_size + 1)) != NULL) {
-        const bool is_weak = at > tags.p && at[-1] == '/';
-        if (at[tag_size - 1] == '"' && !(is_strong && is_weak) &&
-            sha256_parse((struct slice){at + 1, tag_size - 2}, &named) &&
-            memcmp(&named, digest, sizeof(named)) == 0)
+    while (tags.p != NULL) {
+        struct slice before = slice_split(tags, '"', &tags), rest = {0};
+        struct slice tag = tags.p != NULL ? slice_split(tags, '"', &rest) : SLICE("");
+        const bool is_weak = before.n > 0 && before.p[before.n - 1] == '/';
+        if (rest.p != NULL && !(is_strong && is_weak) && slice_equal_nocase(tag, slice_of(hex)))
             return true;
-        at++;
+        tags = rest;
+    }
+    return false;
+}
+
+/* The value may go on in further fields of its name, with other fields between them. */
+static bool names_digest(const struct wire_request *r, enum head_field field, struct slice value,
+                         const struct sha256 *digest)
+{
+    const bool is_strong = r->form == WIRE_HTTP && field != HEAD_IF_NONE_MATCH;
+    char hex[SHA256_HEX_SIZE];
+
+    sha256_format(digest, hex);
+    for (bool is_first = true; value.p != NULL; is_first = false) {
+        struct slice tags = slice_split(value, '\n', &value);
+        if ((is_first ||
+             slice_equal_nocase(slice_split(tags, ':', &tags), slice_of(head_field_name(field)))) &&
+            list_names(tags, hex, is_strong))
+            return true;
     }
     return false;
 }
@@ -132,15 +141,17 @@ int wire_check_conditions(const struct wire_request *r, const struct wire_valida
     int64_t date_s;
 
     if (r->has_if_match) {
-        if (!r->if_match_any && (now == NULL || !names_digest(r->if_match, now->sha256, is_http)))
+        if (!r->if_match_any &&
+            (now == NULL || !names_digest(r, HEAD_IF_MATCH, r->if_match, now->sha256)))
             return is_http ? 412 : 409;
     } else if (now != NULL && parse_date(r->if_unmodified_since, now->now_s, &date_s) &&
                now->modified_s > date_s) {
         return 412;
     }
     if (r->has_if_none_match) {
-        const bool is_known = r->if_none_match_any ||
-                              (now != NULL && names_digest(r->if_none_match, now->sha256, false));
+        const bool is_known =
+            r->if_none_match_any ||
+            (now != NULL && names_digest(r, HEAD_IF_NONE_MATCH, r->if_none_match, now->sha256));
         return is_known ? 304 : 200;
     }
     if (now != NULL && parse_date(r->if_modified_since, now->now_s, &date_s) &&
@@ -153,7 +164,7 @@ struct wire_range wire_wanted_range(const struct wire_request *r, const struct w
 {
     int64_t date_s;
 
-    if (r->if_range.p == NULL || names_digest(r->if_range, now->sha256, true) ||
+    if (r->if_range.p == NULL || names_digest(r, HEAD_IF_RANGE, r->if_range, now->sha256) ||
         (parse_date(r->if_range, now->now_s, &date_s) && date_s == now->modified_s))
         return r->range;
     return (struct wire_range){0};

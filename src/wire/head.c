@@ -162,7 +162,8 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
     /* What these say may be spread over several fields. */
     static const uint64_t lists = HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION);
     static const uint64_t http_lists =
-        HEAD_BIT(HEAD_EXPECT) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH);
+        HEAD_BIT(HEAD_EXPECT) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
+        HEAD_BIT(HEAD_IF_MODIFIED_SINCE) | HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE);
     const bool is_http = w->form == WIRE_HTTP;
     const unsigned max = is_http ? WIRE_HTTP_FIELDS_MAX : WIRE_FIELDS_MAX;
     struct slice line = head_take_line(&w->rest);

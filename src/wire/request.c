@@ -160,6 +160,12 @@ static void parse_tags(struct slice value, struct slice *all, bool *any)
     *any |= slice_equal(value, SLICE("*"));
 }
 
+/* Several dates are none (RFC 9110, 13.1.3 and 13.1.4). */
+static void parse_date(struct slice value, struct slice *date)
+{
+    *date = (struct slice){value.p, date->p == NULL ? value.n : 0};
+}
+
 static int parse_nonce(struct slice value, struct wire_request *r, struct wire_fault *fault)
 {
     bool printable = value.n > 0 && value.n <= NONCE_MAX;
@@ -204,7 +210,7 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         r->has_if_match = true;
         break;
     case HEAD_IF_MODIFIED_SINCE:
-        r->if_modified_since = line.value;
+        parse_date(line.value, &r->if_modified_since);
         break;
     case HEAD_IF_NONE_MATCH:
         parse_tags(line.value, &r->if_none_match, &r->if_none_match_any);
@@ -214,7 +220,7 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         r->if_range = line.value;
         break;
     case HEAD_IF_UNMODIFIED_SINCE:
-        r->if_unmodified_since = line.value;
+        parse_date(line.value, &r->if_unmodified_since);
         break;
     case HEAD_LIMIT:
         return parse_number(line, 1, UINT64_MAX, &r->limit, fault);

@@ -75,6 +75,7 @@ TEST(tags_are_found_in_lists)
         check(field, cases[i].match);
     }
     check("If-None-Match: \"x\"\r\nAccept: */*\r\nIf-None-Match: " TAG, 304);
+    check("If-Match: \"x\"\r\nX-Other: " TAG "\r\nif-match: \"y\"", 412);
 }
 
 TEST(dates_have_three_forms)
@@ -120,6 +121,7 @@ TEST(dates_have_three_forms)
 
 TEST(tags_count_more_than_dates)
 {
+    check("If-Modified-Since: " LATER "\r\nIf-Modified-Since: " LATER, 200);
     check("If-None-Match: " OTHER "\r\nIf-Modified-Since: " LATER, 200);
     check("If-None-Match: " TAG "\r\nIf-Modified-Since: " LONG_AGO, 304);
     check("If-Match: " TAG "\r\nIf-Unmodified-Since: " LONG_AGO, 200);
