@@ -82,8 +82,9 @@ TEST(a_get_shows_its_progress)
     vt_wait(&v, "0/1 files");
     vt_wait(&v, "eta");
     vt_wait(&v, "1 file"); /* what it says at the end, where the bar was */
-    end(&v, 0);
+    vt_wait_end(&v);
     assert_true(vt_find(&v, "eta") < 0);
+    end(&v, 0);
     forget();
     stop_holder();
 }
@@ -99,9 +100,10 @@ TEST(no_progress_bar_where_a_line_cannot_be_redrawn)
         struct vt v;
 
         get(&v, cases[i][0], cases[i][1]);
-        end(&v, 0);
+        vt_wait_end(&v);
         assert_true(vt_find(&v, "0/1 files") < 0);
         assert_true(vt_find(&v, "looking for holders") < 0);
+        end(&v, 0);
         forget();
     }
     stop_holder();

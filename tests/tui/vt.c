@@ -170,6 +170,7 @@ void vt_stop(struct vt *v)
         vt_wait_end(v);
     }
     vterm_free(v->term);
+    v->screen = NULL; /* no sanitizer sees into libvterm */
     munmap(v->shared, sizeof(*v->shared));
     close(v->wake);
     if (v->slave >= 0)
