@@ -276,21 +276,20 @@ static bool is_on_link(const struct addr *a)
     return found;
 }
 
-/* Was it sent to the group? */
+/* Was it sent to the group? A socket asks for one kind of control message only. */
 static bool is_for_group(struct msghdr *m)
 {
-    for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c != NULL; c = CMSG_NXTHDR(m, c)) {
-        struct in_pktinfo to4;
-        struct in6_pktinfo to6;
+    struct cmsghdr *c = CMSG_FIRSTHDR(m);
+    struct in_pktinfo to4;
+    struct in6_pktinfo to6;
 
-        if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO) {
-            memcpy(&to4, CMSG_DATA(c), sizeof(to4));
-            return memcmp(&to4.ipi_addr, group4.ip + 12, 4) == 0;
-        }
-        if (c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
-            memcpy(&to6, CMSG_DATA(c), sizeof(to6));
-            return memcmp(&to6.ipi6_addr, group6.ip, 16) == 0;
-        }
+    if (c != NULL && c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO) {
+        memcpy(&to4, CMSG_DATA(c), sizeof(to4));
+        return memcmp(&to4.ipi_addr, group4.ip + 12, 4) == 0;
+    }
+    if (c != NULL && c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
+        memcpy(&to6, CMSG_DATA(c), sizeof(to6));
+        return memcmp(&to6.ipi6_addr, group6.ip, 16) == 0;
     }
     return false;
 }

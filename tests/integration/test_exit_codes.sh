@@ -118,7 +118,7 @@ cmp a.rfcs/rfc8700.txt b.rfcs/rfc8700.txt
 
 # 6: port, state, library, file
 expect 6 bind rs --listen "$b" --state "$work/other"
-has bind.err "$b" 'already in use' '  try: '
+has bind.err "$b" ' in use' '  try: '
 expect 6 bind peer --rs "$rs" --listen "$b" --share a.rfcs --state "$work/a.state" -c quit
 expect 6 locked peer --rs "$rs" --share b.rfcs --state "$work/b.state" -c quit
 has locked.err 'another p2pdi' '  try: '

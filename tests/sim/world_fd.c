@@ -483,7 +483,7 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
     ssize_t done = 0;
 
     (void)flags;
-    for (size_t i = 0; i < m->msg_iovlen; i++) {
+    for (size_t i = 0; i < (size_t)m->msg_iovlen; i++) {
         const struct iovec *v = &m->msg_iov[i];
         ssize_t n = sock_send(fd_must(fd, FD_SOCK)->sock, v->iov_base, v->iov_len);
 

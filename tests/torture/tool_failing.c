@@ -193,10 +193,12 @@ FAILING(FILE *, fdopen, (int fd, const char *mode), (fd, mode), NULL, ENOMEM)
 FAILING(DIR *, opendir, (const char *path), (path), NULL, EMFILE)
 FAILING(DIR *, fdopendir, (int fd), (fd), NULL, ENOMEM)
 FAILING(ssize_t, read, (int fd, void *p, size_t n), (fd, p, n), -1, EIO)
-FAILING(ssize_t, __read_chk, (int fd, void *p, size_t n, size_t room), (fd, p, n, room), -1, EIO)
 FAILING(ssize_t, pread, (int fd, void *p, size_t n, off_t at), (fd, p, n, at), -1, EIO)
+#ifdef __GLIBC__
+FAILING(ssize_t, __read_chk, (int fd, void *p, size_t n, size_t room), (fd, p, n, room), -1, EIO)
 FAILING(ssize_t, __pread_chk, (int fd, void *p, size_t n, off_t at, size_t room),
         (fd, p, n, at, room), -1, EIO)
+#endif
 /* Eight bytes are a count that wakes a thread up: there is always room for it. */
 ssize_t __real_write(int fd, const void *p, size_t n);
 ssize_t __wrap_write(int fd, const void *p, size_t n);

@@ -32,7 +32,7 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
         sink.full = false;
         return -1;
     }
-    for (size_t i = 0; i < m->msg_iovlen && left > 0; i++) {
+    for (size_t i = 0; i < (size_t)m->msg_iovlen && left > 0; i++) {
         size_t n = m->msg_iov[i].iov_len < left ? m->msg_iov[i].iov_len : left;
 
         assert_true(n > 0 && sink.len + n <= sizeof(sink.got));
