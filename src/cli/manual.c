@@ -234,6 +234,8 @@ static const struct {
      "shows one.\n"
      "`p2pdi top HOST:PORT` shows what a peer or server answers anyone: the active peers, or the "
      "index. Documents can be read there, but nothing can be changed.\n"
+     "Pasted text goes into the open prompt, with blanks for its line ends. Without a prompt it is "
+     "ignored. This needs a terminal with bracketed paste.\n"
      "The keys are:",
      NULL, tui_format_keys_mdoc},
     {"SHARED FILES",

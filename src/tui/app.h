@@ -51,6 +51,9 @@ struct app {
     bool over;        /* the user quits */
     bool interrupted; /* by ^C */
 
+    bool pasting;    /* keys are pasted text */
+    int64_t keys_us; /* when the last of them was carried out */
+
     bool mouse, button_down;
     int64_t click_us; /* when and where the mouse was pressed last */
     int click_y, click_x;

@@ -85,6 +85,7 @@ void command_run(struct app *a, const char *line)
     if (*line == '\0')
         return;
     struct slice word = typed_word(&rest);
+    typed_skip(&rest, TYPED_BLANKS);
     if (rest.n == 0 && (typed_is(word, "quit") || typed_is(word, "q") || typed_is(word, "exit"))) {
         a->over = true;
         return;

@@ -137,6 +137,18 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
         tell_search(a, search(a, true, true));
 }
 
+/* Pasted text is only text, in one line. It answers no question. */
+static void paste(struct app *a, int key, uint32_t ch)
+{
+    a->pasting = key != KEY_PASTE_END;
+    if (a->prompt.kind == PROMPT_CLOSED || a->prompt.kind == PROMPT_QUESTION)
+        return;
+    if (ch >= '\t' && ch <= '\r')
+        prompt_input(a, ' ', ' ');
+    else if (ch >= ' ')
+        prompt_input(a, KEY_CHARACTER, ch);
+}
+
 /* ---- keys of a document ---------------------------------------------------------------------- */
 
 static void document_key(struct app *a, struct reader *r, enum key_action action)
@@ -320,6 +332,10 @@ void input_key(struct app *a, int key, uint32_t ch)
     a->dirty = true;
     if (key == KEY_RESIZE)
         return;
+    if (a->pasting || key == KEY_PASTE_BEGIN) {
+        paste(a, key, ch);
+        return;
+    }
     /* Only the next key undoes a cancellation. */
     if (keys_find(key, app_context(a)) != KEY_DO_GET) {
         free(a->undo);

@@ -22,6 +22,9 @@
 #include <unistd.h>
 
 #define ESCAPE_DELAY_MS 20
+/* Bracketed paste, xterm's mode 2004: the terminal puts a mark before and behind pasted text. */
+#define PASTE_MARKS_ON "\033[?2004h"
+#define PASTE_MARKS_OFF "\033[?2004l"
 
 static const int crash_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT};
 #define CRASH_SIGNALS (sizeof(crash_signals) / sizeof(crash_signals[0]))
@@ -42,6 +45,7 @@ static struct {
     struct termios before;
     char restore[256];
     size_t restore_len;
+    bool is_ansi; /* it ignores modes that it does not know */
     /* Where screen_show puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
@@ -86,18 +90,25 @@ static void on_crash(int sig)
     raise(sig);
 }
 
-/* Many descriptions of terminals lack Shift with an arrow, although the terminals send it. */
-static void know_shifted_arrows(void)
+/* Many descriptions of terminals lack these keys, although the terminals send them. */
+static void know_more_keys(void)
 {
     static const struct {
         const char *bytes;
         int key;
-    } arrows[] = {
-        {"\033[1;2A", KEY_SR}, {"\033[1;2B", KEY_SF}, {"\033[a", KEY_SR}, {"\033[b", KEY_SF}};
+    } more[] = {
+        {"\033[1;2A", KEY_SR}, {"\033[1;2B", KEY_SF},          {"\033[a", KEY_SR},
+        {"\033[b", KEY_SF},    {"\033[200~", KEY_PASTE_BEGIN}, {"\033[201~", KEY_PASTE_END}};
 
-    for (size_t i = 0; i < sizeof(arrows) / sizeof(arrows[0]); i++)
-        if (key_defined(arrows[i].bytes) == 0)
-            define_key(arrows[i].bytes, arrows[i].key);
+    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++)
+        if (key_defined(more[i].bytes) == 0)
+            define_key(more[i].bytes, more[i].key);
+}
+
+static void send_mode(const char *bytes)
+{
+    if (self.is_ansi)
+        (void)!write(self.curses_fd, bytes, strlen(bytes));
 }
 
 /*
@@ -108,6 +119,7 @@ static void enter_mode(void)
 {
     reset_prog_mode();
     keypad(self.input, TRUE);
+    send_mode(PASTE_MARKS_ON);
 }
 
 static int save_char(int c)
@@ -139,6 +151,8 @@ static void save_restore_bytes(void)
     /* Turns both kinds of mouse reports off. Terminals without them ignore it. */
     if (has(key_mouse))
         save_capability("\033[?1006;1000l");
+    if (self.is_ansi)
+        save_capability(PASTE_MARKS_OFF);
     save_char('\r');
     save_char('\n');
 }
@@ -250,6 +264,7 @@ enum di_err screen_start(int in_fd, int out_fd, char why[256])
     if (self.input == NULL)
         goto fail_screen;
 
+    self.is_ansi = strncmp(cursor_address, "\033[", 2) == 0;
     save_restore_bytes();
     catch_crashes();
     raw(); /* ^C and ^Z come as keys */
@@ -257,7 +272,7 @@ enum di_err screen_start(int in_fd, int out_fd, char why[256])
     nonl();
     set_escdelay(ESCAPE_DELAY_MS);
     keypad(self.input, TRUE);
-    know_shifted_arrows();
+    know_more_keys();
     nodelay(self.input, TRUE);
     mouseinterval(0);
     leaveok(stdscr, FALSE);
@@ -296,7 +311,7 @@ void screen_end(void)
     move(LINES - 1, 0);
     clrtoeol();
     refresh();
-    endwin();
+    screen_leave();
     release_crashes();
     delwin(self.input);
     delscreen(self.screen);
@@ -311,6 +326,7 @@ void screen_end(void)
 
 void screen_leave(void)
 {
+    send_mode(PASTE_MARKS_OFF);
     def_prog_mode();
     endwin();
 }

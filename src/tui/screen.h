@@ -31,6 +31,8 @@ void screen_cursor(int y, int x);
  * *ch gets the character. -1: no key is waiting. -2: the terminal is gone.
  */
 #define KEY_CHARACTER 0x200000
+#define KEY_PASTE_BEGIN 0x7000 /* the marks around pasted text; curses keeps codes in a short */
+#define KEY_PASTE_END 0x7001
 int screen_key(uint32_t *ch);
 
 #endif

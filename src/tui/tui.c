@@ -22,6 +22,7 @@
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
 #define FIRST_US (3 * CLOCK_US_PER_S) /* waits this long for the first snapshot */
+#define PASTE_PAUSE_US CLOCK_US_PER_S /* ends a paste whose end mark does not come */
 
 static int64_t now_us(const struct app *a)
 {
@@ -90,11 +91,13 @@ static bool on_keys(struct app *a)
     uint32_t ch;
     int key;
 
+    a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
     while (!a->over && (key = screen_key(&ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);
     }
+    a->keys_us = now_us(a);
     return true;
 }
 

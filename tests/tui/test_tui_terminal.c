@@ -16,6 +16,25 @@
 #include "p2pdi/base/clock.h"
 #include "vt.h"
 
+#define PASTE_BEGIN "\033[200~"
+#define PASTE(text) PASTE_BEGIN text "\033[201~"
+
+/* Would the terminal put its marks around a paste? */
+static bool marks_pastes(struct vt *v, void *arg)
+{
+    size_t before = vterm_output_get_buffer_current(v->term);
+    char mark[64];
+
+    (void)arg;
+    vterm_keyboard_start_paste(v->term);
+    return vterm_output_read(v->term, mark, sizeof(mark)) > before;
+}
+
+static bool marks_no_pastes(struct vt *v, void *arg)
+{
+    return !marks_pastes(v, arg);
+}
+
 static void assert_restored(struct vt *v)
 {
     struct termios now;
@@ -26,6 +45,7 @@ static void assert_restored(struct vt *v)
     assert_int_equal(now.c_oflag, v->before.c_oflag);
     assert_false(v->alternate);
     assert_false(v->cursor_hidden);
+    assert_false(marks_pastes(v, NULL));
 }
 
 TEST(the_terminal_is_restored_after_a_crash)
@@ -243,6 +263,7 @@ TEST(control_z_gives_the_terminal_to_the_shell)
     assert_true(v.alternate);
     vt_send(&v, "\032");
     vt_wait_for(&v, "the child to stop", is_stopped, NULL);
+    vt_wait_for(&v, "pastes without marks", marks_no_pastes, NULL);
     vt_settle(&v, 50);
     assert_false(v.alternate);
     assert_int_equal(tcgetattr(v.slave, &now), 0);
@@ -250,6 +271,7 @@ TEST(control_z_gives_the_terminal_to_the_shell)
     vterm_screen_reset(v.screen, 1); /* what a shell would have left */
     kill(v.child, SIGCONT);
     vt_wait(&v, "RFC index");
+    vt_wait_for(&v, "pastes with marks", marks_pastes, NULL);
     vt_send(&v, "j");
     vt_wait_reversed(&v, "8587");
     vt_stop(&v);
@@ -285,10 +307,32 @@ TEST(quitting_asks_while_downloads_run)
         vt_send(&v, cases[i].last);
         vt_wait_end(&v);
         assert_int_equal(WEXITSTATUS(v.status), cases[i].code);
-        assert_false(v.alternate);
-        assert_false(v.cursor_hidden);
+        assert_restored(&v);
         vt_stop(&v);
     }
+}
+
+TEST(pasted_text_is_never_run_as_keys)
+{
+    static const struct vt_step steps[] = {
+        {0, ":" PASTE("get RFC 8633\rRFC\t8634\n\003\177" UP "RFC 8635"), SHOWS, "RFC 8635"},
+        {0, ENTER, RUNS, "get RFC 8633 RFC 8634 RFC 8635"},
+        /* Without a prompt it is ignored, and it answers no question. */
+        {0, PASTE("d:leave\rqy") "q" PASTE("y"), SHOWS, "Quit?"},
+        /* The end mark does not come. */
+        {0, "n:" PASTE_BEGIN "get 8636", SHOWS, ":get 8636"},
+        {SECONDS_LATER(5), ENTER, RUNS, "get 8636"},
+        {0}};
+    struct vt v;
+
+    vt_open(&v, SCENE_PEER, 24, 80, NULL);
+    assert_true(marks_pastes(&v, NULL));
+    vt_play(&v, steps);
+    assert_int_equal(atomic_load(&v.shared->command_count), 2);
+    vt_send(&v, ":" PASTE("quit\r") ENTER);
+    vt_wait_end(&v);
+    assert_restored(&v);
+    vt_stop(&v);
 }
 
 static const char keys[] =
