@@ -147,8 +147,12 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
     unsigned bits = 8;
 
     s = slice_trim(s);
+    const char *digit = s.p;
     if (!text_next_decimal(&s, &whole, &part))
         return false;
+    while (digit < s.p && (*digit == '0' || *digit == '.'))
+        digit++;
+    bool is_zero = digit == s.p;
     s = slice_trim(s);
     const char *prefix = s.n > 0 ? strchr(prefixes, text_lower(s.p[0])) : NULL;
     if (prefix != NULL && *prefix != '\0') {
@@ -161,7 +165,7 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
     if (!parse_unit(s, &bits) || whole > (UINT64_MAX - part) / factor)
         return false;
     *out_bytes = (whole * factor + part) / (8 / bits);
-    return true;
+    return *out_bytes > 0 || is_zero; /* 0 means "no limit", so nothing may be rounded to it */
 }
 
 void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])

@@ -252,6 +252,12 @@ TEST(values_are_checked)
         {KIND_RATE, "0", NULL},
         {KIND_RATE, "1m", NULL},
         {KIND_RATE, "999", "at least 1k"},
+        {KIND_RATE, "0k", NULL},
+        {KIND_RATE, "0.00 Mbit/s", NULL},
+        {KIND_RATE, "0.5", "write 2MB"}, /* less than a byte does not mean "no limit" */
+        {KIND_RATE, "4bit", "write 2MB"},
+        {KIND_RATE, ".0001k", "write 2MB"},
+        {KIND_RATE, "0.0000001m", "write 2MB"},
         {KIND_RATE, "1x", ""},
         {KIND_RATE, "2mb", "write 2MB for bytes, 16Mbit for bits"},
         {KIND_SERVERS, "h", NULL},
