@@ -2,6 +2,7 @@
 #include "batch.h"
 
 #include "cli.h"
+#include "options.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"
@@ -30,22 +31,60 @@ const struct batch_info *batch_info(enum batch_verb v)
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
+/* Takes what stands before the first "#". With numbers, a "#" before a digit does not count. */
+static struct slice before_comment(struct slice s, bool numbers)
+{
+    for (size_t at = 0; at < s.n; at++)
+        if (s.p[at] == '#' && !(numbers && at + 1 < s.n && text_is_digit(s.p[at + 1])))
+            s.n = at;
+    return s;
+}
+
+/*
+ * Leaves out the comment of a command. "#8609" is a number behind the word RFC, and where `get` or
+ * `cancel` has no other. In "get 8609 #8610" it may be either, so doubt gets that comment.
+ */
+static struct slice cut_comment(struct slice s, struct slice *doubt)
+{
+    struct slice head = before_comment(s, false), whole = before_comment(s, true), last = {0};
+    struct batch_command c;
+    char why[BATCH_WHY_SIZE];
+    const char *hint = NULL;
+
+    if (head.n == whole.n)
+        return head;
+    bool fits = batch_command_parse(whole, &c, why, &hint) == DI_OK;
+    bool takes_set = c.verb == BATCH_GET || c.verb == BATCH_CANCEL, has_number = false;
+    batch_command_fini(&c);
+    for (size_t at = 0; at < head.n; at++)
+        has_number = has_number || text_is_digit(head.p[at]);
+    for (struct slice rest = typed_trim(head); rest.n > 0;)
+        last = typed_word(&rest);
+    if (typed_is(last, "rfc") && (takes_set || c.verb == BATCH_INDEX))
+        return whole;
+    if (takes_set && fits && !has_number)
+        return whole;
+    if (takes_set && fits)
+        *doubt = typed_trim((struct slice){head.p + head.n, whole.n - head.n});
+    return head;
+}
+
 bool batch_text_next(struct batch_text *t, struct slice *command)
 {
+    t->doubt.n = 0;
     for (;;) {
         while (t->line.n > 0) {
-            struct slice rest = {0};
-            *command = typed_trim(slice_split(t->line, ';', &rest));
-            t->line = rest;
+            struct slice all = slice_split(t->line, ';', &t->line);
+            struct slice kept = cut_comment(all, &t->doubt);
+            if (kept.n < all.n) /* a comment goes on to the end of the line */
+                t->line.n = 0;
+            *command = typed_trim(kept);
             if (command->n > 0)
                 return true;
         }
         if (t->rest.p == NULL || t->rest.n == 0)
             return false;
         t->line = slice_split(t->rest, '\n', &t->rest);
-        const char *comment = memchr(t->line.p, '#', t->line.n);
-        if (comment != NULL)
-            t->line.n = (size_t)(comment - t->line.p);
         t->number++;
     }
 }
@@ -237,10 +276,11 @@ static enum di_err parse_wait(struct parse *p)
 static enum di_err parse_sync(struct parse *p)
 {
     struct slice word = typed_word(&p->rest);
+    bool on = true;
 
-    p->out->off = typed_is(word, "off");
-    if (word.n > 0 && !p->out->off && !typed_is(word, "on"))
+    if (word.n > 0 && !options_parse_typed_flag(word, &on))
         return wrong(p, "'%.*s' is neither 'on' nor 'off'", shown(word), word.p);
+    p->out->off = !on;
     return parse_end(p);
 }
 

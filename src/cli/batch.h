@@ -94,7 +94,8 @@ bool batch_is_script(struct slice text);
 struct batch_text {
     struct slice rest;
     struct slice line;
-    unsigned number; /* of the line that the last command stands in */
+    unsigned number;    /* of the line that the last command stands in */
+    struct slice doubt; /* its comment, if that may be meant as numbers: "#8610 #8611" */
 };
 bool batch_text_next(struct batch_text *t, struct slice *command);
 

@@ -15,6 +15,7 @@
 struct source {
     const char *name;
     const char *text; /* NULL: there are none, or they come from standard input */
+    char *path;       /* the argument, without "~" */
     char *owned;      /* the contents of a file */
     bool input;       /* standard input */
 };
@@ -52,6 +53,8 @@ static enum cli_exit choose_source(const struct options *o, struct events *e, st
                            "%s and a file together", out->text != NULL ? "-c" : "--batch=FILE");
     if (named)
         file = batch;
+    else if (file != NULL && option_value_copy(KIND_FILE, file, &out->path) == DI_OK)
+        file = out->path;
     if (out->text != NULL || (file == NULL && !input))
         return CLI_EXIT_OK;
     if (file != NULL && strcmp(file, "-") != 0)
@@ -119,5 +122,6 @@ enum cli_exit cmd_peer(const struct options *o, struct events *e)
         code = run(o, e, &source, screen);
     screen_free(screen);
     free(source.owned);
+    free(source.path);
     return code;
 }

@@ -38,7 +38,9 @@ static enum di_err expand_home(const char *path, char **out)
             replaced = start.n;
         }
     }
-    return asprintf(out, "%s%s", home, path + replaced) < 0 ? DI_NOMEM : DI_OK;
+    if (asprintf(out, "%s%s", home, path + replaced) < 0)
+        *out = NULL;
+    return *out == NULL ? DI_NOMEM : DI_OK;
 }
 
 /*
@@ -119,6 +121,15 @@ bool options_parse_flag(const char *text, bool *out)
 
     *out = found && at % 2 == 1;
     return found;
+}
+
+bool options_parse_typed_flag(struct slice word, bool *out)
+{
+    char text[32];
+
+    snprintf(text, sizeof(text), "%.*s", shown(word), word.p);
+    tidy(text, true);
+    return options_parse_flag(text, out);
 }
 
 bool options_parse_compress(const char *text, enum peer_compress *out)

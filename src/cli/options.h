@@ -224,6 +224,8 @@ enum di_err option_value_copy(enum option_kind kind, const char *text, char **ou
 bool option_value_is_good(enum option_kind kind, const char *text, const char **need);
 /* "yes", "no" and what else means that. false: it is neither. */
 bool options_parse_flag(const char *text, bool *out);
+/* The same for a word as it was typed, such as "Yes". */
+bool options_parse_typed_flag(struct slice word, bool *out);
 /* "auto", "always" or "never". */
 bool options_parse_compress(const char *text, enum peer_compress *out);
 

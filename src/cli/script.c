@@ -34,6 +34,10 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
         else if (err != DI_OK)
             code = report_wrong(s, name, line + t.number - 1, *why != '\0' ? why : di_err_text(err),
                                 hint);
+        /* After the command, since a dashboard shows only the last answer. */
+        if (t.doubt.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
+            events_say(s->events, "'%.*s' is a comment: if these are RFCs, write them without #",
+                       shown(t.doubt), t.doubt.p);
         batch_command_fini(&c);
     }
     return code;

@@ -45,6 +45,12 @@ has near.err '  try: p2pdi get missing'
 expect 0 'then' peer -c 'get 8609; index' "${asked[@]}"
 has then.log 'The Test Document Number 8610'
 
+# A comment that may be meant as numbers is named. The file of commands may be below the home.
+printf '%s\n' 'get RFC #8609' 'get 8609 #2 of the list' 'get 8609 #8610 #8611' >signs.txt
+HOME=$PWD expect 0 signs peer --batch \~/signs.txt "${asked[@]}"
+has signs.err "'#8610 #8611' is a comment"
+has_not signs.err 'of the list'
+
 # A peer that the server still lists does not answer.
 start_peer c
 c=$at

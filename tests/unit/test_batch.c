@@ -111,6 +111,8 @@ TEST(times_and_numbers_are_read)
     assert_false(good("sync").off);
     assert_false(good("sync on").off);
     assert_true(good("sync  OFF").off);
+    assert_false(good("sync Yes").off);
+    assert_true(good("sync false").off);
     assert_int_equal(good("index ALL").pattern.n, 0);
     assert_true(
         slice_equal(good("index  datagram  congestion ").pattern, SLICE("datagram  congestion")));
@@ -201,4 +203,36 @@ TEST(a_text_is_split_into_commands)
     }
     assert_false(batch_text_next(&t, &s));
     assert_false(batch_text_next(&t, &s));
+}
+
+TEST(a_number_sign_is_told_from_a_comment)
+{
+    static const struct {
+        const char *text, *command; /* NULL: all of it */
+    } cases[] = {
+        {"get RFC #8609", NULL},
+        {"-GET rfc#8609, #8610 serial", NULL},
+        {"get 8609 and RFC #8610", NULL},
+        {"get #8609 #8610", NULL},
+        {"cancel RFCs #8609", NULL},
+        {"ls RFC #8609", NULL},
+        {"get RFC #8609 # 2 of the list", "get RFC #8609"},
+        {"get RFC #8609; quit", "get RFC #8609"},
+        {"get 8609 #2 of the list", "get 8609"},
+        {"get 8609 #8610", "get 8609"},
+        {"get all RFCs #2", "get all RFCs"},
+        {"cancel #2 of the list", "cancel"},
+        {"wait 1 RFC #2", "wait 1 RFC"},
+        {"#1 get RFC #8609; get 1\nquit", "quit"},
+    };
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const char *want = cases[i].command != NULL ? cases[i].command : cases[i].text;
+        struct batch_text t = {.rest = slice_of(cases[i].text)};
+        struct slice s;
+
+        assert_true(batch_text_next(&t, &s));
+        if (!slice_equal(s, slice_of(want)))
+            fail_msg("'%s' is read as '%.*s'", cases[i].text, (int)s.n, s.p);
+    }
 }
