@@ -28,8 +28,8 @@ static struct slice without_comment(struct slice s)
     return typed_trim(s);
 }
 
-/* Finds what stands between quotes. Only a comment may follow. false: the closing quote is missing. */
-static bool find_quoted(struct slice s, struct slice *out)
+/* Finds what stands between quotes. Only a comment may follow; behind gets any other text. */
+static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
 {
     size_t first = 0, len = 0;
     char quote = typed_char(s, &first);
@@ -41,6 +41,8 @@ static bool find_quoted(struct slice s, struct slice *out)
         *out = (struct slice){s.p + first, at - first};
         if (after.n == 0 || starts_with(after, "#;"))
             return true;
+        after = without_comment(after);
+        *behind = (struct slice){s.p + at + len, (size_t)(after.p + after.n - s.p) - at - len};
     }
     return false;
 }
@@ -66,12 +68,15 @@ enum config_line config_line_next(char **text, char **key, char **value)
     char *equals = strchr(*key, '=');
     if (equals == NULL || equals == *key)
         return CONFIG_BAD;
-    struct slice set = slice_of(equals + 1), quoted = typed_trim(set);
+    struct slice set = slice_of(equals + 1), quoted = typed_trim(set), behind = {0};
     cut(line, typed_trim((struct slice){*key, (size_t)(equals - *key)}));
     bool plain = !starts_with(quoted, "\"'");
-    bool good = plain || find_quoted(quoted, &quoted);
+    bool good = plain || find_quoted(quoted, &quoted, &behind);
     *value = cut(line, plain ? without_comment(set) : quoted);
-    return good ? CONFIG_SETTING : CONFIG_BAD;
+    if (good || behind.n == 0)
+        return good ? CONFIG_SETTING : CONFIG_BAD;
+    memmove(*value + quoted.n, cut(line, behind), behind.n + 1);
+    return CONFIG_HALF_QUOTED;
 }
 
 void config_append_value(struct buf *out, const char *value)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* The option with the most similar name: of the command, or in a file of any command. */
 static const char *nearest_option(const struct options *o, const char *name, bool in_file)
@@ -73,6 +74,23 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
         nearest = nearest_option(o, name, false);
     problem_hint(p, "p2pdi %s --%s", command_info(o->command)->name,
                  nearest != NULL ? nearest : "help");
+}
+
+bool option_hint_flag(const struct options *o, const char *flag, const char *word,
+                      struct problem *p)
+{
+    bool yes = false;
+    /* It may be a word of titles, a file of commands, or the number of an RFC or a port. */
+    bool has_place = o->command == COMMAND_PEER
+                         ? access(word, F_OK) == 0
+                         : o->command == COMMAND_LS ||
+                               (command_info(o->command)->most > 0 && strcmp(word, "1") == 0);
+
+    if (has_place || !options_parse_typed_flag(slice_of(word), &yes))
+        return false;
+    problem_set(p, "", "yes or no stands behind =", "--%s %.80s", flag, word);
+    problem_hint(p, "p2pdi %s --%s=%s", command_info(o->command)->name, flag, yes ? "yes" : "no");
+    return true;
 }
 
 /* What has to stand around a word so that a shell takes it as it is. */

@@ -197,6 +197,9 @@ void options_fini(struct options *o);
 
 /* An option that the command does not have. word: in argv. */
 void option_hint_unknown(const struct options *o, char *const *word, struct problem *p);
+/* Is an argument meant as the value of the flag before it, as in "--quiet yes"? Then p says so. */
+bool option_hint_flag(const struct options *o, const char *flag, const char *word,
+                      struct problem *p);
 /* An argument that has no place there: only the hint. */
 void option_hint_argument(const struct options *o, const char *word, struct problem *p);
 /*

@@ -87,12 +87,19 @@ static bool takes_sets(const struct options *o)
     return command_info(o->command)->most == INT_MAX;
 }
 
-/* Handles what getopt returned for a word. */
-static enum di_err take_word(struct options *o, int c, char **word, struct problem *p)
+/*
+ * Handles what getopt returned for a word. *flag names the option before it, if that may have a yes
+ * or no but has none.
+ */
+static enum di_err take_word(struct options *o, int c, char **word, const char **flag,
+                             struct problem *p)
 {
     char where[64];
     enum option_id id = 0;
 
+    if (c == ARGUMENT && *flag != NULL && option_hint_flag(o, *flag, *word, p))
+        return DI_INVALID;
+    *flag = NULL;
     if (c == '?' || (c == ARGUMENT && has_dash(*word))) {
         option_hint_unknown(o, word, p);
         return DI_INVALID;
@@ -117,6 +124,8 @@ static enum di_err take_word(struct options *o, int c, char **word, struct probl
     }
     if (id == OPT_COMMAND)
         return add_script(o, optarg);
+    if (optarg == NULL && option_info(id)->anywhere)
+        *flag = option_info(id)->name;
     snprintf(where, sizeof(where), "--%s", option_info(id)->name);
     return take(o, id, optarg == NULL ? "yes" : optarg, (struct setting){.source = SOURCE_LINE},
                 where, p);
@@ -127,6 +136,7 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
 {
     struct option longs[OPTION_COUNT + 1] = {0};
     struct buf shorts;
+    const char *last_flag = NULL;
     size_t long_count = 0;
     int c, at = 1;
 
@@ -158,7 +168,7 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     for (;
          err == DI_OK && (c = getopt_long_only(argc, argv, buf_bytes(&shorts), longs, NULL)) != -1;
          at = optind)
-        err = take_word(o, c, argv + at, p);
+        err = take_word(o, c, argv + at, &last_flag, p);
     while (err == DI_OK && optind < argc) /* behind "--" */
         o->args[o->arg_count++] = argv[optind++];
     buf_fini(&shorts);
@@ -271,6 +281,10 @@ static enum di_err load_file(struct options *o, enum setting_source source, cons
                 p, "", value == NULL ? "this is not `key = value`" : "the closing quote is missing",
                 "%.200s:%u", path, s.line);
             option_hint_key(o, key, value == NULL ? NULL : "", p);
+            err = DI_INVALID;
+        } else if (what == CONFIG_HALF_QUOTED) {
+            problem_set(p, "", "text follows the closing quote", "%.200s:%u", path, s.line);
+            problem_hint(p, "%.40s = \"%.200s\"", key, value);
             err = DI_INVALID;
         }
     }

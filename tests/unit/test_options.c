@@ -218,6 +218,11 @@ TEST_HERE(errors_are_explained)
         {"get --all", NULL, "--all", "no such option", "p2pdi get all"},
         {"get --serial 8609", NULL, "--serial", "no such option", "p2pdi get serial 8609"},
         {"get -missing -v", NULL, "-missing", "no such option", "p2pdi get missing"},
+        {"peer --discover no", NULL, "--discover no", "behind =", "p2pdi peer --discover=no"},
+        {"get 8609 --quiet Yes", NULL, "--quiet Yes", "behind =", "p2pdi get --quiet=yes"},
+        {"rs -v 0", NULL, "--verbose 0", "behind =", "p2pdi rs --verbose=no"},
+        {"peer", "share = \"$HOME\"/rfcs # a", ":1", "follows", "share = \"$HOME/rfcs\""},
+        {"peer", "share = '/a' b\n", ":1", "follows", "share = \"/a b\""},
         {"peer", "P2PDI_SHARE=/d\n", "P2PDI_SHARE", "no such key", "share = /d"},
         {"peer", "--share /d\n", ":1", "key = value", "share = /d"},
     };
@@ -228,6 +233,8 @@ TEST_HERE(errors_are_explained)
         assert_says(problem.why, cases[i].why);
         assert_says(problem.hint, cases[i].hint);
     }
+    assert_int_equal(load("get --quiet 1", NULL, NULL), DI_OK); /* an RFC */
+    assert_int_equal(load("ls --json on", NULL, NULL), DI_OK);  /* a word of titles */
     assert_int_equal(load("get --print-config", NULL, NULL), DI_OK);
     assert_int_equal(load("get --help", "nonsense", NULL), DI_OK); /* help comes first */
     assert_true(options_flag(&o, OPT_HELP));
