@@ -193,13 +193,23 @@ static bool parse_port(struct slice s, uint16_t *out)
     return true;
 }
 
-/* Could it be the name or address of a host? Names in other alphabets have bytes from 0x80 on. */
+/*
+ * Could it be the name or address of a host? Names in other alphabets have bytes from 0x80 on.
+ * "127.0.0.010" is none: people mean 10 by it, and the resolver reads it as octal.
+ */
 static bool is_host(struct slice s)
 {
-    for (size_t i = 0; i < s.n; i++)
+    bool is_name = false, is_octal = false;
+
+    for (size_t i = 0; i < s.n; i++) {
         if ((uint8_t)s.p[i] <= ' ' || strchr("\"'/\\,;@?#<>[]*", s.p[i]) != NULL)
             return false;
-    return true;
+        if (text_is_digit(s.p[i]))
+            is_octal = is_octal || (i > 0 && s.p[i - 1] == '0' && (i == 1 || s.p[i - 2] == '.'));
+        else if (s.p[i] != '.')
+            is_name = true;
+    }
+    return is_name || !is_octal;
 }
 
 struct slice addr_trim(struct slice s)

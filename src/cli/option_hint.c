@@ -101,6 +101,22 @@ static const char *quote_for(const char *word)
     return strchr(word, '\'') == NULL ? "'" : "\"";
 }
 
+void option_hint_zeros(const struct options *o, enum option_id id, char *text, struct problem *p)
+{
+    enum option_kind kind = option_info(id)->kind;
+    const char *need = NULL;
+
+    for (char *c = text; *c != '\0'; c++)
+        while (*c == '0' && text_is_digit(c[1]) && (c == text || strchr(".,/[ ", c[-1]) != NULL) &&
+               strchr(":,/] ", c[strspn(c, "0123456789.")]) != NULL)
+            memmove(c, c + 1, strlen(c));
+    if ((kind != KIND_SERVERS && kind != KIND_LISTEN) || !option_value_is_good(kind, text, &need))
+        return;
+    snprintf(p->why, sizeof(p->why), "a number with a leading zero may be decimal or octal");
+    problem_hint(p, "p2pdi %s --%s %s%.150s%s", command_info(o->command)->name,
+                 option_info(id)->name, quote_for(text), text, quote_for(text));
+}
+
 void option_hint_argument(const struct options *o, const char *word, struct problem *p)
 {
     char script[HINT_SIZE] = "";

@@ -200,6 +200,8 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
 /* Is an argument meant as the value of the flag before it, as in "--quiet yes"? Then p says so. */
 bool option_hint_flag(const struct options *o, const char *flag, const char *word,
                       struct problem *p);
+/* A value that is refused. If leading zeros in an address are why, takes them out and says so. */
+void option_hint_zeros(const struct options *o, enum option_id id, char *text, struct problem *p);
 /* An argument that has no place there: only the hint. */
 void option_hint_argument(const struct options *o, const char *word, struct problem *p);
 /*

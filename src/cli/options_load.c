@@ -43,6 +43,7 @@ static enum di_err take(struct options *o, enum option_id id, const char *text, 
         problem_set(p, "", "", "%s", where);
         snprintf(p->why, sizeof(p->why), "'%.60s' is not %s", text, need);
         problem_hint(p, "p2pdi %s --help", name_of(o));
+        option_hint_zeros(o, id, copy, p);
         err = DI_INVALID;
     }
     if (err == DI_OK && (had->source == SOURCE_NONE ||
