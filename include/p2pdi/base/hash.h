@@ -17,9 +17,12 @@ uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len);
 #define HASH_NONFATAL_OOM 1
 #define uthash_nonfatal_oom(elt) ((elt)->hh.tbl = NULL)
 #include <uthash.h>
-/* Short chains: in a large table each step waits for memory. */
+/*
+ * A table doubles when any chain is that long. Each step in a chain waits for memory, but with 4 a
+ * table of 100,000 elements takes 16 or 32 MB, as chance has it.
+ */
 #undef HASH_BKT_CAPACITY_THRESH
-#define HASH_BKT_CAPACITY_THRESH 4U
+#define HASH_BKT_CAPACITY_THRESH 8U
 
 #define hash_was_added(elt) ((elt)->hh.tbl != NULL)
 
