@@ -132,6 +132,17 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
                 where, p);
 }
 
+/* at: of the word that comes next. */
+static int next_word(int argc, char **argv, const char *shorts, const struct option *longs, int at)
+{
+    int c = getopt_long_only(argc, argv, shorts, longs, NULL);
+
+    if (c != -1 || at >= argc || strcmp(argv[at], "-") != 0)
+        return c;
+    optind = at + 1; /* musl stops at a lone "-" */
+    return ARGUMENT;
+}
+
 /* Arguments move to the front of argv, where the options have been read already. */
 static enum di_err load_line(struct options *o, int argc, char **argv, struct problem *p)
 {
@@ -166,8 +177,7 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     opterr = 0;
     optind = 0; /* makes glibc start anew */
     o->args = argv + 1;
-    for (;
-         err == DI_OK && (c = getopt_long_only(argc, argv, buf_bytes(&shorts), longs, NULL)) != -1;
+    for (; err == DI_OK && (c = next_word(argc, argv, buf_bytes(&shorts), longs, at)) != -1;
          at = optind)
         err = take_word(o, c, argv + at, &last_flag, p);
     while (err == DI_OK && optind < argc) /* behind "--" */
