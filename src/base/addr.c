@@ -204,12 +204,13 @@ static bool is_host(struct slice s)
     for (size_t i = 0; i < s.n; i++) {
         if ((uint8_t)s.p[i] <= ' ' || strchr("\"'/\\,;@?#<>[]*", s.p[i]) != NULL)
             return false;
-        if (text_is_digit(s.p[i]))
-            is_octal = is_octal || (i > 0 && s.p[i - 1] == '0' && (i == 1 || s.p[i - 2] == '.'));
-        else if (s.p[i] != '.')
-            is_name = true;
+        is_name = is_name || (!text_is_digit(s.p[i]) && s.p[i] != '.');
     }
-    return is_name || !is_octal;
+    for (uint64_t n = 0; !is_name && s.p != NULL;) {
+        struct slice part = slice_split(s, '.', &s);
+        is_octal = is_octal || (text_parse_u64(part, UINT64_MAX, &n) && n >= 8 && part.p[0] == '0');
+    }
+    return !is_octal;
 }
 
 struct slice addr_trim(struct slice s)

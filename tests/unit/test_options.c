@@ -224,7 +224,7 @@ TEST_HERE(errors_are_explained)
         {"peer", "share = \"$HOME\"/rfcs # a", ":1", "follows", "share = \"$HOME/rfcs\""},
         {"peer", "share = '/a' b\n", ":1", "follows", "share = \"/a b\""},
         {"peer --rs 127.0.0.010", NULL, "--rs", "octal", "p2pdi peer --rs 127.0.0.10"},
-        {"ls --rs 01.x,http://127.00.0.01:80/", NULL, "--rs", "octal", "--rs 01.x,127.0.0.1:80"},
+        {"ls --rs 01.x,http://127.00.0.011:80/", NULL, "--rs", "octal", "--rs 01.x,127.0.0.11:80"},
         {"rs", "listen = 0127.0.0.1:1", ":1: listen", "octal", "p2pdi rs --listen 127.0.0.1:1"},
         {"peer", "P2PDI_SHARE=/d\n", "P2PDI_SHARE", "no such key", "share = /d"},
         {"peer", "--share /d\n", ":1", "key = value", "share = /d"},

@@ -57,7 +57,7 @@ struct slice addr_trim(struct slice s);
  * Splits an address as people write it: "HOST", "HOST:PORT", "[V6]", "[V6]:PORT", a bare IPv6
  * address, ":PORT", "*:PORT" or "PORT"; blanks, "http://" and "/" may stand around it. *host may be
  * empty, which means any or this machine, or a name. *port is untouched if there is none. false:
- * the port is not 0..65535, or no host has such a name.
+ * the port is not 0..65535, no host has such a name, or the address may be octal.
  */
 bool addr_split(struct slice s, struct slice *host, uint16_t *port);
 

@@ -45,7 +45,7 @@ bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths);
 /*
  * A size or rate as people write it, into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
  * "16Mbps". k, m, g and t are powers of 1000, with an i behind them of 1024. false also for "2mb":
- * that may be bits or bytes.
+ * that may be bits or bytes; and for "0.5", which would become 0.
  */
 bool text_parse_size(struct slice s, uint64_t *out_bytes);
 
