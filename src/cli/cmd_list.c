@@ -343,8 +343,10 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
     s.few_count = list_few(s.all.pattern, s.few);
     enum cli_exit code = ask_peers(o, e, a, &peers);
     struct addr *addresses = calloc(peers.count + 1, sizeof(*addresses));
-    for (size_t i = 0; i < peers.count && addresses != NULL && peers.rows != NULL; i++)
+    for (size_t i = 0; i < peers.count && addresses != NULL && peers.rows != NULL; i++) {
         addresses[i] = peers.rows[i].addr;
+        asker_note_peer(a, &peers.rows[i]);
+    }
     s.q.list = addresses;
     s.q.count = peers.count;
     s.all.failed = s.all.failed || addresses == NULL;
@@ -379,7 +381,6 @@ static enum cli_exit with_asker(const struct options *o, struct events *e,
         events_problem(e, &p);
         return failed;
     }
-    asker_set_classic(a, options_flag(o, OPT_CLASSIC));
     signals_notify(cancel, a);
     enum cli_exit code = list(o, e, a);
     signals_notify(NULL, NULL);

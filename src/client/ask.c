@@ -55,6 +55,11 @@ void asker_set_classic(struct asker *a, bool on)
     a->is_classic = on;
 }
 
+void asker_note_peer(struct asker *a, const struct wire_peer_row *row)
+{
+    originals_note(a->sink.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
+}
+
 void asker_cancel(struct asker *a)
 {
     net_waker_wake(a->waker);
@@ -121,7 +126,7 @@ enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct ask
         return err;
     struct slice body = {buf_bytes(&reply.body), reply.body.len};
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
-        originals_note(a->sink.originals, &row.addr, strcmp(row.version, WIRE_LINE_VERSION) == 0);
+        asker_note_peer(a, &row);
         if (!visit(arg, &row))
             break;
     }

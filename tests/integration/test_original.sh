@@ -35,6 +35,10 @@ cp truth/rfc9100[4-6].txt ours.rfcs
 offer ours 3
 expect 0 list peers --rs "$rs"
 has list.log original "$port"
+for pattern in all 91002 Title; do
+    expect 0 ls ls "$pattern" --rs "$rs"
+    has ls.log 'Title of 91002'
+done
 expect 0 get get all --rs "$rs" --share got.rfcs --state got.state
 same got.rfcs 91001 91006
 python3 "$tool" get "${rs#*:}" 39999 theirs.rfcs
@@ -51,6 +55,8 @@ cp truth/rfc9100[4-6].txt ours2.rfcs
 offer ours2 3
 expect 0 list2 peers --classic --rs "$rs"
 has list2.log "${at#*:}" "$port"
+expect 0 ls2 ls --classic --rs "$rs"
+has ls2.log 'Title of 91002' 91005
 expect 0 get2 get all --classic --rs "$rs" --share got2.rfcs --state got2.state
 same got2.rfcs 91001 91006
 say ours2 leave
