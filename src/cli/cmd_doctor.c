@@ -229,6 +229,7 @@ static void check_listen(struct doctor *d)
 {
     struct peer_config cfg = {.library = d->state.path,
                               .state = &d->state,
+                              .classic = options_flag(d->options, OPT_CLASSIC),
                               .workers = 1,
                               .downloads = 1,
                               .trace = options_flag(d->options, OPT_TRACE) ? events_trace : NULL,

@@ -63,6 +63,7 @@ say ours2 leave
 event ours2 left
 expect 0 list3 peers --classic --rs "$rs"
 has_not list3.log "${at#*:}"
+expect 0 doctor doctor --classic --rs "$rs" --listen 127.0.0.1:0 --share got2.rfcs --state doctor.state
 
 # What a peer of theirs holds now is what comes, not what it held before.
 cp truth/rfc91004.txt "theirs/91001_Title of 91001.txt"
