@@ -33,6 +33,8 @@ static int64_t earlier(int64_t a_us, int64_t b_us)
 
 static int64_t next_due_us(struct library *lib)
 {
+    if (lib->mounts_changed) /* during a scan */
+        return 0;
     int64_t due_us = earlier(hash_cache_due_us(lib->cache), lib->check_us);
     return scans_again(lib) ? earlier(due_us, lib->next_scan_us) : due_us;
 }

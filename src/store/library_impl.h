@@ -175,8 +175,8 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching);
 /* Reads the events that have come, and acts on them. */
 void watch_read(struct library *lib);
 /*
- * Something was mounted or unmounted. If the library's path leads to another directory now, offers
- * what is there.
+ * Something was mounted or unmounted. If the path of the library, or of a directory in it, leads to
+ * another directory than before, offers what is there.
  */
 void watch_look_at_mounts(struct library *lib);
 /* Due at check_us: was the directory deleted? */

@@ -5,7 +5,7 @@
  * and a directory that comes, goes or is renamed causes another scan.
  *
  * scans_often is set where inotify does not tell everything: there are too many directories, or
- * other machines change the files (NFS, SMB).
+ * other machines change the files in one of them (NFS, SMB).
  */
 #include "library_impl.h"
 
@@ -90,6 +90,11 @@ void watch_directory(struct library *lib, const char *path)
 {
     if (lib->watch_fd < 0)
         return;
+    int fd = openat(lib->dir_fd, path[0] == '\0' ? "." : path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0) {
+        lib->scans_often = lib->scans_often || !disk_announces_changes(fd);
+        (void)close(fd);
+    }
     int wd = add_watch(lib, path);
     if (wd < 0 && errno == ENOENT)
         return;
@@ -144,7 +149,8 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
     int ready = poll(fds, lib->mounts_fd >= 0 ? 3 : 2, timeout_ms);
     if (ready < 0 && errno != EINTR)
         clock_nap();
-    lib->mounts_changed = ready > 0 && fds[2].revents != 0;
+    if (ready > 0 && fds[2].revents != 0) /* poll tells it only once */
+        lib->mounts_changed = true;
     if (ready > 0 && (fds[0].revents & POLLIN) != 0) {
         uint64_t count;
         ssize_t n = read(lib->wake_fd, &count, sizeof count);
@@ -182,13 +188,19 @@ void watch_look_at_mounts(struct library *lib)
         return;
     bool same = fstat(fd, &there) == 0 && fstat(lib->dir_fd, &ours) == 0 &&
                 there.st_dev == ours.st_dev && there.st_ino == ours.st_ino;
+    bool changed = false;
+    for (size_t i = 0; i < lib->watched_count && !changed; i++)
+        changed = add_watch(lib, lib->watched[i].path) != lib->watched[i].wd;
     /* The number stays, so that other threads need not know. What they were writing fails. */
     if ((!same || lib->gone) && dup3(fd, lib->dir_fd, O_CLOEXEC) >= 0) {
         log_write(LOG_WARN, "%s is on another disk than before: its documents are offered",
                   lib->path);
+        lib->gone = false;
+        changed = true;
+    }
+    if (changed) {
         watch_stop(lib);
         watch_start(lib);
-        lib->gone = false;
         lib->rescan = true;
     }
     (void)close(fd);
@@ -260,6 +272,7 @@ static void on_event(struct library *lib, const struct inotify_event *ev)
         scan_soon(lib);
     } else if (!is_own && (ev->mask & IN_IGNORED) != 0) {
         forget_watched(lib, w);
+        scan_soon(lib); /* if its disk was unmounted, another directory has its path */
     }
 }
 

@@ -26,5 +26,22 @@ mount --bind disk b.rfcs
 offers_only 8609
 umount -l b.rfcs
 offers_only 8610
+
+# The same for a disk on a directory in the library.
+mkdir b.rfcs/sub
+rm b.rfcs/rfc8610.txt
+document b.rfcs/sub 8610
+document b.rfcs/sub 8611 # once this is offered, the peer has looked through the new directory
+offer b 2
+mount --bind disk b.rfcs/sub
+offers_only 8609
+umount -l b.rfcs/sub
+offers_only 8610
+mount -t tmpfs disk b.rfcs/sub
+offers_only ''
+cp disk/rfc8609.txt b.rfcs/sub
+offers_only 8609
+umount -l b.rfcs/sub
+offers_only 8610
 say b quit
 ended b 0

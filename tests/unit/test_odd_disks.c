@@ -40,6 +40,7 @@ static struct {
     bool renumbers;  /* each look at a file finds another number */
     bool open_modes; /* everybody may write to every file and directory */
     uint32_t type;   /* 0: the real one */
+    ino_t only;      /* the directory that has this type; 0: all have it */
 } disk;
 static atomic_uint looks, whole_syncs, file_syncs;
 
@@ -131,7 +132,9 @@ int __wrap_fstatat(int dir_fd, const char *name, struct stat *st, int flags)
 int __wrap_fstatfs(int fd, struct statfs *fs)
 {
     int rc = __real_fstatfs(fd, fs);
-    if (disk.type != 0)
+    struct stat st;
+    if (disk.type != 0 &&
+        (disk.only == 0 || (__real_fstat(fd, &st) == 0 && st.st_ino == disk.only)))
         fs->f_type = disk.type;
     return rc;
 }
@@ -344,6 +347,28 @@ DISK_TEST(only_disks_that_others_cannot_change_announce_all_changes)
         assert_int_equal(disk_announces_changes(fd), disks[i].announces);
     }
     assert_int_equal(close(fd), 0);
+}
+
+/* The file changes by a name outside the library, so inotify does not tell. */
+DISK_TEST(a_remote_disk_below_a_local_library_is_looked_at_again)
+{
+    char sub[300], inside[320], outside[320];
+    struct stat st;
+    (void)snprintf(sub, sizeof sub, "%s/sub", dir);
+    (void)snprintf(inside, sizeof inside, "%s/rfc1.txt", sub);
+    (void)snprintf(outside, sizeof outside, "%s/other", state_dir);
+    assert_int_equal(mkdir(sub, 0755), 0);
+    help_write_text(sub, "rfc1.txt", "one");
+    assert_int_equal(link(inside, outside), 0);
+    assert_int_equal(stat(sub, &st), 0);
+    disk.type = NFS;
+    disk.only = st.st_ino;
+    help_library_open(&h, dir, state_dir);
+    const size_t from = help_event_count(&h);
+    assert_int_equal(truncate(outside, 2), 0);
+    (void)help_wait_event(&h, HELP_ADDED, 1, from);
+    assert_served(1, "on");
+    help_library_close(&h);
 }
 
 /* ---- SQLite --------------------------------------------------------------------------------- */
