@@ -210,7 +210,6 @@ static void check_library(struct doctor *d)
     bool missing = fd < 0 && errno == ENOENT;
     if (fd >= 0 && faccessat(fd, ".", X_OK, 0) == 0) {
         check_writing(d, path, fd);
-        check_disk(d, fd);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
         problem_hint(&p, "mkdir -p '%.200s'", path);
@@ -218,8 +217,15 @@ static void check_library(struct doctor *d)
     } else {
         fail_library(d, path, missing ? "cannot be made" : "cannot be opened");
     }
-    if (fd >= 0)
+    if (missing) {
+        char above[STATE_PATH_SIZE];
+        setup_existing_part(path, above);
+        fd = open(above, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    }
+    if (fd >= 0) {
+        check_disk(d, fd);
         (void)close(fd);
+    }
 }
 
 /* ---- the port -------------------------------------------------------------------------------- */

@@ -139,8 +139,7 @@ enum cli_exit setup_listen(const struct options *o, struct addr *out, struct pro
 
 /* ---- directories ----------------------------------------------------------------------------- */
 
-/* Copies the part of a path that exists, so that the user can give it to `ls` or `df`. */
-static void existing_part(const char *path, char out[STATE_PATH_SIZE])
+void setup_existing_part(const char *path, char out[STATE_PATH_SIZE])
 {
     struct stat st;
 
@@ -161,7 +160,7 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
     const char *name = option_info(option)->name;
     char part[STATE_PATH_SIZE];
 
-    existing_part(path, part);
+    setup_existing_part(path, part);
     if (err == DI_NO_SPACE)
         problem_hint(p, "df -h %c%.100s%c, and make room, or --%s OTHER-DIR", quote_of(part), part,
                      quote_of(part), name);

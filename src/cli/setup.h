@@ -26,6 +26,8 @@ enum cli_exit setup_listen(const struct options *o, struct addr *out, struct pro
 /* Opens and locks the directory name below that of --state. */
 enum cli_exit setup_state(const struct options *o, const char *name, struct state_dir *out,
                           struct problem *p) DI_MUST_CHECK;
+/* Copies the part of a path that exists. */
+void setup_existing_part(const char *path, char out[STATE_PATH_SIZE]);
 /* Sets the hint for an error with a directory that is the value of that option. */
 void setup_hint_directory(const struct options *o, enum option_id option, enum di_err err,
                           const char *path, struct problem *p);
