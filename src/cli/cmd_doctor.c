@@ -190,7 +190,8 @@ static void fail_library(struct doctor *d, const char *path, const char *what)
 /* Does the library take downloads? It need not. */
 static void check_writing(struct doctor *d, const char *path, int dir_fd)
 {
-    enum di_err err = disk_try_download(dir_fd);
+    bool is_unsure = false;
+    enum di_err err = disk_try_download(dir_fd, &is_unsure);
     if (err == DI_ACCESS || err == DI_READ_ONLY)
         report(d, CLI_EXIT_OK, "library", "",
                "%.200s can only be read (%s): it is served; downloads need another --share", path,
@@ -199,6 +200,8 @@ static void check_writing(struct doctor *d, const char *path, int dir_fd)
         check_space(d, "library", OPT_SHARE, path, LIBRARY_FREE_LEAST, err == DI_NO_SPACE);
     else
         fail_library(d, path, "does not take downloads");
+    if (is_unsure)
+        report(d, NOTE, "sync", "--share OTHER-DIR", DISK_UNSURE_TEXT);
 }
 
 static void check_library(struct doctor *d)

@@ -1,4 +1,4 @@
-/* Kinds of disks, told apart by statfs(2), and whether one takes downloads. Any thread. */
+/* Kinds of disks, told apart by statfs(2), how to sync one, and whether it takes downloads. Any thread. */
 #include "p2pdi/store/disk.h"
 
 #include "names.h"
@@ -55,7 +55,29 @@ enum disk_kind disk_kind(int fd, const char **name)
     return DISK_FOREIGN;
 }
 
-enum di_err disk_try_download(int dir_fd)
+/*
+ * Does errno say that the disk does not offer the call? SMB and VirtualBox refuse to sync
+ * directories, for one. Other errors mean that something was not written.
+ */
+static bool is_refused(void)
+{
+    return errno == EINVAL || errno == EBADF || errno == EPERM || errno == EACCES ||
+           errno == EROFS || errno == ENOSYS || errno == EOPNOTSUPP;
+}
+
+enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure)
+{
+    if (how(fd) == 0)
+        return DI_OK;
+    int rc = is_refused() ? syncfs(fd) : -1;
+    if (rc != 0 && !is_refused())
+        return di_err_from_errno(errno);
+    if (is_unsure != NULL && (rc != 0 || disk_kind(fd, NULL) == DISK_FOREIGN))
+        *is_unsure = true;
+    return DI_OK;
+}
+
+enum di_err disk_try_download(int dir_fd, bool *is_unsure)
 {
     struct sha256 edition = {{0}};
     const pid_t pid = getpid(); /* several processes may try at a time */
@@ -67,9 +89,10 @@ enum di_err disk_try_download(int dir_fd)
     if (fd < 0)
         return di_err_from_errno(errno);
     bool works = flock(fd, LOCK_EX | LOCK_NB) == 0 && pwrite(fd, "", 1, 0) == 1 &&
+                 disk_sync(fd, fdatasync, is_unsure) == DI_OK &&
                  renameat(dir_fd, name, dir_fd, renamed) == 0;
-    int errnum = works ? 0 : errno;
-    (void)unlinkat(dir_fd, errnum == 0 ? renamed : name, 0);
+    int errnum = works && disk_sync(dir_fd, fsync, is_unsure) == DI_OK ? 0 : errno;
+    (void)unlinkat(dir_fd, works ? renamed : name, 0);
     (void)close(fd);
     errno = errnum;
     return di_err_from_errno(errnum);

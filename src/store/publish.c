@@ -15,10 +15,10 @@
  * place, since that name wins. The other file stays as it is.
  */
 #include "library_impl.h"
-#include "sync.h"
 #include "titles.h"
 
 #include "p2pdi/base/clock.h"
+#include "p2pdi/base/log.h"
 #include "p2pdi/store/disk.h"
 
 #include <errno.h>
@@ -189,14 +189,14 @@ static void fail_part(struct library_part *p, enum di_err err)
     p->doubtful = true;
 }
 
-static void sync_each(struct library_part *batch)
+static void sync_each(struct library_part *batch, bool *is_unsure)
 {
     struct library_part *p = NULL;
     /* Write-back of all begins before the first is waited for. */
     DL_FOREACH (batch, p)
         (void)sync_file_range(p->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
     DL_FOREACH (batch, p) {
-        enum di_err err = p->err == DI_OK ? sync_file(p->fd, fdatasync) : DI_OK;
+        enum di_err err = p->err == DI_OK ? disk_sync(p->fd, fdatasync, is_unsure) : DI_OK;
         if (err != DI_OK)
             fail_part(p, err);
     }
@@ -223,20 +223,20 @@ static bool sync_all(int dir_fd, struct library_part *batch)
  * For all parts of the batch that have no error yet: data to the disk, rename to rfcN.txt, names to
  * the disk. Each part has its error afterwards.
  */
-static void commit(int dir_fd, struct library_part *batch)
+static void commit(int dir_fd, struct library_part *batch, bool *is_unsure)
 {
     struct library_part *p = NULL;
     size_t count = 0;
     DL_COUNT(batch, p, count);
     if (count < SYNC_ALL || !sync_all(dir_fd, batch))
-        sync_each(batch);
+        sync_each(batch, is_unsure);
     DL_FOREACH (batch, p) {
         char name[NAME_PLAIN_SIZE];
         name_format_plain(p->rfc, LIBRARY_TXT, name);
         if (p->err == DI_OK && renameat(dir_fd, p->name, dir_fd, name) != 0)
             p->err = di_err_from_errno(errno);
     }
-    enum di_err err = sync_file(dir_fd, fsync);
+    enum di_err err = disk_sync(dir_fd, fsync, is_unsure);
     DL_FOREACH (batch, p)
         if (p->err == DI_OK)
             p->err = err;
@@ -247,6 +247,7 @@ static void run_publisher(void *arg)
 {
     struct library *lib = arg;
     struct publisher *pub = &lib->publisher;
+    bool is_unsure = false;
     lock_acquire(&pub->lock);
     while (pub->to_commit != NULL || !pub->stop) {
         int64_t due_us = commit_due_us_locked(lib);
@@ -258,7 +259,10 @@ static void run_publisher(void *arg)
             struct library_part *batch = pub->to_commit;
             pub->to_commit = NULL;
             lock_release(&pub->lock);
-            commit(lib->dir_fd, batch);
+            const bool is_told = is_unsure;
+            commit(lib->dir_fd, batch, &is_unsure);
+            if (is_unsure && !is_told)
+                log_write(LOG_WARN, "%s: " DISK_UNSURE_TEXT, lib->path);
             lock_acquire(&pub->lock);
             DL_CONCAT(pub->to_settle, batch);
             lock_release(&pub->lock);

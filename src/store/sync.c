@@ -1,6 +1,8 @@
 /* Puts files and their names on the disk. Any thread. */
 #include "sync.h"
 
+#include "p2pdi/store/disk.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -8,24 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/*
- * Does errno say that the disk does not offer the call? SMB and VirtualBox refuse to sync
- * directories, for one. Other errors mean that something was not written.
- */
-static bool is_refused(void)
-{
-    return errno == EINVAL || errno == EBADF || errno == EPERM || errno == EACCES ||
-           errno == EROFS || errno == ENOSYS || errno == EOPNOTSUPP;
-}
-
-enum di_err sync_file(int fd, int (*how)(int fd))
-{
-    int rc = how(fd);
-    if (rc != 0 && is_refused())
-        rc = syncfs(fd);
-    return rc == 0 || is_refused() ? DI_OK : di_err_from_errno(errno);
-}
 
 enum di_err sync_parent(const char *path)
 {
@@ -56,7 +40,7 @@ enum di_err sync_directory(const char *path)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return di_err_from_errno(errno);
-    enum di_err err = sync_file(fd, fsync);
+    enum di_err err = disk_sync(fd, fsync, NULL);
     (void)close(fd);
     return err;
 }
@@ -67,7 +51,7 @@ enum di_err sync_replace(const char *path, const char *fresh, struct slice text,
     if (fd < 0)
         return di_err_from_errno(errno);
     ssize_t n = write(fd, text.p, text.n);
-    enum di_err err = n < 0 ? di_err_from_errno(errno) : lasts ? sync_file(fd, fsync) : DI_OK;
+    enum di_err err = n < 0 ? di_err_from_errno(errno) : lasts ? disk_sync(fd, fsync, NULL) : DI_OK;
     if (err == DI_OK && (size_t)n < text.n)
         err = DI_NO_SPACE;
     if (close(fd) != 0 && err == DI_OK)

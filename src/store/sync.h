@@ -4,12 +4,6 @@
 
 #include "p2pdi/base/text.h"
 
-/*
- * Syncs a file, or the names in a directory, by how: fsync or fdatasync. Where the disk cannot do
- * that for one file, this syncs the whole disk, if it can. DI_IO, DI_NO_SPACE: something was not
- * written.
- */
-enum di_err sync_file(int fd, int (*how)(int fd)) DI_MUST_CHECK;
 /* Syncs the names in that directory; those in the directory that holds path. */
 enum di_err sync_directory(const char *path) DI_MUST_CHECK;
 enum di_err sync_parent(const char *path) DI_MUST_CHECK;

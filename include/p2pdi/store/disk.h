@@ -29,9 +29,19 @@ static inline bool disk_announces_changes(int dir_fd)
 }
 
 /*
- * Could a download be stored in that directory? Makes, locks, writes, renames and deletes a hidden
- * file, as downloads do. After a failure errno tells why.
+ * Syncs a file, or the names in a directory, by how: fsync or fdatasync. Where the disk cannot do
+ * that for one file, this syncs the whole disk, if it can. If not, it sets *is_unsure, which may be
+ * NULL. DI_IO, DI_NO_SPACE: something was not written, and errno tells why.
  */
-enum di_err disk_try_download(int dir_fd) DI_MUST_CHECK;
+enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK;
+#define DISK_UNSURE_TEXT                                                                           \
+    "this disk refuses to sync: it cannot promise that documents survive a power cut"
+
+/*
+ * Could a download be stored in that directory? Makes, locks, writes, syncs, renames and deletes a
+ * hidden file, as downloads do. Sets *is_unsure if the disk refuses to sync. After a failure errno
+ * tells why.
+ */
+enum di_err disk_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
 
 #endif
