@@ -5,6 +5,7 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/client/find.h"
+#include "p2pdi/join/rs_client.h"
 #include "p2pdi/net/stream.h"
 
 #include <errno.h>
@@ -98,7 +99,7 @@ const char *setup_server_hint(enum di_err err)
         return "p2pdi rs to start one, or --rs with the address of one that runs";
     case DI_PROTOCOL:
     case DI_CLOSED:
-        return "check --rs";
+        return RS_STRANGE_HINT;
     case DI_BUSY:
         return "ask again in a while";
     case DI_REMOTE:

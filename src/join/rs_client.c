@@ -248,7 +248,8 @@ static const char *hint_for(enum di_err err)
     case DI_REFUSED:
         return "start one there with `p2pdi rs`, or check --rs";
     case DI_PROTOCOL:
-        return "check --rs";
+    case DI_CLOSED:
+        return RS_STRANGE_HINT;
     case DI_NOT_FOUND:
         return "register first";
     case DI_BUSY:

@@ -41,7 +41,7 @@ def answer_peer(connection):
         words = connection.recv(1024).decode().split(" ")
         if words == [""]:
             break
-        method, cookie = words[0], int(words[5]) if words[4] == "Cookie:" else 0
+        method, cookie = words[0], int(words[5]) if words[4:5] == ["Cookie:"] else 0
         if method == "REGISTER":
             if cookie not in peers:
                 cookie = random.choice([n for n in range(10, 100) if n not in peers])

@@ -49,6 +49,10 @@ python3 "$tool" slow "${rs#*:}"
 # 2. Their registration server, and peers of both kinds.
 original rs2 rs
 rs=127.0.0.1:$port
+expect 3 framed peers --rs "$rs"
+has framed.err --classic
+expect 3 framed get all --rs "$rs" --share got2.rfcs --state framed.state
+has framed.err --classic
 original peer2 peer "$port" theirs
 start_peer ours2 --classic
 cp truth/rfc9100[4-6].txt ours2.rfcs

@@ -10,6 +10,9 @@
 
 #include <stdbool.h>
 
+/* The hint if a server answers in another form, or closes the connection without an answer. */
+#define RS_STRANGE_HINT "check --rs; a server of the original experiment needs --classic"
+
 struct rs_client;
 
 /* Called by any thread, without a lock. */
