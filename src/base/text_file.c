@@ -10,7 +10,7 @@
 
 /* ---- characters ------------------------------------------------------------------------------ */
 
-static void append_utf8(struct buf *out, uint32_t c)
+void text_append_utf8(struct buf *out, uint32_t c)
 {
     char bytes[4] = {(char)c};
     size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
@@ -87,7 +87,7 @@ size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct
         if (d->after_cr)
             c = '\n';
         if (d->form != TEXT_FORM_BYTES && !second)
-            append_utf8(out, c);
+            text_append_utf8(out, c);
         else if (!second)
             buf_append_char(out, (char)c);
     }

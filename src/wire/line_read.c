@@ -2,6 +2,7 @@
 #include "head.h"
 
 #include "p2pdi/base/array.h"
+#include "p2pdi/base/text_file.h"
 #include "p2pdi/wire/line.h"
 
 #include <stdio.h>
@@ -147,6 +148,8 @@ struct reader {
     size_t count, cap;
     uint64_t key;
     struct slice name; /* whose value comes next; p NULL: none */
+    bool is_escaped;   /* its texts are those of protocol 0 */
+    struct buf decoded;
     wire_pickle_fn *visit;
     void *arg;
 };
@@ -200,11 +203,34 @@ static enum wire_verdict take_argument(struct reader *r, const struct instructio
     return i->action == TEXT ? WIRE_BAD : WIRE_WHOLE;
 }
 
+/* Decodes a text of protocol 0: Latin-1, with \uXXXX and \UXXXXXXXX for other characters. */
+static struct slice unescape(struct buf *out, struct slice s)
+{
+    buf_clear(out);
+    for (size_t at = 0; at < s.n; at++) {
+        unsigned long c = (unsigned char)s.p[at];
+        char hex[10]; /* the letter and its digits */
+
+        if (c == '\\') {
+            const int n = s.n - at > 1 && s.p[at + 1] == 'U' ? 9 : 5;
+            (void)snprintf(hex, sizeof(hex), "%.*s", s.n - at > (size_t)n ? n : 0, s.p + at + 1);
+            const bool is_escape = (hex[0] == 'u' || hex[0] == 'U') &&
+                                   strspn(hex + 1, "0123456789abcdefABCDEF") == (size_t)n - 1;
+            if (is_escape && strtoul(hex + 1, NULL, 16) <= 0x10ffff) {
+                c = strtoul(hex + 1, NULL, 16);
+                at += (size_t)n;
+            }
+        }
+        text_append_utf8(out, (uint32_t)c);
+    }
+    return buf_status(out) == DI_OK ? (struct slice){buf_bytes(out), out->len} : s;
+}
+
 static void take_value(struct reader *r, struct slice value)
 {
     if (r->name.p != NULL) {
         if (r->visit != NULL)
-            r->visit(r->arg, r->key, r->name, value);
+            r->visit(r->arg, r->key, r->name, r->is_escaped ? unescape(&r->decoded, value) : value);
         r->name.p = NULL;
     } else if (!text_parse_u64(value, UINT64_MAX, &r->key)) {
         r->name = value;
@@ -242,6 +268,7 @@ static enum wire_verdict run(struct reader *r, const struct instruction *i)
         text.p = NULL;
         break;
     case TEXT:
+        r->is_escaped = i->argument == A_LINE;
         break;
     }
     r->last = text;
@@ -257,6 +284,7 @@ enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, voi
     enum wire_verdict v = WIRE_WHOLE;
     struct slice op;
 
+    buf_init(&r.decoded, (size_t)2 * TEXT_MAX);
     while (v == WIRE_WHOLE) {
         if (!take_bytes(&r, 1, &op)) {
             v = WIRE_MORE;
@@ -271,6 +299,7 @@ enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, voi
             v = i < end ? run(&r, i) : WIRE_BAD;
         }
     }
+    buf_fini(&r.decoded);
     free(r.memo);
     return v;
 }

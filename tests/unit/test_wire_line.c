@@ -253,6 +253,27 @@ TEST(each_value_is_told_with_the_key_of_its_dict)
     assert_string_equal(seen.text, "76:4 30:5 30:1 ");
 }
 
+/* Protocol 0 has Latin-1 with escapes, also in a text that comes again. The others have UTF-8. */
+TEST(texts_of_each_protocol_become_utf8)
+{
+    static const struct {
+        struct slice pickle;
+        const char *text;
+    } rows[] = {
+        {BYTES("(dI1\n(dVa\nV\xdc\\u2013\\u005c\\U0001f600\np0\nsVb\ng0\nss."),
+         "1:\xc3\x9c\xe2\x80\x93\\\xf0\x9f\x98\x80 1:\xc3\x9c\xe2\x80\x93\\\xf0\x9f\x98\x80 "},
+        {BYTES("(dI1\n(dVa\nV\\uxyz0\\Uffffffff\\u20\nss."), "1:\\uxyz0\\Uffffffff\\u20 "},
+        {BYTES("\x80\x04}K\x01}\x8c\x01t\x8c\x08\xc3\x9c\\u2013ss."), "1:\xc3\x9c\\u2013 "},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct seen seen = {0};
+
+        assert_int_equal(wire_pickle_read(rows[i].pickle, see, &seen), WIRE_WHOLE);
+        assert_string_equal(seen.text, rows[i].text);
+    }
+}
+
 TEST(pickles_that_are_programs_are_refused)
 {
     static const struct slice bad[] = {

@@ -26,6 +26,9 @@ struct text_decoder {
  */
 size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct buf *out);
 
+/* Appends a code point, at most 0x10ffff. */
+void text_append_utf8(struct buf *out, uint32_t c);
+
 /*
  * Reads a whole file into a string that the caller frees. DI_NOT_FOUND, DI_ACCESS, DI_LIMIT (more
  * than max bytes), DI_INVALID (the text has a NUL) and other errors of the system.
