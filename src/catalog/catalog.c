@@ -5,6 +5,7 @@
 #include "p2pdi/catalog/catalog.h"
 
 #include "p2pdi/base/clock.h"
+#include "p2pdi/base/log.h"
 #include "p2pdi/base/random.h"
 
 #include <inttypes.h>
@@ -20,6 +21,7 @@ struct catalog {
     struct catalog_events events;
     _Atomic(bool) scanned;
     _Atomic(bool) is_large; /* as of the last call of enter() */
+    _Atomic(bool) told_full;
 
     struct lock lock;
     struct cond owned_changed;
@@ -186,15 +188,21 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
                               const struct addr *holder, bool *believed)
 {
     enum di_err err = DI_OK;
+    bool is_full = false;
     int64_t now_us = enter(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
         err = rfc_index_learn(c->index, &rows[i], own, now_us);
         believed[i] = own || rfc_index_knows(c->index, &rows[i]);
+        is_full = is_full || err == DI_LIMIT;
         if (err == DI_LIMIT)
-            err = DI_OK; /* the index is full: the row is left out */
+            err = DI_OK; /* the row is left out */
     }
     lock_release(&c->lock);
+    if (is_full && !atomic_exchange(&c->told_full, true))
+        log_write(LOG_WARN,
+                  "entries of other peers are left out: the limit is 100,000 for each holder and "
+                  "1,000,000 in all, at most half of them told by a third peer");
     return err;
 }
 
@@ -238,6 +246,8 @@ enum sched_why catalog_why(enum di_err err)
     case DI_PROTOCOL:
     case DI_REMOTE:
         return SCHED_PROTOCOL;
+    case DI_LONG_INDEX:
+        return SCHED_LONG_INDEX;
     case DI_NOMEM:
     case DI_LIMIT:
         return SCHED_LOCAL;

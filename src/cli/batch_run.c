@@ -109,18 +109,20 @@ static void report_silent(struct batch_session *s, const struct peer_result *r)
 {
     char name[ADDR_TEXT_SIZE];
     size_t named = r->silent_count < PEER_SILENT_MAX ? r->silent_count : PEER_SILENT_MAX;
+    const char *hint = PEER_LONG_INDEX_HINT;
     struct buf names;
 
     buf_init(&names, 1024);
     for (size_t i = 0; i < named; i++) {
+        if (r->silent[i].why != SCHED_LONG_INDEX)
+            hint = "the same command again, later";
         addr_format(&r->silent[i].holder, name);
         buf_printf(&names, "%s%s (%s)", i > 0 ? ", " : "", name, sched_why_text(r->silent[i].why));
     }
     if (r->silent_count > named)
         buf_printf(&names, " and %zu more", r->silent_count - named);
-    (void)events_fail(s->events, CLI_EXIT_INCOMPLETE, "the same command again, later",
-                      "what nobody else has is missing here", "no answer from %.*s", (int)names.len,
-                      buf_bytes(&names));
+    (void)events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, "what nobody else has is missing here",
+                      "no answer from %.*s", (int)names.len, buf_bytes(&names));
     buf_fini(&names);
 }
 
@@ -133,6 +135,8 @@ static void say_why_nothing(struct batch_session *s, const struct batch_command 
     peer_status(s->peer, &status);
     if (!c->all)
         why = "it is here already";
+    else if (status.saw_too_large)
+        why = "what others have is here already, or too large";
     else if (batch_knows(s, (struct batch_search){.others = true}))
         why = "everything that others have is here already";
     else if (status.peers == 0)

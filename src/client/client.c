@@ -287,10 +287,12 @@ enum di_err reply_decode(struct reply *r, size_t max)
     struct buf text;
     size_t len = reply_length(r);
     if (r->head.encoding == WIRE_IDENTITY || r->body.len == 0)
-        return len <= max ? DI_OK : DI_PROTOCOL;
+        return len <= max ? DI_OK : DI_LONG_INDEX;
     uint64_t says = coding_length(buf_bytes(&r->body), r->body.len);
-    if (r->head.encoding != WIRE_ZSTD || (says != UINT64_MAX && says > max))
+    if (r->head.encoding != WIRE_ZSTD)
         return DI_PROTOCOL;
+    if (says != UINT64_MAX && says > max)
+        return DI_LONG_INDEX;
     buf_init(&text, len < max ? len : max);
     (void)buf_reserve(&text,
                       text.max); /* at once, because a buffer that grows needs twice the memory */
@@ -347,6 +349,9 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     if (err == DI_OK && patience->rows_max > 0 &&
         out->head.content_length > patience->rows_max * ROW_BYTES)
         err = DI_LIMIT; /* older peers ignore Limit */
+    if (err == DI_OK && request->method == WIRE_GET_INDEX &&
+        out->head.content_length > PEER_BODY_MAX)
+        err = DI_LONG_INDEX;
     if (err == DI_OK && out->head.has_content_length)
         err = read_body(out, deadline_us);
     buf_fini(&message);

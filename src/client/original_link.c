@@ -326,6 +326,8 @@ static enum di_err get_index(struct original_link *l, const struct wire_request 
     struct buf pickle;
     buf_init(&pickle, PICKLE_MAX);
     enum di_err err = ask_index(l, &s, &pickle);
+    if (buf_status(&pickle) == DI_LIMIT)
+        err = DI_LONG_INDEX;
     if (err == DI_OK && wire_pickle_is_ours(bytes_of(&pickle))) {
         originals_clear(l->all, &l->to);
         *ours = s;

@@ -94,7 +94,8 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
     if (has_failed) {
         char name[ADDR_TEXT_SIZE];
         addr_format(a, name);
-        log_write(LOG_INFO, "no index from %s: %s", name, di_err_text(outcome));
+        log_write(outcome == DI_LONG_INDEX ? LOG_WARN : LOG_INFO, "no index from %s: %s", name,
+                  di_err_text(outcome));
     }
     if (was_new)
         neighbours_tell_news(n);

@@ -33,8 +33,16 @@ static bool take_row(const struct merge *m, struct wire_index_row *row, struct r
     if (!m->own && !addr_equal(&row->holder, m->from) &&
         neighbours_is_self(m->q->neighbours, &row->holder))
         return false;
-    if (row->rfc == 0 || row->rfc > WIRE_RFC_MAX || row->size_bytes > LIBRARY_DOCUMENT_MAX)
+    if (row->rfc == 0 || row->rfc > WIRE_RFC_MAX)
         return false;
+    if (row->size_bytes > LIBRARY_DOCUMENT_MAX) {
+        if (!atomic_exchange(&m->q->env->saw_too_large, true))
+            log_write(
+                LOG_WARN,
+                "RFC %u of another peer is left out, like all documents over the limit of 256 MiB",
+                row->rfc);
+        return false;
+    }
     *e = (struct rfc_entry){
         .rfc = row->rfc,
         .ttl_s = row->ttl_s,
@@ -63,15 +71,17 @@ static enum di_err merge_some(const struct merge *m, const struct rfc_entry *ent
     return DI_OK;
 }
 
-/* Can all rows be read, and are there no more than one holder may have? */
-static bool is_table(const struct merge *m, struct slice body)
+/* Checks that all rows can be read, and that there are no more than one holder may have. */
+static enum di_err check_table(const struct merge *m, struct slice body)
 {
     struct wire_index_row row;
     struct wire_rows cursor = {0};
     size_t count = 0;
     while (wire_index_rows_next(&cursor, body, &row))
         count++;
-    return cursor.fault[0] == '\0' && (!m->own || count <= RFC_HOLDER_ENTRIES_MAX);
+    if (cursor.fault[0] != '\0')
+        return DI_PROTOCOL;
+    return m->own && count > RFC_HOLDER_ENTRIES_MAX ? DI_LONG_INDEX : DI_OK;
 }
 
 static enum di_err merge_rows(const struct merge *m, struct slice body)
@@ -89,8 +99,8 @@ static enum di_err merge_rows(const struct merge *m, struct slice body)
         if (take_row(m, &rows[count], &entries[count]))
             count++;
         if (count == ROWS_AT_ONCE) {
-            if (!checked && !is_table(m, body))
-                err = DI_PROTOCOL;
+            if (!checked)
+                err = check_table(m, body);
             checked = true;
             if (err == DI_OK)
                 err = merge_some(m, entries, count);
@@ -117,7 +127,7 @@ static enum di_err merge_table(const struct merge *m, const struct reply *reply)
     enum di_err err = merge_rows(m, body);
     if (err == DI_OK)
         catalog_merge_end(c, m->from, full);
-    else if (err == DI_PROTOCOL)
+    else if (err == DI_PROTOCOL || err == DI_LONG_INDEX)
         catalog_drop_holder(c, m->from);
     return err;
 }

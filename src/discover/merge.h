@@ -8,6 +8,7 @@
 /*
  * Merges the table in an answer 200. own: all rows are the sender's own documents (Scope: own).
  * DI_PROTOCOL: it is wrong, and nothing of it is believed. DI_BUSY: the sender will have more soon.
+ * DI_LONG_INDEX: it is over a limit, and nothing of it is believed.
  */
 enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply)
     DI_MUST_CHECK;

@@ -72,6 +72,7 @@ void peer_status(struct peer *p, struct peer_status *out)
     out->held = n.owned;
     out->pending = downloads_pending(p->downloads);
     out->scanned = catalog_is_scanned(p->catalog);
+    out->saw_too_large = p->env.saw_too_large;
     out->syncing = downloads_wants_all(p->downloads);
 }
 
@@ -218,7 +219,7 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 static void report_no_index(struct peer *p, const struct addr *from, enum di_err err)
 {
     char name[ADDR_TEXT_SIZE] = "every known peer";
-    char why[160];
+    char why[256];
     const char *text = di_err_text(err);
     const char *hint = "ask for the peer list again (pquery): the peer may have left";
     if (from != NULL)
@@ -231,6 +232,8 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
         hint = "ask another one: this peer is not used any more";
     } else if (err == DI_BUSY) {
         hint = "ask again in a while";
+    } else if (err == DI_LONG_INDEX) {
+        hint = PEER_LONG_INDEX_HINT;
     } else if (err == DI_PROTOCOL) {
         hint = "what answers there is not a peer: name one of `p2pdi peers`";
     }

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096 /* of one value in a pickle */
-#define MEMO_MAX (1 << 17)
+#define TEXT_MAX 4096      /* of one value in a pickle */
+#define MEMO_MAX (1 << 19) /* enough for an index of 4 MiB */
 
 /* ---- requests -------------------------------------------------------------------------------- */
 

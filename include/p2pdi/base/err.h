@@ -27,7 +27,10 @@
     X(REMOTE, "error at the other side")                                                           \
     X(MISMATCH, "content did not match its SHA-256")                                               \
     X(CORRUPT, "stored state is damaged")                                                          \
-    X(CANCELLED, "cancelled")
+    X(CANCELLED, "cancelled")                                                                      \
+    X(LONG_INDEX,                                                                                  \
+      "its index is over the limit (100,000 RFCs or 32 MiB of its own, 64 MiB in all, "            \
+      "4 MiB from an original peer)")
 
 enum di_err {
 #define X(name, text) DI_##name,

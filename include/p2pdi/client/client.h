@@ -77,7 +77,7 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
 void reply_fini(struct reply *r);
 /* The length of the decoded body, or more. */
 size_t reply_length(const struct reply *r);
-/* Decodes the body in place. DI_PROTOCOL: it cannot be decoded, or is longer than max. DI_NOMEM. */
+/* Decodes an index in place. DI_PROTOCOL: that fails. DI_LONG_INDEX: it is over max. DI_NOMEM. */
 enum di_err reply_decode(struct reply *r, size_t max) DI_MUST_CHECK;
 /* Gives the connection to the caller; head's slices are valid as long as it is. NULL: the server closes it. */
 struct client *reply_release(struct reply *r);

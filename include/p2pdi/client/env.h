@@ -64,6 +64,7 @@ struct peer_env {
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
     atomic_bool told_unstored; /* the user knows, and none was stored since */
+    atomic_bool saw_too_large; /* another peer offered a document over LIBRARY_DOCUMENT_MAX */
 };
 
 /* Initialises all but addr, down and library, with copies of what cfg points to, except for cfg->state. */

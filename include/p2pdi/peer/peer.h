@@ -25,6 +25,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define PEER_LONG_INDEX_HINT "ask its owner to offer fewer RFCs" /* for DI_LONG_INDEX */
+
 struct peer;
 
 /*
@@ -136,7 +138,8 @@ struct peer_status {
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     bool scanned;
-    bool syncing; /* between peer_sync and peer_sync_end */
+    bool syncing;       /* between peer_sync and peer_sync_end */
+    bool saw_too_large; /* another peer offered a document that is too large to download */
 };
 void peer_status(struct peer *p, struct peer_status *out);
 

@@ -48,6 +48,7 @@ struct sched;
     X(LEFT, "left", "left")                                                                        \
     X(SLOW, "too slow", "took too long, others have it")                                           \
     X(LOCAL, "not stored", "could not be stored here")                                             \
+    X(LONG_INDEX, "long index", "its index is too long")                                           \
     X(SHUNNED, "shunned", "not asked: delivered wrong content before")
 
 enum sched_why {
