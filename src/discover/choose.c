@@ -148,6 +148,12 @@ static bool has_told(const struct neighbour *e, int64_t since_us)
     return e->told;
 }
 
+static bool is_known_in_part(const struct neighbour *e, int64_t since_us)
+{
+    (void)since_us;
+    return !e->told && e->heard_us != 0;
+}
+
 static bool is_asked_first(const struct neighbour *e, int64_t since_us)
 {
     (void)since_us;
@@ -164,9 +170,9 @@ bool neighbours_any_failed(struct neighbours *n)
     return has_any(n, has_failed, 0);
 }
 
-bool neighbours_any_told(struct neighbours *n)
+bool neighbours_have_told(struct neighbours *n)
 {
-    return has_any(n, has_told, 0);
+    return has_any(n, has_told, 0) && !has_any(n, is_known_in_part, 0);
 }
 
 bool neighbours_any_asked_first(struct neighbours *n)

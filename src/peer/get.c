@@ -60,7 +60,7 @@ static bool is_index_known(struct peer *p)
 {
     struct catalog_counts n;
     catalog_count(p->catalog, &n);
-    return n.entries > n.owned && neighbours_any_told(p->neighbours);
+    return n.entries > n.owned && neighbours_have_told(p->neighbours);
 }
 
 /* Asks neighbours who have not answered yet. again: each was asked before, and gets more time. */

@@ -24,6 +24,12 @@ grep -q '^ *8630 The Test Document' traced.err || fail "the short index did not 
 (($(grep -c 'P2P-DI/1.0 416 ' traced.err) >= 1)) || fail "the long index was not refused"
 ! grep -q 'Content-Range: bytes 0-0/' traced.err || fail "the holder of the short index was asked for single documents"
 
+# The short index says nothing about the other holder.
+mkdir twice.rfcs
+expect 0 twice peer -c 'get 8601-8616; get 101-102' --rs "$rs" --listen 127.0.0.1:0 --share twice.rfcs \
+    --state "$work/twice.state"
+cmp slow.rfcs/rfc102.txt twice.rfcs/rfc102.txt
+
 # Once all documents of a range are here, a get does not ask the server again because another holder is silent.
 kill -STOP "${pid[slow]}"
 expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share few.rfcs --state "$work/few.state"

@@ -108,8 +108,8 @@ enum di_err neighbours_list_failed(struct neighbours *n, struct addr **out, size
 enum di_err neighbours_list_unheard(struct neighbours *n, int64_t since_us, size_t others,
                                     struct addr **out, size_t *count) DI_MUST_CHECK;
 bool neighbours_any_failed(struct neighbours *n);
-/* Has the index of any of them come? */
-bool neighbours_any_told(struct neighbours *n);
+/* Has the index of any of them come, and of all that have answered about single documents? */
+bool neighbours_have_told(struct neighbours *n);
 /* Does any thread wait for the first answer of a neighbour? */
 bool neighbours_any_asked_first(struct neighbours *n);
 /* Was each neighbour that may be asked, asked since then? */
