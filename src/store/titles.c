@@ -327,8 +327,7 @@ bool head_is_of_rfc(struct slice head, uint32_t *number)
     struct buf plain;
     *number = 0;
     head = first_page(head, &plain);
-    bool is_rfc = next_block(&head, &b) &&
-                  (names_publisher(b.line[0]) || (b.count > 1 && names_publisher(b.line[1])));
+    bool is_rfc = next_block(&head, &b) && names_publisher(b.line[0]);
     buf_fini(&plain);
     for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)
         *number = number_in(b.line[i]);

@@ -187,7 +187,6 @@ TEST(the_head_of_an_rfc_names_a_publisher_and_a_number)
         {GROUP "request for comment # 9\n", 9},
         {"NWG/RFC# 9                    MRC 1-APR-78 44125\n", 9},
         {"Independent Submission\nRequests for Comments 19\n", 19},
-        {"Routing Operations       A. Author\n" GROUP "Request for Comments: 9\n", 9},
         {"Network Working Goup\nRequest for Comments: RFC 9\n", 9},
         {GROUP "Obsoletes: 9\n", 0},
         {GROUP "Request for Comments: 4294967305\n", 0},
@@ -203,6 +202,7 @@ TEST(the_head_of_an_rfc_names_a_publisher_and_a_number)
         "Jane Doe          1 May 2027\nRequest for Comments: 9\n",
         "RFC 9          Notes\n\nThe Title of RFC 9\n",
         "What I think of it\n\n" HEADER,
+        "What I think of it\n" GROUP "Request for Comments: 9\n",
     };
     uint32_t number = 0;
     for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
