@@ -62,8 +62,9 @@ static bool take_dash(struct slice *s)
     size_t dots = dash ? 0 : typed_skip(&at, ".");
 
     /* "6to4" is a word of titles. */
-    if (dots == 1 || (!dash && dots == 0 && typed_skip(&at, "~") == 0 &&
-                      !(blank && (typed_take(&at, "to") || typed_take(&at, "through")))))
+    bool joins = dash || dots > 0 || typed_skip(&at, "~") > 0 ||
+                 (blank && (typed_take(&at, "to") || typed_take(&at, "through")));
+    if (!joins || dots == 1)
         return false;
     struct slice number = at;
     typed_skip(&number, TYPED_BLANKS);
@@ -107,7 +108,10 @@ static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
     return is_end(*s);
 }
 
-/* "8600-10" may mean 8600-8610, as in the numbers of pages. Returns that end; 0: it is no such. */
+/*
+ * "8600-10" may mean 8600-8610, as in the numbers of pages. Returns that end, or 0 if the range is
+ * clear, like "5-1" and "10000-9000".
+ */
 static uint64_t long_end(const struct rfc_range *r)
 {
     uint64_t scale = 10;
@@ -172,7 +176,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
     }
 }
 
-/* Then it came back as a word because of what follows it, as in "all -8609". */
+/* Is the word a set by itself? Then what follows it is at fault, as in "all -8609". */
 static bool is_good_alone(struct slice word)
 {
     struct rfc_range r;

@@ -15,7 +15,7 @@
 
 /* A neighbour that has just answered need not be asked again. */
 #define AGAIN_US (5 * CLOCK_US_PER_S)
-/* From so many documents on, a short index is less work, and worth the round trip if it is long. */
+/* For this many documents a short index is less work. If the index is long, a round trip is lost. */
 #define INDEX_FROM 16
 
 struct search {

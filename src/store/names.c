@@ -88,7 +88,8 @@ static bool cut_mark(struct slice *s)
 {
     struct slice query, whole = *s, before = slice_split(*s, '?', &query), stem = before;
     enum library_format format = LIBRARY_TXT;
-    if (cut_suffix(&stem, &format) || !cut_suffix(&whole, &format)) /* else a title asks */
+    /* In "RFC 8609: What is it?.txt" the question mark belongs to the title. */
+    if (cut_suffix(&stem, &format) || !cut_suffix(&whole, &format))
         *s = before;
     size_t at = s->n;
     while (at > 0 && strchr(".(;", s->p[at - 1]) == NULL)

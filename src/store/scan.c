@@ -32,7 +32,7 @@ struct job {
 struct scan {
     struct library *lib;
     struct listing files;
-    size_t new_count; /* the first of the files, which have to be hashed */
+    size_t new_count; /* so many files, at the front of the list, have to be hashed */
     struct job *jobs;
     size_t job_count;
     atomic_size_t next_job; /* that no helper has taken */

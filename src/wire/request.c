@@ -160,7 +160,7 @@ static void parse_tags(struct slice value, struct slice *all, bool *any)
     *any |= slice_equal(value, SLICE("*"));
 }
 
-/* Several dates are none (RFC 9110, 13.1.3 and 13.1.4). */
+/* A date field that comes twice is ignored (RFC 9110, 13.1.3 and 13.1.4). */
 static void parse_date(struct slice value, struct slice *date)
 {
     *date = (struct slice){value.p, date->p == NULL ? value.n : 0};

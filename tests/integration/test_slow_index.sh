@@ -21,8 +21,8 @@ line=$(grep '"complete"' get.log)
 # Only the short index takes the place of the requests for single documents.
 expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share traced.rfcs --state "$work/traced.state"
 grep -q '^ *8630 The Test Document' traced.err || fail "the short index did not come"
-(($(grep -c 'P2P-DI/1.0 416 ' traced.err) >= 1)) || fail "the long index was not refused"
-! grep -q 'Content-Range: bytes 0-0/' traced.err || fail "the holder of the short index was asked for single documents"
+has traced.err 'P2P-DI/1.0 416 '
+has_not traced.err 'Content-Range: bytes 0-0/'
 
 # The short index says nothing about the other holder.
 mkdir twice.rfcs

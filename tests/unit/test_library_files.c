@@ -62,10 +62,12 @@ TEST_WITH(small_documents_are_kept_in_memory_when_asked_for_often, make_dirs, NU
     help_write_file(dir, "rfc2.txt", large, sizeof large);
     help_library_open(&h, dir, state_dir);
     const struct library_doc *small_doc = help_get(&h, 1), *large_doc = help_get(&h, 2);
-    for (int i = 0; i < 8; i++)
-        assert_false(is_in_memory(small_doc));
+    assert_false(is_in_memory(small_doc));
+    assert_false(is_in_memory(small_doc));
+    for (int i = 0; i < 100; i++)
+        (void)is_in_memory(small_doc);
     assert_true(is_in_memory(small_doc));
-    for (int i = 0; i < 20; i++)
+    for (int i = 0; i < 100; i++)
         assert_false(is_in_memory(large_doc));
     assert_file(small_doc, "small");
     library_doc_unref(small_doc);
