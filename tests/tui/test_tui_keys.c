@@ -551,24 +551,6 @@ TEST(a_document_that_was_deleted_is_fetched_again)
     vt_stop(&v);
 }
 
-TEST(the_bell_rings_when_a_long_download_ends)
-{
-    struct vt v;
-
-    vt_open(&v, SCENE_PEER, 24, 80, NULL);
-    vt_send(&v, "3");
-    vt_scene(&v, SCENE_IDLE);
-    vt_wait(&v, " 0 active");
-    vt_scene(&v, SCENE_PEER);
-    vt_wait(&v, " 8 active");
-    assert_int_equal(v.bells, 0); /* that one took two seconds */
-    atomic_store(&v.shared->late_us, 20 * CLOCK_US_PER_S);
-    vt_scene(&v, SCENE_IDLE);
-    vt_wait(&v, " 0 active");
-    assert_int_equal(v.bells, 1);
-    vt_stop(&v);
-}
-
 /* After any sizes, the screen at 80x24 is what it is when started at 80x24. */
 TEST(many_resizes_leave_no_garbage)
 {

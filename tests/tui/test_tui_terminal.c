@@ -312,6 +312,24 @@ TEST(quitting_asks_while_downloads_run)
     }
 }
 
+TEST(the_bell_rings_when_a_long_download_ends)
+{
+    struct vt v;
+
+    vt_open(&v, SCENE_PEER, 24, 80, NULL);
+    vt_send(&v, "3");
+    vt_scene(&v, SCENE_IDLE);
+    vt_wait(&v, " 0 active");
+    vt_scene(&v, SCENE_PEER);
+    vt_wait(&v, " 8 active");
+    assert_int_equal(v.bells, 0); /* that one took two seconds */
+    atomic_store(&v.shared->late_us, 20 * CLOCK_US_PER_S);
+    vt_scene(&v, SCENE_IDLE);
+    vt_wait(&v, " 0 active");
+    assert_int_equal(v.bells, 1);
+    vt_stop(&v);
+}
+
 TEST(pasted_text_is_never_run_as_keys)
 {
     static const struct vt_step steps[] = {
