@@ -83,8 +83,8 @@ enum di_err disk_try_download(int dir_fd, bool *is_unsure)
     const pid_t pid = getpid(); /* several processes may try at a time */
     char name[NAME_PART_SIZE], renamed[NAME_PART_SIZE];
     memcpy(&edition, &pid, sizeof pid);
-    name_format_part(NAME_RFC_MAX, &edition, name);
-    name_format_part(NAME_RFC_MAX - 1, &edition, renamed);
+    name_format_part(RFC_NUMBER_MAX, &edition, name);
+    name_format_part(RFC_NUMBER_MAX - 1, &edition, renamed);
     int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
     if (fd < 0)
         return di_err_from_errno(errno);

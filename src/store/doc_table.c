@@ -135,7 +135,7 @@ void doc_table_remove(struct library *lib, uint32_t key)
 
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f)
 {
-    if (rfc == 0 || rfc > NAME_RFC_MAX)
+    if (rfc == 0 || rfc > RFC_NUMBER_MAX)
         return NULL;
     lock_acquire(&lib->table.lock);
     struct doc *d = find_locked(&lib->table, doc_key(rfc, f));

@@ -9,7 +9,7 @@
 struct hashed {
     struct file_id id;
     struct sha256 sha256;
-    char title[LIBRARY_TITLE_SIZE]; /* the document's own; "" if none, or not text */
+    char title[RFC_TITLE_SIZE]; /* the document's own; "" if none, or not text */
 };
 
 /*

@@ -49,7 +49,7 @@ static void leave_out(struct reading *r, const char *path, const char *why, bool
 static bool says_so(struct slice head, uint32_t rfc, const struct rfc_titles *titles,
                     bool has_words)
 {
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     uint32_t number = 0;
     bool has_heading = head_is_of_rfc(head, &number);
     if (number != 0)

@@ -9,7 +9,7 @@
 struct doc *look_make_doc(const struct library *lib, const char *name,
                           const struct doc_name *parsed, const struct hashed *h)
 {
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     const char *best = rfc_titles_find(lib->titles, parsed->rfc);
     if (best == NULL && h->title[0] != '\0')
         best = h->title;

@@ -27,7 +27,7 @@ const char *library_format_mime(enum library_format f)
 
 static bool parse_number(struct slice digits, uint32_t *out)
 {
-    return text_parse_u32(digits, NAME_RFC_MAX, out) && *out != 0;
+    return text_parse_u32(digits, RFC_NUMBER_MAX, out) && *out != 0;
 }
 
 static struct slice skip(struct slice s, size_t n)

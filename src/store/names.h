@@ -5,7 +5,6 @@
 #include "p2pdi/store/library.h"
 
 #define INDEX_FILE_NAME "rfc-index.txt"
-#define NAME_RFC_MAX 99999999
 #define NAME_PLAIN_SIZE 24 /* "rfc99999999.html" and NUL */
 #define NAME_PART_SIZE 88  /* ".rfc99999999.<64 hex>.part" and NUL */
 

@@ -88,7 +88,7 @@ enum di_err part_take(struct library_part *p, int fd, uint64_t end)
 enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sha256 *edition,
                               uint64_t size_bytes, struct library_part **out, uint64_t *have)
 {
-    if (rfc == 0 || rfc > NAME_RFC_MAX || size_bytes > LIBRARY_DOCUMENT_MAX)
+    if (rfc == 0 || rfc > RFC_NUMBER_MAX || size_bytes > LIBRARY_DOCUMENT_MAX)
         return DI_INVALID;
     if (!lib->write)
         return DI_READ_ONLY;

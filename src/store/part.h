@@ -26,8 +26,8 @@ struct library_part {
 
     /* once handed to library_publish */
     struct library_part *prev, *next;
-    char title[LIBRARY_TITLE_SIZE]; /* from the index */
-    bool replaces;                  /* something of that number was listed before */
+    char title[RFC_TITLE_SIZE]; /* from the index */
+    bool replaces;              /* something of that number was listed before */
     void (*done)(void *arg, enum di_err err);
     void *arg;
     enum di_err err;

@@ -10,7 +10,6 @@
  */
 #include "rfc_index_txt.h"
 
-#include "names.h"
 #include "titles.h"
 
 #include "p2pdi/base/array.h"
@@ -82,9 +81,9 @@ static size_t title_length(struct slice entry)
 static void add(struct rfc_titles *t, struct slice number, struct slice entry)
 {
     uint64_t rfc = 0;
-    if (!text_parse_u64(number, NAME_RFC_MAX, &rfc) || rfc == 0)
+    if (!text_parse_u64(number, RFC_NUMBER_MAX, &rfc) || rfc == 0)
         return;
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     size_t len = text_clean(title, sizeof title, (struct slice){entry.p, title_length(entry)});
     if (len == 0 || strncmp(title, "Not Issued", strlen("Not Issued")) == 0)
         return;

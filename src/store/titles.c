@@ -182,7 +182,7 @@ static bool is_prose(const struct block *b)
 
 /* Appends the words of the block's lines from `first` on, up to a heading; returns the new
  * length. */
-static size_t append_lines(char title[LIBRARY_TITLE_SIZE], size_t len, const struct block *b,
+static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct block *b,
                            size_t first)
 {
     for (size_t i = first; i < b->count && !is_heading(b->line[i]); i++) {
@@ -195,7 +195,7 @@ static size_t append_lines(char title[LIBRARY_TITLE_SIZE], size_t len, const str
                 space = len > 0;
                 continue;
             }
-            if (len + 2 > LIBRARY_TITLE_SIZE)
+            if (len + 2 > RFC_TITLE_SIZE)
                 return len;
             if (space)
                 title[len++] = ' ';
@@ -215,7 +215,7 @@ static size_t below_header(const struct block *b)
     return i;
 }
 
-static size_t find_title(struct slice head, char title[LIBRARY_TITLE_SIZE])
+static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
 {
     struct block b;
     size_t len = 0;
@@ -261,16 +261,16 @@ static struct slice first_page(struct slice text, struct buf *plain)
     return (struct slice){text.p + mark, text.n - mark};
 }
 
-bool title_from_head(struct slice head, char out[LIBRARY_TITLE_SIZE])
+bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])
 {
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     struct buf plain;
     head = first_page(head, &plain);
     size_t len = head.n == 0 ? 0 : find_title(head, title);
     if (len > 1 && title[len - 1] == '.')
         len--;
     buf_fini(&plain);
-    return text_clean(out, LIBRARY_TITLE_SIZE, (struct slice){title, len}) > 0;
+    return text_clean(out, RFC_TITLE_SIZE, (struct slice){title, len}) > 0;
 }
 
 /* ---- the number ------------------------------------------------------------------------------ */

@@ -19,9 +19,9 @@ static void must(bool holds)
 
 static void check_title(const char *title)
 {
-    char again[LIBRARY_TITLE_SIZE];
+    char again[RFC_TITLE_SIZE];
     size_t len = strlen(title);
-    must(len < LIBRARY_TITLE_SIZE);
+    must(len < RFC_TITLE_SIZE);
     must(text_clean(again, sizeof again, slice_of(title)) == len && strcmp(again, title) == 0);
 }
 
@@ -31,10 +31,10 @@ static void try_name(const char *name)
     uint32_t rfc = 0;
     struct sha256 edition;
     bool document = name_parse_document(name, &parsed);
-    must(!document || (parsed.rfc >= 1 && parsed.rfc <= NAME_RFC_MAX));
+    must(!document || (parsed.rfc >= 1 && parsed.rfc <= RFC_NUMBER_MAX));
     if (name_parse_part(name, &rfc, &edition)) {
         char part[NAME_PART_SIZE];
-        must(!document && rfc >= 1 && rfc <= NAME_RFC_MAX);
+        must(!document && rfc >= 1 && rfc <= RFC_NUMBER_MAX);
         name_format_part(rfc, &edition, part);
         must(strlen(part) <= strlen(name)); /* the name may have leading zeros */
     }
@@ -42,7 +42,7 @@ static void try_name(const char *name)
 
 static void try_head(struct slice head)
 {
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     must(title_from_head(head, title) == (title[0] != '\0'));
     check_title(title);
     uint32_t number = 1;

@@ -22,7 +22,7 @@ struct help_event {
     uint32_t rfc; /* scanned: how many documents */
     size_t left_out;
     struct sha256 sha256;
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
 };
 
 /* A library with the events it reported. */

@@ -16,7 +16,7 @@
 
 static void assert_title(const char *head, const char *expect)
 {
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     bool found = title_from_head(slice_of(head), title);
     assert_string_equal(title, expect);
     assert_int_equal(found, expect[0] != '\0');
@@ -60,7 +60,7 @@ TEST(a_text_may_be_in_utf16_or_have_lines_that_end_with_cr)
     }
     const struct slice heads[] = {{utf16, sizeof utf16}, {cr, sizeof text - 1}};
     for (size_t i = 0; i < 2; i++) {
-        char title[LIBRARY_TITLE_SIZE];
+        char title[RFC_TITLE_SIZE];
         uint32_t number = 0;
         assert_true(title_from_head(heads[i], title));
         assert_string_equal(title, "A Plain Title");
@@ -117,12 +117,12 @@ TEST(titles_are_clean_and_bounded)
     assert_title(HEADER "\n\n           Red \x1b[31m and \xFF\n\nAbstract\n",
                  "Red [31m and \xEF\xBF\xBD");
     char head[4096];
-    char title[LIBRARY_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     int n = snprintf(head, sizeof head, "%s\n\n", HEADER);
     for (int line = 0; line < 7; line++)
         n += snprintf(head + n, sizeof head - (size_t)n, "   %069d\n", line);
     assert_true(title_from_head((struct slice){head, (size_t)n}, title));
-    assert_int_equal(strlen(title), LIBRARY_TITLE_SIZE - 1);
+    assert_int_equal(strlen(title), RFC_TITLE_SIZE - 1);
     /* Wherever the text ends, no byte behind it is read. */
     for (size_t cut = 0; cut < (size_t)n; cut++) {
         char *exact = malloc(cut + 1);
@@ -147,7 +147,7 @@ static size_t read_head(const char *dir, const char *name, char *out, size_t siz
 
 TEST(the_documents_of_the_experiment_have_titles)
 {
-    char dir[256], title[LIBRARY_TITLE_SIZE];
+    char dir[256], title[RFC_TITLE_SIZE];
     static char head[TITLE_HEAD_BYTES];
     if (help_corpus("seed60", dir) == NULL) {
         print_message("../shared/corpus is not there\n");

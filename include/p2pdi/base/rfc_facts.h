@@ -11,6 +11,9 @@
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/sha256.h"
 
+#define RFC_NUMBER_MAX 99999999
+#define RFC_TITLE_SIZE 256
+
 /*
  * The first two tell editions of a document apart. format: 0 for text, else an enum library_format:
  * the holder has no text. It is no column, since only texts travel in rows with a TTL.

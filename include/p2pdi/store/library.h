@@ -12,7 +12,6 @@
 
 #include "p2pdi/base/rfc_facts.h"
 
-#define LIBRARY_TITLE_SIZE 256
 #define LIBRARY_DOCUMENT_MAX (UINT64_C(256) << 20) /* larger files are not documents */
 
 struct library;
@@ -29,7 +28,7 @@ struct library_doc {
     RFC_FACTS;       /* format: an enum library_format */
     int64_t mtime_s; /* wall clock, for Last-Modified */
     /*
-     * Clean UTF-8, shorter than LIBRARY_TITLE_SIZE, valid as long as the document; "RFC 8609" if
+     * Clean UTF-8, shorter than RFC_TITLE_SIZE, valid as long as the document; "RFC 8609" if
      * none could be found.
      */
     const char *title;

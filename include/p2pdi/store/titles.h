@@ -2,14 +2,14 @@
 #ifndef P2PDI_STORE_TITLE_HEAD_H
 #define P2PDI_STORE_TITLE_HEAD_H
 
+#include "p2pdi/base/rfc_facts.h"
 #include "p2pdi/base/text.h"
-#include "p2pdi/store/library.h"
 
 #include <stdbool.h>
 
 #define TITLE_HEAD_BYTES 4096 /* of the document are enough */
 
 /* head: the first bytes of a .txt document. False, and "", if no title can be found. */
-bool title_from_head(struct slice head, char out[LIBRARY_TITLE_SIZE]);
+bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE]);
 
 #endif
