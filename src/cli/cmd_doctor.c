@@ -18,6 +18,7 @@
 #include "p2pdi/net/stream.h"
 #include "p2pdi/net/surroundings.h"
 #include "p2pdi/store/disk.h"
+#include "p2pdi/store/library.h"
 #include "p2pdi/tui/tui.h"
 
 #include <errno.h>
@@ -191,7 +192,7 @@ static void fail_library(struct doctor *d, const char *path, const char *what)
 static void check_writing(struct doctor *d, const char *path, int dir_fd)
 {
     bool is_unsure = false;
-    enum di_err err = disk_try_download(dir_fd, &is_unsure);
+    enum di_err err = library_try_download(dir_fd, &is_unsure);
     if (err == DI_ACCESS || err == DI_READ_ONLY)
         report(d, CLI_EXIT_OK, "library", "",
                "%.200s can only be read (%s): it is served; downloads need another --share", path,

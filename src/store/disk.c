@@ -1,13 +1,8 @@
-/* Kinds of disks, told apart by statfs(2), how to sync one, and whether it takes downloads. Any thread. */
+/* Kinds of disks, told apart by statfs(2), and how to sync one. Any thread. */
 #include "p2pdi/store/disk.h"
 
-#include "names.h"
-
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/file.h>
+#include <stdint.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -75,25 +70,4 @@ enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure)
     if (is_unsure != NULL && (rc != 0 || disk_kind(fd, NULL) == DISK_FOREIGN))
         *is_unsure = true;
     return DI_OK;
-}
-
-enum di_err disk_try_download(int dir_fd, bool *is_unsure)
-{
-    struct sha256 edition = {{0}};
-    const pid_t pid = getpid(); /* several processes may try at a time */
-    char name[NAME_PART_SIZE], renamed[NAME_PART_SIZE];
-    memcpy(&edition, &pid, sizeof pid);
-    name_format_part(RFC_NUMBER_MAX, &edition, name);
-    name_format_part(RFC_NUMBER_MAX - 1, &edition, renamed);
-    int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return di_err_from_errno(errno);
-    bool works = flock(fd, LOCK_EX | LOCK_NB) == 0 && pwrite(fd, "", 1, 0) == 1 &&
-                 disk_sync(fd, fdatasync, is_unsure) == DI_OK &&
-                 renameat(dir_fd, name, dir_fd, renamed) == 0;
-    int errnum = works && disk_sync(dir_fd, fsync, is_unsure) == DI_OK ? 0 : errno;
-    (void)unlinkat(dir_fd, works ? renamed : name, 0);
-    (void)close(fd);
-    errno = errnum;
-    return di_err_from_errno(errnum);
 }

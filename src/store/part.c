@@ -8,10 +8,14 @@
 #include "library_impl.h"
 #include "titles.h"
 
+#include "p2pdi/store/disk.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define BLOCK_BYTES ((size_t)128 << 10)
@@ -165,4 +169,25 @@ void library_part_discard(struct library_part *p)
         return;
     (void)unlinkat(p->lib->dir_fd, p->name, 0);
     part_close(p);
+}
+
+enum di_err library_try_download(int dir_fd, bool *is_unsure)
+{
+    struct sha256 edition = {{0}};
+    const pid_t pid = getpid(); /* several processes may try at a time */
+    char name[NAME_PART_SIZE], renamed[NAME_PART_SIZE];
+    memcpy(&edition, &pid, sizeof pid);
+    name_format_part(RFC_NUMBER_MAX, &edition, name);
+    name_format_part(RFC_NUMBER_MAX - 1, &edition, renamed);
+    int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return di_err_from_errno(errno);
+    bool works = flock(fd, LOCK_EX | LOCK_NB) == 0 && pwrite(fd, "", 1, 0) == 1 &&
+                 disk_sync(fd, fdatasync, is_unsure) == DI_OK &&
+                 renameat(dir_fd, name, dir_fd, renamed) == 0;
+    int errnum = works && disk_sync(dir_fd, fsync, is_unsure) == DI_OK ? 0 : errno;
+    (void)unlinkat(dir_fd, works ? renamed : name, 0);
+    (void)close(fd);
+    errno = errnum;
+    return di_err_from_errno(errnum);
 }

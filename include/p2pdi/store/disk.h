@@ -37,11 +37,4 @@ enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK
 #define DISK_UNSURE_TEXT                                                                           \
     "this disk refuses to sync: it cannot promise that documents survive a power cut"
 
-/*
- * Could a download be stored in that directory? Makes, locks, writes, syncs, renames and deletes a
- * hidden file, as downloads do. Sets *is_unsure if the disk refuses to sync. After a failure errno
- * tells why.
- */
-enum di_err disk_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
-
 #endif

@@ -114,6 +114,13 @@ enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc,
 struct library_part;
 
 /*
+ * Could a download be stored in that directory? Makes, locks, writes, syncs, renames and deletes a
+ * hidden file, as downloads do. Sets *is_unsure if the disk refuses to sync. After a failure errno
+ * tells why.
+ */
+enum di_err library_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
+
+/*
  * Opens or continues the part of that edition; the file already has *have bytes. DI_IN_USE: another
  * owner has it. DI_INVALID: no such number, or too large. DI_READ_ONLY: without config.write.
  * DI_NO_SPACE, DI_ACCESS, DI_IO, DI_NOMEM.
