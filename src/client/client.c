@@ -6,8 +6,8 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/coding.h"
-#include "p2pdi/client/event.h"
 #include "p2pdi/client/originals.h"
+#include "p2pdi/client/sink.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -206,17 +206,10 @@ static void tell_progress(const struct reply *r, int64_t *next_us)
 {
     struct sink *s = r->client->sink;
     int64_t now_us = clock_mono_us();
-    if (now_us < *next_us || s->on_event == NULL)
+    if (now_us < *next_us || s->on_slow_list == NULL)
         return;
     *next_us = now_us + TELL_EVERY_US;
-    const struct peer_event ev = {.kind = PEER_EV_RECEIVING,
-                                  .at_us = now_us,
-                                  .addr = r->client->remote,
-                                  .bytes = r->head.content_length,
-                                  .here = r->body.len};
-    lock_acquire(&s->tracer.lock);
-    s->on_event(s->tracer.arg, &ev);
-    lock_release(&s->tracer.lock);
+    s->on_slow_list(s->arg, &r->client->remote, r->head.content_length, r->body.len);
 }
 
 /* Receives the body into a buffer of its own. The head stays in the client's: slices point to it. */

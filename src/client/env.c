@@ -9,6 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+static void on_slow_list(void *env, const struct addr *from, uint64_t bytes, uint64_t here)
+{
+    emit(env, (struct peer_event){
+                  .kind = PEER_EV_RECEIVING, .addr = *from, .bytes = bytes, .here = here});
+}
+
 enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
 {
     env->cfg = *cfg;
@@ -16,7 +22,8 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     env->cfg.library = env->library_dir;
     while (env->cfg.seed == 0)
         random_secret(&env->cfg.seed, sizeof(env->cfg.seed));
-    env->sink.on_event = cfg->on_event;
+    env->sink.on_slow_list = on_slow_list;
+    env->sink.arg = env;
     env->sink.tracer.trace = cfg->trace;
     env->sink.tracer.arg = cfg->arg;
     lock_init(&env->sink.tracer.lock);
@@ -39,11 +46,11 @@ void env_fini(struct peer_env *env)
 void emit(struct peer_env *env, struct peer_event ev)
 {
     struct sink *s = &env->sink;
-    if (s->on_event == NULL)
+    if (env->cfg.on_event == NULL)
         return;
     ev.at_us = clock_mono_us();
     lock_acquire(&s->tracer.lock);
-    s->on_event(s->tracer.arg, &ev);
+    env->cfg.on_event(env->cfg.arg, &ev);
     lock_release(&s->tracer.lock);
 }
 

@@ -3,8 +3,8 @@
  * form (docs/ORIGINAL.md). The calling thread waits. Each request has a connection of its own.
  */
 #include "p2pdi/client/client.h"
-#include "p2pdi/client/event.h"
 #include "p2pdi/client/originals.h"
+#include "p2pdi/client/sink.h"
 #include "p2pdi/wire/line.h"
 
 #include <string.h>

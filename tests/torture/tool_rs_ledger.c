@@ -15,7 +15,7 @@
 #include "p2pdi/base/random.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/client/client.h"
-#include "p2pdi/client/event.h"
+#include "p2pdi/client/sink.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

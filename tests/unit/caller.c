@@ -4,7 +4,7 @@
 #include "caller.h"
 
 #include "p2pdi/base/coding.h"
-#include "p2pdi/client/event.h"
+#include "p2pdi/client/sink.h"
 
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/err.h"
-#include "p2pdi/client/event.h"
+#include "p2pdi/client/sink.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/wire/rows.h"
 

@@ -1,11 +1,10 @@
-/* What a peer tells the program that runs it: events, and traces of its messages. */
+/* What a peer tells the program that runs it: its events. */
 #ifndef P2PDI_CLIENT_EVENT_H
 #define P2PDI_CLIENT_EVENT_H
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/sha256.h"
 #include "p2pdi/sched/sched.h"
-#include "p2pdi/service/service.h"
 #include "p2pdi/wire/rows.h"
 
 #include <stdbool.h>
@@ -31,8 +30,6 @@ enum peer_event_kind {
     PEER_EV_ERROR      /* what, why, hint */
 };
 
-struct originals;
-
 /* Pointers are valid during the call. Times are monotonic, in microseconds. */
 struct peer_event {
     enum peer_event_kind kind;
@@ -52,27 +49,5 @@ struct peer_event {
 };
 
 typedef void peer_event_fn(void *arg, const struct peer_event *ev);
-/*
- * Sees the messages on all connections of the peer: heads and lists, but not the bytes of documents. The values of
- * cookies are masked. Never called at the same time as the receiver of events.
- */
-typedef void peer_trace_fn(void *arg, bool received, const struct addr *remote, const char *bytes,
-                           size_t len);
-
-/* Where events and messages go. The tracer's lock is held during both callbacks, so that they come one at a time. */
-struct sink {
-    peer_event_fn *on_event; /* may be NULL; its arg is the tracer's */
-    struct service_tracer tracer;
-    struct originals *originals; /* servers that speak only the one-line form; may be NULL */
-    /* Of the lists that are on their way: how long they are, and how much has come. */
-    _Atomic(uint64_t) list_bytes, list_here;
-};
-
-/* Any thread. Traces a message: its head, and its body (may be NULL). */
-static inline void sink_trace(struct sink *s, bool received, const struct addr *remote,
-                              const char *head, size_t head_len, const char *body, size_t body_len)
-{
-    service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
-}
 
 #endif
