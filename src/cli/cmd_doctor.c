@@ -19,7 +19,7 @@
 #include "p2pdi/net/surroundings.h"
 #include "p2pdi/store/disk.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/screen.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -507,7 +507,7 @@ static void check_terminal(struct doctor *d)
 {
     char why[256] = "";
 
-    if (!tui_is_usable(STDIN_FILENO, STDOUT_FILENO, why)) {
+    if (!screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why)) {
         report(d, NOTE, "terminal", "", "no dashboard here: %s", why);
         return;
     }

@@ -8,7 +8,7 @@
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/report/report.h"
 #include "p2pdi/sched/sched.h"
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/screen.h"
 
 #include <errno.h> /* program_invocation_name */
 #include <stdlib.h>
@@ -183,7 +183,8 @@ static bool is_shown(const struct events *e)
 {
     char why[256];
 
-    return !e->json && e->level != EVENTS_QUIET && tui_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
+    return !e->json && e->level != EVENTS_QUIET &&
+           screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
 }
 
 enum cli_exit cmd_demo(const struct options *o, struct events *e)

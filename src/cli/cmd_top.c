@@ -5,7 +5,7 @@
 #include "top.h"
 
 #include "p2pdi/base/json.h"
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/screen.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -75,7 +75,7 @@ static bool has_terminal(struct events *e)
 {
     char why[256] = "";
 
-    if (tui_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
+    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return true;
     (void)events_fail(e, CLI_EXIT_USAGE, "p2pdi peers", why, "the dashboard cannot be shown");
     return false;

@@ -3,7 +3,7 @@
 #include "event_format.h"
 #include "help.h"
 
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/keys.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -241,7 +241,7 @@ static const struct {
      "Pasted text goes into the open prompt, with blanks for its line ends. Without a prompt it is "
      "ignored. This needs a terminal with bracketed paste.\n"
      "The keys are:",
-     NULL, tui_format_keys_mdoc},
+     NULL, keys_format_mdoc},
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
      "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "

@@ -14,6 +14,7 @@
 #include "viewers.h"
 
 #include "p2pdi/stats/snapshot.h"
+#include "p2pdi/tui/screen.h"
 #include "p2pdi/tui/tui.h"
 #include "p2pdi/view/view.h"
 
@@ -363,7 +364,7 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
     char why[256] = "";
     struct problem p;
 
-    if (tui_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
+    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return CLI_EXIT_OK;
     problem_set(&p, "", why, "%s", unshown);
     problem_hint(&p, "p2pdi %s </dev/null, which needs no screen", command_info(o->command)->name);

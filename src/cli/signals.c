@@ -3,7 +3,7 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/screen.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -71,7 +71,7 @@ static void wait_for_signals(void *arg)
         int code = sig == SIGINT ? 130 : 143;
         int none = 0;
         if (!atomic_compare_exchange_strong(&exit_code, &none, code)) {
-            tui_restore(); /* a second signal means now, but the terminal must stay usable */
+            screen_restore(); /* a second signal means now, but the terminal must stay usable */
             _exit(code);
         }
         first_sig = sig;

@@ -1,7 +1,7 @@
 /* See app.h. */
 #include "app.h"
 
-#include "screen.h"
+#include "p2pdi/tui/screen.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #define P2PDI_TUI_DEMO_H
 
 #include "curves.h"
-#include "keys.h"
+#include "p2pdi/tui/keys.h"
 
 /* Zeroed at the start. */
 struct demo {

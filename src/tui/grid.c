@@ -2,7 +2,7 @@
 #include "grid.h"
 
 #include "p2pdi/base/clock.h"
-#include "screen.h"
+#include "p2pdi/tui/screen.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* See help.h. */
 #include "help.h"
 
-#include "cells.h"
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/version.h"
+#include "p2pdi/tui/cells.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "column.h"
 #include "document.h"
-#include "keys.h"
+#include "p2pdi/tui/keys.h"
 
 /*
  * Explains the states and columns of a pane, and lists the keys; those that do not work here are dim.

@@ -1,7 +1,7 @@
 /* See hints.h. Which key it is comes from the table of keys. */
 #include "hints.h"
 
-#include "keys.h"
+#include "p2pdi/tui/keys.h"
 #include "parts.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "kept.h"
 
 #include "p2pdi/base/text.h"
-#include "screen.h"
+#include "p2pdi/tui/screen.h"
 #include "views.h"
 
 #include <stdio.h>

@@ -1,7 +1,5 @@
 /* See keys.h. */
-#include "keys.h"
-
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/keys.h"
 
 #include <ncurses.h>
 #include <string.h>
@@ -70,7 +68,7 @@ static void append_roff(struct buf *out, const char *text)
     }
 }
 
-void tui_format_keys_mdoc(struct buf *out)
+void keys_format_mdoc(struct buf *out)
 {
     for (size_t i = 0; i < keys_count; i++) {
         if (keys_starts_section(i))

@@ -5,7 +5,7 @@
 #ifndef P2PDI_TUI_LAYOUT_H
 #define P2PDI_TUI_LAYOUT_H
 
-#include "screen.h"
+#include "p2pdi/tui/screen.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
 #ifndef P2PDI_TUI_PARTS_H
 #define P2PDI_TUI_PARTS_H
 
-#include "cells.h"
 #include "p2pdi/base/err.h"
+#include "p2pdi/tui/cells.h"
 
 #define PARTS_MAX 32
 #define PART_RIGHT 1000 /* added to its rank, puts a part at the right end */

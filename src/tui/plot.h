@@ -2,8 +2,8 @@
 #ifndef P2PDI_TUI_PLOT_H
 #define P2PDI_TUI_PLOT_H
 
-#include "cells.h"
 #include "p2pdi/stats/snapshot.h"
+#include "p2pdi/tui/cells.h"
 
 #define PLOT_LABEL_SIZE 96
 struct plot_curve {

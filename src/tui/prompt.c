@@ -1,9 +1,9 @@
 /* See prompt.h. */
 #include "prompt.h"
 
-#include "cells.h"
-#include "keys.h"
-#include "screen.h"
+#include "p2pdi/tui/cells.h"
+#include "p2pdi/tui/keys.h"
+#include "p2pdi/tui/screen.h"
 
 #include <ncurses.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 #ifndef P2PDI_TUI_READER_H
 #define P2PDI_TUI_READER_H
 
-#include "cells.h"
 #include "document.h"
-#include "keys.h"
+#include "p2pdi/tui/cells.h"
+#include "p2pdi/tui/keys.h"
 
 #include <stdbool.h>
 

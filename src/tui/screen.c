@@ -3,9 +3,7 @@
  * crash handler runs in the thread that crashed. It uses only write and tcsetattr, with bytes saved
  * before.
  */
-#include "screen.h"
-
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/tui/screen.h"
 
 #include <fcntl.h>
 #include <langinfo.h>
@@ -56,7 +54,7 @@ static struct {
     stack_t stack_before;
 } self;
 
-void tui_restore(void)
+void screen_restore(void)
 {
     /* screen_end uses these flags in the opposite order, so at least one thread sees the other. */
     atomic_store(&self.restoring, true);
@@ -81,7 +79,7 @@ void tui_restore(void)
 
 static void on_crash(int sig)
 {
-    tui_restore();
+    screen_restore();
 
     /* The handler from before (the default, or a sanitizer's) ends the process. */
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
@@ -182,7 +180,7 @@ static void release_crashes(void)
         sigaltstack(&self.stack_before, NULL);
 }
 
-bool tui_is_usable(int in_fd, int out_fd, char why[256])
+bool screen_is_usable(int in_fd, int out_fd, char why[256])
 {
     const char *term = getenv("TERM");
     int err;
@@ -241,7 +239,7 @@ enum di_err screen_start(int in_fd, int out_fd, char why[256])
 {
     struct sigaction kept[CURSES_SIGNALS];
 
-    if (!tui_is_usable(in_fd, out_fd, why))
+    if (!screen_is_usable(in_fd, out_fd, why))
         return DI_INVALID;
     self.in = fdopen(dup(in_fd), "r");
     self.out = fdopen(dup(out_fd), "w");

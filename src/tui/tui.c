@@ -9,7 +9,7 @@
 #include "kept.h"
 #include "open.h"
 #include "p2pdi/base/clock.h"
-#include "screen.h"
+#include "p2pdi/tui/screen.h"
 
 #include <errno.h>
 #include <poll.h>

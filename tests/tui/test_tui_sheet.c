@@ -2,9 +2,9 @@
 
 #include "../../src/tui/plot.h"
 #include "../../src/tui/prompt.h"
-#include "../../src/tui/screen.h"
 #include "../../src/tui/views.h"
 #include "../support/test.h"
+#include "p2pdi/tui/screen.h"
 #include "vt.h"
 
 #include <ncurses.h>

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/tui/keys.h"
 #include "../../src/tui/prompt.h"
+#include "p2pdi/tui/keys.h"
 
 static struct prompt p;
 

@@ -94,17 +94,4 @@ struct tui_config {
  */
 enum di_err tui_run(const struct tui_config *cfg, char why[256]) DI_MUST_CHECK;
 
-/*
- * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
- * the screen writes after that is dropped. Any thread or signal handler may call it: it uses only
- * dup3, write and tcsetattr.
- */
-void tui_restore(void);
-
-/* Can tui_run use this terminal? If not, why gets a sentence. */
-bool tui_is_usable(int in_fd, int out_fd, char why[256]);
-
-/* Writes the table of keys as a section of a manual page (mdoc). Pure. */
-void tui_format_keys_mdoc(struct buf *out);
-
 #endif

@@ -2,12 +2,22 @@
 #ifndef P2PDI_TUI_SCREEN_H
 #define P2PDI_TUI_SCREEN_H
 
-#include "cells.h"
 #include "p2pdi/base/err.h"
+#include "p2pdi/tui/cells.h"
 
 #include <stdint.h>
 
-/* Takes the terminal, if tui_is_usable (tui.h). DI_INVALID: it is not; why says the reason. */
+/*
+ * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
+ * the screen writes after that is dropped. Any thread or signal handler may call it: it uses only
+ * dup3, write and tcsetattr.
+ */
+void screen_restore(void);
+
+/* Can tui_run use this terminal? If not, why gets a sentence. */
+bool screen_is_usable(int in_fd, int out_fd, char why[256]);
+
+/* Takes the terminal, if screen_is_usable. DI_INVALID: it is not; why says the reason. */
 enum di_err screen_start(int in_fd, int out_fd, char why[256]) DI_MUST_CHECK;
 void screen_end(void);
 /* Gives the terminal to a shell or a pager, and takes it back. */

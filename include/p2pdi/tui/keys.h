@@ -6,6 +6,8 @@
 #ifndef P2PDI_TUI_KEYS_H
 #define P2PDI_TUI_KEYS_H
 
+#include "p2pdi/base/buf.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -123,5 +125,7 @@ extern const size_t keys_count;
 bool keys_starts_section(size_t i);
 /* Moves *at within 0..last by a row, by a page or to an end. false: the key does not move. */
 bool keys_move(enum key_action action, size_t page, size_t last, size_t *at);
+/* Writes the table of keys as a section of a manual page (mdoc). Pure. */
+void keys_format_mdoc(struct buf *out);
 
 #endif
