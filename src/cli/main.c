@@ -121,8 +121,8 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
     char path[4096];
     enum cli_exit code = CLI_EXIT_OK;
 
-    enum di_err err =
-        options_load(&o, c, argc, argv, user_config(path, sizeof(path)), SYSTEM_CONFIG, &p);
+    enum di_err err = options_load(&o, c, argc, argv, user_config(path, sizeof(path)),
+                                   SYSTEM_CONFIG, batch_is_script, &p);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);

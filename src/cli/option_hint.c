@@ -1,5 +1,4 @@
 /* What a user probably meant: the hints of problems with options. Main thread. */
-#include "batch.h"
 #include "options.h"
 
 #include "p2pdi/base/typed.h"
@@ -46,9 +45,9 @@ static bool hint_at_word(const struct options *o, char *name, char *const *behin
         !append_words(text, &name, 1))
         return false;
     memcpy(all, text, sizeof(all));
-    if (append_words(all, behind, INT_MAX) && batch_is_script(slice_of(all)))
+    if (append_words(all, behind, INT_MAX) && o->is_script(slice_of(all)))
         memcpy(text, all, sizeof(text));
-    else if (!batch_is_script(slice_of(text)))
+    else if (!o->is_script(slice_of(text)))
         return false;
     problem_hint(p, "p2pdi %s", text);
     return true;
@@ -125,8 +124,7 @@ void option_hint_argument(const struct options *o, const char *word, struct prob
     const char *quote = quote_for(word);
     enum option_id id = OPT_HELP;
 
-    if (is_peer && append_words(script, o->args, o->arg_count) &&
-        batch_is_script(slice_of(script))) {
+    if (is_peer && append_words(script, o->args, o->arg_count) && o->is_script(slice_of(script))) {
         problem_hint(p, "p2pdi peer -c '%s'", script + 1);
         return;
     }

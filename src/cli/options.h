@@ -174,7 +174,11 @@ struct setting {
     bool for_command; /* a file sets it for this command alone: "rs.workers" */
 };
 
+/* Is the text a script in the batch language? Hints use it to guess what the user meant. */
+typedef bool options_script_fn(struct slice text);
+
 struct options {
+    options_script_fn *is_script;
     enum command command;
     struct setting set[OPTION_COUNT];
     char **args; /* what is not an option; borrowed from argv */
@@ -189,8 +193,8 @@ struct options {
  * case.
  */
 enum di_err options_load(struct options *o, enum command c, int argc, char **argv,
-                         const char *user_file, const char *system_file, struct problem *p)
-    DI_MUST_CHECK;
+                         const char *user_file, const char *system_file,
+                         options_script_fn *is_script, struct problem *p) DI_MUST_CHECK;
 void options_fini(struct options *o);
 
 /* Describe a problem, or set its hint, by what the user probably meant (option_hint.c). */

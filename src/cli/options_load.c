@@ -327,9 +327,10 @@ static enum di_err set_default(struct options *o, enum option_id id)
 }
 
 enum di_err options_load(struct options *o, enum command c, int argc, char **argv,
-                         const char *user_file, const char *system_file, struct problem *p)
+                         const char *user_file, const char *system_file,
+                         options_script_fn *is_script, struct problem *p)
 {
-    *o = (struct options){.command = c};
+    *o = (struct options){.command = c, .is_script = is_script};
     enum di_err err = load_line(o, argc, argv, p);
     if (err != DI_OK || options_flag(o, OPT_HELP) || options_flag(o, OPT_VERSION))
         return err;

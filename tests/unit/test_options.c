@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../src/cli/batch.h"
 #include "../../src/cli/help.h"
 #include "../../src/cli/options.h"
 
@@ -65,7 +66,7 @@ static enum di_err load(const char *line, const char *user, const char *system)
     enum command c = 0;
     while (strcmp(command_info(c)->name, argv[0]) != 0)
         c++;
-    enum di_err err = options_load(&o, c, argc, argv, name[0], name[1], &problem);
+    enum di_err err = options_load(&o, c, argc, argv, name[0], name[1], batch_is_script, &problem);
     unlink(name[0]);
     unlink(name[1]);
     return err;
