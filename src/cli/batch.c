@@ -370,3 +370,18 @@ bool batch_is_script(struct slice text)
     }
     return good;
 }
+
+void batch_format_help(struct buf *out)
+{
+    for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
+        const struct batch_info *b = batch_info(i);
+        char left[80];
+        int width = snprintf(left, sizeof(left), "  %s %s", b->word, b->arguments);
+        bool fits = width < BATCH_HELP_COLUMN;
+
+        buf_printf(out, "%s%s%*s", left, fits ? "" : "\n", BATCH_HELP_COLUMN - (fits ? width : 0),
+                   "");
+        /* The manual has the rest of the text. */
+        buf_printf(out, "%.*s\n", (int)strcspn(b->help, ";."), b->help);
+    }
+}

@@ -5,6 +5,7 @@
 #ifndef P2PDI_CLI_BATCH_H
 #define P2PDI_CLI_BATCH_H
 
+#include "p2pdi/base/buf.h"
 #include "p2pdi/base/err.h"
 #include "p2pdi/base/rfc_set.h"
 #include "p2pdi/base/text.h"
@@ -86,6 +87,10 @@ struct batch_command {
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
 void batch_command_fini(struct batch_command *c);
+
+#define BATCH_HELP_COLUMN 29 /* where explanations start */
+/* Writes a line of help for each command, or two where its arguments are long. */
+void batch_format_help(struct buf *out);
 
 /* Has the text commands, and is each of them right? */
 bool batch_is_script(struct slice text);

@@ -2,7 +2,6 @@
 #include "batch_run.h"
 
 #include "event_format.h"
-#include "help.h"
 #include "table.h"
 
 #include "p2pdi/base/clock.h"
@@ -103,7 +102,7 @@ static enum cli_exit print_index(struct batch_session *s, struct slice pattern, 
 /* With --json the help goes to standard error, since standard output is for objects alone. */
 static enum cli_exit print_help(struct batch_session *s, struct buf *out)
 {
-    help_batch_commands(out);
+    batch_format_help(out);
     if (!s->events->json)
         return events_table(s->events, out, true);
     events_say(s->events, "%.*s", (int)out->len - 1, buf_bytes(out)); /* it adds the last newline */

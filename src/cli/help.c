@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COLUMN 29 /* where explanations start */
-#define HALF 39   /* of a line */
+#define COLUMN BATCH_HELP_COLUMN /* where explanations start */
+#define HALF 39                  /* of a line */
 
 static void explain(struct buf *out, const char *left, const char *right)
 {
@@ -30,33 +30,12 @@ void help_program(struct buf *out)
                         "batch language.\n\nExamples:\n  p2pdi demo\n  p2pdi get 8609\n");
 }
 
-/* Its help text up to the first ";" or "."; the manual has all of it. */
-static void explain_batch(struct buf *out, const struct batch_info *b)
-{
-    char left[80], right[80];
-
-    snprintf(left, sizeof(left), "%s %s", b->word, b->arguments);
-    snprintf(right, sizeof(right), "%.*s", (int)strcspn(b->help, ";."), b->help);
-    if (strlen(left) + 2 < COLUMN) {
-        explain(out, left, right);
-    } else {
-        buf_printf(out, "  %s\n", left);
-        explain(out, "", right);
-    }
-}
-
-void help_batch_commands(struct buf *out)
-{
-    for (enum batch_verb i = 0; i < BATCH_VERBS; i++)
-        explain_batch(out, batch_info(i));
-}
-
 void help_batch(struct buf *out)
 {
     buf_append_str(out, "Usage: p2pdi peer -c 'CMD; CMD' | p2pdi peer --batch [FILE]\n"
                         "Commands stand one a line or with ; between them. # starts a comment."
                         "\nA command that fails ends the script, unless it has a - before it.\n\n");
-    help_batch_commands(out);
+    batch_format_help(out);
     buf_append_str(out, "\nExamples:\n  p2pdi peer -c 'rfcquery; index caching'\n"
                         "  p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'\n");
 }

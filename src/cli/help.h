@@ -13,9 +13,7 @@
 void help_program(struct buf *out);
 /* `p2pdi COMMAND --help`: fits 80 x 24, ends with two examples. */
 void help_command(struct buf *out, enum command c);
-/* A line for each batch command, two where its arguments are long. */
-void help_batch_commands(struct buf *out);
-/* `p2pdi help batch`: the same, with how to give them. */
+/* `p2pdi help batch`: the batch commands, and how to give them. */
 void help_batch(struct buf *out);
 /* Each setting and its source, as a configuration file. */
 void help_settings(struct buf *out, const struct options *o);
