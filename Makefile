@@ -43,9 +43,9 @@ AGAIN = --no-print-directory $(JOBS)
 
 # --- files ----------------------------------------------------------------------------------------
 
-MAIN_C     := $(wildcard src/cli/main.c)
-LIB_C      := $(filter-out src/cli/main.c,$(sort $(wildcard src/*/*.c)))
-TEST_DIRS  := unit sim dialogue tui integration torture
+MAIN_C     := src/cli/main.c
+LIB_C      := $(filter-out $(MAIN_C),$(sort $(wildcard src/*/*.c src/*/*/*.c)))
+TEST_DIRS  := unit unit/* sim dialogue tui integration torture
 TEST_C     := $(sort $(foreach d,$(TEST_DIRS),$(wildcard tests/$(d)/test_*.c)))
 # Programs that scripts of tests/torture and tests/bench run as $BUILD/tests/<directory>/tool_<name>.
 TOOL_C     := $(sort $(wildcard tests/torture/tool_*.c tests/bench/tool_*.c))
@@ -55,7 +55,7 @@ HELPER_C   := $(filter-out $(TEST_C) $(TOOL_C) $(SHOT_C),$(sort $(foreach d,$(TE
 FUZZ_C     := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 BENCH_C    := $(sort $(wildcard tests/bench/bench_*.c))
 ALL_C      := $(MAIN_C) $(LIB_C) $(TEST_C) $(TOOL_C) $(SHOT_C) $(HELPER_C) $(FUZZ_C) $(BENCH_C) $(wildcard tests/fuzz/replay.c)
-PUBLIC_H    = $(sort $(wildcard include/p2pdi/*.h include/p2pdi/*/*.h))
+PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
 SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
 
@@ -278,7 +278,6 @@ help: ## this list
 .PHONY: program objects tests run-tests run-bench run-fuzz run-lint print-coverage FORCE
 
 program: $(LIB) $(PROGRAM) $(if $(and $(PROGRAM),$(filter build/release,$(BUILD))),p2pdi)
-	$(if $(PROGRAM),,@echo 'no src/cli/main.c yet: only $(LIB) was built')
 
 objects: $(call obj,$(ALL_C)) ## compile everything, link nothing
 tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)

@@ -16,9 +16,9 @@ plant() { # FILE LINE...
 clean_tree() {
     rm -rf "$tree/src" "$tree/include"
     plant include/p2pdi/base/buf.h '#include <stddef.h>'
-    plant include/p2pdi/rs.h '#include <p2pdi/base/buf.h>'
+    plant include/p2pdi/rs/rs.h '#include <p2pdi/base/buf.h>'
     plant src/net/sock.c '#include <p2pdi/base/buf.h>' '#include <sys/socket.h>'
-    plant src/cli/main.c '#include <p2pdi/tui/view.h>' '#include "p2pdi/peer/peer.h"' 'int main(void) { exit(0); }'
+    plant src/cli/main.c '#include <p2pdi/base/buf.h>' '#include "p2pdi/peer/peer.h"' 'int main(void) { exit(0); }'
     plant src/base/log.c '// exit(1)' '/* exit(2)' '   exit(3) */' 'puts("exit(4) /*");' 'at_exit(5);' \
         '/* #include <p2pdi/rs/rs.h> */' '_exit(6);' '/*' '#include <ncurses.h>' '*/'
 }
@@ -51,7 +51,6 @@ expect_found src/wire/x.c '#include <p2pdi/net/sock.h>'
 expect_found src/index/x.c '#include "p2pdi/store/library.h"'
 expect_found src/sched/x.c '#  include <p2pdi/net/sock.h>'
 expect_found include/p2pdi/net/x.h '#include <p2pdi/peer/peer.h>'
-expect_found include/p2pdi/net.h '#include <p2pdi/lab.h>'
 expect_found src/peer/x.c '#include <p2pdi/cli/options.h>'
 expect_found src/service/x.c '#include <p2pdi/rs/rs.h>'
 # Sideways.
