@@ -2,7 +2,7 @@
  * library_review. */
 #include "listing.h"
 
-#include "titles.h"
+#include "p2pdi/store/titles.h"
 
 #include "p2pdi/index/rfc_index.h"
 

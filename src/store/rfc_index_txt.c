@@ -10,7 +10,7 @@
  */
 #include "rfc_index_txt.h"
 
-#include "titles.h"
+#include "p2pdi/store/titles.h"
 
 #include "p2pdi/base/array.h"
 

@@ -4,7 +4,7 @@
  */
 #include "../../src/store/names.h"
 #include "../../src/store/rfc_index_txt.h"
-#include "../../src/store/titles.h"
+#include "p2pdi/store/titles.h"
 
 #include <stdlib.h>
 #include <string.h>

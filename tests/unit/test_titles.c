@@ -3,7 +3,7 @@
 
 #include "store_help.h"
 
-#include "../../src/store/titles.h"
+#include "p2pdi/store/titles.h"
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
