@@ -7,8 +7,8 @@
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/err.h"
-#include "p2pdi/base/rfc_set.h"
 #include "p2pdi/base/text.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,14 +9,14 @@
 #include "table.h"
 
 #include "p2pdi/base/clock.h"
-#include "p2pdi/base/pattern.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/base/typed.h"
 #include "p2pdi/client/ask.h"
 #include "p2pdi/client/at_once.h"
 #include "p2pdi/client/lookup.h"
+#include "p2pdi/common/rfc/head.h"
+#include "p2pdi/common/rfc/pattern.h"
 #include "p2pdi/join/registrar.h"
-#include "p2pdi/store/titles.h"
 
 #include <ctype.h>
 #include <stdio.h>

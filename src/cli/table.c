@@ -5,7 +5,7 @@
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"
-#include "p2pdi/base/pattern.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>

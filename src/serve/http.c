@@ -1,7 +1,7 @@
 /* What a browser or a script gets from a peer (PROTOCOL.md "HTTP"). Worker threads. */
 #include "internal.h"
 
-#include "p2pdi/base/rfc_set.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "hash_file.h"
 
 #include "names.h"
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"

@@ -2,7 +2,7 @@
  * library_review. */
 #include "listing.h"
 
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
 
 #include "p2pdi/index/rfc_index.h"
 

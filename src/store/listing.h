@@ -8,7 +8,7 @@
 
 #include "beneath.h"
 #include "names.h"
-#include "rfc_index_txt.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
 
 struct listed_file {
     const char *name; /* its path below the directory; in names */

@@ -6,8 +6,8 @@
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/buf.h"
-#include "p2pdi/base/pattern.h"
 #include "p2pdi/base/typed.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 #include <stdio.h>
 #include <stdlib.h>

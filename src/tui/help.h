@@ -3,7 +3,7 @@
 #define P2PDI_TUI_HELP_H
 
 #include "column.h"
-#include "document.h"
+#include "p2pdi/common/rfc/text.h"
 #include "p2pdi/tui/keys.h"
 
 /*

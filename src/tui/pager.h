@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_PAGER_H
 #define P2PDI_TUI_PAGER_H
 
-#include "document.h"
+#include "p2pdi/common/rfc/text.h"
 
 #include <stdbool.h>
 

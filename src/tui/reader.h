@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_READER_H
 #define P2PDI_TUI_READER_H
 
-#include "document.h"
+#include "p2pdi/common/rfc/text.h"
 #include "p2pdi/tui/cells.h"
 #include "p2pdi/tui/keys.h"
 

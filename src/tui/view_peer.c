@@ -1,7 +1,7 @@
 /* Two tables of a peer: the others that it knows, and its index of documents. */
 #include "views.h"
 
-#include "p2pdi/base/pattern.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 #include <stdio.h>
 

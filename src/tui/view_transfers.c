@@ -3,7 +3,7 @@
 
 #include "plot.h"
 
-#include "p2pdi/base/pattern.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * first byte says which. Titles are clean and bounded, whatever they came from.
  */
 #include "../../src/store/names.h"
-#include "../../src/store/rfc_index_txt.h"
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/buf.h"
-#include "p2pdi/base/rfc_facts.h"
 #include "p2pdi/client/pace.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>
 

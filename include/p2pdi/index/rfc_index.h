@@ -13,7 +13,7 @@
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/err.h"
-#include "p2pdi/base/rfc_facts.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 #include "p2pdi/index/changes.h"
 
 #include <stdbool.h>

@@ -10,7 +10,7 @@
 #ifndef P2PDI_STORE_LIBRARY_H
 #define P2PDI_STORE_LIBRARY_H
 
-#include "p2pdi/base/rfc_facts.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 
 #define LIBRARY_DOCUMENT_MAX (UINT64_C(256) << 20) /* larger files are not documents */
 

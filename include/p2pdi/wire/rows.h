@@ -8,7 +8,7 @@
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/buf.h"
-#include "p2pdi/base/rfc_facts.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 #include "p2pdi/wire/message.h"
 
 #define WIRE_TITLE_SIZE 256

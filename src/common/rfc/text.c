@@ -3,7 +3,7 @@
  * of a paragraph. They are removed with the blank lines around them, and one blank line is put back
  * unless the sentence goes on. Newer RFCs have a byte order mark and no pages. Pure.
  */
-#include "document.h"
+#include "p2pdi/common/rfc/text.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/text.h"

@@ -1,6 +1,6 @@
 /* The titles in the RFC Editor's rfc-index.txt. Immutable once parsed; pure. */
-#ifndef P2PDI_STORE_RFC_INDEX_TXT_H
-#define P2PDI_STORE_RFC_INDEX_TXT_H
+#ifndef P2PDI_RFC_RFC_INDEX_TXT_H
+#define P2PDI_RFC_RFC_INDEX_TXT_H
 
 #include "p2pdi/base/text.h"
 

@@ -1,6 +1,6 @@
 /* Titles from rfc-index.txt, in its forms of 2020 and 2026. */
-#include "../../src/store/rfc_index_txt.h"
-#include "../support/test.h"
+#include "../../support/test.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
 #include <stdlib.h>
 #include <string.h>
 

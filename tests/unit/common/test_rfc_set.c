@@ -1,10 +1,10 @@
 /* Which RFCs does a text mean? */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/base/rfc_set.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 
 #define MAX 99999999u
 

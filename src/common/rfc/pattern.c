@@ -1,5 +1,5 @@
 /* Numbers and words in commands and filters. Pure. */
-#include "p2pdi/base/pattern.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 #include "p2pdi/base/typed.h"
 

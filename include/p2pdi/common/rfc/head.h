@@ -1,10 +1,10 @@
 /* The title and the number on the first page of a document. Pure. */
-#ifndef P2PDI_STORE_TITLE_HEAD_H
-#define P2PDI_STORE_TITLE_HEAD_H
+#ifndef P2PDI_RFC_HEAD_H
+#define P2PDI_RFC_HEAD_H
 
 #include "p2pdi/base/buf.h"
-#include "p2pdi/base/rfc_facts.h"
 #include "p2pdi/base/text.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* Numbers, ranges and lists of RFCs, as people write them. Pure. */
-#include "p2pdi/base/rfc_set.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 
 #include "p2pdi/base/typed.h"
 

@@ -4,7 +4,7 @@
  * them, centred, is the title, sometimes in two blocks; then "Abstract" or "Status of" follow.
  * The oldest ones vary; some give no title.
  */
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
 
 #include "p2pdi/base/text_file.h"
 

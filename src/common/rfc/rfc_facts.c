@@ -1,5 +1,5 @@
 /* The facts about a document as columns and as JSON. Pure, any thread. */
-#include "p2pdi/base/rfc_facts.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 
 #include "p2pdi/base/json.h"
 

@@ -1,9 +1,9 @@
 /* Selects RFCs by their numbers, or by words of their titles. Pure. */
-#ifndef P2PDI_BASE_PATTERN_H
-#define P2PDI_BASE_PATTERN_H
+#ifndef P2PDI_RFC_PATTERN_H
+#define P2PDI_RFC_PATTERN_H
 
-#include "p2pdi/base/rfc_set.h"
 #include "p2pdi/base/text.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 
 /*
  * Does an RFC fit? The pattern is a set of RFCs (rfc_set.h), or words that the title has, in any

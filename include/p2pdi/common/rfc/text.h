@@ -1,6 +1,6 @@
 /* The text of an RFC for the reader: no page breaks, but headings and references. Pure. */
-#ifndef P2PDI_TUI_DOCUMENT_H
-#define P2PDI_TUI_DOCUMENT_H
+#ifndef P2PDI_RFC_TEXT_H
+#define P2PDI_RFC_TEXT_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/err.h"

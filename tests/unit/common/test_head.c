@@ -1,9 +1,9 @@
 /* Titles from the heads of documents, old and new. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>

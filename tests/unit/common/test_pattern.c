@@ -1,10 +1,10 @@
 /* Which RFCs does a pattern select? */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
-#include "p2pdi/base/pattern.h"
+#include "p2pdi/common/rfc/pattern.h"
 
 TEST(patterns_are_numbers_ranges_or_words)
 {

@@ -5,8 +5,8 @@
  *
  * Number, title, holder and TTL are not among them: rows and the index keep these differently.
  */
-#ifndef P2PDI_BASE_RFC_FACTS_H
-#define P2PDI_BASE_RFC_FACTS_H
+#ifndef P2PDI_RFC_RFC_FACTS_H
+#define P2PDI_RFC_RFC_FACTS_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/sha256.h"

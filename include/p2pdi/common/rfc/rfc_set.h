@@ -3,8 +3,8 @@
  * "RFC 8609", "rfc8609.txt", "8600-8610", "8600 .. 8610", "9000-", "-100", "all", and lists of
  * these. Pure.
  */
-#ifndef P2PDI_BASE_RFC_SET_H
-#define P2PDI_BASE_RFC_SET_H
+#ifndef P2PDI_RFC_RFC_SET_H
+#define P2PDI_RFC_RFC_SET_H
 
 #include "p2pdi/base/text.h"
 

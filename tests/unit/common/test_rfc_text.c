@@ -1,14 +1,14 @@
 /* RFC text as the reader shows it: pages, contents, references; and the panes at all sizes. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/failing_alloc.h"
-#include "../support/test.h"
+#include "../../support/failing_alloc.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/tui/document.h"
-#include "../../src/tui/layout.h"
+#include "../../../src/tui/layout.h"
 #include "p2pdi/base/random.h"
+#include "p2pdi/common/rfc/text.h"
 
 static struct document *read_text(uint32_t rfc, const char *text)
 {

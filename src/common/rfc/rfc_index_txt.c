@@ -8,9 +8,9 @@
  *
  * A title ends with ". ", but titles contain that, too: see title_length.
  */
-#include "rfc_index_txt.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
 
-#include "p2pdi/store/titles.h"
+#include "p2pdi/common/rfc/head.h"
 
 #include "p2pdi/base/array.h"
 
