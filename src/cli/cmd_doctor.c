@@ -14,10 +14,10 @@
 #include "p2pdi/base/log.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/client/ask.h"
+#include "p2pdi/common/state/disk.h"
 #include "p2pdi/join/firewall.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/net/surroundings.h"
-#include "p2pdi/store/disk.h"
 #include "p2pdi/store/library.h"
 #include "p2pdi/tui/screen.h"
 

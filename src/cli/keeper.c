@@ -2,7 +2,7 @@
 #include "keeper.h"
 
 #include "p2pdi/base/log.h"
-#include "p2pdi/store/screen_file.h"
+#include "p2pdi/common/state/screen_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 
 #include "p2pdi/base/text_file.h"
 #include "p2pdi/base/typed.h"
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/state.h"
 
 #include <ctype.h>
 #include <getopt.h>

@@ -9,8 +9,8 @@
 #include "options.h"
 
 #include "p2pdi/base/addr.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/store/state.h"
 
 #include <stddef.h>
 

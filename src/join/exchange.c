@@ -4,9 +4,9 @@
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
 #include "p2pdi/base/text.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/join/firewall.h"
 #include "p2pdi/join/rs_client.h"
-#include "p2pdi/store/state.h"
 
 #define LINGER_US (CLOCK_US_PER_S / 2)
 #define LINGER_SHORT_US (CLOCK_US_PER_S / 10) /* if there are other servers */

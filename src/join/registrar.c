@@ -6,8 +6,8 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/join/rs_client.h"
-#include "p2pdi/store/state.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 struct server {
     char host[SERVER_HOST_SIZE]; /* its name, to be looked up again; empty: it has only a number */
     uint16_t port;
-    unsigned place;                /* of its cookie (store/state.h) */
+    unsigned place;                /* of its cookie (state/state.h) */
     struct addr addr[PEER_RS_MAX]; /* in the order in which to try them */
     size_t count;                  /* 0: its name has not resolved */
 };

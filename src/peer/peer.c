@@ -3,9 +3,9 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/store/state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

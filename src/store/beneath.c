@@ -2,7 +2,7 @@
 #include "beneath.h"
 
 #include "p2pdi/base/clock.h"
-#include "p2pdi/store/disk.h"
+#include "p2pdi/common/state/disk.h"
 #include "p2pdi/store/library.h"
 
 #include <errno.h>

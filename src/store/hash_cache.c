@@ -1,7 +1,7 @@
 /* Digests and titles from earlier runs, in SQLite. Run by the library's thread. */
 #include "hash_cache.h"
 
-#include "sqlite_util.h"
+#include "p2pdi/common/state/sqlite_util.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"

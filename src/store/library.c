@@ -5,7 +5,7 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/state.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,7 +8,7 @@
 #include "library_impl.h"
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/store/disk.h"
+#include "p2pdi/common/state/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Records in and out of rows. */
 #include "records_row.h"
 
-#include "sqlite_util.h"
+#include "p2pdi/common/state/sqlite_util.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,8 +10,8 @@
  */
 #include "p2pdi/store/records.h"
 
+#include "p2pdi/common/state/sqlite_util.h"
 #include "records_row.h"
-#include "sqlite_util.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/hash.h"

@@ -12,7 +12,7 @@
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
-#include "p2pdi/store/disk.h"
+#include "p2pdi/common/state/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

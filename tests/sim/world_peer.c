@@ -4,8 +4,8 @@
  */
 #include "world_impl.h"
 
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/store/state.h"
 
 #include <string.h>
 

@@ -13,10 +13,10 @@
 #include "../../src/rs/internal.h"
 #include "world_impl.h"
 
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/join/firewall.h"
 #include "p2pdi/net/surroundings.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/store/state.h"
 
 #include <pthread.h>
 #include <stdio.h>

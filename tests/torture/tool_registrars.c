@@ -13,9 +13,9 @@
  */
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"
-#include "p2pdi/store/state.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -8,8 +8,8 @@
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/log.h"
 #include "p2pdi/base/random.h"
-#include "p2pdi/store/disk.h"
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/common/state/state.h"
 
 #include "../../src/store/beneath.h"
 #include "../../src/store/names.h"

@@ -29,7 +29,7 @@ void rs_client_set_events(struct rs_client *c, const struct rs_events *events);
 void rs_client_free(struct rs_client *c);
 /* How many servers the user named, at least 1. */
 size_t rs_client_count(const struct rs_client *c);
-/* Which of its cookies this peer shows to that server (store/state.h). */
+/* Which of its cookies this peer shows to that server (state/state.h). */
 unsigned rs_client_place(const struct rs_client *c, size_t server);
 /*
  * Sends the request with this peer's cookie and port. Tries again while the RS answers 503 or 429.

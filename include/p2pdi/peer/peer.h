@@ -13,12 +13,12 @@
 #include "p2pdi/base/sha256.h"
 #include "p2pdi/catalog/select.h"
 #include "p2pdi/client/env.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
 #include "p2pdi/index/rfc_index.h"
 #include "p2pdi/sched/sched.h"
 #include "p2pdi/stats/counters.h"
-#include "p2pdi/store/state.h"
 #include "p2pdi/wire/rows.h"
 
 #include <stdbool.h>

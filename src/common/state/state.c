@@ -2,7 +2,7 @@
  * The state directory and the cookies in it. Main thread; the cookie functions: one thread at a time
  * for each server.
  */
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/state.h"
 
 #include "sync.h"
 

@@ -1,5 +1,5 @@
 /* Kinds of disks, told apart by statfs(2), and how to sync one. Any thread. */
-#include "p2pdi/store/disk.h"
+#include "p2pdi/common/state/disk.h"
 
 #include <errno.h>
 #include <stdint.h>

@@ -1,12 +1,12 @@
 /* The file in which the dashboards keep how the user left them. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "p2pdi/store/screen_file.h"
+#include "p2pdi/common/state/screen_file.h"
 
 static char root[] = ".";
 #define FILE_NAME "screen"

@@ -1,10 +1,10 @@
 /* See screen_file.h. The file is replaced as a whole, so that nobody reads half of it. */
-#include "p2pdi/store/screen_file.h"
+#include "p2pdi/common/state/screen_file.h"
 
 #include "sync.h"
 
 #include "p2pdi/base/text_file.h"
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

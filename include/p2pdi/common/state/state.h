@@ -2,8 +2,8 @@
  * The state directory: made if missing (0700), one locked subdirectory per RS and library for a
  * peer; the cookies in it. Main thread.
  */
-#ifndef P2PDI_STORE_STATE_H
-#define P2PDI_STORE_STATE_H
+#ifndef P2PDI_STATE_STATE_H
+#define P2PDI_STATE_STATE_H
 
 #include "p2pdi/base/err.h"
 

@@ -1,5 +1,5 @@
 /* SQLite: checks when opening, and fixed statements. Run by the thread that owns the connection. */
-#include "sqlite_util.h"
+#include "p2pdi/common/state/sqlite_util.h"
 
 #include "sync.h"
 

@@ -1,6 +1,6 @@
 /* Puts files and their names on the disk. Any thread. */
-#ifndef P2PDI_STORE_SYNC_H
-#define P2PDI_STORE_SYNC_H
+#ifndef P2PDI_STATE_SYNC_H
+#define P2PDI_STATE_SYNC_H
 
 #include "p2pdi/base/text.h"
 

@@ -1,6 +1,6 @@
 /* What kind of disk a directory is on, and what follows from it. Any thread. */
-#ifndef P2PDI_STORE_DISK_H
-#define P2PDI_STORE_DISK_H
+#ifndef P2PDI_STATE_DISK_H
+#define P2PDI_STATE_DISK_H
 
 #include "p2pdi/base/err.h"
 

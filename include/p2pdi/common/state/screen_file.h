@@ -3,8 +3,8 @@
  * that directory share it. Each reads it when it starts, and changes only the lines of what its
  * user changes. A line is "name = value". Any thread.
  */
-#ifndef P2PDI_STORE_SCREEN_FILE_H
-#define P2PDI_STORE_SCREEN_FILE_H
+#ifndef P2PDI_STATE_SCREEN_FILE_H
+#define P2PDI_STATE_SCREEN_FILE_H
 
 #include "p2pdi/base/text.h"
 

@@ -1,7 +1,7 @@
 /* Puts files and their names on the disk. Any thread. */
 #include "sync.h"
 
-#include "p2pdi/store/disk.h"
+#include "p2pdi/common/state/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

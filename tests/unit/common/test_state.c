@@ -3,13 +3,13 @@
  * The state directory and the cookie in it. tests/integration/test_directories.sh has what can be
  * in its way.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
-#include "../../src/store/sync.h"
+#include "../../../src/common/state/sync.h"
 
-#include "p2pdi/store/state.h"
+#include "p2pdi/common/state/state.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

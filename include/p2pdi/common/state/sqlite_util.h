@@ -1,6 +1,6 @@
 /* What both SQLite files (hash cache, records) need: checks when opening, and fixed statements. */
-#ifndef P2PDI_STORE_SQLITE_UTIL_H
-#define P2PDI_STORE_SQLITE_UTIL_H
+#ifndef P2PDI_STATE_SQLITE_UTIL_H
+#define P2PDI_STATE_SQLITE_UTIL_H
 
 #include "p2pdi/base/err.h"
 
