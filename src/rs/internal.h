@@ -21,10 +21,10 @@
 #include "p2pdi/base/thread.h"
 #include "p2pdi/index/peer_index.h"
 #include "p2pdi/net/server.h"
+#include "p2pdi/rs/records/records.h"
 #include "p2pdi/rs/rs.h"
 #include "p2pdi/service/list_cache.h"
 #include "p2pdi/service/service.h"
-#include "p2pdi/store/records.h"
 #include "p2pdi/wire/message.h"
 #include "p2pdi/wire/rows.h"
 

@@ -4,7 +4,7 @@
 
 #include "store_help.h"
 
-#include "p2pdi/store/records.h"
+#include "p2pdi/rs/records/records.h"
 
 #define NOW_S INT64_C(1700000000)
 

@@ -1,8 +1,8 @@
 /* A record as a row of the table `peer`: one b-tree, keyed by the cookie's digest. */
-#ifndef P2PDI_STORE_RECORDS_ROW_H
-#define P2PDI_STORE_RECORDS_ROW_H
+#ifndef P2PDI_RECORDS_RECORDS_ROW_H
+#define P2PDI_RECORDS_RECORDS_ROW_H
 
-#include "p2pdi/store/records.h"
+#include "p2pdi/rs/records/records.h"
 
 #include <sqlite3.h>
 

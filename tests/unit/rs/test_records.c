@@ -2,9 +2,9 @@
  * The RS's records on disk. tests/torture/test_kill_rs.sh and test_disk_full.sh have crashes and
  * full disks.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "records_help.h"
+#include "../records_help.h"
 
 #include "p2pdi/base/clock.h"
 #include <sqlite3.h>

@@ -2,8 +2,8 @@
  * Where the RS keeps its records. Callers never wait for the disk: changes are queued, and the
  * store's writer thread writes all that are queued in one transaction.
  */
-#ifndef P2PDI_STORE_RECORDS_H
-#define P2PDI_STORE_RECORDS_H
+#ifndef P2PDI_RECORDS_RECORDS_H
+#define P2PDI_RECORDS_RECORDS_H
 
 #include "p2pdi/index/peer_index.h"
 

@@ -8,7 +8,7 @@
  * A put removes waiting renewals of the same cookie. So the renewals in a batch are newer than its
  * puts, and are written after them.
  */
-#include "p2pdi/store/records.h"
+#include "p2pdi/rs/records/records.h"
 
 #include "p2pdi/common/state/sqlite_util.h"
 #include "records_row.h"

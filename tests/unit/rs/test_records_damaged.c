@@ -3,9 +3,9 @@
  * and prints the command that sets the file aside. tests/torture/test_damaged_state.sh has files
  * that are cut off or overwritten.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "records_help.h"
+#include "../records_help.h"
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
