@@ -5,7 +5,7 @@
 #ifndef P2PDI_JOIN_LOOKUP_H
 #define P2PDI_JOIN_LOOKUP_H
 
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 
 struct lookup;
 struct server;

@@ -2,7 +2,7 @@
 #ifndef P2PDI_JOIN_SERVERS_H
 #define P2PDI_JOIN_SERVERS_H
 
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 
 #define SERVER_HOST_SIZE 256
 

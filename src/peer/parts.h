@@ -10,7 +10,6 @@
 #define P2PDI_PEER_PARTS_H
 
 #include "p2pdi/catalog/catalog.h"
-#include "p2pdi/client/env.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
 #include "p2pdi/discover/seek.h"
@@ -18,6 +17,7 @@
 #include "p2pdi/download/waits.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/serve/serve.h"
 #include "p2pdi/store/compressed.h"

@@ -7,8 +7,8 @@
 
 #include "p2pdi/base/thread.h"
 #include "p2pdi/client/client.h"
-#include "p2pdi/client/env.h"
 #include "p2pdi/index/rfc_index.h"
+#include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>
 #include <stddef.h>

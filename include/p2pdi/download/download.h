@@ -6,7 +6,7 @@
 #define P2PDI_DOWNLOAD_DOWNLOAD_H
 
 #include "p2pdi/catalog/select.h"
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/sched.h"
 
 #include <stdbool.h>

@@ -3,7 +3,7 @@
 #define P2PDI_DOWNLOAD_WAITS_H
 
 #include "p2pdi/catalog/select.h"
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>
 #include <stddef.h>

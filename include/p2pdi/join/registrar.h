@@ -6,7 +6,7 @@
 #define P2PDI_JOIN_REGISTRAR_H
 
 #include "p2pdi/client/client.h"
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 #include "p2pdi/wire/message.h"
 #include "p2pdi/wire/rows.h"
 

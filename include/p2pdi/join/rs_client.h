@@ -6,7 +6,7 @@
 #define P2PDI_JOIN_RS_CLIENT_H
 
 #include "p2pdi/client/client.h"
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>
 

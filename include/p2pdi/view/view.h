@@ -4,7 +4,7 @@
 
 #include "p2pdi/base/err.h"
 #include "p2pdi/base/text.h"
-#include "p2pdi/client/event.h"
+#include "p2pdi/peer/env/event.h"
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* The signal that ends a peer: threads that sleep or wait for another program return early. */
-#ifndef P2PDI_CLIENT_STOP_H
-#define P2PDI_CLIENT_STOP_H
+#ifndef P2PDI_ENV_STOP_H
+#define P2PDI_ENV_STOP_H
 
 #include "p2pdi/base/err.h"
 #include "p2pdi/base/thread.h"

@@ -2,14 +2,14 @@
  * What all modules of a peer share: its configuration and address, its counters, where its events go, and the
  * signal to stop. Each module gets a pointer when it is built, and keeps it.
  */
-#ifndef P2PDI_CLIENT_ENV_H
-#define P2PDI_CLIENT_ENV_H
+#ifndef P2PDI_ENV_ENV_H
+#define P2PDI_ENV_ENV_H
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/err.h"
-#include "p2pdi/client/event.h"
 #include "p2pdi/client/sink.h"
-#include "p2pdi/client/stop.h"
+#include "p2pdi/peer/env/event.h"
+#include "p2pdi/peer/env/stop.h"
 #include "p2pdi/stats/counters.h"
 
 #include <stdatomic.h>

@@ -1,6 +1,6 @@
 /* What a peer tells the program that runs it: its events. */
-#ifndef P2PDI_CLIENT_EVENT_H
-#define P2PDI_CLIENT_EVENT_H
+#ifndef P2PDI_ENV_EVENT_H
+#define P2PDI_ENV_EVENT_H
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/sha256.h"

@@ -1,5 +1,5 @@
 /* What all modules of a peer share, and the events that they report. Any thread. */
-#include "p2pdi/client/env.h"
+#include "p2pdi/peer/env/env.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/random.h"

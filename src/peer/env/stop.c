@@ -1,5 +1,5 @@
 /* The signal that ends a peer. Any thread. */
-#include "p2pdi/client/stop.h"
+#include "p2pdi/peer/env/stop.h"
 
 #include "p2pdi/net/stream.h"
 
