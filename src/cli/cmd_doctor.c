@@ -15,11 +15,11 @@
 #include "p2pdi/base/thread.h"
 #include "p2pdi/client/ask.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/join/firewall.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/net/surroundings.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/tui/screen.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,10 +5,10 @@
 #include "progress.h"
 #include "signals.h"
 
+#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/report/report.h"
 #include "p2pdi/sched/sched.h"
-#include "p2pdi/tui/screen.h"
 
 #include <errno.h> /* program_invocation_name */
 #include <stdlib.h>

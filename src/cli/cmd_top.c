@@ -5,7 +5,7 @@
 #include "top.h"
 
 #include "p2pdi/base/json.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 #include "event_format.h"
 #include "help.h"
 
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/keys.h"
 
 #include <stdio.h>
 #include <string.h>

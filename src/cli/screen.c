@@ -13,8 +13,8 @@
 #include "signals.h"
 #include "viewers.h"
 
+#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/stats/snapshot.h"
-#include "p2pdi/tui/screen.h"
 #include "p2pdi/tui/tui.h"
 #include "p2pdi/view/view.h"
 

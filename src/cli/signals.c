@@ -3,7 +3,7 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <errno.h>
 #include <signal.h>

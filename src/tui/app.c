@@ -1,7 +1,7 @@
 /* See app.h. */
 #include "app.h"
 
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

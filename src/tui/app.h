@@ -7,7 +7,7 @@
 
 #include "dash.h"
 #include "demo.h"
-#include "prompt.h"
+#include "p2pdi/front/widget/prompt.h"
 #include "reader.h"
 
 /* The document whose download is shown in the reader (open.h). */

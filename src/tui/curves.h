@@ -6,8 +6,8 @@
 #ifndef P2PDI_TUI_CURVES_H
 #define P2PDI_TUI_CURVES_H
 
-#include "column.h"
-#include "plot.h"
+#include "p2pdi/front/widget/column.h"
+#include "p2pdi/front/widget/plot.h"
 
 #define CURVES_MAX 26
 

@@ -3,7 +3,7 @@
 
 #include "hints.h"
 #include "p2pdi/base/clock.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 #include "titles.h"
 #include "views.h"
 #include "whole.h"

@@ -3,8 +3,8 @@
 #define P2PDI_TUI_DASH_H
 
 #include "curves.h"
-#include "grid.h"
 #include "layout.h"
+#include "p2pdi/front/widget/grid.h"
 #include "p2pdi/tui/tui.h"
 
 struct dash {

@@ -1,9 +1,9 @@
 /* See demo.h. */
 #include "demo.h"
 
-#include "grid.h"
 #include "hints.h"
-#include "parts.h"
+#include "p2pdi/front/widget/grid.h"
+#include "p2pdi/front/widget/parts.h"
 
 #include <stdio.h>
 

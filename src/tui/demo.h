@@ -3,7 +3,7 @@
 #define P2PDI_TUI_DEMO_H
 
 #include "curves.h"
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/keys.h"
 
 /* Zeroed at the start. */
 struct demo {

@@ -3,7 +3,7 @@
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/version.h"
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 #include <stdio.h>
 #include <string.h>

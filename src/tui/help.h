@@ -2,9 +2,9 @@
 #ifndef P2PDI_TUI_HELP_H
 #define P2PDI_TUI_HELP_H
 
-#include "column.h"
 #include "p2pdi/common/rfc/text.h"
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/column.h"
+#include "p2pdi/front/widget/keys.h"
 
 /*
  * Explains the states and columns of a pane, and lists the keys; those that do not work here are dim.

@@ -1,8 +1,8 @@
 /* See hints.h. Which key it is comes from the table of keys. */
 #include "hints.h"
 
-#include "p2pdi/tui/keys.h"
-#include "parts.h"
+#include "p2pdi/front/widget/keys.h"
+#include "p2pdi/front/widget/parts.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_HINTS_H
 #define P2PDI_TUI_HINTS_H
 
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 /* What has the focus. */
 enum hints_place {

@@ -4,7 +4,7 @@
 #include "command.h"
 #include "mouse.h"
 #include "open.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <ncurses.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "kept.h"
 
 #include "p2pdi/base/text.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 #include "views.h"
 
 #include <stdio.h>

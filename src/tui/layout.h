@@ -5,7 +5,7 @@
 #ifndef P2PDI_TUI_LAYOUT_H
 #define P2PDI_TUI_LAYOUT_H
 
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
 
 #include "open.h"
 #include "p2pdi/base/clock.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <ncurses.h>
 

@@ -4,8 +4,8 @@
 #include "command.h"
 #include "help.h"
 #include "p2pdi/base/clock.h"
-#include "p2pdi/tui/screen.h"
-#include "pager.h"
+#include "p2pdi/front/widget/pager.h"
+#include "p2pdi/front/widget/terminal.h"
 #include "views.h"
 #include "waiting.h"
 

@@ -3,8 +3,8 @@
 #define P2PDI_TUI_READER_H
 
 #include "p2pdi/common/rfc/text.h"
-#include "p2pdi/tui/cells.h"
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/cells.h"
+#include "p2pdi/front/widget/keys.h"
 
 #include <stdbool.h>
 

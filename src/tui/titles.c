@@ -1,7 +1,7 @@
 /* See titles.h. */
 #include "titles.h"
 
-#include "parts.h"
+#include "p2pdi/front/widget/parts.h"
 #include "views.h"
 
 #include <limits.h>

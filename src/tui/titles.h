@@ -5,8 +5,8 @@
 #ifndef P2PDI_TUI_TITLES_H
 #define P2PDI_TUI_TITLES_H
 
-#include "grid.h"
 #include "layout.h"
+#include "p2pdi/front/widget/grid.h"
 #include "p2pdi/tui/tui.h"
 
 #define TITLE_SIZE 1024

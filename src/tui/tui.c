@@ -9,7 +9,7 @@
 #include "kept.h"
 #include "open.h"
 #include "p2pdi/base/clock.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <errno.h>
 #include <poll.h>

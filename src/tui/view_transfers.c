@@ -1,7 +1,7 @@
 /* The peer's downloads, each with its timer. */
 #include "views.h"
 
-#include "plot.h"
+#include "p2pdi/front/widget/plot.h"
 
 #include "p2pdi/common/rfc/pattern.h"
 

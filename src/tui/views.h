@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_VIEWS_H
 #define P2PDI_TUI_VIEWS_H
 
-#include "column.h"
+#include "p2pdi/front/widget/column.h"
 
 extern const struct table_type view_peers, view_index, view_transfers; /* of a peer */
 extern const struct table_type view_records, view_requests;            /* of the RS */

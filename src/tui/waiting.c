@@ -1,7 +1,7 @@
 /* See waiting.h. */
 #include "waiting.h"
 
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/text.h"

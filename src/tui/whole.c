@@ -1,8 +1,8 @@
 /* See whole.h. */
 #include "whole.h"
 
-#include "grid.h"
-#include "parts.h"
+#include "p2pdi/front/widget/grid.h"
+#include "p2pdi/front/widget/parts.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_TUI_WHOLE_H
 #define P2PDI_TUI_WHOLE_H
 
-#include "column.h"
+#include "p2pdi/front/widget/column.h"
 
 /* Draws both at the ends of r, as far as there is room. Returns what is left for the table. */
 struct rect whole_draw(struct rect r, const struct moment *m);

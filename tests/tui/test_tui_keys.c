@@ -9,7 +9,7 @@
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/random.h"
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/keys.h"
 #include "vt.h"
 
 static const struct vt_step the_cursor_moves_by_rows_and_pages[] = {

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "../../src/tui/grid.h"
 #include "../../src/tui/views.h"
+#include "p2pdi/front/widget/grid.h"
 #include "vt.h"
 
 static clock_t begin;

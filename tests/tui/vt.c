@@ -1,7 +1,7 @@
 /* See vt.h. One thread. */
 #include "../support/test.h"
 
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 #include "vt.h"
 
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 /* See prompt.h. */
-#include "prompt.h"
+#include "p2pdi/front/widget/prompt.h"
 
-#include "p2pdi/tui/cells.h"
-#include "p2pdi/tui/keys.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/cells.h"
+#include "p2pdi/front/widget/keys.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <ncurses.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
  * The line at the bottom for commands, searches and filters, with history and completion; also
  * questions that take y or n. In the thread of tui_run.
  */
-#ifndef P2PDI_TUI_PROMPT_H
-#define P2PDI_TUI_PROMPT_H
+#ifndef P2PDI_WIDGET_PROMPT_H
+#define P2PDI_WIDGET_PROMPT_H
 
 #include <stdbool.h>
 #include <stddef.h>

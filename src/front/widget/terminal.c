@@ -3,7 +3,7 @@
  * crash handler runs in the thread that crashed. It uses only write and tcsetattr, with bytes saved
  * before.
  */
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <fcntl.h>
 #include <langinfo.h>

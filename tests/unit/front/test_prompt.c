@@ -1,13 +1,13 @@
 /* The line at the bottom of a screen: editing, history, completion, questions. Nothing is drawn. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <ncurses.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/tui/prompt.h"
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/keys.h"
+#include "p2pdi/front/widget/prompt.h"
 
 static struct prompt p;
 

@@ -1,12 +1,12 @@
 /* Tables without a screen: cursor, order, filter, search, marks; each allocation fails once. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/failing_alloc.h"
-#include "../support/test.h"
+#include "../../support/failing_alloc.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/tui/grid.h"
+#include "p2pdi/front/widget/grid.h"
 
 struct line {
     uint64_t id, number;

@@ -1,9 +1,9 @@
 /* A line of parts. If it is narrow, the least important go first. In the thread of tui_run. */
-#ifndef P2PDI_TUI_PARTS_H
-#define P2PDI_TUI_PARTS_H
+#ifndef P2PDI_WIDGET_PARTS_H
+#define P2PDI_WIDGET_PARTS_H
 
 #include "p2pdi/base/err.h"
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 #define PARTS_MAX 32
 #define PART_RIGHT 1000 /* added to its rank, puts a part at the right end */

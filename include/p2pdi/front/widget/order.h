@@ -1,8 +1,8 @@
 /* Which rows a table shows, and in which order. In the thread of tui_run. */
-#ifndef P2PDI_TUI_ORDER_H
-#define P2PDI_TUI_ORDER_H
+#ifndef P2PDI_WIDGET_ORDER_H
+#define P2PDI_WIDGET_ORDER_H
 
-#include "column.h"
+#include "p2pdi/front/widget/column.h"
 
 struct order {
     size_t sort;  /* the column; COLUMN_NONE: as the rows came */

@@ -2,11 +2,11 @@
  * What a table is made of: a type with its columns. A column shows a field of the row, so a new one
  * is a line in the list of its table (view_*.c). In the thread of tui_run.
  */
-#ifndef P2PDI_TUI_COLUMN_H
-#define P2PDI_TUI_COLUMN_H
+#ifndef P2PDI_WIDGET_COLUMN_H
+#define P2PDI_WIDGET_COLUMN_H
 
+#include "p2pdi/front/widget/cells.h"
 #include "p2pdi/stats/snapshot.h"
-#include "p2pdi/tui/cells.h"
 
 #define CELL_SIZE 512        /* the text of a cell */
 #define ROW_TEXT_SIZE 1024   /* what search and filter look at */

@@ -1,5 +1,5 @@
 /* See order.h. */
-#include "order.h"
+#include "p2pdi/front/widget/order.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* The marked rows of a table: a set of identities. Without memory a mark is lost. Pure. */
-#ifndef P2PDI_TUI_MARKS_H
-#define P2PDI_TUI_MARKS_H
+#ifndef P2PDI_WIDGET_MARKS_H
+#define P2PDI_WIDGET_MARKS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,11 +4,11 @@
  * worked out again only when rows changed, and in at most a tenth of the time. In the thread of
  * tui_run.
  */
-#ifndef P2PDI_TUI_GRID_H
-#define P2PDI_TUI_GRID_H
+#ifndef P2PDI_WIDGET_GRID_H
+#define P2PDI_WIDGET_GRID_H
 
-#include "marks.h"
-#include "order.h"
+#include "p2pdi/front/widget/marks.h"
+#include "p2pdi/front/widget/order.h"
 
 struct grid {
     const struct table_type *type;

@@ -2,7 +2,7 @@
  * See plot.h. A cell of braille has 2 by 4 dots, which makes curves smooth. Without braille each
  * curve is drawn with a letter of its own.
  */
-#include "plot.h"
+#include "p2pdi/front/widget/plot.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* See pager.h. The pager reads the text from a file in memory, and keys from the terminal. */
-#include "pager.h"
+#include "p2pdi/front/widget/pager.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -3,8 +3,8 @@
  * in KEYS_MAP, and its effect in input.c, or in command.c if it runs a command on a peer. hints.c
  * lists the keys that the bottom line shows. Pure.
  */
-#ifndef P2PDI_TUI_KEYS_H
-#define P2PDI_TUI_KEYS_H
+#ifndef P2PDI_WIDGET_KEYS_H
+#define P2PDI_WIDGET_KEYS_H
 
 #include "p2pdi/base/buf.h"
 

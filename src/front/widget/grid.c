@@ -1,8 +1,8 @@
 /* See grid.h. */
-#include "grid.h"
+#include "p2pdi/front/widget/grid.h"
 
 #include "p2pdi/base/clock.h"
-#include "p2pdi/tui/screen.h"
+#include "p2pdi/front/widget/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

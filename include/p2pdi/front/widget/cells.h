@@ -2,8 +2,8 @@
  * The cells of the screen: styles, signs, and text that takes exactly the cells it is counted as.
  * What lies outside the screen is left out. In the thread of tui_run.
  */
-#ifndef P2PDI_TUI_CELLS_H
-#define P2PDI_TUI_CELLS_H
+#ifndef P2PDI_WIDGET_CELLS_H
+#define P2PDI_WIDGET_CELLS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Shows a document in $PAGER, outside of curses. In the thread of tui_run. */
-#ifndef P2PDI_TUI_PAGER_H
-#define P2PDI_TUI_PAGER_H
+#ifndef P2PDI_WIDGET_PAGER_H
+#define P2PDI_WIDGET_PAGER_H
 
 #include "p2pdi/common/rfc/text.h"
 

@@ -1,5 +1,5 @@
 /* See keys.h. */
-#include "p2pdi/tui/keys.h"
+#include "p2pdi/front/widget/keys.h"
 
 #include <ncurses.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* See parts.h. */
-#include "parts.h"
+#include "p2pdi/front/widget/parts.h"
 
 #include <stdarg.h>
 #include <stdint.h>

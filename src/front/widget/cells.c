@@ -3,7 +3,7 @@
  * be wide, empty, or full of combining accents. Each character gets exactly the cells that wcwidth
  * says, or another sign takes its place, so that no column moves. In the thread of tui_run.
  */
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 #include "p2pdi/base/text.h"
 

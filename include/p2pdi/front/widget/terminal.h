@@ -1,9 +1,9 @@
 /* Takes the terminal and gives it back, after a crash too; reads keys. In the thread of tui_run. */
-#ifndef P2PDI_TUI_SCREEN_H
-#define P2PDI_TUI_SCREEN_H
+#ifndef P2PDI_WIDGET_TERMINAL_H
+#define P2PDI_WIDGET_TERMINAL_H
 
 #include "p2pdi/base/err.h"
-#include "p2pdi/tui/cells.h"
+#include "p2pdi/front/widget/cells.h"
 
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /* See marks.h. */
-#include "marks.h"
+#include "p2pdi/front/widget/marks.h"
 
 #include "p2pdi/base/array.h"
 

@@ -1,9 +1,9 @@
 /* Small graphics made of characters: curves, sparklines, bars. In the thread of tui_run. */
-#ifndef P2PDI_TUI_PLOT_H
-#define P2PDI_TUI_PLOT_H
+#ifndef P2PDI_WIDGET_PLOT_H
+#define P2PDI_WIDGET_PLOT_H
 
+#include "p2pdi/front/widget/cells.h"
 #include "p2pdi/stats/snapshot.h"
-#include "p2pdi/tui/cells.h"
 
 #define PLOT_LABEL_SIZE 96
 struct plot_curve {

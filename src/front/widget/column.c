@@ -1,5 +1,5 @@
 /* See column.h. */
-#include "column.h"
+#include "p2pdi/front/widget/column.h"
 
 #include <stdio.h>
 #include <string.h>
