@@ -1,8 +1,8 @@
 /* Prints tables and the help for batch commands. The thread of the session. */
 #include "batch_run.h"
 
-#include "event_format.h"
-#include "table.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/table.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/common/rfc/pattern.h"

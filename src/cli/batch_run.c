@@ -1,7 +1,7 @@
 /* Carries out batch commands. The calling thread waits for the peer. */
 #include "batch_run.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 

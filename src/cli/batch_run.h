@@ -3,9 +3,9 @@
 #define P2PDI_CLI_BATCH_RUN_H
 
 #include "batch.h"
-#include "cli.h"
-#include "events.h"
-#include "input.h"
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/problem.h"
 
 /* Set peer and events. */
 struct batch_session {

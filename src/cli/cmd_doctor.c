@@ -4,10 +4,10 @@
  * often it comes. Main thread.
  */
 #include "commands.h"
-#include "event_format.h"
 #include "nearby.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
 #include "setup.h"
-#include "signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/json.h"

@@ -1,10 +1,10 @@
 /* `p2pdi get`: joins, downloads, leaves. Main thread; events come from the peer's threads. */
 #include "commands.h"
 #include "nearby.h"
-#include "progress.h"
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/signals.h"
 #include "script.h"
 #include "setup.h"
-#include "signals.h"
 
 #include "p2pdi/tui/tui.h"
 

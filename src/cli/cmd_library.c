@@ -1,6 +1,6 @@
 /* `p2pdi library`: lists the files that a peer would not offer, and why. Main thread. */
 #include "commands.h"
-#include "event_format.h"
+#include "p2pdi/front/console/event_format.h"
 #include "setup.h"
 
 #include "p2pdi/base/array.h"

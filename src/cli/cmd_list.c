@@ -4,9 +4,9 @@
  */
 #include "commands.h"
 #include "nearby.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/console/table.h"
 #include "setup.h"
-#include "signals.h"
-#include "table.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"

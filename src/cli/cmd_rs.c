@@ -1,9 +1,9 @@
 /* `p2pdi rs`: a registration server until a signal comes. Main thread. */
 #include "commands.h"
-#include "input.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
 #include "screen.h"
 #include "setup.h"
-#include "signals.h"
 
 #include "p2pdi/base/log.h"
 #include "p2pdi/net/group.h"

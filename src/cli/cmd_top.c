@@ -1,7 +1,7 @@
 /* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
 #include "commands.h"
 #include "daemons.h"
-#include "event_format.h"
+#include "p2pdi/front/console/event_format.h"
 #include "top.h"
 
 #include "p2pdi/base/json.h"

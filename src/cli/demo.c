@@ -5,7 +5,7 @@
  */
 #include "demo.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 #include "top_screen.h"
 
 #include "p2pdi/base/clock.h"

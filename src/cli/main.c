@@ -1,10 +1,10 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "batch.h"
 #include "commands.h"
-#include "events.h"
 #include "help.h"
 #include "options.h"
-#include "signals.h"
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/version.h"

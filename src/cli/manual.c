@@ -1,7 +1,7 @@
 /* The manual page p2pdi(1) in mdoc, written as plain text and made from tables. Main thread. */
 #include "batch.h"
-#include "event_format.h"
 #include "help.h"
+#include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/front/widget/keys.h"
 

@@ -1,8 +1,8 @@
 /* Asks the network, tells what it found, and asks the user where that is needed. */
 #include "nearby.h"
 
-#include "input.h"
-#include "signals.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/client/find.h"

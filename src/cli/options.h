@@ -5,7 +5,7 @@
 #ifndef P2PDI_CLI_OPTIONS_H
 #define P2PDI_CLI_OPTIONS_H
 
-#include "cli.h"
+#include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/base/err.h"
 #include "p2pdi/peer/peer.h"

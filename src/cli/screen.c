@@ -8,9 +8,9 @@
 #include "batch.h"
 #include "fetches.h"
 #include "keeper.h"
-#include "log_file.h"
+#include "p2pdi/front/console/log_file.h"
+#include "p2pdi/front/console/signals.h"
 #include "screen_commands.h"
-#include "signals.h"
 #include "viewers.h"
 
 #include "p2pdi/front/widget/terminal.h"

@@ -6,7 +6,7 @@
 #ifndef P2PDI_CLI_SCREEN_COMMANDS_H
 #define P2PDI_CLI_SCREEN_COMMANDS_H
 
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/stats/snapshot.h"

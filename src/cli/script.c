@@ -1,7 +1,7 @@
 /* Runs texts of batch commands. */
 #include "script.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* Starts what the commands need. Main thread. */
 #include "setup.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/client/find.h"

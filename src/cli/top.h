@@ -3,7 +3,7 @@
 #define P2PDI_CLI_TOP_H
 
 #include "daemons.h"
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
 /* Shows a peer or RS of this machine until the user quits or it ends. Its connection is used up. */
 enum cli_exit top_daemon_show(struct events *e, const struct daemon *what) DI_MUST_CHECK;

@@ -5,7 +5,7 @@
 #ifndef P2PDI_CLI_TOP_SCREEN_H
 #define P2PDI_CLI_TOP_SCREEN_H
 
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
 #include "p2pdi/base/thread.h"
 #include "p2pdi/stats/snapshot.h"

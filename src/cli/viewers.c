@@ -1,7 +1,7 @@
 /* See viewers.h. Main thread, the thread "signals", and mostly "viewers". */
 #include "viewers.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"

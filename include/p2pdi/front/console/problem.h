@@ -12,8 +12,8 @@
  *   events, event_*                         all other output, as text and as JSON
  *   input, signals                          standard input; what ends the program
  */
-#ifndef P2PDI_CLI_CLI_H
-#define P2PDI_CLI_CLI_H
+#ifndef P2PDI_CONSOLE_PROBLEM_H
+#define P2PDI_CONSOLE_PROBLEM_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/err.h"

@@ -2,8 +2,8 @@
  * The log file of a dashboard, besides the log on its screen. The caller holds one lock for all
  * calls.
  */
-#ifndef P2PDI_CLI_LOG_FILE_H
-#define P2PDI_CLI_LOG_FILE_H
+#ifndef P2PDI_CONSOLE_LOG_FILE_H
+#define P2PDI_CONSOLE_LOG_FILE_H
 
 #include "p2pdi/base/err.h"
 #include "p2pdi/base/log.h"

@@ -3,8 +3,8 @@
  * that nobody reads, or a stopped terminal, blocks no other thread as long as the queue has room.
  * Any thread may call these functions, except the first and the last one.
  */
-#ifndef P2PDI_CLI_EVENT_WRITER_H
-#define P2PDI_CLI_EVENT_WRITER_H
+#ifndef P2PDI_CONSOLE_EVENT_WRITER_H
+#define P2PDI_CONSOLE_EVENT_WRITER_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/thread.h"

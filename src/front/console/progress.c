@@ -1,5 +1,5 @@
 /* Shows the progress of `get`. Thread "progress"; the peer's threads count. */
-#include "progress.h"
+#include "p2pdi/front/console/progress.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -3,10 +3,10 @@
  * are collected first, then formatted at once. The functions *_format append text, or events if
  * e->json is set. One thread.
  */
-#ifndef P2PDI_CLI_TABLE_H
-#define P2PDI_CLI_TABLE_H
+#ifndef P2PDI_CONSOLE_TABLE_H
+#define P2PDI_CONSOLE_TABLE_H
 
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/peer/peer.h"

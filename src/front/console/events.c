@@ -2,9 +2,9 @@
  * Decides what is printed, and where. The lock is held until the writer's queue has taken the text,
  * which keeps the order.
  */
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
-#include "event_format.h"
+#include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -1,15 +1,15 @@
 /* Events, errors and traces as lines, what goes to which stream, and tables. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../../src/cli/event_format.h"
-#include "../../src/cli/events.h"
-#include "../../src/cli/progress.h"
-#include "../../src/cli/table.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/table.h"
 
 #include "p2pdi/base/log.h"
 

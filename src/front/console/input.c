@@ -1,7 +1,7 @@
 /* Reads standard input. Main thread. */
-#include "input.h"
+#include "p2pdi/front/console/input.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 

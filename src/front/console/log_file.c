@@ -1,5 +1,5 @@
 /* The log file of the dashboards: bounded, one write for each line. */
-#include "log_file.h"
+#include "p2pdi/front/console/log_file.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -1,6 +1,6 @@
 /* Reads lines from standard input and waits for signals at the same time. Main thread. */
-#ifndef P2PDI_CLI_INPUT_H
-#define P2PDI_CLI_INPUT_H
+#ifndef P2PDI_CONSOLE_INPUT_H
+#define P2PDI_CONSOLE_INPUT_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/text_file.h"

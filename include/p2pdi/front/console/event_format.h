@@ -1,6 +1,6 @@
 /* Events, problems and traced messages as text and as JSON. All append to a buffer. Any thread. */
-#ifndef P2PDI_CLI_EVENT_FORMAT_H
-#define P2PDI_CLI_EVENT_FORMAT_H
+#ifndef P2PDI_CONSOLE_EVENT_FORMAT_H
+#define P2PDI_CONSOLE_EVENT_FORMAT_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/peer/peer.h"

@@ -3,10 +3,10 @@
  * SIGHUP asks the program to leave, close and exit with 130 or 143. The second one, unless it is a
  * repetition of the first, ends the process at once.
  */
-#ifndef P2PDI_CLI_SIGNALS_H
-#define P2PDI_CLI_SIGNALS_H
+#ifndef P2PDI_CONSOLE_SIGNALS_H
+#define P2PDI_CONSOLE_SIGNALS_H
 
-#include "cli.h"
+#include "p2pdi/front/console/problem.h"
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* What the messages to users are made of. Any thread. */
-#include "cli.h"
+#include "p2pdi/front/console/problem.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
  * The progress bar of `p2pdi get`: one line, redrawn at most ten times a second. Without a terminal
  * it only says when nothing comes.
  */
-#ifndef P2PDI_CLI_PROGRESS_H
-#define P2PDI_CLI_PROGRESS_H
+#ifndef P2PDI_CONSOLE_PROGRESS_H
+#define P2PDI_CONSOLE_PROGRESS_H
 
-#include "events.h"
+#include "p2pdi/front/console/events.h"
 
 #include "p2pdi/base/thread.h"
 #include "p2pdi/peer/peer.h"

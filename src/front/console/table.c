@@ -1,7 +1,7 @@
 /* Tables of peers and documents. One thread. */
-#include "table.h"
+#include "p2pdi/front/console/table.h"
 
-#include "event_format.h"
+#include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"

@@ -1,7 +1,7 @@
 /* The queue, and the thread "output" that writes it without holding the lock. */
-#include "event_writer.h"
+#include "p2pdi/front/console/event_writer.h"
 
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"

@@ -1,5 +1,5 @@
 /* Output while nobody reads it, or somebody reads slowly. Standard output is a pipe here. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 
 #include <signal.h>
 
-#include "../../src/cli/events.h"
-#include "../../src/cli/signals.h"
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -1,6 +1,6 @@
 /* The dashboards' log file: what is in it, and how large it gets. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/cli/log_file.h"
+#include "p2pdi/front/console/log_file.h"
 
 static char dir[200];
 

@@ -1,7 +1,7 @@
 /* Events, problems and traced messages as text and as JSON. Any thread. */
-#include "event_format.h"
+#include "p2pdi/front/console/event_format.h"
 
-#include "cli.h"
+#include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/base/json.h"
 

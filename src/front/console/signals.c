@@ -1,5 +1,5 @@
 /* The thread "signals" waits for signals. */
-#include "signals.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"

@@ -3,11 +3,11 @@
  * --json each event is a line on standard output. Any thread may call these functions. Lines come
  * out whole and in order. A thread writes them (event_writer.h).
  */
-#ifndef P2PDI_CLI_EVENTS_H
-#define P2PDI_CLI_EVENTS_H
+#ifndef P2PDI_CONSOLE_EVENTS_H
+#define P2PDI_CONSOLE_EVENTS_H
 
-#include "cli.h"
-#include "event_writer.h"
+#include "p2pdi/front/console/event_writer.h"
+#include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/log.h"
