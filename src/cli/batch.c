@@ -1,8 +1,8 @@
 /* Parses the batch language. Any thread. */
 #include "batch.h"
 
-#include "options.h"
 #include "p2pdi/front/console/problem.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"

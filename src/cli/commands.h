@@ -2,9 +2,9 @@
 #ifndef P2PDI_CLI_COMMANDS_H
 #define P2PDI_CLI_COMMANDS_H
 
-#include "options.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/problem.h"
+#include "p2pdi/front/options/options.h"
 
 #define X(ID, name, ...)                                                                           \
     enum cli_exit cmd_##name(const struct options *o, struct events *e) DI_MUST_CHECK;

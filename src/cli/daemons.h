@@ -5,7 +5,7 @@
 #ifndef P2PDI_CLI_DAEMONS_H
 #define P2PDI_CLI_DAEMONS_H
 
-#include "options.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/version.h"

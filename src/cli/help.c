@@ -2,7 +2,7 @@
 #include "help.h"
 
 #include "batch.h"
-#include "config.h"
+#include "p2pdi/front/options/config.h"
 
 #include <stdio.h>
 #include <string.h>

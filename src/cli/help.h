@@ -5,7 +5,7 @@
 #ifndef P2PDI_CLI_HELP_H
 #define P2PDI_CLI_HELP_H
 
-#include "options.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/buf.h"
 

@@ -2,9 +2,9 @@
 #include "batch.h"
 #include "commands.h"
 #include "help.h"
-#include "options.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/version.h"

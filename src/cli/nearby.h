@@ -2,8 +2,8 @@
 #ifndef P2PDI_CLI_NEARBY_H
 #define P2PDI_CLI_NEARBY_H
 
-#include "options.h"
 #include "p2pdi/front/console/events.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/addr.h"
 

@@ -5,9 +5,9 @@
 #ifndef P2PDI_CLI_SCREEN_H
 #define P2PDI_CLI_SCREEN_H
 
-#include "options.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/problem.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rs/rs.h"

@@ -5,8 +5,8 @@
 #ifndef P2PDI_CLI_SETUP_H
 #define P2PDI_CLI_SETUP_H
 
-#include "options.h"
 #include "p2pdi/front/console/problem.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/common/state/state.h"

@@ -2,7 +2,7 @@
  * Values that stand in options, configuration and rows: numbers, durations, sizes, times, addresses,
  * digests; and whole configuration files. The first byte says which. What is believed can be said again.
  */
-#include "../../src/cli/config.h"
+#include "p2pdi/front/options/config.h"
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/sha256.h"

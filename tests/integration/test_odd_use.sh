@@ -1,6 +1,6 @@
 #!/bin/bash
 # Odd environments, configurations, arguments, scripts and streams: p2pdi refuses each with its exit code and a useful
-# message, or does what it can. tests/unit/test_options.c and test_batch.c have the wrong values.
+# message, or does what it can. tests/unit/front/test_options.c and test_batch.c have the wrong values.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 

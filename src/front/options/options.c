@@ -1,5 +1,5 @@
 /* The tables of commands and options. Main thread. */
-#include "options.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/text.h"
 

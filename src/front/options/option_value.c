@@ -1,5 +1,5 @@
 /* Which values options may have, and what people may write for them. Main thread. */
-#include "options.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/typed.h"

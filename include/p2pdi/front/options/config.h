@@ -1,6 +1,6 @@
 /* Lines of configuration files: "key = value", comments from # or ; on. Main thread. */
-#ifndef P2PDI_CLI_CONFIG_H
-#define P2PDI_CLI_CONFIG_H
+#ifndef P2PDI_OPTIONS_CONFIG_H
+#define P2PDI_OPTIONS_CONFIG_H
 
 #include "p2pdi/base/buf.h"
 

@@ -1,6 +1,6 @@
 /* Finds the value of each option in all places where it may be set. Main thread. */
-#include "config.h"
-#include "options.h"
+#include "p2pdi/front/options/config.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/text_file.h"
 #include "p2pdi/base/typed.h"

@@ -1,14 +1,14 @@
 /* Options: which source wins, which values are refused, and what is made from the tables. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../../src/cli/batch.h"
-#include "../../src/cli/help.h"
-#include "../../src/cli/options.h"
+#include "../../../src/cli/batch.h"
+#include "../../../src/cli/help.h"
+#include "p2pdi/front/options/options.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

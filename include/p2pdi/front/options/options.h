@@ -2,8 +2,8 @@
  * One table of commands and one of options. Parsing, help, configuration keys, environment
  * variables, completions and the manual are made from them. Main thread.
  */
-#ifndef P2PDI_CLI_OPTIONS_H
-#define P2PDI_CLI_OPTIONS_H
+#ifndef P2PDI_OPTIONS_OPTIONS_H
+#define P2PDI_OPTIONS_OPTIONS_H
 
 #include "p2pdi/front/console/problem.h"
 

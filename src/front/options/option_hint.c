@@ -1,5 +1,5 @@
 /* What a user probably meant: the hints of problems with options. Main thread. */
-#include "options.h"
+#include "p2pdi/front/options/options.h"
 
 #include "p2pdi/base/typed.h"
 

@@ -1,5 +1,5 @@
 /* Reads and writes the lines of configuration files. Main thread. */
-#include "config.h"
+#include "p2pdi/front/options/config.h"
 
 #include "p2pdi/base/typed.h"
 
