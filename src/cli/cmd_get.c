@@ -1,9 +1,9 @@
 /* `p2pdi get`: joins, downloads, leaves. Main thread; events come from the peer's threads. */
 #include "commands.h"
 #include "nearby.h"
+#include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
-#include "script.h"
 #include "setup.h"
 
 #include "p2pdi/tui/tui.h"

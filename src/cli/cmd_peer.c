@@ -1,9 +1,9 @@
 /* `p2pdi peer`: a peer that runs batch commands, or serves until a signal comes. Main thread. */
 #include "commands.h"
 #include "nearby.h"
+#include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/signals.h"
 #include "screen.h"
-#include "script.h"
 #include "setup.h"
 
 #include "p2pdi/base/text_file.h"

@@ -1,7 +1,7 @@
 /* Help and settings as text. Main thread. */
 #include "help.h"
 
-#include "batch.h"
+#include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/options/config.h"
 
 #include <stdio.h>

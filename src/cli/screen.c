@@ -5,9 +5,9 @@
  */
 #include "screen.h"
 
-#include "batch.h"
 #include "fetches.h"
 #include "keeper.h"
+#include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
 #include "screen_commands.h"

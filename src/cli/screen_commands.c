@@ -1,7 +1,7 @@
 /* Runs the lines that the user types at a peer's dashboard. Main thread, and its own threads. */
 #include "screen_commands.h"
 
-#include "script.h"
+#include "p2pdi/front/batch/script.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  */
 #include "top.h"
 
-#include "batch.h"
+#include "p2pdi/front/batch/batch.h"
 #include "top_screen.h"
 #include "viewers.h"
 

@@ -1,5 +1,5 @@
 /* Parses arbitrary bytes as batch commands and patterns. It must not crash, and ranges stay within their bounds. */
-#include "../../src/cli/batch.h"
+#include "p2pdi/front/batch/batch.h"
 
 #include "p2pdi/common/rfc/pattern.h"
 #include "p2pdi/wire/message.h"

@@ -1,5 +1,5 @@
 /* Prints tables and the help for batch commands. The thread of the session. */
-#include "batch_run.h"
+#include "p2pdi/front/batch/batch_run.h"
 
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/table.h"

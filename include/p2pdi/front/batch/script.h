@@ -1,8 +1,8 @@
 /* Runs texts of batch commands: from the command line, a file or standard input. */
-#ifndef P2PDI_CLI_SCRIPT_H
-#define P2PDI_CLI_SCRIPT_H
+#ifndef P2PDI_BATCH_SCRIPT_H
+#define P2PDI_BATCH_SCRIPT_H
 
-#include "batch_run.h"
+#include "p2pdi/front/batch/batch_run.h"
 
 #define SCRIPT_OPTION "-c" /* the name of a text from the command line */
 

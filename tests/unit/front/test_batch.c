@@ -1,10 +1,10 @@
 /* The batch language: what a command means, and what is said about a wrong one. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/cli/batch.h"
+#include "p2pdi/front/batch/batch.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

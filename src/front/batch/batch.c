@@ -1,5 +1,5 @@
 /* Parses the batch language. Any thread. */
-#include "batch.h"
+#include "p2pdi/front/batch/batch.h"
 
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/options/options.h"

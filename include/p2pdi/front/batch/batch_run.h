@@ -1,8 +1,8 @@
 /* Carries out one batch command with a peer. One thread for each session. */
-#ifndef P2PDI_CLI_BATCH_RUN_H
-#define P2PDI_CLI_BATCH_RUN_H
+#ifndef P2PDI_BATCH_BATCH_RUN_H
+#define P2PDI_BATCH_BATCH_RUN_H
 
-#include "batch.h"
+#include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/problem.h"

@@ -2,8 +2,8 @@
  * The batch language: from text to commands. `p2pdi get` and the dashboard's prompt take the same
  * words. Any thread; no I/O.
  */
-#ifndef P2PDI_CLI_BATCH_H
-#define P2PDI_CLI_BATCH_H
+#ifndef P2PDI_BATCH_BATCH_H
+#define P2PDI_BATCH_BATCH_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/base/err.h"

@@ -1,5 +1,5 @@
 /* Runs texts of batch commands. */
-#include "script.h"
+#include "p2pdi/front/batch/script.h"
 
 #include "p2pdi/front/console/signals.h"
 

@@ -1,5 +1,5 @@
 /* Carries out batch commands. The calling thread waits for the peer. */
-#include "batch_run.h"
+#include "p2pdi/front/batch/batch_run.h"
 
 #include "p2pdi/front/console/signals.h"
 
