@@ -1,9 +1,9 @@
 /* `p2pdi experiment` and `p2pdi demo`: run the experiment and print its report. Main thread. */
 #include "commands.h"
-#include "demo.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/demo.h"
 
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"

@@ -3,7 +3,7 @@
 #include "nearby.h"
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/signals.h"
-#include "screen.h"
+#include "p2pdi/front/dashboard/screen.h"
 #include "setup.h"
 
 #include "p2pdi/base/text_file.h"

@@ -2,7 +2,7 @@
 #include "commands.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
-#include "screen.h"
+#include "p2pdi/front/dashboard/screen.h"
 #include "setup.h"
 
 #include "p2pdi/base/log.h"

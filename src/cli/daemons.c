@@ -1,12 +1,12 @@
 /* See daemons.h. */
 #include "daemons.h"
 
-#include "viewers.h"
+#include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/base/array.h"
 #include "p2pdi/base/clock.h"
+#include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
-#include "p2pdi/stats/mirror.h"
 
 #include <dirent.h>
 #include <errno.h>

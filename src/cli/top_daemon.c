@@ -5,12 +5,12 @@
 #include "top.h"
 
 #include "p2pdi/front/batch/batch.h"
-#include "top_screen.h"
-#include "viewers.h"
+#include "p2pdi/front/dashboard/top_screen.h"
+#include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/base/clock.h"
+#include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
-#include "p2pdi/stats/mirror.h"
 
 #include <errno.h>
 #include <poll.h>

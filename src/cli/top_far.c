@@ -6,7 +6,7 @@
 #include "top.h"
 
 #include "p2pdi/front/console/signals.h"
-#include "top_screen.h"
+#include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/client/ask.h"

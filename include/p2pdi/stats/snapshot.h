@@ -222,7 +222,7 @@ struct snap_demo {
 
 /*
  * What a snapshot shows; a board holds the writer's copy. The peer's, the RS's or the demo's part
- * is used. `p2pdi top` gets a copy in another process, byte by byte (stats/mirror.h). So the only
+ * is used. `p2pdi top` gets a copy in another process, byte by byte (dashboard/mirror.h). So the only
  * pointers are shared texts that the types of rows and statuses name.
  */
 struct snap_content {

@@ -7,7 +7,7 @@
  *
  * The bytes of a row or status are followed by its texts, each with its length.
  */
-#include "p2pdi/stats/mirror.h"
+#include "p2pdi/front/dashboard/mirror.h"
 
 #include <stdlib.h>
 #include <string.h>

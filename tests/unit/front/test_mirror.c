@@ -1,11 +1,11 @@
 /* A board in another process follows the first one, and bad messages do no harm. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
 #include "p2pdi/base/random.h"
-#include "p2pdi/stats/mirror.h"
+#include "p2pdi/front/dashboard/mirror.h"
 
 #define STEPS 600
 

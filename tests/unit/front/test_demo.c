@@ -1,12 +1,12 @@
 /* The rates that the demo's screen shows, with a made-up experiment. */
 /* ld: -Wl,--wrap=lab_experiment,--wrap=tui_run,--wrap=clock_mono_us */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <semaphore.h>
 
-#include "../../src/cli/demo.h"
 #include "p2pdi/base/clock.h"
+#include "p2pdi/front/dashboard/demo.h"
 #include "p2pdi/tui/tui.h"
 
 #define LIMIT 4000000 /* bytes a second */

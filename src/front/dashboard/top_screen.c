@@ -1,8 +1,8 @@
 /* See top_screen.h. */
-#include "top_screen.h"
+#include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/front/console/signals.h"
-#include "screen.h"
+#include "p2pdi/front/dashboard/screen.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/common/state/state.h"

@@ -3,8 +3,8 @@
  * own kind: "command" takes quick ones, "command 2" to "command 4" those that may take long, such
  * as get and wait. So a key never waits for a download.
  */
-#ifndef P2PDI_CLI_SCREEN_COMMANDS_H
-#define P2PDI_CLI_SCREEN_COMMANDS_H
+#ifndef P2PDI_DASHBOARD_SCREEN_COMMANDS_H
+#define P2PDI_DASHBOARD_SCREEN_COMMANDS_H
 
 #include "p2pdi/front/console/events.h"
 

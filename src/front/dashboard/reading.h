@@ -2,8 +2,8 @@
  * Downloads documents that the user wants to read: each in a thread of its own, so that it waits
  * for no other download. Any thread, unless a function says otherwise.
  */
-#ifndef P2PDI_CLI_FETCHES_H
-#define P2PDI_CLI_FETCHES_H
+#ifndef P2PDI_DASHBOARD_READING_H
+#define P2PDI_DASHBOARD_READING_H
 
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/tui/tui.h"

@@ -1,6 +1,6 @@
 /* Keeps how the user sets a dashboard, in the file "screen" of a state directory. Main thread. */
-#ifndef P2PDI_CLI_KEEPER_H
-#define P2PDI_CLI_KEEPER_H
+#ifndef P2PDI_DASHBOARD_KEEPER_H
+#define P2PDI_DASHBOARD_KEEPER_H
 
 #include "p2pdi/tui/tui.h"
 

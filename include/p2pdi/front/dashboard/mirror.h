@@ -3,8 +3,8 @@
  * A message has what changed between two snapshots, byte by byte as it is in memory. So the layout
  * of both programs must be the same, and their clocks are.
  */
-#ifndef P2PDI_STATS_MIRROR_H
-#define P2PDI_STATS_MIRROR_H
+#ifndef P2PDI_DASHBOARD_MIRROR_H
+#define P2PDI_DASHBOARD_MIRROR_H
 
 #include "p2pdi/base/buf.h"
 #include "p2pdi/stats/snapshot.h"

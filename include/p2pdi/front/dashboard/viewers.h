@@ -2,14 +2,14 @@
  * Shows a peer or RS that has no terminal to `p2pdi top` (top_daemon.c), which runs in other
  * processes of the same user or of root. They connect to a socket in the state directory:
  *
- *     service   a line: "p2pdi-top", version, layout (stats/mirror.h), kind, address, directory
+ *     service   a line: "p2pdi-top", version, layout (dashboard/mirror.h), kind, address, directory
  *     both      messages: struct viewer_message and its bytes
  *
  * At rest this costs no thread and no wake-up. The thread "viewers" begins when somebody connects. A
  * viewer gets the next snapshot when it has read the last one, so a slow one holds up nobody.
  */
-#ifndef P2PDI_CLI_VIEWERS_H
-#define P2PDI_CLI_VIEWERS_H
+#ifndef P2PDI_DASHBOARD_VIEWERS_H
+#define P2PDI_DASHBOARD_VIEWERS_H
 
 #include "p2pdi/base/addr.h"
 #include "p2pdi/base/err.h"

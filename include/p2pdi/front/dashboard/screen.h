@@ -2,8 +2,8 @@
  * The dashboards of `rs` and `peer`. The main thread draws them. Without a terminal they are hidden,
  * and `p2pdi top` shows them.
  */
-#ifndef P2PDI_CLI_SCREEN_H
-#define P2PDI_CLI_SCREEN_H
+#ifndef P2PDI_DASHBOARD_SCREEN_H
+#define P2PDI_DASHBOARD_SCREEN_H
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/problem.h"

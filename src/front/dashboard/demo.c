@@ -3,10 +3,10 @@
  * thread draws. The thread stays until the end, because the peers' processes die with the thread
  * that started them.
  */
-#include "demo.h"
+#include "p2pdi/front/dashboard/demo.h"
 
 #include "p2pdi/front/console/signals.h"
-#include "top_screen.h"
+#include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/base/clock.h"
 

@@ -1,13 +1,13 @@
 /* See viewers.h. Main thread, the thread "signals", and mostly "viewers". */
-#include "viewers.h"
+#include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"
 #include "p2pdi/base/version.h"
+#include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
-#include "p2pdi/stats/mirror.h"
 
 #include <errno.h>
 #include <inttypes.h>

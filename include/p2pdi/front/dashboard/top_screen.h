@@ -2,8 +2,8 @@
  * A dashboard of something that other processes run: `p2pdi top` and the demo. Another thread fills
  * the board; the main thread draws.
  */
-#ifndef P2PDI_CLI_TOP_SCREEN_H
-#define P2PDI_CLI_TOP_SCREEN_H
+#ifndef P2PDI_DASHBOARD_TOP_SCREEN_H
+#define P2PDI_DASHBOARD_TOP_SCREEN_H
 
 #include "p2pdi/front/console/events.h"
 

@@ -1,5 +1,5 @@
-/* See fetches.h. */
-#include "fetches.h"
+/* See reading.h. */
+#include "reading.h"
 
 #include "p2pdi/base/clock.h"
 #include "p2pdi/base/thread.h"

@@ -1,6 +1,6 @@
 /* `p2pdi demo` on a terminal: shows an experiment while it runs. */
-#ifndef P2PDI_CLI_DEMO_H
-#define P2PDI_CLI_DEMO_H
+#ifndef P2PDI_DASHBOARD_DEMO_H
+#define P2PDI_DASHBOARD_DEMO_H
 
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/report/report.h"

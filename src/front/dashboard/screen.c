@@ -3,15 +3,15 @@
  * program prints meanwhile goes to the log on the screen and to a file. Without a terminal, other
  * processes draw (viewers.h); what is printed then goes to the streams and to their log.
  */
-#include "screen.h"
+#include "p2pdi/front/dashboard/screen.h"
 
-#include "fetches.h"
 #include "keeper.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/viewers.h"
+#include "reading.h"
 #include "screen_commands.h"
-#include "viewers.h"
 
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/stats/snapshot.h"
