@@ -1,8 +1,8 @@
 /* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
 #include "commands.h"
-#include "daemons.h"
 #include "p2pdi/front/console/event_format.h"
-#include "top.h"
+#include "p2pdi/front/top/daemons.h"
+#include "p2pdi/front/top/top.h"
 
 #include "p2pdi/base/json.h"
 #include "p2pdi/front/widget/terminal.h"

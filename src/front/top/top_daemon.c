@@ -2,7 +2,7 @@
  * Shows a peer or RS that runs without a screen on this machine, and passes on what the user wants
  * (viewers.h). The thread "mirror" receives; the main thread draws and asks.
  */
-#include "top.h"
+#include "p2pdi/front/top/top.h"
 
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/dashboard/top_screen.h"

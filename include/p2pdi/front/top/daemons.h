@@ -2,8 +2,8 @@
  * Finds the peers and registration servers that run without a screen on this machine, and connects
  * to them (viewers.h). Main thread.
  */
-#ifndef P2PDI_CLI_DAEMONS_H
-#define P2PDI_CLI_DAEMONS_H
+#ifndef P2PDI_TOP_DAEMONS_H
+#define P2PDI_TOP_DAEMONS_H
 
 #include "p2pdi/front/options/options.h"
 

@@ -3,7 +3,7 @@
  * thread "look" waits for news by long polls, "reading" gets the document that the user opens, and
  * the main thread draws.
  */
-#include "top.h"
+#include "p2pdi/front/top/top.h"
 
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/top_screen.h"

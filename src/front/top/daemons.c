@@ -1,5 +1,5 @@
 /* See daemons.h. */
-#include "daemons.h"
+#include "p2pdi/front/top/daemons.h"
 
 #include "p2pdi/front/dashboard/viewers.h"
 

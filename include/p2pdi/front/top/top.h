@@ -1,9 +1,9 @@
 /* The two things that `p2pdi top` shows (cmd_top.c). Main thread. */
-#ifndef P2PDI_CLI_TOP_H
-#define P2PDI_CLI_TOP_H
+#ifndef P2PDI_TOP_TOP_H
+#define P2PDI_TOP_TOP_H
 
-#include "daemons.h"
 #include "p2pdi/front/console/events.h"
+#include "p2pdi/front/top/daemons.h"
 
 /* Shows a peer or RS of this machine until the user quits or it ends. Its connection is used up. */
 enum cli_exit top_daemon_show(struct events *e, const struct daemon *what) DI_MUST_CHECK;
