@@ -3,7 +3,7 @@
 #   make V=1                      show the commands
 #   make CC=clang CFLAGS=-O3      another compiler, further flags (appended to ours)
 #   make VARIANT=asan             into build/asan/; variants: release asan ubsan tsan cover fuzz
-#   make check T=unit/test_buf    one test, or several in quotes
+#   make check T=unit/common/test_buf    one test, or several in quotes
 #
 # Targets that a user types (check, demo, asan ...) first install what is missing and then call this
 # file again, because what is probed below (flags, libraries) may not exist before that.
@@ -138,7 +138,7 @@ demo: ## install what is missing, build, and show the whole system on this machi
 	$(Q)$(MAKE) $(AGAIN) all
 	$(Q)./p2pdi demo
 
-check: ## install what is missing, build, and run all tests (T=unit/test_buf: one)
+check: ## install what is missing, build, and run all tests (T=unit/common/test_buf: one)
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) run-tests
 
@@ -378,8 +378,8 @@ $(BUILD)/commit: FORCE
 	    || test ! -e $@; then \
 	    printf '%s\n' "$$commit" | cmp -s - $@ || printf '%s\n' "$$commit" >$@; \
 	fi
-$(BUILD)/src/base/version.o: $(BUILD)/commit
-$(BUILD)/src/base/version.o: private OUR_CPPFLAGS += -DP2PDI_COMMIT=\"$$(cat $(BUILD)/commit)\"
+$(BUILD)/src/common/base/version.o: $(BUILD)/commit
+$(BUILD)/src/common/base/version.o: private OUR_CPPFLAGS += -DP2PDI_COMMIT=\"$$(cat $(BUILD)/commit)\"
 
 # A sanitizer doubles the time that a compiler takes, and unit tests need not be fast.
 ifneq ($(filter asan ubsan tsan,$(VARIANT)),)

@@ -4,9 +4,9 @@
  */
 #include "p2pdi/catalog/catalog.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/random.h"
 
 #include <inttypes.h>
 #include <stdio.h>

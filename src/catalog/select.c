@@ -1,8 +1,8 @@
 /* Which documents a request means, and which peers offer them. Any thread. */
 #include "p2pdi/catalog/select.h"
 
-#include "p2pdi/base/array.h"
 #include "p2pdi/catalog/catalog.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/wire/message.h"
 
 #include <stdlib.h>

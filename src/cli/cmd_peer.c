@@ -6,7 +6,7 @@
 #include "p2pdi/front/dashboard/screen.h"
 #include "setup.h"
 
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/text_file.h"
 
 #include <stdlib.h>
 #include <string.h>

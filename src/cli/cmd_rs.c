@@ -5,7 +5,7 @@
 #include "p2pdi/front/dashboard/screen.h"
 #include "setup.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/net/group.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rs/finder.h"

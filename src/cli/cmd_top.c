@@ -4,7 +4,7 @@
 #include "p2pdi/front/top/daemons.h"
 #include "p2pdi/front/top/top.h"
 
-#include "p2pdi/base/json.h"
+#include "p2pdi/common/base/json.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <stdio.h>

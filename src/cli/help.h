@@ -7,7 +7,7 @@
 
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 /* `p2pdi --help`: the commands. */
 void help_program(struct buf *out);

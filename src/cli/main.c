@@ -6,8 +6,8 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/version.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 
 /* Options in which --rs is the server that was found. */
 struct nearby {

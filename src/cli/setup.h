@@ -8,7 +8,7 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/peer.h"
 

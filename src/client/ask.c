@@ -1,10 +1,10 @@
 /* Single requests without a running peer. The calling threads. */
 #include "p2pdi/client/ask.h"
 
-#include "p2pdi/base/sha256.h"
 #include "p2pdi/client/client.h"
 #include "p2pdi/client/lookup.h"
 #include "p2pdi/client/originals.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/wire/line.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The threads "ask N". */
 #include "p2pdi/client/at_once.h"
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -4,10 +4,10 @@
  */
 #include "p2pdi/client/client.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
 #include "p2pdi/client/originals.h"
 #include "p2pdi/client/sink.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The thread that wants to know a server asks, and waits for the answers. */
 #include "p2pdi/client/find.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/net/group.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/wire/find.h"

@@ -1,8 +1,8 @@
 /* Asks neighbours one at a time, notes how that went, and lets threads wait for the answers. */
 #include "neighbours_impl.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/join/rs_client.h"
 

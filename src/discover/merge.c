@@ -4,8 +4,8 @@
  */
 #include "merge.h"
 
-#include "p2pdi/base/log.h"
 #include "p2pdi/catalog/catalog.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/store/library.h"

@@ -4,9 +4,9 @@
 
 #include "p2pdi/discover/neighbours.h"
 
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/thread.h"
 
 /* Neighbours that the RS is asked for. Others stay if they were asked for their index. */
 #define LIST_MAX 256

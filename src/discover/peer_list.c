@@ -4,10 +4,10 @@
  */
 #include "neighbours_impl.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/text.h"
 #include "p2pdi/client/originals.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"

@@ -1,8 +1,8 @@
 /* Long polls to the partners. Each has a thread, which asks it for news again and again. */
 #include "polls.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 

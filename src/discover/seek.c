@@ -6,8 +6,8 @@
  */
 #include "p2pdi/discover/seek.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/net/stream.h"

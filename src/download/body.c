@@ -8,7 +8,7 @@
  */
 #include "body.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/store/compressed.h"
 
 #define WHOLE_US (50 * CLOCK_US_PER_MS)   /* at most as long does a body wait for its last byte */

@@ -11,7 +11,7 @@
 
 #include "session.h"
 
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/coding.h"
 
 struct body {
     struct session *session;

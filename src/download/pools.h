@@ -20,11 +20,11 @@
 #ifndef P2PDI_DOWNLOAD_POOLS_H
 #define P2PDI_DOWNLOAD_POOLS_H
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/thread.h"
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/client/spares.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
 

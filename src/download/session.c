@@ -1,7 +1,7 @@
 /* What a session's thread tells its pool's scheduler, and learns from it. */
 #include "session.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 #include <stdlib.h>
 #include <utlist.h>

@@ -4,7 +4,7 @@
  */
 #include "p2pdi/download/waits.h"
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 

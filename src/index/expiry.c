@@ -1,7 +1,7 @@
 /* The ageing wheel of both indexes. Pure. */
 #include "expiry.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 _Static_assert((EXPIRY_SLOTS & (EXPIRY_SLOTS - 1)) == 0, "slots are found by masking");
 _Static_assert(EXPIRY_SLOTS > EXPIRY_TTL_MAX_S, "two seconds would share a slot");

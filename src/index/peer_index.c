@@ -1,5 +1,5 @@
 /* The RS's registry: registering, leaving, renewing, running out. Pure, under the RS's lock. */
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include "peer_record.h"
 

@@ -1,6 +1,6 @@
 /* The RS's registry as others see it: copies, walks, deltas, samples. Pure; under the RS's lock. */
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
 
 #include "peer_record.h"
 

@@ -4,7 +4,7 @@
 #include "expiry.h"
 #include "rfc_table.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdlib.h>
 #include <utlist.h>

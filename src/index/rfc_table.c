@@ -1,7 +1,7 @@
 /* Documents, editions, holders and entries: finding, making, freeing. Pure. */
 #include "rfc_table.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Open addressing for both indexes. Pure. */
 #include "table.h"
 
-#include "p2pdi/base/hash.h"
+#include "p2pdi/common/base/hash.h"
 
 #include <assert.h>
 #include <stdbool.h>

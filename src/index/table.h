@@ -5,7 +5,7 @@
 #ifndef P2PDI_SRC_INDEX_TABLE_H
 #define P2PDI_SRC_INDEX_TABLE_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stddef.h>
 

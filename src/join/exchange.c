@@ -1,9 +1,9 @@
 /* Sends REGISTER, LEAVE and KEEP-ALIVE, and applies the RS's answers to the registration there. */
 #include "registrar_impl.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/join/firewall.h"
 #include "p2pdi/join/rs_client.h"

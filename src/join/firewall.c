@@ -1,7 +1,7 @@
 /* See firewall.h. */
 #include "p2pdi/join/firewall.h"
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #include <fcntl.h>
 #include <poll.h>

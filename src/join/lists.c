@@ -4,8 +4,8 @@
  */
 #include "registrar_impl.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/join/rs_client.h"
 
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 
 #include "servers.h"
 
-#include "p2pdi/base/thread.h"
 #include "p2pdi/client/find.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 #include <string.h>

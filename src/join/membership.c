@@ -4,7 +4,7 @@
  */
 #include "registrar_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/join/rs_client.h"
 
 #define BACKOFF_FIRST_US CLOCK_US_PER_S

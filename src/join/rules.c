@@ -5,7 +5,7 @@
  */
 #include "p2pdi/join/rules.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Child processes and their pipes. The lab's thread; nothing here waits. */
 #include "child.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

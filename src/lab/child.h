@@ -5,7 +5,7 @@
 #ifndef P2PDI_LAB_CHILD_H
 #define P2PDI_LAB_CHILD_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #include <poll.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 /* Documents on disk. The lab's thread. */
 #include "documents.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/store/library.h"
 
 #include <errno.h>

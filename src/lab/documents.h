@@ -2,7 +2,7 @@
 #ifndef P2PDI_LAB_DOCUMENTS_H
 #define P2PDI_LAB_DOCUMENTS_H
 
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/lab/lab.h"
 
 struct lab_document {

@@ -1,7 +1,7 @@
 /* The events that the manual describes, read with jansson. The lab's thread. */
 #include "event.h"
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #include <jansson.h>
 #include <math.h>

@@ -2,8 +2,8 @@
 #ifndef P2PDI_LAB_EVENT_H
 #define P2PDI_LAB_EVENT_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/sha256.h"
 
 enum lab_event_kind {
     LAB_EV_OTHER, /* one that the lab has no use for */

@@ -2,7 +2,7 @@
  * Documents of an RFC's shape, out of a seed: a head, sections, paragraphs of random words, pages
  * of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
  */
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/lab/lab.h"
 
 #include <ctype.h>

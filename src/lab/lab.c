@@ -4,8 +4,8 @@
 #include "documents.h"
 #include "run.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/version.h"
 
 #include <errno.h> /* also program_invocation_name */
 #include <ftw.h>

@@ -8,7 +8,7 @@
 #include "plan.h"
 #include "watch.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -4,7 +4,7 @@
  */
 #include "watch.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -4,8 +4,8 @@
 #include "connect.h"
 #include "sockaddr.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Has TCP send a keep-alive probe at once, and waits for its acknowledgement. Any thread. */
 #include "p2pdi/net/alive.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

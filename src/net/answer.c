@@ -2,7 +2,7 @@
 #include "server_impl.h"
 #include "sockaddr.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
 /* Not <netinet/tcp.h>: its struct tcp_info ends before the rates. */

@@ -1,7 +1,7 @@
 /* One connection: who owns it, what it waits for, its end. */
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <linux/sockios.h>
 #include <string.h>

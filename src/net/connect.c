@@ -4,7 +4,7 @@
 #include "sockaddr.h"
 #include "waker.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <net/if.h>

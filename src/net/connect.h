@@ -2,7 +2,7 @@
 #ifndef P2PDI_NET_CONNECT_H
 #define P2PDI_NET_CONNECT_H
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/net/stream.h"
 
 #include <poll.h>

@@ -5,8 +5,8 @@
  */
 #include "limit.h"
 
-#include "p2pdi/base/bucket.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  */
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <string.h>

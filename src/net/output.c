@@ -1,7 +1,7 @@
 /* The pieces that a connection has to send. The thread that owns the connection runs it. */
 #include "output.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <errno.h>
 #include <stdlib.h>

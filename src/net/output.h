@@ -2,7 +2,7 @@
 #ifndef P2PDI_NET_OUTPUT_H
 #define P2PDI_NET_OUTPUT_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/net/server.h"
 
 /* len bytes at bytes or, if that is NULL, those that read brings from offset on. */

@@ -6,7 +6,7 @@
  */
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <sched.h>
 #include <stdio.h>

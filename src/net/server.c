@@ -2,7 +2,7 @@
 #include "connect.h"
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
 #include <errno.h>

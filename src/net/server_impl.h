@@ -18,9 +18,9 @@
 #include "output.h"
 #include "waker.h"
 
-#include "p2pdi/base/bucket.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_NET_SOCKADDR_H
 #define P2PDI_NET_SOCKADDR_H
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 
 #include <sys/socket.h>
 

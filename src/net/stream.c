@@ -6,7 +6,7 @@
 #include "limit.h"
 #include "waker.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>

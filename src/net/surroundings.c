@@ -9,8 +9,8 @@
 #include "sockaddr.h"
 #include "waker.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,7 +1,7 @@
 /* Who may send next under a limit. Any thread; the lock is held for a few instructions. */
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 /*
  * A busy machine may hand out portions late. As long as a connection has something to send, the

@@ -4,7 +4,7 @@
  */
 #include "server_impl.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
 #include <errno.h>

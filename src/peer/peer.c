@@ -1,8 +1,8 @@
 /* Builds a peer from its modules, connects and starts them, and stops them in reverse. */
 #include "parts.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/store/library.h"

@@ -1,7 +1,7 @@
 /* The experiment's numbers for other programs: CSV and JSON. Pure. */
 #include "internal.h"
 
-#include "p2pdi/base/json.h"
+#include "p2pdi/common/base/json.h"
 #include "p2pdi/report/report.h"
 
 #include <stdio.h>

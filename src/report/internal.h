@@ -2,7 +2,7 @@
 #ifndef P2PDI_REPORT_INTERNAL_H
 #define P2PDI_REPORT_INTERNAL_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/stats/experiment.h"
 
 /* A value to print, returned whole: printf("%s", seconds_text(us, 6).s). */

@@ -1,9 +1,9 @@
 /* The thread "rs-find" answers. The group is joined again when the machine gets another network. */
 #include "p2pdi/rs/finder.h"
 
-#include "p2pdi/base/bucket.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/group.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/net/surroundings.h"

@@ -17,8 +17,8 @@
 #ifndef P2PDI_RS_INTERNAL_H
 #define P2PDI_RS_INTERNAL_H
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/index/peer_index.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/rs/records/records.h"

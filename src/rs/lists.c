@@ -5,8 +5,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/json.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/wire/rows.h"
 
 #include <stdlib.h>

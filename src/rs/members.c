@@ -6,10 +6,10 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/version.h"
 #include "p2pdi/wire/line.h"
 
 #include <inttypes.h>

@@ -6,8 +6,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/wire/line.h"
 
 #include <inttypes.h>

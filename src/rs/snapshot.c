@@ -4,7 +4,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/stats/snapshot.h"
 
 #include <stdatomic.h>

@@ -4,7 +4,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/hash.h"
+#include "p2pdi/common/base/hash.h"
 #include "p2pdi/net/tether.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* What could be asked of whom. Pure, under the caller's lock. */
 #include "plan.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <assert.h>
 #include <stdlib.h>

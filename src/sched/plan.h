@@ -27,8 +27,8 @@
 #ifndef P2PDI_SRC_SCHED_PLAN_H
 #define P2PDI_SRC_SCHED_PLAN_H
 
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/sched/sched.h"
 
 #include "ready.h"

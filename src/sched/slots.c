@@ -1,7 +1,7 @@
 /* Who has a slot. Pure, under the caller's lock. */
 #include "p2pdi/sched/slots.h"
 
-#include "p2pdi/base/hash.h"
+#include "p2pdi/common/base/hash.h"
 
 #include <stdlib.h>
 #include <utlist.h>

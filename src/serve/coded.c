@@ -7,7 +7,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/coding.h"
 
 #define LEVEL_GZIP 6 /* zlib's own scale */
 

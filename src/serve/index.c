@@ -5,7 +5,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <string.h>
 

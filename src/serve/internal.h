@@ -12,9 +12,9 @@
 #ifndef P2PDI_SERVE_INTERNAL_H
 #define P2PDI_SERVE_INTERNAL_H
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
 #include "p2pdi/catalog/catalog.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/slots.h"

@@ -4,8 +4,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/json.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/store/library.h"
 #include "p2pdi/wire/line.h"
 

@@ -4,8 +4,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Sends answers and traces them. Worker threads; what is parked is answered by any thread. */
 #include "p2pdi/service/service.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,8 @@
  */
 #include "p2pdi/service/list_cache.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
  */
 #include "p2pdi/service/page.h"
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* The server's start and end, and what net asks of it. Listener and worker threads. */
 #include "p2pdi/service/service.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/wire/line.h"
 
 #define LISTS_HELD_MAX ((uint64_t)64 << 20)

@@ -4,8 +4,8 @@
  */
 #include "p2pdi/service/waiters.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Shared texts, and rows in chunks. */
 #include "p2pdi/stats/rows.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <stdalign.h>
 #include <stdlib.h>

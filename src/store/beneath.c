@@ -1,7 +1,7 @@
 /* Files of the library's directory: opened, told apart, deleted; and where links lead. Any thread. */
 #include "beneath.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/store/library.h"
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_STORE_BENEATH_H
 #define P2PDI_STORE_BENEATH_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,9 +6,9 @@
  */
 #include "p2pdi/store/compressed.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <malloc.h>
 #include <stdatomic.h>

@@ -5,7 +5,7 @@
 #include "hash_file.h"
 #include "names.h"
 
-#include "p2pdi/base/hash.h"
+#include "p2pdi/common/base/hash.h"
 #include "p2pdi/store/library.h"
 
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 /* The table of documents. Lookups run in whatever thread asks, changes in the library's. */
 #include "library_impl.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 #include <stdlib.h>
 #include <string.h>

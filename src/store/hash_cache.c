@@ -3,8 +3,8 @@
 
 #include "p2pdi/common/state/sqlite_util.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include "names.h"
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 
 #include <errno.h>
 #include <stdlib.h>

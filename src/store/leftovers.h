@@ -8,7 +8,7 @@
 
 #include "names.h"
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 
 struct leftover {
     char name[NAME_PART_SIZE];

@@ -3,8 +3,8 @@
  */
 #include "library_impl.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Lists one file of the library's directory as what it is. Run by the library's thread. */
 #include "library_impl.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 #include <stdio.h>
 #include <string.h>

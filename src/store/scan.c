@@ -4,8 +4,8 @@
  */
 #include "library_impl.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 
 #include <fcntl.h>
 #include <stdio.h>

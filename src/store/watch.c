@@ -9,9 +9,9 @@
  */
 #include "library_impl.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/disk.h"
 
 #include <errno.h>

@@ -4,9 +4,9 @@
 #include "views.h"
 #include "whole.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/pattern.h"
 
 #include <stdio.h>

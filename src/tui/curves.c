@@ -1,7 +1,7 @@
 /* See curves.h. */
 #include "curves.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

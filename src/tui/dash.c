@@ -2,7 +2,7 @@
 #include "dash.h"
 
 #include "hints.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "titles.h"
 #include "views.h"

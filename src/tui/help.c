@@ -1,8 +1,8 @@
 /* See help.h. */
 #include "help.h"
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/version.h"
 #include "p2pdi/front/widget/cells.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* See kept.h. Names and values are words, so that a later version with other columns can read them. */
 #include "kept.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "views.h"
 

@@ -2,7 +2,7 @@
 #include "mouse.h"
 
 #include "open.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <ncurses.h>

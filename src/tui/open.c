@@ -3,7 +3,7 @@
 
 #include "command.h"
 #include "help.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/pager.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "views.h"

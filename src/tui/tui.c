@@ -8,7 +8,7 @@
 #include "input.h"
 #include "kept.h"
 #include "open.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <errno.h>

@@ -3,8 +3,8 @@
 
 #include "p2pdi/front/widget/cells.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdio.h>
 #include <string.h>

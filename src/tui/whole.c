@@ -4,7 +4,7 @@
 #include "p2pdi/front/widget/grid.h"
 #include "p2pdi/front/widget/parts.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdio.h>
 #include <string.h>

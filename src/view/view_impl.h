@@ -6,9 +6,9 @@
 #ifndef P2PDI_VIEW_VIEW_IMPL_H
 #define P2PDI_VIEW_VIEW_IMPL_H
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/index/rfc_index.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/serve/serve.h"

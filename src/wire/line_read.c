@@ -1,8 +1,8 @@
 /* Reads the one-line form (docs/ORIGINAL.md). Pure, any thread. */
 #include "head.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/wire/line.h"
 
 #include <stdio.h>

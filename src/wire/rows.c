@@ -1,7 +1,7 @@
 /* The two tables that travel as bodies (PROTOCOL.md, "Rows"). Pure, any thread. */
 #include "p2pdi/wire/rows.h"
 
-#include "p2pdi/base/json.h"
+#include "p2pdi/common/base/json.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * What calls cost in CPU time of this thread: the registry with a million peers, the RFC index with
  * ten holders of 9,823 documents, the scheduler with 10,000 documents of five holders.
  */
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/index/peer_index.h"
 #include "p2pdi/index/rfc_index.h"
 #include "p2pdi/sched/sched.h"

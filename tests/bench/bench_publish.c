@@ -9,10 +9,10 @@
  * group where many were deleted in the last five minutes: it does not use their inodes again yet,
  * but looks at each.
  */
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/text.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/store/library.h"
 
 #include <fcntl.h>

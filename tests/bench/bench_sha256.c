@@ -1,7 +1,7 @@
 /* How fast each way to compute SHA-256 is on this processor. The ways take turns. */
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
-#include "../../src/base/sha256_blocks.h"
+#include "../../src/common/base/sha256_blocks.h"
 
 #include <stdio.h>
 

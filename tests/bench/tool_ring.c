@@ -9,8 +9,8 @@
  * verified and durable, into directory TAKES. NEXT: the next host's address; all listen on PORT. Prints a line when all
  * are there, and goes on passing until it is killed.
  */
-#include "p2pdi/base/coding.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

@@ -2,7 +2,7 @@
  * Compressed documents of others: whatever comes, and however it is cut, no more comes out than was
  * allowed, and the same. The first bytes of the input choose limit and pieces, the rest is the frame.
  */
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/coding.h"
 
 #include <stdint.h>
 #include <stdlib.h>

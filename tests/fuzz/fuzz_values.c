@@ -4,9 +4,9 @@
  */
 #include "p2pdi/front/options/config.h"
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/sha256.h"
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text_file.h"
 
 #include <stdlib.h>
 #include <string.h>

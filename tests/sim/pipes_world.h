@@ -2,7 +2,7 @@
 #ifndef P2PDI_TESTS_SIM_PIPES_WORLD_H
 #define P2PDI_TESTS_SIM_PIPES_WORLD_H
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/sched/sched.h"
 #include "p2pdi/sched/slots.h"
 

@@ -12,8 +12,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "p2pdi/base/coding.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/text.h"
 
 #include "pipes.h"
 

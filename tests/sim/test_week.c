@@ -5,7 +5,7 @@
 /* ld: @tests/sim/world.ld */
 #include "../support/test.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include "world.h"
 

@@ -8,10 +8,10 @@
 #ifndef P2PDI_TESTS_SIM_WORLD_IMPL_H
 #define P2PDI_TESTS_SIM_WORLD_IMPL_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/sha256.h"
 
 #include "world.h"
 

@@ -5,8 +5,8 @@
  */
 #include "world_impl.h"
 
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/rs/rs.h"
 
 #include <malloc.h>

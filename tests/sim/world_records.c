@@ -9,7 +9,7 @@
 #include "../../src/rs/internal.h"
 #include "world_impl.h"
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/wire/message.h"
 #include "p2pdi/wire/rows.h"
 

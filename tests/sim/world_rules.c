@@ -4,7 +4,7 @@
  */
 #include "world_impl.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
  */
 #include "world_impl.h"
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <errno.h>
 #include <stdarg.h>

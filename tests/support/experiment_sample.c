@@ -1,7 +1,7 @@
 /* Makes up an experiment: times as a transfer of so many bytes would take, with noise. */
 #include "experiment_sample.h"
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 
 #include <assert.h>
 #include <stdio.h>

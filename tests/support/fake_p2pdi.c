@@ -1,10 +1,10 @@
 /* The stand-in. Its port is 40000 plus its number, which it reads from the name of its directory. */
 #include "fake_p2pdi.h"
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/json.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/sha256.h"
 
 #include <dirent.h>
 #include <signal.h>

@@ -3,7 +3,7 @@
 
 #include "send_copy.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/net/tether.h"
 
 #include <errno.h>

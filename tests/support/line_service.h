@@ -18,7 +18,7 @@
 #ifndef TESTS_LINE_SERVICE_H
 #define TESTS_LINE_SERVICE_H
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 
 #define LINE_MAX_BYTES 1000

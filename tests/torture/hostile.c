@@ -1,7 +1,7 @@
 /* The behaviours of hostile peers: false tables, and wrong answers to requests for documents. */
 #include "hostile.h"
 
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/wire/rows.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_TESTS_TORTURE_HOSTILE_H
 #define P2PDI_TESTS_TORTURE_HOSTILE_H
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/wire/message.h"
 
 #include <stdbool.h>

@@ -21,7 +21,7 @@
 
 #include <cmocka.h>
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include "../sim/world.h"
 

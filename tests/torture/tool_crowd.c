@@ -17,9 +17,9 @@
  *   count                            "count open sent_away": how many are connected, and how often
  *                                    the server disconnected one
  */
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

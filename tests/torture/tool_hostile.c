@@ -9,7 +9,7 @@
  */
 #include "hostile.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/wire/rows.h"
 

@@ -13,8 +13,8 @@
  * Prints "port N" and ends with its standard input. Peers are listed with the address that they register
  * from and the port that they name: registering port N puts the proxy in that peer's place.
  */
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

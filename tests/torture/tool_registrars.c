@@ -11,8 +11,8 @@
  *           second
  *   leave   all leave
  */
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/thread.h"
 
 #define WALL_S INT64_C(1790000000)
 

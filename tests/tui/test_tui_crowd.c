@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "programs.h"
 
 #define SOURCES 16 /* addresses from 127.0.2.1 on, each with a thread and a connection */

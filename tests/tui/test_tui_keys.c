@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/front/widget/keys.h"
 #include "vt.h"
 

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "vt.h"
 
 #define PASTE_BEGIN "\033[200~"

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "programs.h"
 
 #define PATIENCE_US (60 * CLOCK_US_PER_S)

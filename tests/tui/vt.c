@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #define PATIENCE_US (60 * CLOCK_US_PER_S)
 

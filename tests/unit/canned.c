@@ -3,7 +3,7 @@
 
 #include "../support/send_copy.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/service/service.h"
 
 #include <setjmp.h>

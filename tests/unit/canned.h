@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_CANNED_H
 #define TESTS_UNIT_CANNED_H
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/wire/message.h"
 

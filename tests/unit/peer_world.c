@@ -3,9 +3,9 @@
 
 #include "../support/send_copy.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/service/service.h"
 #include "p2pdi/wire/rows.h"

@@ -5,7 +5,7 @@
 #ifndef TESTS_UNIT_PEER_WORLD_H
 #define TESTS_UNIT_PEER_WORLD_H
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rs/rs.h"

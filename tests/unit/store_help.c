@@ -1,8 +1,8 @@
 #include "store_help.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/sha256.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_STORE_HELP_H
 #define TESTS_UNIT_STORE_HELP_H
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/store/library.h"
 
 #include <semaphore.h>

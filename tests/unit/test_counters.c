@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/stats/counters.h"
 
 static void bump(void *arg)

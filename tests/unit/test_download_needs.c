@@ -3,7 +3,7 @@
 #include "../support/test.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/download/download.h"
 
 #include <stdatomic.h>

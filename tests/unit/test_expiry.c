@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 
 #include "../../src/index/expiry.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/lab/lab.h"
 
 static struct buf doc;

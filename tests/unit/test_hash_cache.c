@@ -5,7 +5,7 @@
 
 #include "../../src/store/hash_cache.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 #include <fcntl.h>
 #include <sqlite3.h>
 #include <stdio.h>

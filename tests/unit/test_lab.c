@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "../support/fake_p2pdi.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/lab/lab.h"
 
 static struct experiment result;

@@ -3,8 +3,8 @@
 
 #include "store_help.h"
 
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/sha256.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>

@@ -3,7 +3,7 @@
 
 #include "store_help.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 #include <fcntl.h>
 #include <pthread.h>

@@ -3,8 +3,8 @@
 #include "../support/failing_alloc.h"
 #include "../support/test.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/service/list_cache.h"
 
 #include <stdatomic.h>

@@ -5,7 +5,7 @@
 #include "../support/line_service.h"
 #include "../support/test.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/net/stream.h"
 
 #include <poll.h>

@@ -1,8 +1,8 @@
 /* Client connections: deadlines, wakers, ends and their errors. */
 #include "../support/test.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/stream.h"
 
 #include <netdb.h>

@@ -5,9 +5,9 @@
 
 #include "records_help.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/state.h"
 

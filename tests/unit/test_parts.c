@@ -4,9 +4,9 @@
 
 #include "store_help.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/random.h"
 
 #include "../../src/store/beneath.h"
 #include "../../src/store/names.h"

@@ -4,7 +4,7 @@
 #include "canned.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdio.h>
 #include <string.h>

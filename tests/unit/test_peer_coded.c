@@ -4,8 +4,8 @@
 #include "../support/test.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/store/compressed.h"
 
 #include <stdatomic.h>

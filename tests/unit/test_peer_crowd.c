@@ -7,8 +7,8 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

@@ -6,7 +6,7 @@
 
 #include "leaks.h"
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 
 /* ---- against a naive model ------------------------------------------------------------------- */
 

@@ -4,8 +4,8 @@
 #include "canned.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <poll.h>

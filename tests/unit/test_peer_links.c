@@ -7,7 +7,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/sched/sched.h"
 #include "p2pdi/store/library.h"
 

@@ -2,7 +2,7 @@
 #include "../support/test.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include "p2pdi/catalog/catalog.h"
 

@@ -4,9 +4,9 @@
 #include "caller.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
 #include "p2pdi/catalog/catalog.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/service/service.h"
 
 #include <stdatomic.h>

@@ -5,7 +5,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #define RATE UINT64_C(400000)
 #define DOCUMENTS 8

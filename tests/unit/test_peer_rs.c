@@ -4,7 +4,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/sched/sched.h"
 
 #include <arpa/inet.h>

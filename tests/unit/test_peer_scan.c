@@ -3,7 +3,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

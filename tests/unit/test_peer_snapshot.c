@@ -5,7 +5,7 @@
 #include "canned.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/stats/snapshot.h"
 
 #include <stdio.h>

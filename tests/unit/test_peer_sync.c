@@ -3,7 +3,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include <poll.h>
 
 static bool take_transfer(void *arg, const struct peer_transfer *t)

@@ -5,8 +5,8 @@
 #include "canned.h"
 #include "peer_world.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include <malloc.h>
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 
 #include "store_help.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 #include "../../src/store/names.h"
 #include <errno.h>

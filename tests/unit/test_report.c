@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "../support/experiment_sample.h"
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/report/report.h"
 
 static struct experiment sample;

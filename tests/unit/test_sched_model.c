@@ -6,7 +6,7 @@
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=free */
 #include "../support/test.h"
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 
 #include "leaks.h"
 #include "sched_help.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/base/random.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/stats/snapshot.h"
 
 static void fill(struct rows *r, uint32_t count)

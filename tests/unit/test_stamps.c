@@ -1,7 +1,7 @@
 /* Counting registrations of the last 30 days. */
 #include "../support/test.h"
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 
 #include "../../src/index/stamps.h"
 

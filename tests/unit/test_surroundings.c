@@ -5,7 +5,7 @@
 /* ld: -Wl,--wrap=timerfd_create,--wrap=timerfd_settime */
 #include "../support/test.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/net/surroundings.h"
 
 #include <stdatomic.h>

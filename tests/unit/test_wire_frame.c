@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "wire_pieces.h"
 
 #define F "P2P-DI/1.0\r\n"

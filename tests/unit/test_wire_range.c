@@ -2,7 +2,7 @@
 
 #include "../support/test.h"
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/wire/message.h"
 
 #define MAX UINT64_MAX

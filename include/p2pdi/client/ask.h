@@ -5,9 +5,9 @@
 #ifndef P2PDI_CLIENT_ASK_H
 #define P2PDI_CLIENT_ASK_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
 #include "p2pdi/client/sink.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/wire/rows.h"
 

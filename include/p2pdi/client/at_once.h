@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLIENT_AT_ONCE_H
 #define P2PDI_CLIENT_AT_ONCE_H
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 
 #include <stddef.h>
 

@@ -2,10 +2,10 @@
 #ifndef P2PDI_CLIENT_CLIENT_H
 #define P2PDI_CLIENT_CLIENT_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/clock.h"
 #include "p2pdi/client/pace.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/wire/message.h"
 

@@ -2,8 +2,8 @@
 #ifndef P2PDI_CLIENT_FIND_H
 #define P2PDI_CLIENT_FIND_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stddef.h>
 

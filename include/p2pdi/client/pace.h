@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLIENT_PACE_H
 #define P2PDI_CLIENT_PACE_H
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stddef.h>
 #include <stdint.h>

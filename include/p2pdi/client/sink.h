@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLIENT_SINK_H
 #define P2PDI_CLIENT_SINK_H
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/service/service.h"
 
 #include <stdbool.h>

@@ -10,7 +10,7 @@
 #ifndef P2PDI_INDEX_CHANGES_H
 #define P2PDI_INDEX_CHANGES_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>
 #include <stdint.h>

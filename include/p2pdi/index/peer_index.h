@@ -10,9 +10,9 @@
 #ifndef P2PDI_INDEX_PEER_INDEX_H
 #define P2PDI_INDEX_PEER_INDEX_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/index/changes.h"
 
 #include <stdbool.h>

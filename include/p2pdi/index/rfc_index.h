@@ -11,8 +11,8 @@
 #ifndef P2PDI_INDEX_RFC_INDEX_H
 #define P2PDI_INDEX_RFC_INDEX_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
 #include "p2pdi/index/changes.h"
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_JOIN_RULES_H
 #define P2PDI_JOIN_RULES_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdint.h>
 

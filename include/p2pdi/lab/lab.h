@@ -5,7 +5,7 @@
 #ifndef P2PDI_LAB_LAB_H
 #define P2PDI_LAB_LAB_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/stats/experiment.h"
 
 struct lab_config {

@@ -5,7 +5,7 @@
 #ifndef P2PDI_NET_LOCAL_H
 #define P2PDI_NET_LOCAL_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 
 /*
  * Makes dir/name (mode 0600) and listens there; what an earlier process left there is replaced. This

@@ -21,9 +21,9 @@
 #ifndef P2PDI_NET_SERVER_H
 #define P2PDI_NET_SERVER_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/stats/counters.h"
 
 #include <stdbool.h>

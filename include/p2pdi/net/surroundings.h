@@ -5,8 +5,8 @@
 #ifndef P2PDI_NET_SURROUNDINGS_H
 #define P2PDI_NET_SURROUNDINGS_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stdbool.h>
 

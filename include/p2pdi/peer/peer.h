@@ -8,10 +8,10 @@
 #ifndef P2PDI_PEER_PEER_H
 #define P2PDI_PEER_PEER_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/sha256.h"
 #include "p2pdi/catalog/select.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"

@@ -6,7 +6,7 @@
 #ifndef P2PDI_REPORT_REPORT_H
 #define P2PDI_REPORT_REPORT_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/stats/experiment.h"
 
 /* ---- text ------------------------------------------------------------------------------------ */

@@ -2,8 +2,8 @@
 #ifndef P2PDI_RS_FINDER_H
 #define P2PDI_RS_FINDER_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 
 struct finder;
 

@@ -2,9 +2,9 @@
 #ifndef P2PDI_RS_RS_H
 #define P2PDI_RS_RS_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/stats/counters.h"
 
 #include <stdbool.h>

@@ -23,9 +23,9 @@
 #ifndef P2PDI_SCHED_SCHED_H
 #define P2PDI_SCHED_SCHED_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/sha256.h"
 
 #include <stdbool.h>
 #include <stddef.h>

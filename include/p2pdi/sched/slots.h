@@ -13,8 +13,8 @@
 #ifndef P2PDI_SCHED_SLOTS_H
 #define P2PDI_SCHED_SLOTS_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/sched/sched.h"
 
 #include <stdbool.h>

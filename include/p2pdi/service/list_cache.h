@@ -9,7 +9,7 @@
 #ifndef P2PDI_SERVICE_LIST_CACHE_H
 #define P2PDI_SERVICE_LIST_CACHE_H
 
-#include "p2pdi/base/addr.h"
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/service/page.h"
 
 #define LIST_KINDS_MAX 5

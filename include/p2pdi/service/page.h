@@ -5,8 +5,8 @@
 #ifndef P2PDI_SERVICE_PAGE_H
 #define P2PDI_SERVICE_PAGE_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/coding.h"
 
 #include <stdatomic.h>
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_SERVICE_SERVICE_H
 #define P2PDI_SERVICE_SERVICE_H
 
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/service/list_cache.h"
 #include "p2pdi/service/waiters.h"

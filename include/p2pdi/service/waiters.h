@@ -5,7 +5,7 @@
 #ifndef P2PDI_SERVICE_WAITERS_H
 #define P2PDI_SERVICE_WAITERS_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/net/server.h"
 
 #include <stdbool.h>

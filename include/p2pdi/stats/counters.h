@@ -4,7 +4,7 @@
 #ifndef P2PDI_STATS_COUNTERS_H
 #define P2PDI_STATS_COUNTERS_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #include <stdatomic.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
 #ifndef P2PDI_STATS_EXPERIMENT_H
 #define P2PDI_STATS_EXPERIMENT_H
 
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

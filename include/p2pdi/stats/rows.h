@@ -9,8 +9,8 @@
 #ifndef P2PDI_STATS_ROWS_H
 #define P2PDI_STATS_ROWS_H
 
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>

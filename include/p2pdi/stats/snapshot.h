@@ -6,9 +6,9 @@
 #ifndef P2PDI_STATS_SNAPSHOT_H
 #define P2PDI_STATS_SNAPSHOT_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/stats/experiment.h"
 #include "p2pdi/stats/rows.h"
 

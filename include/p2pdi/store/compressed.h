@@ -9,7 +9,7 @@
 #ifndef P2PDI_STORE_COMPRESSED_H
 #define P2PDI_STORE_COMPRESSED_H
 
-#include "p2pdi/base/coding.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/store/library.h"
 
 #define COMPRESSED_DOCUMENT_MAX ((uint64_t)8 << 20) /* larger documents are sent as they are */

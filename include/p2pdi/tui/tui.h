@@ -5,9 +5,9 @@
 #ifndef P2PDI_TUI_TUI_H
 #define P2PDI_TUI_TUI_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/stats/snapshot.h"
 

@@ -2,8 +2,8 @@
 #ifndef P2PDI_VIEW_VIEW_H
 #define P2PDI_VIEW_VIEW_H
 
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/peer/env/event.h"
 
 #include <stdint.h>

@@ -7,9 +7,9 @@
 #ifndef P2PDI_WIRE_MESSAGE_H
 #define P2PDI_WIRE_MESSAGE_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/sha256.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,8 +6,8 @@
 #ifndef P2PDI_WIRE_ROWS_H
 #define P2PDI_WIRE_ROWS_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
 #include "p2pdi/wire/message.h"
 

@@ -6,7 +6,7 @@
  */
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/text_file.h"
 
 #include <ctype.h>
 #include <string.h>

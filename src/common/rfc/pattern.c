@@ -1,7 +1,7 @@
 /* Numbers and words in commands and filters. Pure. */
 #include "p2pdi/common/rfc/pattern.h"
 
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/typed.h"
 
 #include <stdio.h>
 #include <string.h>

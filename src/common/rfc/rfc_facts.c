@@ -1,7 +1,7 @@
 /* The facts about a document as columns and as JSON. Pure, any thread. */
 #include "p2pdi/common/rfc/rfc_facts.h"
 
-#include "p2pdi/base/json.h"
+#include "p2pdi/common/base/json.h"
 
 void rfc_facts_format(struct buf *out, const struct rfc_facts *f)
 {

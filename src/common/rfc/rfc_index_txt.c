@@ -12,7 +12,7 @@
 
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Numbers, ranges and lists of RFCs, as people write them. Pure. */
 #include "p2pdi/common/rfc/rfc_set.h"
 
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/typed.h"
 
 #include <stdio.h>
 #include <string.h>

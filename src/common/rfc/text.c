@@ -5,8 +5,8 @@
  */
 #include "p2pdi/common/rfc/text.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

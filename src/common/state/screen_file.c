@@ -3,7 +3,7 @@
 
 #include "sync.h"
 
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/state/state.h"
 
 #include <stdio.h>

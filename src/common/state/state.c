@@ -6,7 +6,7 @@
 
 #include "sync.h"
 
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/sha256.h"
 
 #include <errno.h>
 #include <fcntl.h>

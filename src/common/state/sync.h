@@ -2,7 +2,7 @@
 #ifndef P2PDI_STATE_SYNC_H
 #define P2PDI_STATE_SYNC_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 /* Syncs the names in that directory; those in the directory that holds path. */
 enum di_err sync_directory(const char *path) DI_MUST_CHECK;

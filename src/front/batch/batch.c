@@ -4,9 +4,9 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/pattern.h"
 #include "p2pdi/wire/message.h"
 

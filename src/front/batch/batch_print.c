@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/table.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/rfc/pattern.h"
 
 #include <inttypes.h>

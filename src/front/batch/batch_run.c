@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/problem.h"
 
-#include "p2pdi/base/json.h"
+#include "p2pdi/common/base/json.h"
 
 #include <inttypes.h>
 

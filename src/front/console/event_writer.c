@@ -3,8 +3,8 @@
 
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <signal.h>

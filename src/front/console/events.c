@@ -6,7 +6,7 @@
 
 #include "p2pdi/front/console/event_format.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* The log file of the dashboards: bounded, one write for each line. */
 #include "p2pdi/front/console/log_file.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Shows the progress of `get`. Thread "progress"; the peer's threads count. */
 #include "p2pdi/front/console/progress.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

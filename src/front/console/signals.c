@@ -1,8 +1,8 @@
 /* The thread "signals" waits for signals. */
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <errno.h>

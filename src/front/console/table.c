@@ -3,8 +3,8 @@
 
 #include "p2pdi/front/console/event_format.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/rfc/pattern.h"
 
 #include <inttypes.h>

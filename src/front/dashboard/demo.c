@@ -8,7 +8,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #include <errno.h> /* program_invocation_name */
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* See keeper.h. */
 #include "keeper.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/screen_file.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* See reading.h. */
 #include "reading.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/client/ask.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/store/library.h"
 
 #include <stdio.h>

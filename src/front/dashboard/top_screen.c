@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/state.h"
 
 #include <errno.h>

@@ -3,9 +3,9 @@
 
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/thread.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/version.h"
 #include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
 

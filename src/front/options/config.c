@@ -1,7 +1,7 @@
 /* Reads and writes the lines of configuration files. Main thread. */
 #include "p2pdi/front/options/config.h"
 
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/typed.h"
 
 #include <stdbool.h>
 #include <string.h>

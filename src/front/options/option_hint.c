@@ -1,7 +1,7 @@
 /* What a user probably meant: the hints of problems with options. Main thread. */
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/typed.h"
 
 #include <stdio.h>
 #include <string.h>

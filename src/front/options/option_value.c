@@ -1,8 +1,8 @@
 /* Which values options may have, and what people may write for them. Main thread. */
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/stats/experiment.h"
 
 #include <ctype.h>

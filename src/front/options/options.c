@@ -1,7 +1,7 @@
 /* The tables of commands and options. Main thread. */
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 #include "p2pdi/front/options/config.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/text_file.h"
-#include "p2pdi/base/typed.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/state/state.h"
 
 #include <ctype.h>

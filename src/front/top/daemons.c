@@ -3,8 +3,8 @@
 
 #include "p2pdi/front/dashboard/viewers.h"
 
-#include "p2pdi/base/array.h"
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
 

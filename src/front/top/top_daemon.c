@@ -8,7 +8,7 @@
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/dashboard/viewers.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/dashboard/mirror.h"
 #include "p2pdi/net/local.h"
 

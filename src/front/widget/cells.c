@@ -5,7 +5,7 @@
  */
 #include "p2pdi/front/widget/cells.h"
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 #include <ncurses.h>
 #include <stdio.h>

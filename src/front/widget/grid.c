@@ -1,7 +1,7 @@
 /* See grid.h. */
 #include "p2pdi/front/widget/grid.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <stdio.h>

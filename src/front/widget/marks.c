@@ -1,7 +1,7 @@
 /* See marks.h. */
 #include "p2pdi/front/widget/marks.h"
 
-#include "p2pdi/base/array.h"
+#include "p2pdi/common/base/array.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -13,10 +13,10 @@
 #include "p2pdi/common/state/sqlite_util.h"
 #include "records_row.h"
 
-#include "p2pdi/base/clock.h"
-#include "p2pdi/base/hash.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "../../../src/tui/layout.h"
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/common/rfc/text.h"
 
 static struct document *read_text(uint32_t rfc, const char *text)

@@ -5,7 +5,7 @@
 
 #include <semaphore.h>
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/dashboard/demo.h"
 #include "p2pdi/tui/tui.h"
 

@@ -12,7 +12,7 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 
 #define PATIENCE_S 30 /* then a test that hangs is ended */
 #define LINE_BYTES ((size_t)100)

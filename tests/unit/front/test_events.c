@@ -11,7 +11,7 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/table.h"
 
-#include "p2pdi/base/log.h"
+#include "p2pdi/common/base/log.h"
 
 /* Ends a buffer as a string. */
 static const char *text_of(struct buf *b)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "p2pdi/base/random.h"
+#include "p2pdi/common/base/random.h"
 #include "p2pdi/front/dashboard/mirror.h"
 
 #define STEPS 600

@@ -6,7 +6,7 @@
 
 #include "../records_help.h"
 
-#include "p2pdi/base/clock.h"
+#include "p2pdi/common/base/clock.h"
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>

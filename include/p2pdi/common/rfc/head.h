@@ -2,8 +2,8 @@
 #ifndef P2PDI_RFC_HEAD_H
 #define P2PDI_RFC_HEAD_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_PATTERN_H
 #define P2PDI_RFC_PATTERN_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 
 /*

@@ -8,8 +8,8 @@
 #ifndef P2PDI_RFC_RFC_FACTS_H
 #define P2PDI_RFC_RFC_FACTS_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/sha256.h"
 
 #define RFC_NUMBER_MAX 99999999
 #define RFC_TITLE_SIZE 256

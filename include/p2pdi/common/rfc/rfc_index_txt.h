@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_RFC_INDEX_TXT_H
 #define P2PDI_RFC_RFC_INDEX_TXT_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 struct rfc_titles;
 

@@ -6,7 +6,7 @@
 #ifndef P2PDI_RFC_RFC_SET_H
 #define P2PDI_RFC_RFC_SET_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 struct rfc_range {
     uint32_t first, last;

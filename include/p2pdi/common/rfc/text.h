@@ -2,8 +2,8 @@
 #ifndef P2PDI_RFC_TEXT_H
 #define P2PDI_RFC_TEXT_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_STATE_DISK_H
 #define P2PDI_STATE_DISK_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 
 #include <stdbool.h>
 #include <stddef.h>

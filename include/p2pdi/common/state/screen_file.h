@@ -6,7 +6,7 @@
 #ifndef P2PDI_STATE_SCREEN_FILE_H
 #define P2PDI_STATE_SCREEN_FILE_H
 
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/text.h"
 
 /*
  * Reads the file into a string for free(). DI_NOT_FOUND: there is none. DI_CORRUPT: it is damaged.

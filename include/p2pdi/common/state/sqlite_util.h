@@ -2,7 +2,7 @@
 #ifndef P2PDI_STATE_SQLITE_UTIL_H
 #define P2PDI_STATE_SQLITE_UTIL_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 
 #include <sqlite3.h>
 #include <stdbool.h>

@@ -5,9 +5,9 @@
 #ifndef P2PDI_BATCH_BATCH_H
 #define P2PDI_BATCH_BATCH_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 
 #include <stdbool.h>

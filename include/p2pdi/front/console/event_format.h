@@ -2,7 +2,7 @@
 #ifndef P2PDI_CONSOLE_EVENT_FORMAT_H
 #define P2PDI_CONSOLE_EVENT_FORMAT_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdbool.h>

@@ -6,8 +6,8 @@
 #ifndef P2PDI_CONSOLE_EVENT_WRITER_H
 #define P2PDI_CONSOLE_EVENT_WRITER_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stddef.h>
 

@@ -9,9 +9,9 @@
 #include "p2pdi/front/console/event_writer.h"
 #include "p2pdi/front/console/problem.h"
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdbool.h>

@@ -2,8 +2,8 @@
 #ifndef P2PDI_CONSOLE_INPUT_H
 #define P2PDI_CONSOLE_INPUT_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/text_file.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/text_file.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,9 +5,9 @@
 #ifndef P2PDI_CONSOLE_LOG_FILE_H
 #define P2PDI_CONSOLE_LOG_FILE_H
 
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/log.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stddef.h>
 

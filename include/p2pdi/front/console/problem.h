@@ -15,9 +15,9 @@
 #ifndef P2PDI_CONSOLE_PROBLEM_H
 #define P2PDI_CONSOLE_PROBLEM_H
 
-#include "p2pdi/base/buf.h"
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/text.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 
 #include <string.h>
 

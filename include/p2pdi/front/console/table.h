@@ -8,7 +8,7 @@
 
 #include "p2pdi/front/console/events.h"
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdbool.h>

@@ -6,7 +6,7 @@
 #ifndef P2PDI_DASHBOARD_MIRROR_H
 #define P2PDI_DASHBOARD_MIRROR_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/stats/snapshot.h"
 
 #include <stdint.h>

@@ -11,8 +11,8 @@
 #ifndef P2PDI_DASHBOARD_VIEWERS_H
 #define P2PDI_DASHBOARD_VIEWERS_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/tui/tui.h"
 
 #include <stdbool.h>

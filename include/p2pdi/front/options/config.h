@@ -2,7 +2,7 @@
 #ifndef P2PDI_OPTIONS_CONFIG_H
 #define P2PDI_OPTIONS_CONFIG_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #define CONFIG_FILE_MAX 65536
 

@@ -7,7 +7,7 @@
 
 #include "p2pdi/front/console/problem.h"
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/peer/peer.h"
 
 #include <limits.h>

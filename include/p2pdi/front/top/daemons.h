@@ -7,8 +7,8 @@
 
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/version.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/version.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 #ifndef P2PDI_WIDGET_KEYS_H
 #define P2PDI_WIDGET_KEYS_H
 
-#include "p2pdi/base/buf.h"
+#include "p2pdi/common/base/buf.h"
 
 #include <stdbool.h>
 #include <stddef.h>

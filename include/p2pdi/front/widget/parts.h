@@ -2,7 +2,7 @@
 #ifndef P2PDI_WIDGET_PARTS_H
 #define P2PDI_WIDGET_PARTS_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/front/widget/cells.h"
 
 #define PARTS_MAX 32

@@ -2,7 +2,7 @@
 #ifndef P2PDI_WIDGET_TERMINAL_H
 #define P2PDI_WIDGET_TERMINAL_H
 
-#include "p2pdi/base/err.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/front/widget/cells.h"
 
 #include <stdint.h>

@@ -2,8 +2,8 @@
 #ifndef P2PDI_ENV_EVENT_H
 #define P2PDI_ENV_EVENT_H
 
-#include "p2pdi/base/addr.h"
-#include "p2pdi/base/sha256.h"
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/sha256.h"
 #include "p2pdi/sched/sched.h"
 #include "p2pdi/wire/rows.h"
 

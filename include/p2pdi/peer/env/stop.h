@@ -2,8 +2,8 @@
 #ifndef P2PDI_ENV_STOP_H
 #define P2PDI_ENV_STOP_H
 
-#include "p2pdi/base/err.h"
-#include "p2pdi/base/thread.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,0 +1,63 @@
+/*
+ * Content codings (PROTOCOL.md, "Compressed bodies"). Bodies are encoded in one piece: as a zstd
+ * frame or as gzip. Frames from others are decoded within limits of
+ * memory and output. Any thread.
+ */
+#ifndef P2PDI_BASE_CODING_H
+#define P2PDI_BASE_CODING_H
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/sha256.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* The numbers of enum wire_encoding. */
+enum coding { CODING_IDENTITY = 0, CODING_ZSTD = 1, CODING_GZIP = 2 };
+
+/* For what is sent once and not kept. */
+#define CODING_LEVEL_FAST 1
+
+/* "zstd", "gzip", "identity": as in Content-Encoding. */
+const char *coding_name(enum coding c);
+/* The longest zstd frame that len bytes can become. */
+uint64_t coding_bound(uint64_t len);
+
+/* Appends the encoded bytes. DI_LIMIT: out may not hold so many; nothing was appended. DI_NOMEM. */
+enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out)
+    DI_MUST_CHECK;
+
+/* Decodes one zstd frame while it arrives. One thread at a time. */
+struct decoder;
+enum di_err decoder_new(struct decoder **out) DI_MUST_CHECK;
+void decoder_free(struct decoder *d);
+/* Begins a new frame, which may become max bytes. DI_NOMEM. */
+enum di_err decoder_begin(struct decoder *d, uint64_t max) DI_MUST_CHECK;
+/*
+ * Decodes the next len bytes and passes the result to put, in pieces that are valid during the
+ * call. DI_PROTOCOL: no frame, a window over 8 MiB, more than max bytes, or
+ * bytes behind the end. DI_NOMEM, or what put returned. Begin anew after a failure.
+ */
+enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
+                         enum di_err (*put)(void *arg, const void *bytes, size_t len), void *arg)
+    DI_MUST_CHECK;
+/* Has the frame come to its end, and to exactly max bytes? */
+bool decoder_is_complete(const struct decoder *d);
+
+/* The decoded length that a zstd frame names; UINT64_MAX: it names none, or is no frame. */
+uint64_t coding_length(const void *frame, size_t len);
+/* Decodes a whole frame and appends the result. DI_PROTOCOL, also if out may not hold so much. */
+enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUST_CHECK;
+
+/*
+ * Decodes a whole frame that must become exactly size bytes, at most CODING_SHORT, and passes them
+ * to put in one piece. That saves a decoder's copies. DI_PROTOCOL, DI_NOMEM, or what put
+ * returned.
+ */
+#define CODING_SHORT ((size_t)256 << 10)
+enum di_err coding_decode_short(const void *frame, size_t len, size_t size,
+                                enum di_err (*put)(void *arg, const void *bytes, size_t len),
+                                void *arg) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,24 @@
+/* Log lines for people, on standard error or to a sink. Control characters are cleaned away. */
+#ifndef P2PDI_BASE_LOG_H
+#define P2PDI_BASE_LOG_H
+
+#include "p2pdi/common/base/err.h"
+
+enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
+
+/* Lines above this level are dropped; LOG_WARN at the start. */
+void log_set_level(enum log_level level);
+/*
+ * Sends lines to sink instead of standard error; NULL: to standard error again. The sink is called
+ * under the log's lock.
+ */
+void log_set_sink(void (*sink)(void *arg, enum log_level level, const char *line), void *arg);
+/* Gives lines to that function as well; NULL: to none. It is called in the same way. */
+void log_set_listener(void (*listener)(void *arg, enum log_level level, const char *line),
+                      void *arg);
+/*
+ * One line, without the newline, at most 1,000 bytes; control characters become spaces. Any thread.
+ */
+void log_write(enum log_level level, const char *fmt, ...) DI_PRINTF(2, 3);
+
+#endif

@@ -1,0 +1,36 @@
+/* SHA-256. */
+#ifndef P2PDI_BASE_SHA256_H
+#define P2PDI_BASE_SHA256_H
+
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct sha256 {
+    uint8_t byte[32];
+};
+
+#define SHA256_HEX_SIZE 65
+
+/* One running hash; used by one thread at a time. */
+struct sha256_stream {
+    uint32_t state[8];
+    uint64_t bytes;    /* added so far */
+    uint8_t block[64]; /* the last of them, until they are a block */
+};
+
+void sha256_start(struct sha256_stream *s);
+void sha256_add(struct sha256_stream *s, const void *data, size_t len);
+/* Gives the digest of all bytes since the start. After it, only sha256_start may follow. */
+void sha256_finish(struct sha256_stream *s, struct sha256 *out);
+/* In one go. */
+void sha256_of(const void *data, size_t len, struct sha256 *out);
+
+bool sha256_equal(const struct sha256 *a, const struct sha256 *b);
+void sha256_format(const struct sha256 *d, char out[SHA256_HEX_SIZE]); /* lower-case hex */
+bool sha256_parse(struct slice hex, struct sha256 *out);               /* 64 digits, either case */
+
+#endif

@@ -1,0 +1,78 @@
+/* Text: slices, numbers and times in and out, and the cleaning of strings from outside. Pure. */
+#ifndef P2PDI_BASE_TEXT_H
+#define P2PDI_BASE_TEXT_H
+
+#include "p2pdi/common/base/err.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Borrowed bytes, not NUL-terminated. */
+struct slice {
+    const char *p;
+    size_t n;
+};
+
+#define SLICE(literal) ((struct slice){(literal), sizeof(literal) - 1})
+struct slice slice_of(const char *str);
+bool slice_equal(struct slice a, struct slice b);
+bool slice_equal_nocase(struct slice a, struct slice b); /* ASCII letters only */
+struct slice slice_trim(struct slice s);                 /* spaces and tabs at both ends */
+/*
+ * Splits at the first sep: returns what is before it, *rest what follows (p NULL if there was
+ * none).
+ */
+struct slice slice_split(struct slice s, char sep, struct slice *rest);
+
+/* Of ASCII letters; others stay as they are. */
+static inline char text_lower(char c)
+{
+    return (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
+}
+static inline bool text_is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+/* Decimal digits only, the whole slice, value <= max; false otherwise, never a wrap. */
+bool text_parse_u64(struct slice s, uint64_t max, uint64_t *out);
+bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out);
+/*
+ * Takes a number such as "12", "0.5" or ".5" at the front of s: its whole part, and the rest in
+ * millionths. false: there is none.
+ */
+bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths);
+/*
+ * A size or rate as people write it, into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
+ * "16Mbps". k, m, g and t are powers of 1000, with an i behind them of 1024. false also for "2mb":
+ * that may be bits or bytes; and for "0.5", which would become 0.
+ */
+bool text_parse_size(struct slice s, uint64_t *out_bytes);
+
+/*
+ * The character at the front of s (s.n > 0): *cp gets its code point, U+FFFD if the bytes are not
+ * UTF-8 (then as many are taken as Unicode recommends to replace by one). Returns the bytes taken.
+ */
+size_t text_utf8_next(struct slice s, uint32_t *cp);
+/*
+ * Copies src into dst (dst_size bytes, always NUL-terminated) without anything that could harm a
+ * terminal, a log or a table. Control characters (C0, DEL, C1) and those that change the direction of
+ * text become spaces, several in a row one space. Invalid UTF-8 becomes U+FFFD. A text that is too
+ * long is cut between characters. Returns strlen(dst).
+ */
+size_t text_clean(char *dst, size_t dst_size, struct slice src);
+
+#define TEXT_RFC3339_SIZE 21 /* "2026-01-02T03:04:05Z" and NUL */
+void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE]);
+bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s);
+#define TEXT_HTTP_DATE_SIZE 30 /* "Sun, 06 Nov 1994 08:49:37 GMT" and NUL */
+
+void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
+
+#define TEXT_HUMAN_SIZE 16
+/* "83K", "3.1M": at most five characters. */
+void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
+/* "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */
+void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE]);
+
+#endif

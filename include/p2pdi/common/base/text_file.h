@@ -1,0 +1,38 @@
+/*
+ * Text files as editors save them: in UTF-8 or UTF-16, with or without a byte-order mark, their
+ * lines ended by LF, CR LF or CR. What comes out has no mark, and each line ends with "\n". Bytes
+ * that are neither UTF-8 nor UTF-16 stay as they are, since a path may have them. Any thread.
+ */
+#ifndef P2PDI_BASE_TEXT_FILE_H
+#define P2PDI_BASE_TEXT_FILE_H
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/text.h"
+
+#include <stdbool.h>
+
+enum text_form { TEXT_FORM_UNKNOWN, TEXT_FORM_BYTES, TEXT_FORM_UTF16_LE, TEXT_FORM_UTF16_BE };
+
+/* The state between two pieces of a text. Begin with zeros. */
+struct text_decoder {
+    enum text_form form;
+    bool after_cr;
+};
+
+/*
+ * Appends what is complete in a piece of the text, and returns how many of its bytes that took. The
+ * caller puts the others, at most three, before the next piece. last: none follows, so all are
+ * taken.
+ */
+size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct buf *out);
+
+/* Appends a code point, at most 0x10ffff. */
+void text_append_utf8(struct buf *out, uint32_t c);
+
+/*
+ * Reads a whole file into a string that the caller frees. DI_NOT_FOUND, DI_ACCESS, DI_LIMIT (more
+ * than max bytes), DI_INVALID (the text has a NUL) and other errors of the system.
+ */
+enum di_err text_file_read(const char *path, size_t max, char **text) DI_MUST_CHECK;
+
+#endif

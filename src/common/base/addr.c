@@ -1,0 +1,276 @@
+/*
+ * Addresses in and out of text. inet_pton and inet_ntop do the digits. Pure, but for the names of
+ * interfaces.
+ */
+#include "p2pdi/common/base/addr.h"
+
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+
+static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+
+struct addr addr_ipv4(uint8_t a, uint8_t b, uint8_t c, uint8_t d, uint16_t port)
+{
+    struct addr out = {.port = port};
+
+    memcpy(out.ip, mapped, sizeof(mapped));
+    out.ip[12] = a;
+    out.ip[13] = b;
+    out.ip[14] = c;
+    out.ip[15] = d;
+    return out;
+}
+
+bool addr_is_ipv4(const struct addr *a)
+{
+    return memcmp(a->ip, mapped, sizeof(mapped)) == 0;
+}
+
+bool addr_is_loopback(const struct addr *a)
+{
+    static const uint8_t one[16] = {[15] = 1};
+
+    return addr_is_ipv4(a) ? a->ip[12] == 127 : memcmp(a->ip, one, sizeof(one)) == 0;
+}
+
+bool addr_is_any(const struct addr *a)
+{
+    static const uint8_t zero[16];
+    size_t from = addr_is_ipv4(a) ? sizeof(mapped) : 0;
+
+    return memcmp(a->ip + from, zero, sizeof(zero) - from) == 0;
+}
+
+bool addr_is_link_local(const struct addr *a)
+{
+    return a->ip[0] == 0xfe && (a->ip[1] & 0xc0) == 0x80;
+}
+
+uint16_t addr_zone(const struct addr *a)
+{
+    if (!addr_is_link_local(a))
+        return 0;
+    return (uint16_t)(a->ip[2] << 8 | a->ip[3]);
+}
+
+void addr_set_zone(struct addr *a, uint32_t zone)
+{
+    if (!addr_is_link_local(a))
+        return;
+    if (zone > UINT16_MAX) /* it has no room: any interface is tried */
+        zone = 0;
+    a->ip[2] = (uint8_t)(zone >> 8);
+    a->ip[3] = (uint8_t)zone;
+}
+
+bool addr_same_host(const struct addr *a, const struct addr *b)
+{
+    struct addr same = *a;
+
+    if (addr_zone(a) == 0 || addr_zone(b) == 0)
+        addr_set_zone(&same, addr_zone(b));
+    return memcmp(same.ip, b->ip, sizeof(same.ip)) == 0;
+}
+
+bool addr_equal(const struct addr *a, const struct addr *b)
+{
+    return addr_same_host(a, b) && a->port == b->port;
+}
+
+bool addr_is_among(const struct addr *list, size_t count, const struct addr *a)
+{
+    for (size_t i = 0; i < count; i++)
+        if (addr_equal(&list[i], a))
+            return true;
+    return false;
+}
+
+int addr_compare(const struct addr *a, const struct addr *b)
+{
+    int hosts = memcmp(a->ip, b->ip, sizeof(a->ip));
+
+    if (hosts != 0)
+        return hosts < 0 ? -1 : 1;
+    return (a->port > b->port) - (a->port < b->port);
+}
+
+void addr_format_host(const struct addr *a, char out[ADDR_HOST_SIZE])
+{
+    struct addr host = *a;
+
+    addr_set_zone(&host, 0);
+    if (addr_is_ipv4(a))
+        inet_ntop(AF_INET, host.ip + sizeof(mapped), out, ADDR_HOST_SIZE);
+    else
+        inet_ntop(AF_INET6, host.ip, out, ADDR_HOST_SIZE);
+}
+
+void addr_format(const struct addr *a, char out[ADDR_TEXT_SIZE])
+{
+    char host[ADDR_HOST_SIZE], zone[IF_NAMESIZE + 1] = "";
+    unsigned index = addr_zone(a);
+
+    addr_format_host(a, host);
+    if (index != 0) {
+        zone[0] = '%';
+        if (if_indextoname(index, zone + 1) == NULL)
+            snprintf(zone + 1, IF_NAMESIZE, "%u", index);
+    }
+    snprintf(out, ADDR_TEXT_SIZE, addr_is_ipv4(a) ? "%s%s:%u" : "[%s%s]:%u", host, zone,
+             (unsigned)a->port);
+}
+
+bool addr_parse_host(struct slice s, struct addr *a)
+{
+    char text[ADDR_HOST_SIZE];
+    uint8_t ip[16];
+    bool bracketed = s.n >= 2 && s.p[0] == '[' && s.p[s.n - 1] == ']';
+
+    if (bracketed)
+        s = (struct slice){s.p + 1, s.n - 2};
+    if (s.n == 0 || s.n >= sizeof(text) || memchr(s.p, '\0', s.n) != NULL)
+        return false;
+    memcpy(text, s.p, s.n);
+    text[s.n] = '\0';
+
+    if (inet_pton(AF_INET6, text, ip) == 1) {
+        memcpy(a->ip, ip, sizeof(ip));
+        addr_set_zone(a, 0);
+        return true;
+    }
+    if (!bracketed && inet_pton(AF_INET, text, ip) == 1) {
+        *a = addr_ipv4(ip[0], ip[1], ip[2], ip[3], a->port);
+        return true;
+    }
+    return false;
+}
+
+/* Finds an interface by its name or index. 0: there is none. */
+static uint32_t zone_of(struct slice s)
+{
+    char name[IF_NAMESIZE];
+    uint64_t index = 0;
+
+    if (s.n == 0 || s.n >= sizeof(name))
+        return 0;
+    memcpy(name, s.p, s.n);
+    name[s.n] = '\0';
+    index = if_nametoindex(name);
+    return index != 0 || text_parse_u64(s, UINT16_MAX, &index) ? (uint32_t)index : 0;
+}
+
+bool addr_parse_host_zone(struct slice s, struct addr *a)
+{
+    bool bracketed = s.n >= 2 && s.p[0] == '[' && s.p[s.n - 1] == ']';
+    struct addr out = *a;
+    struct slice name;
+    struct slice host = slice_split(bracketed ? (struct slice){s.p + 1, s.n - 2} : s, '%', &name);
+
+    if (name.p == NULL)
+        return addr_parse_host(s, a);
+    if (!addr_parse_host(host, &out) || !addr_is_link_local(&out))
+        return false;
+
+    uint32_t zone = zone_of(name);
+
+    if (zone == 0 && name.n > 2 && memcmp(name.p, "25", 2) == 0) /* "%25" is "%" in a URL */
+        zone = zone_of((struct slice){name.p + 2, name.n - 2});
+    addr_set_zone(&out, zone);
+    if (zone != 0)
+        *a = out;
+    return zone != 0;
+}
+
+static bool parse_port(struct slice s, uint16_t *out)
+{
+    uint64_t port;
+
+    if (s.n > 5 || !text_parse_u64(s, UINT16_MAX, &port))
+        return false;
+    *out = (uint16_t)port;
+    return true;
+}
+
+/*
+ * Could it be the name or address of a host? Names in other alphabets have bytes from 0x80 on.
+ * "127.0.0.010" is none: people mean 10 by it, and the resolver reads it as octal.
+ */
+static bool is_host(struct slice s)
+{
+    bool is_name = false, is_octal = false;
+
+    for (size_t i = 0; i < s.n; i++) {
+        if ((uint8_t)s.p[i] <= ' ' || strchr("\"'/\\,;@?#<>[]*", s.p[i]) != NULL)
+            return false;
+        is_name = is_name || (!text_is_digit(s.p[i]) && s.p[i] != '.');
+    }
+    for (uint64_t n = 0; !is_name && s.p != NULL;) {
+        struct slice part = slice_split(s, '.', &s);
+        is_octal = is_octal || (text_parse_u64(part, UINT64_MAX, &n) && n >= 8 && part.p[0] == '0');
+    }
+    return !is_octal;
+}
+
+struct slice addr_trim(struct slice s)
+{
+    static const struct slice scheme = {"http://", 7};
+
+    s = slice_trim(s);
+    if (s.n > scheme.n && slice_equal_nocase((struct slice){s.p, scheme.n}, scheme))
+        s = (struct slice){s.p + scheme.n, s.n - scheme.n};
+    if (s.n > 1 && s.p[s.n - 1] == '/')
+        s.n--;
+    return s;
+}
+
+bool addr_split(struct slice s, struct slice *host, uint16_t *port)
+{
+    struct slice name, number, zone;
+    struct addr a = {0};
+    uint64_t n = 0;
+
+    s = addr_trim(s);
+    if (s.n > 0 && s.p[0] == '[') {
+        name = slice_split((struct slice){s.p + 1, s.n - 1}, ']', &number);
+        if (name.n == 0 || number.p == NULL || (number.n > 0 && number.p[0] != ':'))
+            return false;
+        number = number.n > 0 ? (struct slice){number.p + 1, number.n - 1} : (struct slice){0};
+    } else {
+        name = slice_split(s, ':', &number);
+        if (number.n > 0 && memchr(number.p, ':', number.n) != NULL) {
+            name = s; /* an IPv6 address, without a port; a zone may stand behind it */
+            number.p = NULL;
+            if (!addr_parse_host(slice_split(s, '%', &zone), &a))
+                return false;
+        } else if (number.p == NULL && text_parse_u64(s, UINT64_MAX, &n)) {
+            name.n = 0;
+            number = s;
+        }
+    }
+    if (slice_equal(name, SLICE("*")))
+        name.n = 0;
+    if (!is_host(name) || (number.p != NULL && !parse_port(number, port)))
+        return false;
+    *host = name;
+    return true;
+}
+
+bool addr_parse(struct slice s, struct addr *a)
+{
+    struct addr out = {0};
+    struct slice host;
+
+    s = addr_trim(s);
+    if (!addr_split(s, &host, &out.port) || host.p + host.n == s.p + s.n || s.p[s.n - 1] == ']')
+        return false; /* there is no port */
+    if (s.p[0] == '[')
+        host = (struct slice){s.p, host.n + 2}; /* an IPv4 address may not stand in brackets */
+    else if (slice_equal_nocase(host, SLICE("localhost")))
+        host = SLICE("127.0.0.1");
+    if (!addr_parse_host_zone(host, &out))
+        return false;
+    *a = out;
+    return true;
+}

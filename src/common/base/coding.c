@@ -1,0 +1,173 @@
+/*
+ * Content codings by libzstd and zlib. Any thread.
+ *
+ * Contexts and decoders are kept for the next call, in any thread: creating one costs page faults
+ * and makes libzstd ask the processor for its features, which in a virtual machine takes longer
+ * than decoding a few kilobytes. The one that was used last is taken first. So there are only as
+ * many as were in use at the same time.
+ */
+#define ZLIB_CONST
+#include "coding_impl.h"
+
+#include "p2pdi/common/base/thread.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <zlib.h>
+#include <zstd_errors.h>
+
+static struct coding_kept contexts = {.lock = LOCK_INITIALIZER};
+
+const char *coding_name(enum coding c)
+{
+    switch (c) {
+    case CODING_ZSTD:
+        return "zstd";
+    case CODING_GZIP:
+        return "gzip";
+    case CODING_IDENTITY:
+        break;
+    }
+    return "identity";
+}
+
+uint64_t coding_bound(uint64_t len)
+{
+    /* Spelled out for 64 bits: ZSTD_compressBound() takes a size_t. */
+    return len + (len >> 8) + 1024;
+}
+
+/* ---- encoding -------------------------------------------------------------------------------- */
+
+/*
+ * Tables of 192 KB for all documents, not 384 KB to 1.3 MB. RFCs become 0.3% longer. Clearing the
+ * tables, and getting memory for them, cost a third of the time in which a new peer compresses its
+ * first 50 documents.
+ */
+#define HASH_LOG 15
+#define CHAIN_LOG 14
+
+/* 0 is the level's own size. */
+static bool set_up(ZSTD_CCtx *context, int level)
+{
+    bool is_fast = level <= CODING_LEVEL_FAST; /* has a smaller table */
+    return !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) &&
+           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, is_fast ? 0 : HASH_LOG)) &&
+           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_chainLog, is_fast ? 0 : CHAIN_LOG));
+}
+
+static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *out, size_t cap,
+                               size_t *used)
+{
+    ZSTD_CCtx *context = coding_take_kept(&contexts);
+    if (context == NULL)
+        context = ZSTD_createCCtx();
+    if (context == NULL)
+        return DI_NOMEM;
+    size_t n = set_up(context, level) ? ZSTD_compress2(context, out, cap, bytes, len) : (size_t)-1;
+    /* Compressing may have failed half way. */
+    (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
+    if (!coding_keep(&contexts, context, ZSTD_sizeof_CCtx(context)))
+        ZSTD_freeCCtx(context);
+    if (ZSTD_isError(n))
+        return ZSTD_getErrorCode(n) == ZSTD_error_dstSize_tooSmall ? DI_LIMIT : DI_NOMEM;
+    *used = n;
+    return DI_OK;
+}
+
+static enum di_err encode_gzip(int level, const void *bytes, size_t len, char *out, size_t cap,
+                               size_t *used)
+{
+    z_stream z = {
+        .next_in = bytes, .avail_in = (uInt)len, .next_out = (Bytef *)out, .avail_out = (uInt)cap};
+    if (len > UINT_MAX || cap > UINT_MAX)
+        return DI_LIMIT;
+    /* 15 + 16: the largest window, in gzip's wrapping. */
+    if (deflateInit2(&z, level, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY) != Z_OK)
+        return DI_NOMEM;
+    int status = deflate(&z, Z_FINISH);
+    *used = z.total_out;
+    (void)deflateEnd(&z);
+    return status == Z_STREAM_END ? DI_OK : DI_LIMIT;
+}
+
+/*
+ * Reserves room for len encoded bytes, at most what out may still hold. DI_OK with *cap, or out's
+ * error.
+ */
+static enum di_err reserve(struct buf *out, size_t len, char **room, size_t *cap)
+{
+    if (buf_status(out) != DI_OK)
+        return buf_status(out);
+    *cap = (size_t)coding_bound(len);
+    if (*cap > out->max - out->len)
+        *cap = out->max - out->len;
+    *room = buf_reserve(out, *cap);
+    return *room == NULL ? buf_status(out) : DI_OK;
+}
+
+enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out)
+{
+    char *room = NULL;
+    size_t cap = 0, used = 0;
+    enum di_err err = reserve(out, len, &room, &cap);
+    if (err != DI_OK)
+        return err;
+    if (c == CODING_ZSTD)
+        err = encode_zstd(level, bytes, len, room, cap, &used);
+    else if (c == CODING_GZIP)
+        err = encode_gzip(level, bytes, len, room, cap, &used);
+    else
+        err = DI_INVALID;
+    if (err == DI_OK)
+        buf_commit(out, used);
+    return err;
+}
+
+/* ---- decoding -------------------------------------------------------------------------------- */
+
+uint64_t coding_length(const void *frame, size_t len)
+{
+    unsigned long long n = ZSTD_getFrameContentSize(frame, len);
+    return n == ZSTD_CONTENTSIZE_UNKNOWN || n == ZSTD_CONTENTSIZE_ERROR ? UINT64_MAX : n;
+}
+
+static enum di_err put_into_buf(void *arg, const void *bytes, size_t len)
+{
+    buf_append(arg, bytes, len);
+    return buf_status(arg);
+}
+
+/* For a frame that does not name its decoded length. */
+static enum di_err decode_unknown(const void *frame, size_t len, struct buf *out)
+{
+    struct decoder *d = NULL;
+    enum di_err err = decoder_new(&d);
+    if (err == DI_OK)
+        err = decoder_begin(d, out->max - out->len);
+    if (err == DI_OK)
+        err = decoder_feed(d, frame, len, put_into_buf, out);
+    if (err == DI_OK && !decoder_has_ended(d))
+        err = DI_PROTOCOL;
+    decoder_free(d);
+    return err;
+}
+
+enum di_err coding_decode(const void *frame, size_t len, struct buf *out)
+{
+    uint64_t size = coding_length(frame, len);
+    if (size == UINT64_MAX)
+        return decode_unknown(frame, len, out);
+    if (size > out->max - out->len)
+        return DI_PROTOCOL;
+    struct decoder *d = NULL;
+    char *room = buf_reserve(out, (size_t)size);
+    enum di_err err = room == NULL ? buf_status(out) : decoder_new(&d);
+    if (err == DI_OK)
+        err = decoder_whole(d, frame, len, room, (size_t)size);
+    if (err == DI_OK)
+        buf_commit(out, (size_t)size);
+    decoder_free(d);
+    return err;
+}

@@ -1,0 +1,90 @@
+/* RFC 3339 and HTTP's dates in UTC, to the second. Any thread. */
+#include "p2pdi/common/base/text.h"
+
+#include <string.h>
+#include <time.h>
+
+#define YEAR_0000_S INT64_C(-62167219200) /* 0000-01-01T00:00:00Z */
+#define YEAR_9999_S INT64_C(253402300799) /* 9999-12-31T23:59:59Z */
+
+static void put_digits(char *to, int value, size_t width)
+{
+    while (width-- > 0) {
+        to[width] = (char)('0' + value % 10);
+        value /= 10;
+    }
+}
+
+/* Years before 0 and after 9999 become the first and the last second of those. */
+static struct tm calendar(int64_t wall_s)
+{
+    time_t at = wall_s < YEAR_0000_S ? YEAR_0000_S : wall_s > YEAR_9999_S ? YEAR_9999_S : wall_s;
+    struct tm t;
+
+    gmtime_r(&at, &t);
+    return t;
+}
+
+static void put_time(char *to, const struct tm *t)
+{
+    put_digits(to, t->tm_hour, 2);
+    put_digits(to + 3, t->tm_min, 2);
+    put_digits(to + 6, t->tm_sec, 2);
+}
+
+void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE])
+{
+    struct tm t = calendar(wall_s);
+
+    memcpy(out, "0000-00-00T00:00:00Z", TEXT_RFC3339_SIZE);
+    put_digits(out, t.tm_year + 1900, 4);
+    put_digits(out + 5, t.tm_mon + 1, 2);
+    put_digits(out + 8, t.tm_mday, 2);
+    put_time(out + 11, &t);
+}
+
+/* By hand, since strftime() writes the names of the user's language. */
+void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
+{
+    static const char days[][4] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+    static const char months[][4] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                     "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+    struct tm t = calendar(wall_s);
+
+    memcpy(out, "Day, 00 Mon 0000 00:00:00 GMT", TEXT_HTTP_DATE_SIZE);
+    memcpy(out, days[t.tm_wday], 3);
+    put_digits(out + 5, t.tm_mday, 2);
+    memcpy(out + 8, months[t.tm_mon], 3);
+    put_digits(out + 12, t.tm_year + 1900, 4);
+    put_time(out + 17, &t);
+}
+
+bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s)
+{
+    static const struct {
+        size_t at, width;
+    } numbers[] = {{0, 4}, {5, 2}, {8, 2}, {11, 2}, {14, 2}, {17, 2}};
+    uint64_t n[6];
+    char again[TEXT_RFC3339_SIZE];
+
+    if (s.n != TEXT_RFC3339_SIZE - 1)
+        return false;
+    for (size_t i = 0; i < 6; i++)
+        if (!text_parse_u64((struct slice){s.p + numbers[i].at, numbers[i].width}, 9999, &n[i]))
+            return false;
+
+    struct tm t = {.tm_year = (int)n[0] - 1900,
+                   .tm_mon = (int)n[1] - 1,
+                   .tm_mday = (int)n[2],
+                   .tm_hour = (int)n[3],
+                   .tm_min = (int)n[4],
+                   .tm_sec = (int)n[5]};
+    int64_t wall_s = timegm(&t);
+
+    /* timegm() accepts 31 February as 3 March, so check that formatting gives the same text. */
+    text_format_rfc3339(wall_s, again);
+    if (memcmp(again, s.p, s.n) != 0)
+        return false;
+    *out_wall_s = wall_s;
+    return true;
+}

@@ -1,0 +1,179 @@
+/*
+ * Threads, locks and condition variables over pthreads. Errors that only a bug of ours can cause
+ * abort; starting a thread may fail and returns the error.
+ */
+#include "p2pdi/common/base/thread.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+/* glibc keeps 40 MB of the stacks of ended threads for the next ones. */
+#define STACK_BYTES ((size_t)2 << 20)
+#define SPARE_BYTES ((size_t)32 << 10)
+
+static void must(int rc)
+{
+    if (rc != 0)
+        abort();
+}
+
+/* Its address is different in every thread. */
+static _Thread_local char self_mark;
+
+static uintptr_t self(void)
+{
+    return (uintptr_t)&self_mark;
+}
+
+static void *thread_main(void *arg)
+{
+    struct thread *t = arg;
+    /*
+     * A handler of SIGSEGV needs a stack even when this one is full. On the heap its pages are not
+     * touched unless they are needed. A sanitizer brings its own.
+     */
+    stack_t alternate = {.ss_sp = malloc(SPARE_BYTES), .ss_size = SPARE_BYTES}, there;
+    bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &there) == 0 &&
+                (there.ss_flags & SS_DISABLE) != 0 && sigaltstack(&alternate, NULL) == 0;
+
+    pthread_setname_np(pthread_self(), t->name);
+    t->run(t->arg);
+    if (ours)
+        must(sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL));
+    free(alternate.ss_sp);
+    return NULL;
+}
+
+enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
+{
+    static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
+    sigset_t all, before;
+    pthread_attr_t attr;
+
+    *t = (struct thread){.run = run, .arg = arg};
+    snprintf(t->name, sizeof(t->name), "%s", name);
+
+    /* The thread inherits the mask, so it never takes a signal. */
+    sigfillset(&all);
+    /*
+     * Signals of its own faults stay open: blocked, they would kill the program without calling our
+     * handler.
+     */
+    for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
+        sigdelset(&all, own[i]);
+    must(pthread_sigmask(SIG_SETMASK, &all, &before));
+    must(pthread_attr_init(&attr));
+    must(pthread_attr_setstacksize(&attr, STACK_BYTES));
+    int rc = pthread_create(&t->id, &attr, thread_main, t);
+    must(pthread_attr_destroy(&attr));
+    must(pthread_sigmask(SIG_SETMASK, &before, NULL));
+
+    if (rc != 0)
+        return rc == EAGAIN ? DI_LIMIT : di_err_from_errno(rc);
+    t->started = true;
+    return DI_OK;
+}
+
+void thread_join(struct thread *t)
+{
+    if (!t->started)
+        return;
+    must(pthread_join(t->id, NULL));
+    t->started = false;
+}
+
+void lock_init(struct lock *l)
+{
+    must(pthread_mutex_init(&l->mutex, NULL));
+    atomic_init(&l->owner, 0);
+}
+
+void lock_fini(struct lock *l)
+{
+    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) == 0);
+    must(pthread_mutex_destroy(&l->mutex));
+}
+
+static void set_owner(struct lock *l, uintptr_t owner)
+{
+    atomic_store_explicit(&l->owner, owner, memory_order_relaxed);
+}
+
+void lock_acquire(struct lock *l)
+{
+    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) != self());
+    must(pthread_mutex_lock(&l->mutex));
+    set_owner(l, self());
+}
+
+void lock_release(struct lock *l)
+{
+    lock_assert_held(l);
+    set_owner(l, 0);
+    must(pthread_mutex_unlock(&l->mutex));
+}
+
+void lock_assert_held(struct lock *l)
+{
+    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) == self());
+    (void)l;
+}
+
+void cond_init(struct cond *c)
+{
+    pthread_condattr_t attr;
+
+    must(pthread_condattr_init(&attr));
+    must(pthread_condattr_setclock(&attr, CLOCK_MONOTONIC));
+    must(pthread_cond_init(&c->cond, &attr));
+    must(pthread_condattr_destroy(&attr));
+}
+
+void cond_fini(struct cond *c)
+{
+    must(pthread_cond_destroy(&c->cond));
+}
+
+void cond_signal(struct cond *c)
+{
+    must(pthread_cond_signal(&c->cond));
+}
+
+void cond_broadcast(struct cond *c)
+{
+    must(pthread_cond_broadcast(&c->cond));
+}
+
+void cond_wait(struct cond *c, struct lock *l)
+{
+    lock_assert_held(l);
+    set_owner(l, 0);
+    must(pthread_cond_wait(&c->cond, &l->mutex));
+    set_owner(l, self());
+}
+
+bool cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us)
+{
+    if (deadline_us < 0)
+        deadline_us = 0;
+
+    struct timespec deadline = {
+        .tv_sec = (time_t)(deadline_us / CLOCK_US_PER_S),
+        .tv_nsec = (long)(deadline_us % CLOCK_US_PER_S) * 1000,
+    };
+
+    lock_assert_held(l);
+    set_owner(l, 0);
+    int rc = pthread_cond_timedwait(&c->cond, &l->mutex, &deadline);
+    set_owner(l, self());
+    if (rc != ETIMEDOUT)
+        must(rc);
+    return rc == 0;
+}
