@@ -2,7 +2,7 @@
 #ifndef P2PDI_LAB_PLAN_H
 #define P2PDI_LAB_PLAN_H
 
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 #define PLAN_ANYONE SIZE_MAX      /* all holders at once */
 #define PLAN_ALL_BUT_OWN SIZE_MAX /* all groups but the peer's own */

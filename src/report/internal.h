@@ -3,7 +3,7 @@
 #define P2PDI_REPORT_INTERNAL_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 /* A value to print, returned whole: printf("%s", seconds_text(us, 6).s). */
 struct value_text {

@@ -5,7 +5,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -9,10 +9,10 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/index/rfc_index.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/serve/serve.h"
-#include "p2pdi/stats/snapshot.h"
 #include "p2pdi/view/view.h"
 
 #include <stdatomic.h>

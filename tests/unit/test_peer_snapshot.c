@@ -6,7 +6,7 @@
 #include "peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>

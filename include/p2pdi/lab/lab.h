@@ -6,7 +6,7 @@
 #define P2PDI_LAB_LAB_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 struct lab_config {
     unsigned tasks;   /* EXPERIMENT_BITs */

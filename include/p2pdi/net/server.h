@@ -24,7 +24,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
-#include "p2pdi/stats/counters.h"
+#include "p2pdi/common/stats/counters.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 #define P2PDI_REPORT_REPORT_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 /* ---- text ------------------------------------------------------------------------------------ */
 

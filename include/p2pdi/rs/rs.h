@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
-#include "p2pdi/stats/counters.h"
+#include "p2pdi/common/stats/counters.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,10 +6,10 @@
 #define P2PDI_SERVICE_SERVICE_H
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/stats/counters.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/service/list_cache.h"
 #include "p2pdi/service/waiters.h"
-#include "p2pdi/stats/counters.h"
 #include "p2pdi/wire/message.h"
 
 struct service;

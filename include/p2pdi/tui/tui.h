@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/rfc/rfc_set.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 #include <stdbool.h>
 #include <stddef.h>

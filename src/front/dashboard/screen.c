@@ -13,8 +13,8 @@
 #include "reading.h"
 #include "screen_commands.h"
 
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/stats/snapshot.h"
 #include "p2pdi/tui/tui.h"
 #include "p2pdi/view/view.h"
 

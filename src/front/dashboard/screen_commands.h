@@ -8,8 +8,8 @@
 
 #include "p2pdi/front/console/events.h"
 
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/stats/snapshot.h"
 
 struct screen_commands;
 

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/typed.h"
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 #include <ctype.h>
 #include <pwd.h>

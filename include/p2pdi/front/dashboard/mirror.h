@@ -7,7 +7,7 @@
 #define P2PDI_DASHBOARD_MIRROR_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 #include <stdint.h>
 

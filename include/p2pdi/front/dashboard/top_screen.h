@@ -8,7 +8,7 @@
 #include "p2pdi/front/console/events.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/tui/tui.h"
 
 #include <stdbool.h>

@@ -5,8 +5,8 @@
 #ifndef P2PDI_WIDGET_COLUMN_H
 #define P2PDI_WIDGET_COLUMN_H
 
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/front/widget/cells.h"
-#include "p2pdi/stats/snapshot.h"
 
 #define CELL_SIZE 512        /* the text of a cell */
 #define ROW_TEXT_SIZE 1024   /* what search and filter look at */

@@ -2,8 +2,8 @@
 #ifndef P2PDI_WIDGET_PLOT_H
 #define P2PDI_WIDGET_PLOT_H
 
+#include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/front/widget/cells.h"
-#include "p2pdi/stats/snapshot.h"
 
 #define PLOT_LABEL_SIZE 96
 struct plot_curve {

@@ -8,9 +8,9 @@
 #include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/stats/counters.h"
 #include "p2pdi/peer/env/event.h"
 #include "p2pdi/peer/env/stop.h"
-#include "p2pdi/stats/counters.h"
 
 #include <stdatomic.h>
 

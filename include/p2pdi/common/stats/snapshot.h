@@ -9,8 +9,8 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
-#include "p2pdi/stats/experiment.h"
-#include "p2pdi/stats/rows.h"
+#include "p2pdi/common/stats/experiment.h"
+#include "p2pdi/common/stats/rows.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* The types of the rows, and the board that snapshots copy. The writer serialises. */
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>

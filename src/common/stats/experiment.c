@@ -1,5 +1,5 @@
 /* Names of the experiment's tasks, and freeing a result. Pure. */
-#include "p2pdi/stats/experiment.h"
+#include "p2pdi/common/stats/experiment.h"
 
 #include <stdlib.h>
 

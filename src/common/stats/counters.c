@@ -1,5 +1,5 @@
 /* The counters as Prometheus text (exposition format 0.0.4). Any thread. */
-#include "p2pdi/stats/counters.h"
+#include "p2pdi/common/stats/counters.h"
 
 #include <stdatomic.h>
 

@@ -1,10 +1,10 @@
 /* The counters and their Prometheus text. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/stats/counters.h"
+#include "p2pdi/common/stats/counters.h"
 
 static void bump(void *arg)
 {

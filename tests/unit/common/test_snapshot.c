@@ -1,6 +1,6 @@
 /* Snapshots that share chunks of rows with a writer. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/stats/snapshot.h"
+#include "p2pdi/common/stats/snapshot.h"
 
 static void fill(struct rows *r, uint32_t count)
 {

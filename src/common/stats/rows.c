@@ -1,5 +1,5 @@
 /* Shared texts, and rows in chunks. */
-#include "p2pdi/stats/rows.h"
+#include "p2pdi/common/stats/rows.h"
 
 #include "p2pdi/common/base/array.h"
 
