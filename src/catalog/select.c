@@ -3,7 +3,7 @@
 
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "p2pdi/client/lookup.h"
 #include "p2pdi/client/originals.h"
 #include "p2pdi/common/base/sha256.h"
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
 #include <stdlib.h>

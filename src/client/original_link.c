@@ -5,7 +5,7 @@
 #include "p2pdi/client/client.h"
 #include "p2pdi/client/originals.h"
 #include "p2pdi/client/sink.h"
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <string.h>
 #include <time.h>

@@ -6,10 +6,10 @@
 
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/wire/rows.h"
 
 #include <malloc.h>
 #include <stdlib.h>

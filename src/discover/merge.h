@@ -2,8 +2,8 @@
 #ifndef P2PDI_DISCOVER_MERGE_H
 #define P2PDI_DISCOVER_MERGE_H
 
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/discover/query.h"
-#include "p2pdi/wire/rows.h"
 
 /*
  * Merges the table in an answer 200. own: all rows are the sender's own documents (Scope: own).

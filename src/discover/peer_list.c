@@ -8,10 +8,10 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/wire/line.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"
-#include "p2pdi/wire/line.h"
 
 #include <stdlib.h>
 #include <string.h>

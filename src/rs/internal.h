@@ -19,14 +19,14 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/index/peer_index.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/rs/records/records.h"
 #include "p2pdi/rs/rs.h"
 #include "p2pdi/service/list_cache.h"
 #include "p2pdi/service/service.h"
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
 
 /* ---- probes.c --------------------------------------------------------------------------------- */
 

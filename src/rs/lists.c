@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <stdlib.h>
 #include <string.h>

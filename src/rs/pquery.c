@@ -5,7 +5,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <string.h>
 

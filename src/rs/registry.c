@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <inttypes.h>
 #include <stdio.h>

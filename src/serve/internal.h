@@ -15,6 +15,7 @@
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/wire/message.h"
 #include "p2pdi/net/server.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/slots.h"
@@ -23,7 +24,6 @@
 #include "p2pdi/service/service.h"
 #include "p2pdi/store/compressed.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/wire/message.h"
 
 /* See serve_look_at_clients. */
 struct serve_clients {

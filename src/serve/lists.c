@@ -6,8 +6,8 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/wire/line.h"
 #include "p2pdi/store/library.h"
-#include "p2pdi/wire/line.h"
 
 #include <ctype.h>
 #include <stdio.h>

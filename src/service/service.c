@@ -2,7 +2,7 @@
 #include "p2pdi/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #define LISTS_HELD_MAX ((uint64_t)64 << 20)
 

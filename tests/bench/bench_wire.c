@@ -1,7 +1,7 @@
 /* How long framing and parsing of a request takes, and writing an index row. One thread, no I/O. */
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "p2pdi/front/batch/batch.h"
 
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdlib.h>
 

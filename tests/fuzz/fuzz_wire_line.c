@@ -2,7 +2,7 @@
  * The one-line form: requests, and pickles. What is believed keeps its bounds, and a request that is
  * written out again is the same. A pickle tells no more values than it has bytes.
  */
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * Requests as bytes. Whatever the pieces are that they come in, the verdict is the same; a request that
  * is understood says the same after it has been written out again.
  */
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * Answers as bytes, as a client meets them: the verdict does not depend on the pieces, and what is
  * believed keeps the bounds that callers build on.
  */
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * Bodies of peer rows and index rows. What is believed keeps its bounds, and, written out again, is
  * believed again and is then the same byte for byte.
  */
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include "world_impl.h"
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <inttypes.h>
 #include <stdio.h>

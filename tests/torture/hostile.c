@@ -2,7 +2,7 @@
 #include "hostile.h"
 
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>

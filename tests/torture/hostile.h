@@ -3,7 +3,7 @@
 #define P2PDI_TESTS_TORTURE_HOSTILE_H
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdbool.h>
 #include <stddef.h>

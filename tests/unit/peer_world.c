@@ -6,9 +6,9 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/net/stream.h"
 #include "p2pdi/service/service.h"
-#include "p2pdi/wire/rows.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

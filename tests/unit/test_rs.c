@@ -7,7 +7,7 @@
 #include "canned.h"
 #include "peer_world.h"
 
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <ftw.h>
 #include <stdio.h>

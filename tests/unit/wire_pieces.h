@@ -5,7 +5,7 @@
 #ifndef WIRE_PIECES_H
 #define WIRE_PIECES_H
 
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #define P2PDI_CLIENT_LOOKUP_H
 
 #include "p2pdi/client/client.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/rows.h"
 
 /* Its index is quicker for more documents. */
 #define LOOKUP_MAX 256

@@ -14,9 +14,9 @@
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/catalog/select.h"
 #include "p2pdi/client/client.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/sched.h"
-#include "p2pdi/wire/rows.h"
 
 #include <stdbool.h>
 #include <stddef.h>

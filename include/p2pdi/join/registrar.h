@@ -6,9 +6,9 @@
 #define P2PDI_JOIN_REGISTRAR_H
 
 #include "p2pdi/client/client.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
 
 #include <stdbool.h>
 #include <stdint.h>

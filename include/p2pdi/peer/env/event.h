@@ -4,8 +4,8 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/sched/sched.h"
-#include "p2pdi/wire/rows.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* Writes the one-line form (docs/ORIGINAL.md). Pure, any thread. */
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <string.h>
 #include <time.h>

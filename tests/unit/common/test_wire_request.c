@@ -1,10 +1,10 @@
 /* Parsing requests: what they say, and why others are refused. Formatting is the reverse. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 
+#include "../wire_pieces.h"
 #include "p2pdi/common/base/random.h"
-#include "wire_pieces.h"
 
 #define F "P2P-DI/1.0\r\n"
 #define H "HTTP/1.1\r\nHost: a\r\n"

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
 #include <stdlib.h>

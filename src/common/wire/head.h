@@ -5,7 +5,7 @@
 #ifndef P2PDI_WIRE_HEAD_H
 #define P2PDI_WIRE_HEAD_H
 
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 /* Every field that we understand: X(enumerator, name on the wire). */
 #define HEAD_FIELD_MAP(X)                                                                          \

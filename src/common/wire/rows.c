@@ -1,5 +1,5 @@
 /* The two tables that travel as bodies (PROTOCOL.md, "Rows"). Pure, any thread. */
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include "p2pdi/common/base/json.h"
 

@@ -1,7 +1,7 @@
 /* Writes heads: requests, answers field by field, whole error answers (PROTOCOL.md). Pure. */
 #include "head.h"
 
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <assert.h>
 #include <string.h>

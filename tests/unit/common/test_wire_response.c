@@ -1,9 +1,9 @@
 /* Parsing answers, and refusing wrong ones. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 
-#include "wire_pieces.h"
+#include "../wire_pieces.h"
 
 #define HEX "0123456789abcdef0123456789abcdef0123456789abcdef0123456789ABCDEF"
 #define LOW "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

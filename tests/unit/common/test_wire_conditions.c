@@ -1,7 +1,7 @@
 /* Which conditions of a request hold, and for which answer. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdio.h>
 #include <string.h>

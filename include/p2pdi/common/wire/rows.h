@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #define WIRE_TITLE_SIZE 256
 #define WIRE_NAME_SIZE 64

@@ -1,5 +1,5 @@
 /* Questions for a registration server nearby, and the answers to them. */
-#include "p2pdi/wire/find.h"
+#include "p2pdi/common/wire/find.h"
 
 #include <inttypes.h>
 #include <stdio.h>

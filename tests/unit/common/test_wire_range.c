@@ -1,9 +1,9 @@
 /* Ranges of bodies. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #define MAX UINT64_MAX
 

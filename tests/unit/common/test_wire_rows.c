@@ -1,13 +1,13 @@
 /* Formatting and parsing peer rows and index rows, and the line that a refusal names. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 
 /* as an RS of version 0.1 writes it */
 #define PH "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"

@@ -1,7 +1,7 @@
 /* The one-line form of the original's programs: requests, answers, and pickles as Python writes them. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/wire/line.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
 #include <string.h>

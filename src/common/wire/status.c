@@ -1,5 +1,5 @@
 /* Names of methods and statuses, and faults. Pure, any thread. */
-#include "p2pdi/wire/message.h"
+#include "p2pdi/common/wire/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
 #ifndef P2PDI_WIRE_LINE_H
 #define P2PDI_WIRE_LINE_H
 
-#include "p2pdi/wire/message.h"
-#include "p2pdi/wire/rows.h"
+#include "p2pdi/common/wire/message.h"
+#include "p2pdi/common/wire/rows.h"
 
 #define WIRE_LINE_PEERS_MAX 4096   /* bytes of a pickled list of peers: its reader takes no more */
 #define WIRE_LINE_INDEX_MAX 409600 /* the same for an index */
