@@ -14,11 +14,11 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/join/firewall.h"
-#include "p2pdi/net/stream.h"
-#include "p2pdi/net/surroundings.h"
 #include "p2pdi/store/library.h"
 
 #include <errno.h>

@@ -6,8 +6,8 @@
 #include "setup.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/group.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/net/group.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rs/finder.h"
 #include "p2pdi/rs/rs.h"

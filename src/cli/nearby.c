@@ -6,7 +6,7 @@
 
 #include "p2pdi/client/find.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>

@@ -5,8 +5,8 @@
 
 #include "p2pdi/client/find.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/join/rs_client.h"
-#include "p2pdi/net/stream.h"
 
 #include <errno.h>
 #include <stdio.h>

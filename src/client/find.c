@@ -3,9 +3,9 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/find.h"
-#include "p2pdi/net/group.h"
-#include "p2pdi/net/stream.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -8,9 +8,9 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
-#include "p2pdi/net/stream.h"
 
 #include "polls.h"
 #include "rounds.h"

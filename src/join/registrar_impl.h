@@ -13,9 +13,9 @@
 #include "p2pdi/client/client.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/index/changes.h"
 #include "p2pdi/join/registrar.h"
-#include "p2pdi/net/surroundings.h"
 
 struct rows {
     struct wire_peer_row *list;

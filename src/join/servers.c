@@ -1,7 +1,7 @@
 /* See servers.h. The thread that starts the peer. */
 #include "servers.h"
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <stdio.h>
 #include <string.h>

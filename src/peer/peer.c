@@ -3,8 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/net/stream.h"
 #include "p2pdi/store/library.h"
 
 #include <stdio.h>

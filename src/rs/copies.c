@@ -10,8 +10,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/net/alive.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/alive.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -4,10 +4,10 @@
 #include "p2pdi/common/base/bucket.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/wire/find.h"
-#include "p2pdi/net/group.h"
-#include "p2pdi/net/stream.h"
-#include "p2pdi/net/surroundings.h"
 
 #include <stdlib.h>
 

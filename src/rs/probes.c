@@ -4,7 +4,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <stdlib.h>
 

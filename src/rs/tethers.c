@@ -5,7 +5,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/net/tether.h"
+#include "p2pdi/common/net/tether.h"
 
 #include <stdlib.h>
 

@@ -8,14 +8,14 @@
  * suspend the kernel's own timers, such as those of TCP, stand still as well, and the network card
  * may take seconds to come back. And the program is told of the wake-up by a call. A real system
  * cancels a timer (TFD_TIMER_CANCEL_ON_SET) and sends netlink messages, for which
- * src/net/surroundings.c waits: tests/unit/test_surroundings.c tests that.
+ * src/common/net/surroundings.c waits: tests/unit/common/test_surroundings.c tests that.
  */
 #include "../../src/rs/internal.h"
 #include "world_impl.h"
 
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/join/firewall.h"
-#include "p2pdi/net/surroundings.h"
 #include "p2pdi/peer/peer.h"
 
 #include <pthread.h>

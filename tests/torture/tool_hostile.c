@@ -10,8 +10,8 @@
 #include "hostile.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/net/stream.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

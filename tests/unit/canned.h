@@ -3,8 +3,8 @@
 #define TESTS_UNIT_CANNED_H
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/server.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/net/server.h"
 
 #define CANNED_ANSWERS 4
 

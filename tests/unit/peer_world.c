@@ -6,8 +6,8 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/net/stream.h"
 #include "p2pdi/service/service.h"
 
 #include <setjmp.h>

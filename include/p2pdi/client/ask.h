@@ -8,8 +8,8 @@
 #include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/net/stream.h"
 
 #include <stdbool.h>
 #include <stdint.h>

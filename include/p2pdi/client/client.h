@@ -6,8 +6,8 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/net/stream.h"
 
 #include <stdbool.h>
 #include <stdint.h>

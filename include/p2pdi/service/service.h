@@ -6,9 +6,9 @@
 #define P2PDI_SERVICE_SERVICE_H
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/server.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/net/server.h"
 #include "p2pdi/service/list_cache.h"
 #include "p2pdi/service/waiters.h"
 

@@ -6,8 +6,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/version.h"
+#include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/mirror.h"
-#include "p2pdi/net/local.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,8 +5,8 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/mirror.h"
-#include "p2pdi/net/local.h"
 
 #include <dirent.h>
 #include <errno.h>

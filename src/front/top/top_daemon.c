@@ -9,8 +9,8 @@
 #include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/mirror.h"
-#include "p2pdi/net/local.h"
 
 #include <errno.h>
 #include <poll.h>

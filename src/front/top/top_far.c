@@ -10,7 +10,7 @@
 
 #include "p2pdi/client/ask.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The signal that ends a peer. Any thread. */
 #include "p2pdi/peer/env/stop.h"
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 enum di_err stop_init(struct stop *s)
 {

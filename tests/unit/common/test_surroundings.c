@@ -3,10 +3,10 @@
  * kernel's timer. Routes: tests/integration/test_two_machines.sh.
  */
 /* ld: -Wl,--wrap=timerfd_create,--wrap=timerfd_settime */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/net/surroundings.h"
+#include "p2pdi/common/net/surroundings.h"
 
 #include <stdatomic.h>
 #include <sys/eventfd.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_NET_WAKER_H
 #define P2PDI_NET_WAKER_H
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 /* To be polled: readable once woken. */
 int net_waker_fd(const struct net_waker *w);

@@ -1,5 +1,5 @@
 /* See local.h. The calling thread. */
-#include "p2pdi/net/local.h"
+#include "p2pdi/common/net/local.h"
 
 #include "connect.h"
 

@@ -2,7 +2,7 @@
 #ifndef P2PDI_NET_LIMIT_H
 #define P2PDI_NET_LIMIT_H
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 /*
  * Counts n received bytes. Returns when the next may be received. *joined belongs to the stream;

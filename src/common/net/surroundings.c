@@ -3,7 +3,7 @@
  * addresses, too. Addresses themselves are also told of when a router only prolongs them, every few
  * minutes.
  */
-#include "p2pdi/net/surroundings.h"
+#include "p2pdi/common/net/surroundings.h"
 
 #include "connect.h"
 #include "sockaddr.h"

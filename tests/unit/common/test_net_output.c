@@ -2,8 +2,8 @@
  * What a connection has to send: its order, partial sends at every byte, and giving back what was
  * borrowed.
  */
-#include "../../src/net/output.h"
-#include "../support/test.h"
+#include "../../../src/common/net/output.h"
+#include "../../support/test.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Client connections: deadlines, wakers, ends and their errors. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

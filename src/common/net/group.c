@@ -1,11 +1,11 @@
 /* A socket for IPv4 and one for IPv6, and the links that they use. */
-#include "p2pdi/net/group.h"
+#include "p2pdi/common/net/group.h"
 
 #include "connect.h"
 #include "sockaddr.h"
 #include "waker.h"
 
-#include "p2pdi/net/surroundings.h"
+#include "p2pdi/common/net/surroundings.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

@@ -3,7 +3,7 @@
 #define P2PDI_NET_CONNECT_H
 
 #include "p2pdi/common/base/addr.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <poll.h>
 

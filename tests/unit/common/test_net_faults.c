@@ -2,8 +2,8 @@
  * Each allocation and each system call of a server fails once: the first, the second and so on. The
  * connection concerned may break; the server must go on.
  */
-#include "../support/line_service.h"
-#include "../support/test.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 

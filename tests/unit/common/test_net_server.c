@@ -1,9 +1,9 @@
 /* The server's behaviour as a client sees it: framing, answers, parked requests, closing. */
-#include "../support/line_service.h"
-#include "../support/test.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/net/tether.h"
+#include "p2pdi/common/net/tether.h"
 
 #include <stdio.h>
 #include <stdlib.h>

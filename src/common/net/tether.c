@@ -1,5 +1,5 @@
 /* Connections that outlast their server's interest. Any thread. */
-#include "p2pdi/net/tether.h"
+#include "p2pdi/common/net/tether.h"
 
 #include "server_impl.h"
 

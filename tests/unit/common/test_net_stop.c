@@ -2,8 +2,8 @@
  * How the server stops: it finishes what is under way, within the time it was given; also under
  * load.
  */
-#include "../support/line_service.h"
-#include "../support/test.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 

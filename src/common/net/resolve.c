@@ -1,7 +1,7 @@
 /* Turns names into addresses. */
 #include "sockaddr.h"
 
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <errno.h>
 #include <netdb.h>

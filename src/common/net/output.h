@@ -3,7 +3,7 @@
 #define P2PDI_NET_OUTPUT_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/net/server.h"
+#include "p2pdi/common/net/server.h"
 
 /* len bytes at bytes or, if that is NULL, those that read brings from offset on. */
 struct net_piece {

@@ -1,6 +1,6 @@
 /* What the server does with clients that are slow, too many, or gone: deadlines, workers, caps. */
-#include "../support/line_service.h"
-#include "../support/test.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 

@@ -21,7 +21,7 @@
 #include "p2pdi/common/base/bucket.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/net/server.h"
+#include "p2pdi/common/net/server.h"
 
 #include <stdatomic.h>
 

@@ -2,11 +2,11 @@
  * Limits of what a server sends and of what streams receive, over real sockets. What is asserted
  * holds on a machine of any load: never faster than the limit. How much slower is only told.
  */
-#include "../support/line_service.h"
-#include "../support/test.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/net/stream.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <poll.h>
 #include <signal.h>
