@@ -13,8 +13,8 @@
 #include "p2pdi/client/client.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/index/changes.h"
 #include "p2pdi/common/net/surroundings.h"
-#include "p2pdi/index/changes.h"
 #include "p2pdi/join/registrar.h"
 
 struct rows {

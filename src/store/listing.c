@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 
 #include <dirent.h>
 #include <errno.h>

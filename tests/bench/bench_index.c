@@ -3,8 +3,8 @@
  * ten holders of 9,823 documents, the scheduler with 10,000 documents of five holders.
  */
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/index/peer_index.h"
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/peer_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/sched/sched.h"
 
 #include <malloc.h>

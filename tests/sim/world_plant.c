@@ -5,8 +5,8 @@
  */
 #include "world_impl.h"
 
+#include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/index/peer_index.h"
 
 #include "../../src/store/part.h"
 #include "p2pdi/catalog/catalog.h"

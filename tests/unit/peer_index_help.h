@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "p2pdi/index/peer_index.h"
+#include "p2pdi/common/index/peer_index.h"
 
 #define S INT64_C(1000000)
 #define WALL INT64_C(1790000000)

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 
 #define S INT64_C(1000000)
 

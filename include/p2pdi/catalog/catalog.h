@@ -5,7 +5,7 @@
 #ifndef P2PDI_CATALOG_CATALOG_H
 #define P2PDI_CATALOG_CATALOG_H
 
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/sched.h"
 

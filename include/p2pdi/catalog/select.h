@@ -2,8 +2,8 @@
 #ifndef P2PDI_CATALOG_SELECT_H
 #define P2PDI_CATALOG_SELECT_H
 
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/rfc/rfc_set.h"
-#include "p2pdi/index/rfc_index.h"
 
 struct catalog;
 

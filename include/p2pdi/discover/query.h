@@ -7,7 +7,7 @@
 
 #include "p2pdi/client/client.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>

@@ -12,12 +12,12 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
-#include "p2pdi/index/rfc_index.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/sched.h"
 

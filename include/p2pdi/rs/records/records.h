@@ -5,7 +5,7 @@
 #ifndef P2PDI_RECORDS_RECORDS_H
 #define P2PDI_RECORDS_RECORDS_H
 
-#include "p2pdi/index/peer_index.h"
+#include "p2pdi/common/index/peer_index.h"
 
 /* A record and the times when it registered. The store keeps its expiry as wall-clock time. */
 struct stored_record {

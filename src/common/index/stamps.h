@@ -1,10 +1,10 @@
 /*
  * How often a peer registered, a day at a time, within the last 30 days. All zero at first. Pure.
  */
-#ifndef P2PDI_SRC_INDEX_STAMPS_H
-#define P2PDI_SRC_INDEX_STAMPS_H
+#ifndef P2PDI_INDEX_STAMPS_H
+#define P2PDI_INDEX_STAMPS_H
 
-#include "p2pdi/index/peer_index.h"
+#include "p2pdi/common/index/peer_index.h"
 
 #define STAMPS_DAYS 30
 

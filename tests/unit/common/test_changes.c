@@ -1,10 +1,10 @@
 /* What a delta tells, which versions are known, what is forgotten. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/index/changes.h"
+#include "p2pdi/common/index/changes.h"
 
 #define ENTRIES 40
 

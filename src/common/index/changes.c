@@ -1,5 +1,5 @@
 /* The list of changes. Pure, under its owner's lock. */
-#include "p2pdi/index/changes.h"
+#include "p2pdi/common/index/changes.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -9,10 +9,10 @@
  * Lists through the entries: those of a document, of a holder, on the wheel; the withdrawn ones.
  * Documents, editions and holders live as long as an entry refers to them. Pure.
  */
-#ifndef P2PDI_SRC_INDEX_RFC_TABLE_H
-#define P2PDI_SRC_INDEX_RFC_TABLE_H
+#ifndef P2PDI_INDEX_RFC_TABLE_H
+#define P2PDI_INDEX_RFC_TABLE_H
 
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 
 #include "expiry.h"
 #include "table.h"

@@ -1,10 +1,10 @@
 /* Random lives of peers against a naive model, with restarts of the RS and clients that follow by deltas. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=free */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_index_help.h"
+#include "../peer_index_help.h"
 
-#include "leaks.h"
+#include "../leaks.h"
 
 #include "p2pdi/common/base/random.h"
 

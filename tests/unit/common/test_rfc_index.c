@@ -3,13 +3,13 @@
  * model test.
  */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "rfc_index_help.h"
+#include "../rfc_index_help.h"
 
-#include "../support/failing_alloc.h"
+#include "../../support/failing_alloc.h"
 
-#include "../../src/index/rfc_table.h"
+#include "../../../src/common/index/rfc_table.h"
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 

@@ -1,10 +1,10 @@
 /* The registry: names, ids, restoring, a full table, deltas, samples, lack of memory. Lives are in the model test. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_index_help.h"
+#include "../peer_index_help.h"
 
-#include "../support/failing_alloc.h"
+#include "../../support/failing_alloc.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 /* Random histories of the RFC index against a naive model, and clients that follow by deltas. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=free */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "rfc_index_help.h"
+#include "../rfc_index_help.h"
 
-#include "leaks.h"
+#include "../leaks.h"
 
 #include "p2pdi/common/base/random.h"
 

@@ -13,7 +13,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
-#include "p2pdi/index/changes.h"
+#include "p2pdi/common/index/changes.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,11 +1,11 @@
 /* The ageing wheel against a list of times. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
 #include "p2pdi/common/base/random.h"
 
-#include "../../src/index/expiry.h"
+#include "../../../src/common/index/expiry.h"
 
 #define NODES 50
 #define S INT64_C(1000000)

@@ -2,8 +2,8 @@
  * A set of items that are found by a key within them: open addressing with linear probing, 8 bytes
  * a slot. uthash spends 56 bytes an item, twice for each of a million registered peers. Pure.
  */
-#ifndef P2PDI_SRC_INDEX_TABLE_H
-#define P2PDI_SRC_INDEX_TABLE_H
+#ifndef P2PDI_INDEX_TABLE_H
+#define P2PDI_INDEX_TABLE_H
 
 #include "p2pdi/common/base/err.h"
 

@@ -1,9 +1,9 @@
 /* Counting registrations of the last 30 days. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/random.h"
 
-#include "../../src/index/stamps.h"
+#include "../../../src/common/index/stamps.h"
 
 #define DAY INT64_C(86400)
 #define WALL (INT64_C(20000) * DAY)

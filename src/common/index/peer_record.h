@@ -2,10 +2,10 @@
  * What the registry consists of, for peer_index.c (what peers ask for) and peer_index_look.c
  * (reading). There may be a million records of 136 bytes each, beside strings, tables and arrays.
  */
-#ifndef P2PDI_SRC_INDEX_PEER_RECORD_H
-#define P2PDI_SRC_INDEX_PEER_RECORD_H
+#ifndef P2PDI_INDEX_PEER_RECORD_H
+#define P2PDI_INDEX_PEER_RECORD_H
 
-#include "p2pdi/index/peer_index.h"
+#include "p2pdi/common/index/peer_index.h"
 
 #include "expiry.h"
 #include "stamps.h"

@@ -1,5 +1,5 @@
 /* A peer's RFC index: merging, ageing, changes. Pure, under the peer's lock. */
-#include "p2pdi/index/rfc_index.h"
+#include "p2pdi/common/index/rfc_index.h"
 
 #include "expiry.h"
 #include "rfc_table.h"
