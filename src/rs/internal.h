@@ -21,12 +21,12 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/net/server.h"
+#include "p2pdi/common/service/list_cache.h"
+#include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/rs/records/records.h"
 #include "p2pdi/rs/rs.h"
-#include "p2pdi/service/list_cache.h"
-#include "p2pdi/service/service.h"
 
 /* ---- probes.c --------------------------------------------------------------------------------- */
 

@@ -4,7 +4,7 @@
 #include "../support/send_copy.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,8 +7,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/service/service.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include <stdatomic.h>
 

@@ -3,7 +3,7 @@
 #define P2PDI_CLIENT_SINK_H
 
 #include "p2pdi/common/base/addr.h"
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* The server's start and end, and what net asks of it. Listener and worker threads. */
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/wire/line.h"

@@ -7,10 +7,10 @@
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/server.h"
+#include "p2pdi/common/service/list_cache.h"
+#include "p2pdi/common/service/waiters.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/service/list_cache.h"
-#include "p2pdi/service/waiters.h"
 
 struct service;
 

@@ -3,7 +3,7 @@
  * while another one makes it. Of long texts only one is compressed at a time, so that this never
  * keeps all workers busy.
  */
-#include "p2pdi/service/page.h"
+#include "p2pdi/common/service/page.h"
 
 #include "p2pdi/common/base/thread.h"
 

@@ -1,5 +1,5 @@
 /* Sends answers and traces them. Worker threads; what is parked is answered by any thread. */
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
 

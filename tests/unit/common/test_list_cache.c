@@ -1,11 +1,11 @@
 /* Lists that many clients ask for: written once, shared, never too many at a time. */
 /* ld: -Wl,--wrap=clock_mono_us,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=coding_encode */
-#include "../support/failing_alloc.h"
-#include "../support/test.h"
+#include "../../support/failing_alloc.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/service/list_cache.h"
+#include "p2pdi/common/service/list_cache.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Whole lists and deltas of each kind have a shelf of their own, so that a short delta does not
  * wait until a long list is written.
  */
-#include "p2pdi/service/list_cache.h"
+#include "p2pdi/common/service/list_cache.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"

@@ -1,7 +1,7 @@
 /* Long polls that wait for news, and cookies that nobody may see. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/service/service.h"
+#include "p2pdi/common/service/service.h"
 
 #include <stdlib.h>
 #include <string.h>

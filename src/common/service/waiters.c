@@ -2,7 +2,7 @@
  * Long polls: which parked connections wait for news, and until when. Workers add; only the
  * listener thread visits and drops.
  */
-#include "p2pdi/service/waiters.h"
+#include "p2pdi/common/service/waiters.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/thread.h"
