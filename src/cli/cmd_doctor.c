@@ -9,11 +9,11 @@
 #include "p2pdi/front/console/signals.h"
 #include "setup.h"
 
-#include "p2pdi/client/ask.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"

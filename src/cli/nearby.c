@@ -4,8 +4,8 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 
-#include "p2pdi/client/find.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 

@@ -2,10 +2,10 @@
  * Asks neighbours for single documents, so that these do not wait for a whole index: that of 10,000
  * documents takes minutes on a slow line. Any thread.
  */
-#include "p2pdi/client/lookup.h"
+#include "p2pdi/common/client/lookup.h"
 
-#include "p2pdi/client/at_once.h"
-#include "p2pdi/client/originals.h"
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/originals.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 

@@ -4,10 +4,10 @@
  */
 #include "neighbours_impl.h"
 
-#include "p2pdi/client/originals.h"
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/join/registrar.h"

@@ -2,8 +2,8 @@
 #include "p2pdi/discover/query.h"
 
 #include "p2pdi/catalog/catalog.h"
-#include "p2pdi/client/at_once.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/at_once.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
 

@@ -21,10 +21,10 @@
 #define P2PDI_DOWNLOAD_POOLS_H
 
 #include "p2pdi/catalog/catalog.h"
-#include "p2pdi/client/spares.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/spares.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
 

@@ -6,8 +6,8 @@
 
 #include "servers.h"
 
-#include "p2pdi/client/find.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/find.h"
 
 #include <stdlib.h>
 #include <string.h>

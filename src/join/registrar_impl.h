@@ -10,9 +10,9 @@
 #ifndef P2PDI_JOIN_REGISTRAR_IMPL_H
 #define P2PDI_JOIN_REGISTRAR_IMPL_H
 
-#include "p2pdi/client/client.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/changes.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/join/registrar.h"

@@ -7,13 +7,13 @@
 #include "lookup.h"
 #include "servers.h"
 
-#include "p2pdi/client/find.h"
-#include "p2pdi/client/originals.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/version.h"
+#include "p2pdi/common/client/find.h"
+#include "p2pdi/common/client/originals.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
  */
 #include "parts.h"
 
-#include "p2pdi/client/client.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/store/library.h"
 
 #include <stdio.h>

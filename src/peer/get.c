@@ -5,11 +5,11 @@
  */
 #include "parts.h"
 
-#include "p2pdi/client/client.h"
-#include "p2pdi/client/lookup.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/lookup.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

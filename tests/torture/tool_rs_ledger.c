@@ -10,12 +10,12 @@
  *   all PORT    compares everything
  * Exits 1 with a line on standard error when the server forgot something, or refused.
  */
-#include "p2pdi/client/client.h"
-#include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/sink.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

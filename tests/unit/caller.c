@@ -3,8 +3,8 @@
 
 #include "caller.h"
 
-#include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/client/sink.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_CALLER_H
 #define TESTS_UNIT_CALLER_H
 
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 
 struct caller {
     struct client *client;

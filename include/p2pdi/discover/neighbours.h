@@ -13,7 +13,7 @@
 
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/catalog/select.h"
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/sched.h"

@@ -5,8 +5,8 @@
 #ifndef P2PDI_DISCOVER_QUERY_H
 #define P2PDI_DISCOVER_QUERY_H
 
-#include "p2pdi/client/client.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/peer/env/env.h"
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_JOIN_REGISTRAR_H
 #define P2PDI_JOIN_REGISTRAR_H
 
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/env/env.h"

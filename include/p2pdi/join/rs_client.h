@@ -5,7 +5,7 @@
 #ifndef P2PDI_JOIN_RS_CLIENT_H
 #define P2PDI_JOIN_RS_CLIENT_H
 
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>

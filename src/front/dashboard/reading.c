@@ -2,9 +2,9 @@
 #include "reading.h"
 
 #include "p2pdi/catalog/catalog.h"
-#include "p2pdi/client/ask.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/ask.h"
 #include "p2pdi/store/library.h"
 
 #include <stdio.h>

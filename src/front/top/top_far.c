@@ -8,8 +8,8 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 
-#include "p2pdi/client/ask.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 

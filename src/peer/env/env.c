@@ -1,9 +1,9 @@
 /* What all modules of a peer share, and the events that they report. Any thread. */
 #include "p2pdi/peer/env/env.h"
 
-#include "p2pdi/client/originals.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/client/originals.h"
 
 #include <stdio.h>
 #include <stdlib.h>

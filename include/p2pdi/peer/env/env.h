@@ -5,9 +5,9 @@
 #ifndef P2PDI_ENV_ENV_H
 #define P2PDI_ENV_ENV_H
 
-#include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/peer/env/event.h"
 #include "p2pdi/peer/env/stop.h"

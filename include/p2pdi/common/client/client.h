@@ -2,10 +2,10 @@
 #ifndef P2PDI_CLIENT_CLIENT_H
 #define P2PDI_CLIENT_CLIENT_H
 
-#include "p2pdi/client/pace.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/pace.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/message.h"
 

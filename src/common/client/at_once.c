@@ -1,5 +1,5 @@
 /* The threads "ask N". */
-#include "p2pdi/client/at_once.h"
+#include "p2pdi/common/client/at_once.h"
 
 #include "p2pdi/common/base/thread.h"
 

@@ -1,5 +1,5 @@
 /* Spare connections. Any thread that holds the owner's lock. */
-#include "p2pdi/client/spares.h"
+#include "p2pdi/common/client/spares.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef P2PDI_CLIENT_LOOKUP_H
 #define P2PDI_CLIENT_LOOKUP_H
 
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
 
 /* Its index is quicker for more documents. */

@@ -2,9 +2,9 @@
  * Translates between callers, who know the framed form, and a server that speaks only the one-line
  * form (docs/ORIGINAL.md). The calling thread waits. Each request has a connection of its own.
  */
-#include "p2pdi/client/client.h"
-#include "p2pdi/client/originals.h"
-#include "p2pdi/client/sink.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <string.h>

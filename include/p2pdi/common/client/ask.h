@@ -5,9 +5,9 @@
 #ifndef P2PDI_CLIENT_ASK_H
 #define P2PDI_CLIENT_ASK_H
 
-#include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/rows.h"
 

@@ -1,10 +1,10 @@
 /* Single requests without a running peer. The calling threads. */
-#include "p2pdi/client/ask.h"
+#include "p2pdi/common/client/ask.h"
 
-#include "p2pdi/client/client.h"
-#include "p2pdi/client/lookup.h"
-#include "p2pdi/client/originals.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>

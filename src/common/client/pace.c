@@ -1,5 +1,5 @@
 /* How slowly an answer may come. Any thread. */
-#include "p2pdi/client/pace.h"
+#include "p2pdi/common/client/pace.h"
 
 struct pace pace_begin(int64_t deadline_us)
 {

@@ -1,5 +1,5 @@
 /* Which servers speak only the one-line form, and what is known of their documents. Any thread. */
-#include "p2pdi/client/originals.h"
+#include "p2pdi/common/client/originals.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/thread.h"

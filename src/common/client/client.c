@@ -2,12 +2,12 @@
  * A connection to a peer or the RS, with a buffer for what arrives. Callers read bodies from the buffer itself.
  * Any thread; one at a time for each connection.
  */
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 
-#include "p2pdi/client/originals.h"
-#include "p2pdi/client/sink.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/client/sink.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

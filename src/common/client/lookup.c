@@ -1,5 +1,5 @@
 /* Requests the first bytes of documents: the answers have length and SHA-256. The calling thread. */
-#include "p2pdi/client/lookup.h"
+#include "p2pdi/common/client/lookup.h"
 
 #include <string.h>
 

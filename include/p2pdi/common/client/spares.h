@@ -6,7 +6,7 @@
 #ifndef P2PDI_CLIENT_SPARES_H
 #define P2PDI_CLIENT_SPARES_H
 
-#include "p2pdi/client/client.h"
+#include "p2pdi/common/client/client.h"
 
 #define SPARES_MAX 32
 #define SPARES_IDLE_US (10 * CLOCK_US_PER_S) /* how long one is kept */

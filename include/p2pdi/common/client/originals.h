@@ -6,9 +6,9 @@
 #ifndef P2PDI_CLIENT_ORIGINALS_H
 #define P2PDI_CLIENT_ORIGINALS_H
 
-#include "p2pdi/client/pace.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/client/pace.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>

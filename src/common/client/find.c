@@ -1,5 +1,5 @@
 /* The thread that wants to know a server asks, and waits for the answers. */
-#include "p2pdi/client/find.h"
+#include "p2pdi/common/client/find.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
