@@ -19,7 +19,7 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/join/firewall.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <errno.h>
 #include <fcntl.h>

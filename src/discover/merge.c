@@ -9,7 +9,7 @@
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <malloc.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 
 #include "pools.h"
 
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #define TRANSFERS_KEPT 1024 /* finished ones that the user can look at */
 

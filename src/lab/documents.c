@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <errno.h>
 #include <limits.h>

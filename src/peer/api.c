@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
 #include <stdlib.h>

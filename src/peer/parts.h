@@ -17,10 +17,10 @@
 #include "p2pdi/download/waits.h"
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"
+#include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/serve/serve.h"
-#include "p2pdi/store/compressed.h"
 
 struct peer {
     struct peer_env env;

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -19,11 +19,11 @@
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/message.h"
+#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/sched/slots.h"
 #include "p2pdi/serve/serve.h"
-#include "p2pdi/store/compressed.h"
-#include "p2pdi/store/library.h"
 
 /* See serve_look_at_clients. */
 struct serve_clients {

@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/wire/line.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/discover/neighbours.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <fcntl.h>
 #include <linux/fs.h>

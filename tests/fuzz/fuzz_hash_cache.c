@@ -3,7 +3,7 @@
  * bytes each: two of an offset, how many bytes, their value. Whatever it is, the cache opens, and what is put into it is
  * there afterwards, at the latest once it was made anew.
  */
-#include "../../src/store/hash_cache.h"
+#include "../../src/library/store/hash_cache.h"
 
 #include "p2pdi/common/base/log.h"
 

@@ -2,7 +2,7 @@
  * What the library reads of files from anywhere: names, heads of documents, rfc-index.txt. The
  * first byte says which. Titles are clean and bounded, whatever they came from.
  */
-#include "../../src/store/names.h"
+#include "../../src/library/store/names.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
 

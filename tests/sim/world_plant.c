@@ -8,7 +8,7 @@
 #include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/net/stream.h"
 
-#include "../../src/store/part.h"
+#include "../../src/library/store/part.h"
 #include "p2pdi/catalog/catalog.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"

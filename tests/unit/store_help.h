@@ -3,7 +3,7 @@
 #define TESTS_UNIT_STORE_HELP_H
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <semaphore.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 
 #include "peer_world.h"
 
-#include "../../src/store/names.h"
+#include "../../src/library/store/names.h"
 #include <fcntl.h>
 #include <poll.h>
 

@@ -1,6 +1,6 @@
 /* Which file names are those of documents and parts. */
-#include "../../src/store/names.h"
-#include "../support/test.h"
+#include "../../../src/library/store/names.h"
+#include "../../support/test.h"
 #include <string.h>
 
 struct expected {

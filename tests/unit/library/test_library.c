@@ -1,7 +1,7 @@
 /* The library: which files are listed, and under which titles. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/sha256.h"

@@ -2,7 +2,7 @@
 #ifndef P2PDI_STORE_NAMES_H
 #define P2PDI_STORE_NAMES_H
 
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #define INDEX_FILE_NAME "rfc-index.txt"
 #define NAME_PLAIN_SIZE 24 /* "rfc99999999.html" and NUL */

@@ -4,7 +4,7 @@
  *
  * They are in memory only. On the disk, the publisher's syncfs would have to wait for them.
  */
-#include "p2pdi/store/compressed.h"
+#include "p2pdi/library/store/compressed.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"

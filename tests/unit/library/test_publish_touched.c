@@ -2,9 +2,9 @@
  * Another program changes a published file after it was renamed, and before the library lists it.
  */
 /* ld: -Wl,--wrap=fsync */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Links in the library are followed to RFCs, and to nothing else. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 

@@ -6,7 +6,7 @@
 #include "names.h"
 
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdatomic.h>
 

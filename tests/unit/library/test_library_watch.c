@@ -1,8 +1,8 @@
 /* Files appear, change and disappear while the library is open. */
 /* ld: -Wl,--wrap=fstat,--wrap=fstatat */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/sha256.h"

@@ -1,10 +1,10 @@
 /* The cache of compressed documents. */
 /* ld: -Wl,--wrap=coding_encode */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/store/compressed.h"
+#include "p2pdi/library/store/compressed.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include <fcntl.h>
 #include <stdatomic.h>

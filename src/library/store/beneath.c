@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 /* The hash cache. tests/torture/test_damaged_state.sh has files that are cut off or overwritten. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
-#include "../../src/store/hash_cache.h"
+#include "../../../src/library/store/hash_cache.h"
 
 #include "p2pdi/common/base/log.h"
 #include <fcntl.h>

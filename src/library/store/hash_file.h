@@ -4,7 +4,7 @@
 
 #include "beneath.h"
 
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 struct hashed {
     struct file_id id;

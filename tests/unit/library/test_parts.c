@@ -1,15 +1,15 @@
 /* Unfinished downloads: who owns them, what may be in their place, and when they are deleted. */
 /* ld: -Wl,--wrap=fstatat,--wrap=flock */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/random.h"
 
-#include "../../src/store/beneath.h"
-#include "../../src/store/names.h"
+#include "../../../src/library/store/beneath.h"
+#include "../../../src/library/store/names.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Reading the files of listed documents, while other programs change them. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/sha256.h"

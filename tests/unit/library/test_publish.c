@@ -3,13 +3,13 @@
  * failures leave behind. tests/torture/test_publish_order.sh has the order of the system calls.
  */
 /* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "store_help.h"
+#include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 
-#include "../../src/store/names.h"
+#include "../../../src/library/store/names.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <semaphore.h>

@@ -1,9 +1,9 @@
 /* Disks that lack something: the same calls answer as on vfat, FUSE, NFS, and in old containers. */
 /* ld: -Wl,--wrap=syscall,--wrap=fsync,--wrap=fdatasync,--wrap=syncfs,--wrap=flock,--wrap=fcntl */
 /* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=fstatfs */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "records_help.h"
+#include "../records_help.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
@@ -11,8 +11,8 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/state.h"
 
-#include "../../src/store/beneath.h"
-#include "../../src/store/names.h"
+#include "../../../src/library/store/beneath.h"
+#include "../../../src/library/store/names.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>

@@ -10,7 +10,7 @@
 #define P2PDI_STORE_COMPRESSED_H
 
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/store/library.h"
+#include "p2pdi/library/store/library.h"
 
 #define COMPRESSED_DOCUMENT_MAX ((uint64_t)8 << 20) /* larger documents are sent as they are */
 
