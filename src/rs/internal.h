@@ -5,14 +5,14 @@
  *   pquery.c    PQUERY and its long polls
  *   members.c   REGISTER, LEAVE, KEEP-ALIVE
  *   snapshot.c  what a screen shows
- *   lists.c     the registered peers, as text
+ *   peer_list_text.c     the registered peers, as text
  *   probes.c    finds out whether others can connect to a peer
  *   copies.c    finds out whether two peers have the same cookie
  *   registry.c  the records, in memory and on disk
  *   tethers.c   the connections by which peers notice that the RS has ended
  *
  * Lock order: registry.lock, then those inside store, net and the screen. The cache of lists holds
- * no lock when it calls lists.c.
+ * no lock when it calls peer_list_text.c.
  */
 #ifndef P2PDI_RS_INTERNAL_H
 #define P2PDI_RS_INTERNAL_H
@@ -169,7 +169,7 @@ bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t r
  */
 bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t run);
 
-/* ---- lists.c --------------------------------------------------------------------------------- */
+/* ---- peer_list_text.c --------------------------------------------------------------------------------- */
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
 

@@ -1,11 +1,11 @@
 /* The registration server over real sockets: what the dialogues of PROTOCOL.md do not show. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=clock_wall_s */
-#include "../support/failing_alloc.h"
-#include "../support/test.h"
+#include "../../support/failing_alloc.h"
+#include "../../support/test.h"
 
-#include "caller.h"
-#include "canned.h"
-#include "peer_world.h"
+#include "../caller.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/wire/line.h"
 
