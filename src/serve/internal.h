@@ -22,7 +22,7 @@
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/sched/slots.h"
+#include "p2pdi/peer/sched/slots.h"
 #include "p2pdi/serve/serve.h"
 
 /* See serve_look_at_clients. */

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/index/rfc_index.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <malloc.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #define P2PDI_TESTS_SIM_PIPES_WORLD_H
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/sched/sched.h"
-#include "p2pdi/sched/slots.h"
+#include "p2pdi/peer/sched/sched.h"
+#include "p2pdi/peer/sched/slots.h"
 
 #include "agenda.h"
 #include "pipes.h"

@@ -5,7 +5,7 @@
 
 #include "../support/test.h"
 
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #define HOLDERS 4u
 #define SIZE (UINT64_C(8) << 20)

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #define S INT64_C(1000000)
 #define SIZE 200000u

@@ -9,7 +9,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #define DOCUMENTS 60
 #define ALONE 10 /* documents that may come before there must be a second connection */

@@ -5,7 +5,7 @@
 #include "peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 struct catalog;
 

@@ -16,7 +16,7 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <stdbool.h>
 #include <stddef.h>

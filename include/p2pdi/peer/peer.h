@@ -19,7 +19,7 @@
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,10 +1,10 @@
 /* Which peers are served while many ask, and whom the others are pointed to. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/sched/slots.h"
+#include "p2pdi/peer/sched/slots.h"
 
-#include "../support/failing_alloc.h"
+#include "../../support/failing_alloc.h"
 
 #define S INT64_C(1000000)
 

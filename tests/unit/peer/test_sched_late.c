@@ -1,7 +1,7 @@
 /* A document that takes too long is taken from another holder. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
 static bool is_late(struct sched *s, struct opened o, int64_t now_us)
 {

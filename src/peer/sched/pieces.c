@@ -11,7 +11,7 @@
  * holder can delay its end. At most a piece for each link comes twice. Pure, under the caller's
  * lock.
  */
-#include "help.h"
+#include "pieces.h"
 
 #include <utlist.h>
 

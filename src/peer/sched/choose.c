@@ -3,7 +3,7 @@
  * the document to ask it for: the rarest, and of equally rare ones that which this peer should take
  * before its neighbours. Among equals it draws at random. Pure, under the caller's lock.
  */
-#include "help.h"
+#include "pieces.h"
 #include "trouble.h"
 
 #include <stdlib.h>

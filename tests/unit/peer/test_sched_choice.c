@@ -1,7 +1,7 @@
 /* Which holder, which document, how many at a time. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
 TEST(the_rarest_document_comes_first)
 {

@@ -1,6 +1,6 @@
 /* Connections to holders, and the requests in flight on them. Pure. */
-#ifndef P2PDI_SRC_SCHED_LINK_H
-#define P2PDI_SRC_SCHED_LINK_H
+#ifndef P2PDI_SCHED_LINK_H
+#define P2PDI_SCHED_LINK_H
 
 #include "plan.h"
 

@@ -1,7 +1,7 @@
 /* Pauses after failures, giving holders up, and which of several requests failed. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
 /* A try that fails for that reason: to connect, or after a request. */
 static void fail_once(struct sched *s, struct opened o, enum sched_why why, int64_t now_us)

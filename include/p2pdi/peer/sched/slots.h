@@ -15,7 +15,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -24,12 +24,12 @@
  *     outcome    what came of a request or a link
  *     sched      everything else that callers tell or ask
  */
-#ifndef P2PDI_SRC_SCHED_PLAN_H
-#define P2PDI_SRC_SCHED_PLAN_H
+#ifndef P2PDI_SCHED_PLAN_H
+#define P2PDI_SCHED_PLAN_H
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include "ready.h"
 

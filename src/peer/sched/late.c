@@ -6,7 +6,7 @@
  */
 #include "late.h"
 
-#include "help.h"
+#include "pieces.h"
 
 #include <utlist.h>
 

@@ -1,6 +1,6 @@
-/* Ranges of a large document from further holders (help.c). Pure. */
-#ifndef P2PDI_SRC_SCHED_HELP_H
-#define P2PDI_SRC_SCHED_HELP_H
+/* Ranges of a large document from further holders (pieces.c). Pure. */
+#ifndef P2PDI_SCHED_PIECES_H
+#define P2PDI_SCHED_PIECES_H
 
 #include "link.h"
 

@@ -4,12 +4,12 @@
  * offers arrives.
  */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=free */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include "p2pdi/common/base/random.h"
 
-#include "leaks.h"
-#include "sched_help.h"
+#include "../leaks.h"
+#include "../sched_help.h"
 
 #define DOCS 12u
 #define HOLDERS 6u

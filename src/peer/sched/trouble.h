@@ -2,8 +2,8 @@
  * What a holder's failures lead to: a pause before the next try, longer each time, and in the end
  * none. Pure.
  */
-#ifndef P2PDI_SRC_SCHED_TROUBLE_H
-#define P2PDI_SRC_SCHED_TROUBLE_H
+#ifndef P2PDI_SCHED_TROUBLE_H
+#define P2PDI_SCHED_TROUBLE_H
 
 #include "plan.h"
 

@@ -1,5 +1,5 @@
 /* The scheduler's events. Pure, under the caller's lock. */
-#include "p2pdi/sched/sched.h"
+#include "p2pdi/peer/sched/sched.h"
 
 #include "link.h"
 #include "trouble.h"

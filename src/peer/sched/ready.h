@@ -6,8 +6,8 @@
  *     at:  [bucket 0: one holder ...][bucket 1: two holders ...] ... [last bucket]
  *          0                         end[0]                  end[1]  ...           end[last]
  */
-#ifndef P2PDI_SRC_SCHED_READY_H
-#define P2PDI_SRC_SCHED_READY_H
+#ifndef P2PDI_SCHED_READY_H
+#define P2PDI_SCHED_READY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* Requests that take too long (late.c). Pure. */
-#ifndef P2PDI_SRC_SCHED_LATE_H
-#define P2PDI_SRC_SCHED_LATE_H
+#ifndef P2PDI_SCHED_LATE_H
+#define P2PDI_SCHED_LATE_H
 
 #include "link.h"
 

@@ -1,5 +1,5 @@
 /* Who has a slot. Pure, under the caller's lock. */
-#include "p2pdi/sched/slots.h"
+#include "p2pdi/peer/sched/slots.h"
 
 #include "p2pdi/common/base/hash.h"
 

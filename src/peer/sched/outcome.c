@@ -2,8 +2,8 @@
  * What came of requests and links, and who is to blame if nothing did. Pure, under the caller's
  * lock.
  */
-#include "help.h"
 #include "late.h"
+#include "pieces.h"
 #include "trouble.h"
 
 #include <stdlib.h>

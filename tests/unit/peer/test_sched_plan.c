@@ -1,9 +1,9 @@
 /* Wrong content and which holder is to blame; editions. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
-#include "../../src/sched/plan.h"
+#include "../../../src/peer/sched/plan.h"
 
 /* ---- wrong content --------------------------------------------------------------------------- */
 

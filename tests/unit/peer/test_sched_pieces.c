@@ -1,7 +1,7 @@
 /* Large documents: idle links bring ranges, from the end. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
 #define LARGE (UINT64_C(1024) * 1024)
 #define PIECE (LARGE / 16)

@@ -1,10 +1,10 @@
 /* Serial downloads, one holder only, coming and going, giving up, lack of memory. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "sched_help.h"
+#include "../sched_help.h"
 
-#include "../support/failing_alloc.h"
+#include "../../support/failing_alloc.h"
 
 /* ---- serial, only ---------------------------------------------------------------------------- */
 
