@@ -1,11 +1,11 @@
 /* RFCQuery: asks peers for their index. Any thread. */
 #include "p2pdi/discover/query.h"
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/download/download.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include "merge.h"
 

@@ -1,12 +1,12 @@
 /* One round of questions, and what the next one remembers of it. */
-#include "p2pdi/catalog/catalog.h"
-#include "p2pdi/catalog/select.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/catalog/select.h"
 
 #include "polls.h"
 #include "rounds.h"

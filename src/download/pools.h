@@ -20,13 +20,13 @@
 #ifndef P2PDI_DOWNLOAD_POOLS_H
 #define P2PDI_DOWNLOAD_POOLS_H
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/spares.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 /* What a pool without work means for the search for holders (p2pdi/discover/seek.h). */
 enum pool_search {

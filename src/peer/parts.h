@@ -9,7 +9,6 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
 #include "p2pdi/discover/seek.h"
@@ -18,6 +17,7 @@
 #include "p2pdi/join/registrar.h"
 #include "p2pdi/join/rs_client.h"
 #include "p2pdi/library/store/compressed.h"
+#include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/serve/serve.h"

@@ -12,7 +12,6 @@
 #ifndef P2PDI_SERVE_INTERNAL_H
 #define P2PDI_SERVE_INTERNAL_H
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/server.h"
@@ -21,6 +20,7 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/slots.h"
 #include "p2pdi/serve/serve.h"

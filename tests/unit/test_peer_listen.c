@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#include "p2pdi/catalog/catalog.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

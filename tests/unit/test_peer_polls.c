@@ -4,10 +4,10 @@
 #include "caller.h"
 #include "peer_world.h"
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/service/service.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdatomic.h>
 

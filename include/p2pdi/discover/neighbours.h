@@ -11,10 +11,10 @@
 #ifndef P2PDI_DISCOVER_NEIGHBOURS_H
 #define P2PDI_DISCOVER_NEIGHBOURS_H
 
-#include "p2pdi/catalog/catalog.h"
-#include "p2pdi/catalog/select.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/catalog/select.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/sched.h"
 

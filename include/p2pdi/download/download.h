@@ -5,7 +5,7 @@
 #ifndef P2PDI_DOWNLOAD_DOWNLOAD_H
 #define P2PDI_DOWNLOAD_DOWNLOAD_H
 
-#include "p2pdi/catalog/select.h"
+#include "p2pdi/peer/catalog/select.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/sched.h"
 

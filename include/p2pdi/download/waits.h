@@ -2,7 +2,7 @@
 #ifndef P2PDI_DOWNLOAD_WAITS_H
 #define P2PDI_DOWNLOAD_WAITS_H
 
-#include "p2pdi/catalog/select.h"
+#include "p2pdi/peer/catalog/select.h"
 #include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>

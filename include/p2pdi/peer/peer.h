@@ -8,7 +8,6 @@
 #ifndef P2PDI_PEER_PEER_H
 #define P2PDI_PEER_PEER_H
 
-#include "p2pdi/catalog/select.h"
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
@@ -18,6 +17,7 @@
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
+#include "p2pdi/peer/catalog/select.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/sched.h"
 

@@ -1,11 +1,11 @@
 /* See reading.h. */
 #include "reading.h"
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdio.h>
 #include <stdlib.h>

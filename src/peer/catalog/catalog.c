@@ -2,7 +2,7 @@
  * The RFC index behind a lock. The library's thread reports the documents that this peer holds; the
  * threads that ask other peers report what those hold. Any thread.
  */
-#include "p2pdi/catalog/catalog.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"

@@ -1,9 +1,9 @@
 /* Which documents a request means, and which peers offer them. Any thread. */
-#include "p2pdi/catalog/select.h"
+#include "p2pdi/peer/catalog/select.h"
 
-#include "p2pdi/catalog/catalog.h"
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/wire/message.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdlib.h>
 
