@@ -20,7 +20,7 @@
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/serve/serve.h"
+#include "p2pdi/peer/serve/serve.h"
 
 struct peer {
     struct peer_env env;

@@ -1,7 +1,7 @@
 /* The table of clients that take documents from this peer. The screen's thread. */
 #include "view_impl.h"
 
-#include "p2pdi/serve/serve.h"
+#include "p2pdi/peer/serve/serve.h"
 
 #define STAYS_US (5 * CLOCK_US_PER_S) /* a client that takes nothing more */
 

@@ -12,7 +12,7 @@
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/serve/serve.h"
+#include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/view/view.h"
 
 #include <stdatomic.h>

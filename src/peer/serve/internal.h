@@ -7,7 +7,7 @@
  *   document.c  GET RFC
  *   clients.c   counts what each client takes, while a screen shows it
  *   coded.c     decides what is sent compressed
- *   lists.c     the catalog as text
+ *   index_text.c     the catalog as text
  */
 #ifndef P2PDI_SERVE_INTERNAL_H
 #define P2PDI_SERVE_INTERNAL_H
@@ -23,7 +23,7 @@
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/slots.h"
-#include "p2pdi/serve/serve.h"
+#include "p2pdi/peer/serve/serve.h"
 
 /* See serve_look_at_clients. */
 struct serve_clients {
@@ -55,7 +55,7 @@ static inline struct serve *serve_of(const struct service_request *q)
     return q->service->owner;
 }
 
-/* ---- lists.c --------------------------------------------------------------------------------- */
+/* ---- index_text.c --------------------------------------------------------------------------------- */
 
 enum peer_list_kind {
     PEER_LIST_ROWS,
