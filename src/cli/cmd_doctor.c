@@ -18,8 +18,8 @@
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/join/firewall.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/join/firewall.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -16,7 +16,7 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/join/registrar.h"
+#include "p2pdi/peer/join/registrar.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include <errno.h>
 #include <stdio.h>

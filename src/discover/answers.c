@@ -4,7 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/download/download.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /*
- * Keeps the table of neighbours as the registration servers' list of peers has it. join/lists.c gets
+ * Keeps the table of neighbours as the registration servers' list of peers has it. join/peer_lists.c gets
  * that list. Any thread.
  */
 #include "neighbours_impl.h"
@@ -10,8 +10,8 @@
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/download/download.h"
-#include "p2pdi/join/registrar.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/registrar.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,9 +4,9 @@
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
 #include "p2pdi/download/download.h"
-#include "p2pdi/join/rs_client.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include "polls.h"
 #include "rounds.h"

@@ -14,11 +14,11 @@
 #include "p2pdi/discover/seek.h"
 #include "p2pdi/download/download.h"
 #include "p2pdi/download/waits.h"
-#include "p2pdi/join/registrar.h"
-#include "p2pdi/join/rs_client.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"
+#include "p2pdi/peer/join/registrar.h"
+#include "p2pdi/peer/join/rs_client.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/serve/serve.h"
 

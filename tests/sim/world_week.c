@@ -15,7 +15,7 @@
 
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/join/firewall.h"
+#include "p2pdi/peer/join/firewall.h"
 #include "p2pdi/peer/peer.h"
 
 #include <pthread.h>

@@ -3,7 +3,7 @@
 
 #include "peer_world.h"
 
-#include "p2pdi/join/registrar.h"
+#include "p2pdi/peer/join/registrar.h"
 
 static struct world second;
 static struct node a, b;

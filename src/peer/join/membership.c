@@ -5,7 +5,7 @@
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #define BACKOFF_FIRST_US CLOCK_US_PER_S
 #define BACKOFF_LAST_US (40 * CLOCK_US_PER_S) /* so that an RS that returns knows all in 60 s */

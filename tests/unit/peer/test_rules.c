@@ -1,7 +1,7 @@
 /* Which ports a firewall's rules close to other machines. The texts are what the tools print. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "p2pdi/join/rules.h"
+#include "p2pdi/peer/join/rules.h"
 
 #define NFT(rules)                                                                                 \
     "table inet filter {\n\tchain input {\n"                                                       \

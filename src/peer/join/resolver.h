@@ -2,8 +2,8 @@
  * Looks up the name of a registration server again, since it may lead elsewhere by now, or not have
  * resolved when the program started.
  */
-#ifndef P2PDI_JOIN_LOOKUP_H
-#define P2PDI_JOIN_LOOKUP_H
+#ifndef P2PDI_JOIN_RESOLVER_H
+#define P2PDI_JOIN_RESOLVER_H
 
 #include "p2pdi/peer/env/env.h"
 

@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/join/firewall.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/firewall.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #define LINGER_US (CLOCK_US_PER_S / 2)
 #define LINGER_SHORT_US (CLOCK_US_PER_S / 10) /* if there are other servers */

@@ -3,7 +3,7 @@
  * else than the port, the protocol, the interface "lo" or the state may match or not: then both ways
  * are followed. Any thread.
  */
-#include "p2pdi/join/rules.h"
+#include "p2pdi/peer/join/rules.h"
 
 #include "p2pdi/common/base/array.h"
 

@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* See firewall.h. */
-#include "p2pdi/join/firewall.h"
+#include "p2pdi/peer/join/firewall.h"
 
 #include "p2pdi/common/base/buf.h"
 

@@ -2,9 +2,9 @@
  * Sends any request to a registration server: tries its addresses in turn, waits while it is busy,
  * and explains failures to the user. Any thread; the lock is never held while waiting.
  */
-#include "p2pdi/join/rs_client.h"
+#include "p2pdi/peer/join/rs_client.h"
 
-#include "lookup.h"
+#include "resolver.h"
 #include "servers.h"
 
 #include "p2pdi/common/base/clock.h"

@@ -57,7 +57,7 @@ struct registration registrar_look_at(struct registrar *r, size_t server);
 /* Wakes all callers that wait, once a stop was requested. */
 void registrar_wake(struct registrar *r);
 
-/* ---- the servers' lists of peers (lists.c) --------------------------------------------------- */
+/* ---- the servers' lists of peers (peer_lists.c) --------------------------------------------------- */
 
 /* One list of the active peers that the servers know. */
 struct merged_list {

@@ -2,7 +2,7 @@
  * The system's resolver may wait for many seconds, and nothing ends it early. So each look has a
  * thread that nobody waits for: the last of it and its owner frees the memory.
  */
-#include "lookup.h"
+#include "resolver.h"
 
 #include "servers.h"
 

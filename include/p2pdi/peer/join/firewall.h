@@ -2,7 +2,7 @@
 #ifndef P2PDI_JOIN_FIREWALL_H
 #define P2PDI_JOIN_FIREWALL_H
 
-#include "p2pdi/join/rules.h"
+#include "p2pdi/peer/join/rules.h"
 
 /* As a user types it. */
 struct firewall_command {

@@ -2,7 +2,7 @@
  * This peer's registrations and the servers' lists, for the files that work on them. Only these
  * include this; each calls only those below it:
  *
- *   lists.c       the peers that the servers list
+ *   peer_lists.c       the peers that the servers list
  *   registrar.c   what users ask for
  *   membership.c  the thread that keeps this peer registered with one server
  *   exchange.c    one message to a server, and what its answer changes
@@ -15,14 +15,14 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/changes.h"
 #include "p2pdi/common/net/surroundings.h"
-#include "p2pdi/join/registrar.h"
+#include "p2pdi/peer/join/registrar.h"
 
 struct rows {
     struct wire_peer_row *list;
     size_t count, cap;
 };
 
-/* The peers that one server lists (lists.c). Guarded by the registrar's lock. */
+/* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
     struct rows rows;
     int64_t aged_us;                    /* the rows say what is left of TTLs at that time */
@@ -117,7 +117,7 @@ struct registrar {
     struct cond changed;
     bool wanted;    /* the user wants this peer to be registered */
     bool stop;      /* the threads end */
-    uint64_t lists; /* merged so far (lists.c) */
+    uint64_t lists; /* merged so far (peer_lists.c) */
     struct prng prng;
     size_t count;
     struct membership with[]; /* one for each server */
