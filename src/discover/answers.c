@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/download/download.h"
+#include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/wire/line.h"
-#include "p2pdi/download/download.h"
+#include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/join/rs_client.h"
 

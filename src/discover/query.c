@@ -4,8 +4,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/discover/neighbours.h"
-#include "p2pdi/download/download.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/download/download.h"
 
 #include "merge.h"
 

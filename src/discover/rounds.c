@@ -3,9 +3,9 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/discover/neighbours.h"
 #include "p2pdi/discover/query.h"
-#include "p2pdi/download/download.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include "polls.h"

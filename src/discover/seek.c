@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/discover/neighbours.h"
-#include "p2pdi/download/download.h"
+#include "p2pdi/peer/download/download.h"
 
 #include "polls.h"
 #include "rounds.h"

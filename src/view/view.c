@@ -1,7 +1,7 @@
 /* Collects events and log lines for a peer's screen, and builds snapshots. Locking: view_impl.h. */
 #include "view_impl.h"
 
-#include "p2pdi/download/download.h"
+#include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
 

@@ -4,8 +4,8 @@
  */
 #include "view_impl.h"
 
-#include "p2pdi/download/download.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
 

@@ -10,9 +10,9 @@
 
 #include "../../src/library/store/part.h"
 #include "p2pdi/discover/neighbours.h"
-#include "p2pdi/download/download.h"
-#include "p2pdi/download/waits.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/download/waits.h"
 
 enum di_err __real_library_part_verify(struct library_part *p);
 enum di_err __wrap_library_part_verify(struct library_part *p);

@@ -15,9 +15,9 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/download/download.h"
-#include "p2pdi/download/waits.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
 #include "p2pdi/peer/sched/sched.h"
 

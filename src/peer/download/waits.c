@@ -2,7 +2,7 @@
  * Callers that wait for documents, and what came of them. The callers' threads wait. The library's
  * thread reports documents that are here, and the thread "seeker" those that failed.
  */
-#include "p2pdi/download/waits.h"
+#include "p2pdi/peer/download/waits.h"
 
 #include "p2pdi/common/base/thread.h"
 

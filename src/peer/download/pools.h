@@ -24,9 +24,9 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/spares.h"
-#include "p2pdi/download/download.h"
-#include "p2pdi/download/waits.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/download/waits.h"
 
 /* What a pool without work means for the search for holders (p2pdi/discover/seek.h). */
 enum pool_search {

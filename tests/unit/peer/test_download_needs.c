@@ -1,10 +1,10 @@
 /* When the downloads have a use for news of other peers. */
 /* ld: -Wl,--wrap=thread_start */
-#include "../support/test.h"
-#include "peer_world.h"
+#include "../../support/test.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/download/download.h"
+#include "p2pdi/peer/download/download.h"
 
 #include <stdatomic.h>
 #include <string.h>
