@@ -9,11 +9,11 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
-#include "p2pdi/discover/neighbours.h"
-#include "p2pdi/discover/query.h"
-#include "p2pdi/discover/seek.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
+#include "p2pdi/peer/discover/query.h"
+#include "p2pdi/peer/discover/seek.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"

@@ -1,9 +1,9 @@
 /* Updates the tables of peers and of the RFC index for a snapshot. The screen's thread. */
 #include "view_impl.h"
 
-#include "p2pdi/discover/neighbours.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
 
 #include <stdlib.h>
 #include <string.h>

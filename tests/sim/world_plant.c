@@ -9,8 +9,8 @@
 #include "p2pdi/common/net/stream.h"
 
 #include "../../src/library/store/part.h"
-#include "p2pdi/discover/neighbours.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 

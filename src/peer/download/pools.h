@@ -28,7 +28,7 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 
-/* What a pool without work means for the search for holders (p2pdi/discover/seek.h). */
+/* What a pool without work means for the search for holders (p2pdi/peer/discover/seek.h). */
 enum pool_search {
     POOL_CHANGED,   /* something happened, and no thread has looked for work since */
     POOL_STUCK,     /* there is no work although something is wanted: a search may help */

@@ -115,7 +115,7 @@ bool neighbours_any_asked_first(struct neighbours *n);
 /* Was each neighbour that may be asked, asked since then? */
 bool neighbours_all_asked(struct neighbours *n, int64_t since_us);
 
-/* ---- asking, and waiting for answers (answers.c) --------------------------------------------- */
+/* ---- asking, and waiting for answers (patience.c) --------------------------------------------- */
 
 /* What is known of a neighbour that is to be asked for its index. */
 struct claim {

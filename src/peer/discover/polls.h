@@ -2,7 +2,7 @@
 #ifndef P2PDI_DISCOVER_POLLS_H
 #define P2PDI_DISCOVER_POLLS_H
 
-#include "p2pdi/discover/query.h"
+#include "p2pdi/peer/discover/query.h"
 
 struct polls;
 

@@ -4,12 +4,12 @@
  * holder left, and otherwise after longer and longer pauses. Between rounds it keeps long polls
  * open: to the RS, and to the partners (polls.c).
  */
-#include "p2pdi/discover/seek.h"
+#include "p2pdi/peer/discover/seek.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/discover/neighbours.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "polls.h"

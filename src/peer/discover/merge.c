@@ -6,9 +6,9 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/discover/neighbours.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include <malloc.h>

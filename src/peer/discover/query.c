@@ -1,10 +1,10 @@
 /* RFCQuery: asks peers for their index. Any thread. */
-#include "p2pdi/discover/query.h"
+#include "p2pdi/peer/discover/query.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
-#include "p2pdi/discover/neighbours.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "merge.h"

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/discover/neighbours.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include <stdatomic.h>

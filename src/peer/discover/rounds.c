@@ -1,10 +1,10 @@
 /* One round of questions, and what the next one remembers of it. */
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/lookup.h"
-#include "p2pdi/discover/neighbours.h"
-#include "p2pdi/discover/query.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/discover/neighbours.h"
+#include "p2pdi/peer/discover/query.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
 

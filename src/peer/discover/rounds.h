@@ -5,7 +5,7 @@
 #ifndef P2PDI_DISCOVER_ROUNDS_H
 #define P2PDI_DISCOVER_ROUNDS_H
 
-#include "p2pdi/discover/query.h"
+#include "p2pdi/peer/discover/query.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
 #define P2PDI_DISCOVER_MERGE_H
 
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/discover/query.h"
+#include "p2pdi/peer/discover/query.h"
 
 /*
  * Merges the table in an answer 200. own: all rows are the sender's own documents (Scope: own).

@@ -2,7 +2,7 @@
 #ifndef P2PDI_DISCOVER_NEIGHBOURS_IMPL_H
 #define P2PDI_DISCOVER_NEIGHBOURS_IMPL_H
 
-#include "p2pdi/discover/neighbours.h"
+#include "p2pdi/peer/discover/neighbours.h"
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"

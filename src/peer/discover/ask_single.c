@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/client/originals.h"
-#include "p2pdi/discover/neighbours.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "merge.h"
