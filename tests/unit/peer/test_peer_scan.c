@@ -1,7 +1,7 @@
 /* What a peer answers while it reads its library for the first time. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 

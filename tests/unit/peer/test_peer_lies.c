@@ -1,8 +1,8 @@
 /* Silent peers and wrong indexes do not keep a peer from the documents of honest peers. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "canned.h"
-#include "peer_world.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"

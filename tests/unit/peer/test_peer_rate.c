@@ -1,9 +1,9 @@
 /*
  * A peer does not exceed its limits on sending and receiving. The tests print how close it comes.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 

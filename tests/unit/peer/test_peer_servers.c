@@ -1,7 +1,7 @@
 /* A peer of several registration servers: what it keeps of each. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/peer/join/registrar.h"
 

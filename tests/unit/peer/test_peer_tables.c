@@ -1,9 +1,9 @@
 /* Long indexes of many holders at a time take a bounded amount of memory. */
 /* ld: -Wl,--wrap=malloc,--wrap=free */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "canned.h"
-#include "peer_world.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"

@@ -1,8 +1,8 @@
 /* ld: -Wl,--wrap=ZSTD_decompressDCtx */
 /* Compressed answers: when a peer sends them, and what it makes of those that it gets. */
-#include "../support/line_service.h"
-#include "../support/test.h"
-#include "peer_world.h"
+#include "../../support/line_service.h"
+#include "../../support/test.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"

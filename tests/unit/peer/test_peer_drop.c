@@ -1,7 +1,7 @@
 /* The user cancels downloads that are under way. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"

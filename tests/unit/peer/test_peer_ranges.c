@@ -1,7 +1,7 @@
 /* A large document comes from several holders: idle connections bring ranges of it. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include <dirent.h>

@@ -3,9 +3,9 @@
  * thread with a listening socket for each of them. They hold nothing, count how often they are
  * asked, and hold long polls back for two seconds.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"

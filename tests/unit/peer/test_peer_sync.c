@@ -1,7 +1,7 @@
 /* sync downloads every document that appears, until it is turned off. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* What a peer's screen makes of the events of downloads: rows, times, runs, and what has failed. */
 
-#include "../../src/view/view_impl.h"
-#include "../support/test.h"
+#include "../../../src/view/view_impl.h"
+#include "../../support/test.h"
 
 static struct peer_view *v;
 static const struct snap_peer_status *s;

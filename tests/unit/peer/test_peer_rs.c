@@ -1,8 +1,8 @@
 /* A peer and its registration server: registering, renewing, outages and cancelling. */
 /* ld: -Wl,--wrap=downloads_set_neighbours */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/peer/sched/sched.h"

@@ -1,8 +1,8 @@
 /* Long polls of a peer's index. */
 /* ld: -Wl,--wrap=wire_index_row_format,--wrap=coding_encode,--wrap=net_server_wake,--wrap=waiters_add */
-#include "../support/test.h"
-#include "caller.h"
-#include "peer_world.h"
+#include "../../support/test.h"
+#include "../caller.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"

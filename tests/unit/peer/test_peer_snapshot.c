@@ -1,9 +1,9 @@
 /* A peer's screen follows other peers, the index and downloads as they come and go. */
 /* ld: -Wl,--wrap=disk_sync */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "canned.h"
-#include "peer_world.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/stats/snapshot.h"

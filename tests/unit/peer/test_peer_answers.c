@@ -1,8 +1,8 @@
 /* How a peer deals with wrong and unusual answers, of the registration server and of holders. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "canned.h"
-#include "peer_world.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 

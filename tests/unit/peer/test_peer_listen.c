@@ -1,6 +1,6 @@
 /* Long polls to neighbours bring news while a round of questions waits, and do not block others. */
-#include "../support/test.h"
-#include "peer_world.h"
+#include "../../support/test.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 

@@ -1,7 +1,7 @@
 /* What a peer answers on raw sockets, where the dialogues of PROTOCOL.md do not show it. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,11 +2,11 @@
  * Downloads between peers in one process, over real sockets. tests/integration/test_exit_codes.sh
  * has documents that nobody has, and holders that send wrong content.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
-#include "../../src/library/store/names.h"
+#include "../../../src/library/store/names.h"
 #include <fcntl.h>
 #include <poll.h>
 

@@ -1,8 +1,8 @@
 /* How a peer applies the lists of a registration server: whole ones, samples, and changes. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "canned.h"
-#include "peer_world.h"
+#include "../canned.h"
+#include "../peer_world.h"
 
 #include <stdio.h>
 #include <string.h>

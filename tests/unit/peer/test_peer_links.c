@@ -3,9 +3,9 @@
  * machine is no slow holder.
  */
 /* ld: -Wl,--wrap=sched_next,--wrap=sched_on_done,--wrap=sched_link_up,--wrap=library_part_verify */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/store/library.h"

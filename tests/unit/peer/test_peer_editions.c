@@ -1,9 +1,9 @@
 /*
  * Holders have different documents under one number. A peer takes the one that most of them have.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "peer_world.h"
+#include "../peer_world.h"
 #include <stdio.h>
 
 /* ld: -Wl,--wrap=neighbours_await_answers */
