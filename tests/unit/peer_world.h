@@ -8,8 +8,8 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/server.h"
 #include "p2pdi/peer/peer.h"
+#include "p2pdi/peer/view/view.h"
 #include "p2pdi/rs/rs.h"
-#include "p2pdi/view/view.h"
 
 #include "store_help.h"
 

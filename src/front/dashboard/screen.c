@@ -15,8 +15,8 @@
 
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/peer/view/view.h"
 #include "p2pdi/tui/tui.h"
-#include "p2pdi/view/view.h"
 
 #include <errno.h>
 #include <stdatomic.h>

@@ -1,6 +1,6 @@
 /* What a peer's screen makes of the events of downloads: rows, times, runs, and what has failed. */
 
-#include "../../../src/view/view_impl.h"
+#include "../../../src/peer/view/view_impl.h"
 #include "../../support/test.h"
 
 static struct peer_view *v;

@@ -13,7 +13,7 @@
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/serve/serve.h"
-#include "p2pdi/view/view.h"
+#include "p2pdi/peer/view/view.h"
 
 #include <stdatomic.h>
 
