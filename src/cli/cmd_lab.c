@@ -7,8 +7,8 @@
 
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"
+#include "p2pdi/lab/report/report.h"
 #include "p2pdi/peer/sched/sched.h"
-#include "p2pdi/report/report.h"
 
 #include <errno.h> /* program_invocation_name */
 #include <stdlib.h>

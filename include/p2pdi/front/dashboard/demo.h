@@ -3,7 +3,7 @@
 #define P2PDI_DASHBOARD_DEMO_H
 
 #include "p2pdi/lab/lab.h"
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 /*
  * Runs an experiment while the screen shows it, until the user quits. Replaces on_progress and

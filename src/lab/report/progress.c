@@ -1,5 +1,5 @@
 /* Progress bars of a run. Pure. */
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
 

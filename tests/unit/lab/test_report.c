@@ -2,16 +2,16 @@
  * Reports of experiments. Those of a small run are compared with the files in tests/unit/report, which
  * UPDATE=1 writes anew.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../support/experiment_sample.h"
+#include "../../support/experiment_sample.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 static struct experiment sample;
 static struct buf out;

@@ -1,7 +1,7 @@
 /* The experiment's report as text tables for a terminal of 80 columns. Pure. */
 #include "internal.h"
 
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <ctype.h>
 

@@ -1,5 +1,5 @@
 /* Writes the reports into a directory. The only file of report that touches the disk. */
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <errno.h>
 #include <stdio.h>

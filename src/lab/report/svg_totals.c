@@ -1,7 +1,7 @@
 /* The runs side by side: the slowest peer's elapsed time, and the sum of all times. Pure. */
 #include "svg.h"
 
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* A run as a plot: seconds since the start against number of RFCs, a curve for each peer. Pure. */
 #include "svg.h"
 
-#include "p2pdi/report/report.h"
+#include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
 
