@@ -5,7 +5,7 @@
  */
 #include "run.h"
 
-#include "plan.h"
+#include "tasks.h"
 #include "watch.h"
 
 #include "p2pdi/common/base/clock.h"

@@ -1,5 +1,5 @@
 /* The tasks of the experiment. Pure. */
-#include "plan.h"
+#include "tasks.h"
 
 static bool is_distributed(enum experiment_task task)
 {

@@ -1,6 +1,6 @@
 /* The lab accepts a child's line if it has all fields that the manual promises. */
-#include "../../src/lab/event.h"
-#include "../support/test.h"
+#include "../../../src/lab/event.h"
+#include "../../support/test.h"
 
 #include <string.h>
 

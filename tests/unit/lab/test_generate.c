@@ -1,5 +1,5 @@
 /* Generated documents: the shape of an RFC, the sizes of RFCs, the same bytes for the same seed. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* The documents of an experiment: chosen, laid out in libraries, checked byte by byte. */
-#include "../../src/lab/documents.h"
-#include "../support/test.h"
-#include "store_help.h"
+#include "../../../src/lab/documents.h"
+#include "../../support/test.h"
+#include "../store_help.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

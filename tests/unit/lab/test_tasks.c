@@ -1,9 +1,9 @@
 /* The arrangements of the experiment, for every number of peers. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <string.h>
 
-#include "../../src/lab/plan.h"
+#include "../../../src/lab/tasks.h"
 
 TEST(the_best_case_is_a_permutation_in_every_round)
 {

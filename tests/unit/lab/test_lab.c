@@ -2,7 +2,7 @@
  * The lab with fake_p2pdi.c in place of the program: what it measures, and that it says what went wrong
  * and leaves no process and no file.
  */
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../support/fake_p2pdi.h"
+#include "../../support/fake_p2pdi.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/lab/lab.h"
 

@@ -1,6 +1,6 @@
 /* Who holds what at the start, and who asks whom when: the tasks of the experiment. Pure. */
-#ifndef P2PDI_LAB_PLAN_H
-#define P2PDI_LAB_PLAN_H
+#ifndef P2PDI_LAB_TASKS_H
+#define P2PDI_LAB_TASKS_H
 
 #include "p2pdi/common/stats/experiment.h"
 
