@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "setup.h"
 
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/front/tui/tui.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "../../src/tui/views.h"
+#include "../../src/front/tui/views.h"
 #include "p2pdi/front/widget/grid.h"
 #include "vt.h"
 

@@ -1,6 +1,6 @@
 /* Text, frames, bars and curves at the edges of the screen, and where there is little room. */
 
-#include "../../src/tui/views.h"
+#include "../../src/front/tui/views.h"
 #include "../support/test.h"
 #include "p2pdi/front/widget/plot.h"
 #include "p2pdi/front/widget/prompt.h"

@@ -14,9 +14,9 @@
 #include "screen_commands.h"
 
 #include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/front/tui/tui.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/peer/view/view.h"
-#include "p2pdi/tui/tui.h"
 
 #include <errno.h>
 #include <stdatomic.h>

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../../src/tui/layout.h"
+#include "../../../src/front/tui/layout.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/rfc/text.h"
 

@@ -9,7 +9,7 @@
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/front/tui/tui.h"
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #include "open.h"
 
 #include "command.h"
-#include "help.h"
+#include "key_help.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/pager.h"
 #include "p2pdi/front/widget/terminal.h"

@@ -1,12 +1,12 @@
 /* See dash.h. */
 #include "dash.h"
 
+#include "captions.h"
 #include "hints.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "titles.h"
+#include "totals.h"
 #include "views.h"
-#include "whole.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* How the line about all downloads writes sizes and the time left. */
-#include "../support/test.h"
+#include "../../support/test.h"
 
-#include "../../src/tui/whole.h"
+#include "../../../src/front/tui/totals.h"
 
 TEST(sizes_have_their_unit)
 {

@@ -1,5 +1,5 @@
-/* See whole.h. */
-#include "whole.h"
+/* See totals.h. */
+#include "totals.h"
 
 #include "p2pdi/front/widget/grid.h"
 #include "p2pdi/front/widget/parts.h"

@@ -2,8 +2,8 @@
  * What stands around the table of downloads: a line about all of them together, and who takes
  * documents from this peer. In the thread of tui_run.
  */
-#ifndef P2PDI_TUI_WHOLE_H
-#define P2PDI_TUI_WHOLE_H
+#ifndef P2PDI_TUI_TOTALS_H
+#define P2PDI_TUI_TOTALS_H
 
 #include "p2pdi/front/widget/column.h"
 

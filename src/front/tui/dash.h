@@ -4,8 +4,8 @@
 
 #include "curves.h"
 #include "layout.h"
+#include "p2pdi/front/tui/tui.h"
 #include "p2pdi/front/widget/grid.h"
-#include "p2pdi/tui/tui.h"
 
 struct dash {
     enum tui_kind kind;

@@ -1,6 +1,6 @@
 /* The help, as a document for the reader. */
-#ifndef P2PDI_TUI_HELP_H
-#define P2PDI_TUI_HELP_H
+#ifndef P2PDI_TUI_KEY_HELP_H
+#define P2PDI_TUI_KEY_HELP_H
 
 #include "p2pdi/common/rfc/text.h"
 #include "p2pdi/front/widget/column.h"

@@ -1,5 +1,5 @@
-/* See titles.h. */
-#include "titles.h"
+/* See captions.h. */
+#include "captions.h"
 
 #include "p2pdi/front/widget/parts.h"
 #include "views.h"

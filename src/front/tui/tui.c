@@ -2,7 +2,7 @@
  * The loop of the screen: waits for keys, news and signals, takes snapshots and draws. It draws the
  * effect of a key at once, news at most ten times a second, and clocks once a second.
  */
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/front/tui/tui.h"
 
 #include "command.h"
 #include "input.h"

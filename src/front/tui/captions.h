@@ -2,12 +2,12 @@
  * The first line of a dashboard, and the titles of its panes. Where it is narrow, titles drop words
  * and keep numbers. In the thread of tui_run.
  */
-#ifndef P2PDI_TUI_TITLES_H
-#define P2PDI_TUI_TITLES_H
+#ifndef P2PDI_TUI_CAPTIONS_H
+#define P2PDI_TUI_CAPTIONS_H
 
 #include "layout.h"
+#include "p2pdi/front/tui/tui.h"
 #include "p2pdi/front/widget/grid.h"
-#include "p2pdi/tui/tui.h"
 
 #define TITLE_SIZE 1024
 

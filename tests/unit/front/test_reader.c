@@ -1,12 +1,12 @@
 /* Moving in a document, its references, searching, the table of contents, the way back. Nothing is
  * drawn. */
 
-#include "../support/test.h"
+#include "../../support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "../../src/tui/reader.h"
+#include "../../../src/front/tui/reader.h"
 
 static struct reader r;
 

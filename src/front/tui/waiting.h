@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/rfc/text.h"
 
-#include "p2pdi/tui/tui.h"
+#include "p2pdi/front/tui/tui.h"
 
 /*
  * Makes a page of w cells. title: empty if it is not known. us: since the download began. peers: the

@@ -1,8 +1,8 @@
 /* See command.h. */
 #include "command.h"
 
+#include "totals.h"
 #include "views.h"
-#include "whole.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
