@@ -43,7 +43,7 @@ AGAIN = --no-print-directory $(JOBS)
 
 # --- files ----------------------------------------------------------------------------------------
 
-MAIN_C     := src/cli/main.c
+MAIN_C     := src/front/cli/main.c
 LIB_C      := $(filter-out $(MAIN_C),$(sort $(wildcard src/*/*.c src/*/*/*.c)))
 TEST_DIRS  := unit unit/* sim dialogue tui integration torture
 TEST_C     := $(sort $(foreach d,$(TEST_DIRS),$(wildcard tests/$(d)/test_*.c)))

@@ -21,7 +21,7 @@
 /* ld: -Wl,--wrap=pthread_create,--wrap=fork,--wrap=posix_spawn */
 /* ld: -Wl,--wrap=ZSTD_createCCtx,--wrap=ZSTD_createDCtx,--wrap=deflateInit2_ */
 /* ld: -Wl,--wrap=sqlite3_open_v2,--wrap=sqlite3_prepare_v3,--wrap=sqlite3_step,--wrap=sqlite3_exec,--wrap=newpad */
-#include "../../src/cli/main.c"
+#include "../../src/front/cli/main.c"
 
 #include <curses.h>
 #include <dirent.h>

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/cli/help.h"
+#include "../../../src/front/cli/help.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/options/options.h"
 
