@@ -2,14 +2,14 @@
 # What the simulator (tests/sim/pipes.h: the product's scheduler in virtual time) predicts for the lab's cases, beside what
 # the lab measured; how distribution time grows with the number of peers; what neighbours and indexes cost then.
 #
-#   bench_sim.sh [--lab ROUNDS] [--most 10000] [--out docs/bench]
+#   bench_sim.sh [--lab ROUNDS] [--most 10000] [--out build/bench]
 #
 # Writes OUT/growth.md and growth.svg. The lab's rows are kept in OUT/growth.tsv; --lab measures them anew (root, network
 # namespaces: see bench_swarm.sh). Without real RFCs beside the checkout both take generated ones. --most: the largest swarm; 10,000
 # peers take some minutes of one processor.
 set -eu
 . "$(dirname "$0")/lib.sh"
-dir=$here/../../docs/bench lab=0 most=10000
+dir=$here/../../build/bench lab=0 most=10000
 while [[ $# -ge 2 ]]; do
     case $1 in
     --lab) lab=$2 ;;
@@ -95,7 +95,7 @@ done >"$work/growth"
     echo "Written by \`tests/bench/bench_sim.sh\` (\`make bench-sim\`). $(sed -n 's/^commit *//p' "$work/head"), $(sed -n 's/^machine *//p' "$work/head"); documents: $(<"$work/what")."
     cat <<'END'
 
-The simulator runs the scheduler and the turns of the product (`src/sched`) in virtual time; links queue bytes at their rate, in turn for each
+The simulator runs the scheduler and the turns of the product in virtual time; links queue bytes at their rate, in turn for each
 connection, and small messages wait behind four frames of each. Compression is that of zstd 9; processors cost nothing; start-up is 50 ms, a batch
 becomes durable in 20 ms.
 

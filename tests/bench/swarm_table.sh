@@ -1,11 +1,11 @@
 #!/bin/bash
 # The whole comparison of the swarm with other programs: every case in turn, written as a table and a picture. Takes
-# hours with all rounds. Usage: swarm_table.sh [--rounds 5] [--out docs/bench] [--only CASE[,CASE...]] [--again]
+# hours with all rounds. Usage: swarm_table.sh [--rounds 5] [--out build/bench] [--only CASE[,CASE...]] [--again]
 # A case is only run if its rows are not in OUT/swarm.tsv yet, so that a run that was broken off goes on; --again
 # measures it anew. BENCH_NICE=-15 gives what is measured precedence over what else the machine does.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-rounds=5 out=$here/../../docs/bench only='' again=''
+rounds=5 out=$here/../../build/bench only='' again=''
 
 usage() {
     sed -n '2,5s/^# //p' "$0" >&2
@@ -31,22 +31,22 @@ rows=$out/swarm.tsv
 scratch=$(mktemp)
 trap 'rm -f "$scratch"' EXIT
 
-# name|what|goal, over the fluid bound where it is a number|programs beside ours|arguments. The slowest programs are left out where they would take
-# the longest and their place is known.
+# name|what|programs beside ours|arguments. The slowest programs are left out where they would take the longest and their
+# place is known.
 cases() {
     cat <<'END'
-t1-600|task 1, 600 RFCs, 100 Mbit/s|0.35|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2,transmission|--task 1 --set 600
-t2-600|task 2, 600 RFCs, 100 Mbit/s|0.35|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 600
-t1-60|task 1, 60 RFCs, 100 Mbit/s|0.55|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2,transmission|--task 1 --set 60
-t2-60|task 2, 60 RFCs, 100 Mbit/s|0.55|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 60
-t1-all|task 1, all RFCs, 100 Mbit/s|0.33|nginx-gzs,rsync-z,udpcast|--task 1 --set all
-t1-10m|task 1, 600 RFCs, 10 Mbit/s|0.32|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 10mbit
-t1-1g|task 1, 600 RFCs, 1 Gbit/s|1.2|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2|--task 1 --set 600 --rate 1gbit
-t2-1g|task 2, 600 RFCs, 1 Gbit/s|1.2|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 600 --rate 1gbit
-slow-first|task 1, 600 RFCs, P0 10 Mbit/s, the rest 100|1.3 x the fluid bound of what is sent|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate-first 10mbit
-slow-last|task 1, 600 RFCs, one receiver 10 Mbit/s, the rest 100|1.3 x the fluid bound of what is sent|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate-last 10mbit
-five|task 1, 600 RFCs, 20 Mbit/s, 5 receivers||nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 20mbit
-twenty|task 1, 600 RFCs, 20 Mbit/s, 20 receivers|1.2 x the time of 5 receivers|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 20mbit --receivers 20
+t1-600|task 1, 600 RFCs, 100 Mbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2,transmission|--task 1 --set 600
+t2-600|task 2, 600 RFCs, 100 Mbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 600
+t1-60|task 1, 60 RFCs, 100 Mbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2,transmission|--task 1 --set 60
+t2-60|task 2, 60 RFCs, 100 Mbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 60
+t1-all|task 1, all RFCs, 100 Mbit/s|nginx-gzs,rsync-z,udpcast|--task 1 --set all
+t1-10m|task 1, 600 RFCs, 10 Mbit/s|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 10mbit
+t1-1g|task 1, 600 RFCs, 1 Gbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z,udpcast,aria2|--task 1 --set 600 --rate 1gbit
+t2-1g|task 2, 600 RFCs, 1 Gbit/s|nginx,nginx-gz,nginx-gzs,rsync,rsync-z|--task 2 --set 600 --rate 1gbit
+slow-first|task 1, 600 RFCs, P0 10 Mbit/s, the rest 100|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate-first 10mbit
+slow-last|task 1, 600 RFCs, one receiver 10 Mbit/s, the rest 100|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate-last 10mbit
+five|task 1, 600 RFCs, 20 Mbit/s, 5 receivers|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 20mbit
+twenty|task 1, 600 RFCs, 20 Mbit/s, 20 receivers|nginx-gzs,rsync-z,udpcast|--task 1 --set 600 --rate 20mbit --receivers 20
 END
 }
 
@@ -56,7 +56,7 @@ machine() {
 
 measure() {
     local name with args status
-    while IFS='|' read -r name _ _ with args; do
+    while IFS='|' read -r name _ with args; do
         [[ -z $only || $only == *,$name,* ]] || continue
         [[ -n $again ]] || ! grep -qs "^$name	" "$rows" || continue
         : >"$scratch"
@@ -79,7 +79,7 @@ measure() {
 # `median` of rounds each.
 write_table() {
     cases | awk -F'|' '
-        FILENAME == "-" {name[++n] = $1; what[$1] = $2; goal[$1] = $3; next}
+        FILENAME == "-" {name[++n] = $1; what[$1] = $2; next}
         {
             split($0, f, "\t")
             k = f[1]
@@ -88,16 +88,18 @@ write_table() {
         }
         END {
             print "# The swarm beside other programs\n"
-            print "Written by `tests/bench/swarm_table.sh` from `swarm.tsv`; how it is measured: [PERFORMANCE.md](../PERFORMANCE.md)."
+            print "Written by `tests/bench/swarm_table.sh` from `swarm.tsv`; `docs/PERFORMANCE.md` has the method."
             print "Seconds until the last host has everything, medians; over the fluid bound (less is better);"
             print "ours over it: below 1 we are faster; last host over the median one; with everything on the disk (`sync -f`; ours"
             print "is durable when it says so); load average of the machine when a round began.\n"
+            print "The fluid bound is the least time in which any program could send the same bytes uncompressed. With F bytes of"
+            print "documents and links of payload rate u, it is F/u in task 1 and (5/6)F/u in task 2. With unequal links it is the"
+            print "greatest of what the first holder, each receiver, and all links together need. Compression can beat it.\n"
             print "![the table as a picture](swarm.svg)"
             for (i = 1; i <= n; i++) {
                 k = name[i]
                 if (!(k in count)) continue
-                printf "\n## %s\n\nFluid bound %.2f s; median of %d; commit %s, %s; %s.%s", what[k], fluid[k], rounds[k], commit[k], date[k], machine[k], \
-                    goal[k] == "" ? "" : " Goal: " goal[k] "."
+                printf "\n## %s\n\nFluid bound %.2f s; median of %d; commit %s, %s; %s.", what[k], fluid[k], rounds[k], commit[k], date[k], machine[k]
                 for (j = 1; j <= count[k]; j++) {
                     split(row[k, j], f, "\t")
                     if (f[11] == "ours" && f[16] != "-")
