@@ -143,10 +143,30 @@ static int next_word(int argc, char **argv, const char *shorts, const struct opt
     return ARGUMENT;
 }
 
+static const struct {
+    const char *name;
+    enum option_id id;
+    unsigned commands;
+} abbreviations[] = {
+#define X(name, ID, commands) {name, OPT_##ID, commands},
+    ABBREVIATION_MAP(X)
+#undef X
+};
+#define ABBREVIATION_COUNT (sizeof(abbreviations) / sizeof(abbreviations[0]))
+
+static struct option long_option(const char *name, enum option_id id)
+{
+    /* A flag takes "=no" too, so that the command line can undo a configuration file. */
+    enum option_kind kind = option_info(id)->kind;
+    bool flag = kind == KIND_FLAG || kind == KIND_FILE;
+    return (struct option){name, flag ? optional_argument : required_argument, NULL,
+                           LONG_OPTION + (int)id};
+}
+
 /* Arguments move to the front of argv, where the options have been read already. */
 static enum di_err load_line(struct options *o, int argc, char **argv, struct problem *p)
 {
-    struct option longs[OPTION_COUNT + 1] = {0};
+    struct option longs[OPTION_COUNT + ABBREVIATION_COUNT + 1] = {0};
     struct buf shorts;
     const char *last_flag = NULL;
     size_t long_count = 0;
@@ -161,13 +181,14 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
         const struct option_info *info = option_info(i);
         if (!option_applies(i, o->command))
             continue;
-        /* A flag takes "=no" too, so that the command line can undo a configuration file. */
-        bool flag = info->kind == KIND_FLAG || info->kind == KIND_FILE;
-        longs[long_count++] = (struct option){
-            info->name, flag ? optional_argument : required_argument, NULL, LONG_OPTION + (int)i};
+        const struct option full = long_option(info->name, i);
+        longs[long_count++] = full;
         if (info->letter != 0)
-            buf_printf(&shorts, "%c%s", info->letter, flag ? "" : ":");
+            buf_printf(&shorts, "%c%s", info->letter, full.has_arg == required_argument ? ":" : "");
     }
+    for (size_t i = 0; i < ABBREVIATION_COUNT; i++)
+        if ((abbreviations[i].commands >> o->command & 1U) != 0)
+            longs[long_count++] = long_option(abbreviations[i].name, abbreviations[i].id);
     /* getopt_long_only takes "-share" for "--share", but may not take "-c" for "--classic". */
     for (int letter = 'a'; letter <= 'z'; letter++)
         if (memchr(buf_bytes(&shorts), letter, shorts.len) == NULL)

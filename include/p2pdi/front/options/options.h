@@ -135,6 +135,15 @@ enum option_kind {
     X(HELP, 'h', "help", FLAG, NULL, "no", LINE, ON_ALL, "print this")                             \
     X(VERSION, 'V', "version", FLAG, NULL, "no", LINE, ON_ALL, "print the version")
 
+/*
+ * Abbreviations that a release accepted, and that a later option would make ambiguous.
+ * tests/unit/front/test_abbreviations.c names those that a new option needs here.
+ * X(abbreviation, ID, commands)
+ */
+#define ABBREVIATION_MAP(X)                                                                        \
+    X("b", BATCH, ON(PEER))                                                                        \
+    X("c", COMPRESS, ON(GET))
+
 enum option_id {
 #define X(ID, ...) OPT_##ID,
     OPTION_MAP(X)

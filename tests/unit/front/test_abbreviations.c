@@ -1,0 +1,98 @@
+/* Each abbreviation of an option that a release accepted keeps its meaning. */
+#include "../../support/test.h"
+
+#include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/options/options.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define EVERYWHERE "json quiet verbose print-config help version"
+
+/* The options of each command, besides those that all have. A release adds its rows. */
+static const struct {
+    const char *command, *options;
+} released[] = {
+    /* f9f2ebd */
+    {"rs", "listen state workers trace"},
+    {"peer", "rs listen share state workers downloads compress up down batch command manual trace"},
+    {"get", "rs listen share state workers downloads compress up down trace"},
+    {"ls", "rs trace"},
+    {"peers", "rs trace"},
+    {"experiment", "up task rfcs peers files seed out"},
+    {"demo", "rfcs peers files seed"},
+    {"doctor", "rs listen share state trace"},
+    /* 33f4ef0 */
+    {"rs", "listen state workers discover trace"},
+    {"peer", "rs listen share state workers downloads compress up down batch command manual "
+             "classic discover trace bell"},
+    {"get", "rs listen share state workers downloads compress up down classic discover trace bell"},
+    {"ls", "rs classic discover trace"},
+    {"peers", "rs classic discover trace"},
+    {"top", "state trace"},
+    {"experiment", "up task rfcs peers files seed out"},
+    {"demo", "rfcs peers files seed"},
+    {"library", "share"},
+    {"doctor", "rs listen share state classic discover trace"},
+};
+
+static const char *const samples[] = {"1", "127.0.0.1:1", "1m", "never", "yes"};
+
+/* Does the command take the abbreviation for that option, with some value that suits it? */
+static bool means(const char *command, struct slice abbreviation, struct slice name)
+{
+    enum command c = 0;
+    enum option_id id = 0;
+    bool taken = false;
+
+    while (strcmp(command_info(c)->name, command) != 0)
+        c++;
+    while (id < OPTION_COUNT && (strlen(option_info(id)->name) != name.n ||
+                                 memcmp(option_info(id)->name, name.p, name.n) != 0))
+        id++;
+    assert_true(id < OPTION_COUNT);
+    for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]) && !taken; i++) {
+        char first[] = "command", word[64], help[] = "--help";
+        char *argv[] = {first, word, help, NULL};
+        struct problem problem = {0};
+        struct options o;
+
+        snprintf(word, sizeof(word), "--%.*s=%s", (int)abbreviation.n, abbreviation.p, samples[i]);
+        taken = options_load(&o, c, 3, argv, NULL, NULL, batch_is_script, &problem) == DI_OK &&
+                o.set[id].source == SOURCE_LINE;
+        options_fini(&o);
+    }
+    return taken;
+}
+
+/* names: each has a blank before it. */
+static size_t count_beginnings(const char *names, struct slice prefix)
+{
+    size_t count = 0;
+    for (const char *at = names; (at = strchr(at, ' ')) != NULL;)
+        count += strncmp(++at, prefix.p, prefix.n) == 0;
+    return count;
+}
+
+TEST(released_abbreviations_keep_their_meaning)
+{
+    size_t lost = 0;
+
+    for (size_t r = 0; r < sizeof(released) / sizeof(released[0]); r++) {
+        char names[512];
+        snprintf(names, sizeof(names), " %s " EVERYWHERE, released[r].options);
+        for (const char *at = names; (at = strchr(at, ' ')) != NULL;) {
+            at++;
+            const struct slice name = {at, strcspn(at, " ")};
+            for (struct slice prefix = {at, 1}; prefix.n <= name.n; prefix.n++) {
+                if ((prefix.n < name.n && count_beginnings(names, prefix) > 1) ||
+                    means(released[r].command, prefix, name))
+                    continue;
+                print_message("%s --%.*s meant --%.*s: add it to ABBREVIATION_MAP\n",
+                              released[r].command, (int)prefix.n, prefix.p, (int)name.n, name.p);
+                lost++;
+            }
+        }
+    }
+    assert_int_equal(lost, 0);
+}
