@@ -55,6 +55,7 @@ HELPER_C   := $(filter-out $(TEST_C) $(TOOL_C) $(SHOT_C),$(sort $(foreach d,$(TE
 FUZZ_C     := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 BENCH_C    := $(sort $(wildcard tests/bench/bench_*.c))
 ALL_C      := $(MAIN_C) $(LIB_C) $(TEST_C) $(TOOL_C) $(SHOT_C) $(HELPER_C) $(FUZZ_C) $(BENCH_C) $(wildcard tests/fuzz/replay.c)
+PYTHON      = $(sort $(shell grep -rlE '^\#!.*python' tests --exclude-dir=corpus; find tests -name '*.py'))
 PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
 SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
@@ -199,7 +200,7 @@ fuzz: ## fuzz every parser for FUZZ_S=60 seconds each (T=fuzz/fuzz_head: one)
 	$(Q)contrib/deps build fuzz
 	$(Q)$(MAKE) $(AGAIN) CC=clang VARIANT=fuzz run-fuzz
 
-lint: ## formatting, static analysis, include directions, shell scripts
+lint: ## formatting, static analysis, include directions, shell and Python scripts
 	$(Q)contrib/deps build test lint
 	$(Q)$(MAKE) $(AGAIN) run-lint
 
@@ -312,9 +313,9 @@ run-fuzz: $(FUZZ_BIN)
 	        || { echo "found by fuzz_$$name: see build/fuzz/crashes/" >&2; exit 1; }; \
 	done
 
-run-lint: format-lint header-lint tidy-lint cppcheck-lint shell-lint layers-lint
+run-lint: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint layers-lint
 
-.PHONY: format-lint header-lint tidy-lint cppcheck-lint shell-lint layers-lint
+.PHONY: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint layers-lint
 format-lint:
 	$(call say,FORMAT,$(words $(FORMATTED)) files)
 	$(Q)$(if $(FORMATTED),clang-format --dry-run -Werror $(FORMATTED))
@@ -343,6 +344,9 @@ cppcheck-lint:
 shell-lint:
 	$(call say,SHELL,$(words $(SCRIPTS)) scripts)
 	$(Q)shellcheck $(SCRIPTS)
+python-lint:
+	$(call say,PYTHON,$(words $(PYTHON)) files)
+	$(Q)flake8 --max-line-length 120 --extend-ignore E203 $(PYTHON)
 layers-lint:
 	$(call say,LAYERS,include src)
 	$(Q)tests/layers
