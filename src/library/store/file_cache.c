@@ -157,7 +157,9 @@ bool file_is_as_hashed(struct library_file *f)
 /*
  * Documents are read into memory and not sent by sendfile. What sendfile has queued still changes
  * with the file until the client has received it, so it could not promise that the bytes are those
- * that were hashed.
+ * that were hashed. A private copy of each document would make sendfile safe, but doubles the
+ * library. A lease on the file holds up whoever writes to it, and does not cover bytes that wait in
+ * a client on the same machine.
  */
 bool library_file_read(void *file, uint64_t offset, void *out, size_t len)
 {
