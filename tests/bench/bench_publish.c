@@ -76,9 +76,10 @@ static void make_documents(void)
     }
 }
 
-static void on_done(void *arg, enum di_err err)
+static void on_done(void *arg, enum di_err err, const char *kept)
 {
     (void)arg;
+    (void)kept;
     lock_acquire(&lock);
     done_count++;
     if (err != DI_OK)

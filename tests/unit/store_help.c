@@ -225,6 +225,13 @@ void help_on_done(void *waiter, enum di_err err)
     (void)sem_post(&w->done);
 }
 
+void help_on_published(void *waiter, enum di_err err, const char *kept)
+{
+    struct help_waiter *w = waiter;
+    (void)snprintf(w->kept, sizeof w->kept, "%s", kept != NULL ? kept : "");
+    help_on_done(w, err);
+}
+
 enum di_err help_wait_done(struct help_waiter *w)
 {
     while (sem_wait(&w->done) != 0)
@@ -244,7 +251,7 @@ enum di_err help_publish(struct library *lib, uint32_t rfc, const void *bytes, s
     assert_int_equal(library_part_verify(p), DI_OK);
     struct help_waiter w;
     help_waiter_init(&w);
-    library_publish(lib, p, title, help_on_done, &w);
+    library_publish(lib, p, title, help_on_published, &w);
     return help_wait_done(&w);
 }
 

@@ -61,9 +61,11 @@ void help_assert_listed(struct help_library *h, uint32_t rfc, const char *text);
 struct help_waiter {
     sem_t done;
     _Atomic(enum di_err) err;
+    char kept[512]; /* by help_on_published; "": nothing */
 };
 void help_waiter_init(struct help_waiter *w);
 void help_on_done(void *waiter, enum di_err err);
+void help_on_published(void *waiter, enum di_err err, const char *kept);
 /* Returns the error. */
 enum di_err help_wait_done(struct help_waiter *w);
 

@@ -1,7 +1,7 @@
 /*
  * struct library, and what its files do with it. Each file calls only those above it in this list:
  *
- *     beneath, names, titles, rfc_index_txt, listing, hash_*, leftovers, file_cache
+ *     names, listing, hash_*, leftovers, file_cache
  *                know nothing of a library
  *     doc_table  the listed documents and their open files
  *     part       downloads that are not complete yet; ranges.c holds bytes that come early

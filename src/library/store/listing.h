@@ -6,9 +6,9 @@
 #ifndef P2PDI_STORE_LISTING_H
 #define P2PDI_STORE_LISTING_H
 
-#include "beneath.h"
 #include "names.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
+#include "p2pdi/library/folder/beneath.h"
 
 struct listed_file {
     const char *name; /* its path below the directory; in names */

@@ -8,6 +8,8 @@
 #include "hash_file.h"
 #include "names.h"
 
+#include "p2pdi/library/folder/hidden.h"
+
 struct library_part {
     struct library *lib;
     uint32_t rfc;
@@ -26,9 +28,10 @@ struct library_part {
 
     /* once handed to library_publish */
     struct library_part *prev, *next;
-    char title[RFC_TITLE_SIZE]; /* from the index */
-    bool replaces;              /* something of that number was listed before */
-    void (*done)(void *arg, enum di_err err);
+    char title[RFC_TITLE_SIZE];  /* from the index */
+    bool replaces;               /* something of that number was listed before */
+    char kept[HIDDEN_PATH_SIZE]; /* where the file is that had its name; "": there was none */
+    library_done_fn *done;
     void *arg;
     enum di_err err;
     bool doubtful; /* a sync failed: nobody knows what is on the disk */

@@ -23,6 +23,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <utlist.h>
@@ -102,7 +103,7 @@ bool library_has_part_room(struct library *lib)
 }
 
 void library_publish(struct library *lib, struct library_part *p, const char *title,
-                     void (*done)(void *arg, enum di_err err), void *arg)
+                     library_done_fn *done, void *arg)
 {
     struct publisher *pub = &lib->publisher;
     (void)text_clean(p->title, sizeof p->title, slice_of(title));
@@ -233,8 +234,8 @@ static void commit(int dir_fd, struct library_part *batch, bool *is_unsure)
     DL_FOREACH (batch, p) {
         char name[NAME_PLAIN_SIZE];
         name_format_plain(p->rfc, LIBRARY_TXT, name);
-        if (p->err == DI_OK && renameat(dir_fd, p->name, dir_fd, name) != 0)
-            p->err = di_err_from_errno(errno);
+        if (p->err == DI_OK)
+            p->err = hidden_replace(dir_fd, p->name, name, p->kept);
     }
     enum di_err err = disk_sync(dir_fd, fsync, is_unsure);
     DL_FOREACH (batch, p)
@@ -311,11 +312,14 @@ static void list_anew(struct library *lib, uint32_t rfc, bool replaces)
 
 static void settle(struct library *lib, struct library_part *p)
 {
-    void (*done)(void *arg, enum di_err err) = p->done;
+    char kept[PATH_MAX] = "";
+    library_done_fn *done = p->done;
     void *arg = p->arg;
     enum di_err err = p->err;
     uint32_t rfc = p->rfc;
     bool replaces = p->replaces;
+    if (p->kept[0] != '\0')
+        (void)snprintf(kept, sizeof kept, "%s/%s", lib->path, p->kept);
     /* After a failure the file that was there before is listed again. */
     bool anew = err == DI_OK ? !list_settled(lib, p) : offered_as(lib, p) != NULL;
     if (err == DI_OK)
@@ -328,7 +332,7 @@ static void settle(struct library *lib, struct library_part *p)
         part_close(p);
     if (anew) /* after closing: a file that is open for writing is not listed */
         list_anew(lib, rfc, replaces);
-    done(arg, err);
+    done(arg, err, kept[0] != '\0' ? kept : NULL);
 }
 
 static void settle_queued(struct library *lib)

@@ -62,8 +62,9 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
 }
 
 /* Runs in the library's thread: the document is durable and visible, or it could not be stored. */
-static void on_published(void *arg, enum di_err err)
+static void on_published(void *arg, enum di_err err, const char *kept)
 {
+    (void)kept;
     struct publishing *p = arg;
     struct downloads *d = p->owner;
     /*

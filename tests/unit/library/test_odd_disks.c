@@ -11,8 +11,8 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/state.h"
 
-#include "../../../src/library/store/beneath.h"
 #include "../../../src/library/store/names.h"
+#include "p2pdi/library/folder/beneath.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -185,7 +185,7 @@ static void serve_and_store(void)
     assert_int_equal(library_part_append(p, "wo", 2), DI_OK);
     assert_int_equal(library_part_verify(p), DI_OK);
     help_waiter_init(&told);
-    library_publish(h.lib, p, "", help_on_done, &told);
+    library_publish(h.lib, p, "", help_on_published, &told);
     assert_int_equal(help_wait_done(&told), DI_OK);
     assert_true(help_exists(dir, "rfc2.txt"));
     assert_served(2, "two");
@@ -306,7 +306,7 @@ DISK_TEST(each_file_is_synced_where_the_whole_disk_cannot_be)
     whole_syncs = file_syncs = 0;
     for (size_t i = 0; i < COUNT; i++) {
         help_waiter_init(&told[i]);
-        library_publish(h.lib, part[i], "", help_on_done, &told[i]);
+        library_publish(h.lib, part[i], "", help_on_published, &told[i]);
     }
     for (size_t i = 0; i < COUNT; i++)
         assert_int_equal(help_wait_done(&told[i]), DI_OK);

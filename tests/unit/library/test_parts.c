@@ -8,8 +8,8 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/random.h"
 
-#include "../../../src/library/store/beneath.h"
 #include "../../../src/library/store/names.h"
+#include "p2pdi/library/folder/beneath.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

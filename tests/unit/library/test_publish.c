@@ -2,7 +2,7 @@
  * Publishing: what is served before a document is safe on the disk, what is in its way, and what
  * failures leave behind. tests/torture/test_publish_order.sh has the order of the system calls.
  */
-/* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync */
+/* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync,--wrap=linkat */
 #include "../../support/test.h"
 
 #include "../store_help.h"
@@ -22,6 +22,7 @@
 /* ---- a disk that fails, or is slow ---------------------------------------------------------- */
 
 static _Atomic int fail_fdatasync, fail_syncfs, fail_renameat, fail_fsync; /* errno, 0: works */
+static _Atomic int fail_linkat;
 static atomic_bool disk_is_slow;
 static sem_t disk_reached, disk_goes_on;
 
@@ -33,6 +34,8 @@ int __wrap_fdatasync(int fd);
 int __wrap_syncfs(int fd);
 int __wrap_renameat(int from_dir, const char *from, int to_dir, const char *to);
 int __wrap_fsync(int fd);
+int __real_linkat(int from_dir, const char *from, int to_dir, const char *to, int flags);
+int __wrap_linkat(int from_dir, const char *from, int to_dir, const char *to, int flags);
 
 /* Files that were synced one by one, and how many got their name without that. */
 static _Atomic(ino_t) synced[512];
@@ -79,6 +82,11 @@ int __wrap_renameat(int from_dir, const char *from, int to_dir, const char *to)
     return fails(fail_renameat) ? -1 : __real_renameat(from_dir, from, to_dir, to);
 }
 
+int __wrap_linkat(int from_dir, const char *from, int to_dir, const char *to, int flags)
+{
+    return fails(fail_linkat) ? -1 : __real_linkat(from_dir, from, to_dir, to, flags);
+}
+
 /* Fails for directories only: the hash cache syncs files. */
 int __wrap_fsync(int fd)
 {
@@ -105,7 +113,7 @@ static int open_library(void **state)
 static int close_library(void **state)
 {
     (void)state;
-    fail_fdatasync = fail_syncfs = fail_renameat = fail_fsync = 0;
+    fail_fdatasync = fail_syncfs = fail_renameat = fail_fsync = fail_linkat = 0;
     help_library_close(&h);
     return 0;
 }
@@ -155,7 +163,7 @@ static void publish_slowly(struct help_waiter *told)
     help_waiter_init(told);
     told->err = DI_CANCELLED;
     disk_is_slow = true;
-    library_publish(h.lib, make_part(5, "five"), "", help_on_done, told);
+    library_publish(h.lib, make_part(5, "five"), "", help_on_published, told);
     assert_int_equal(sem_wait(&disk_reached), 0);
 }
 
@@ -249,6 +257,41 @@ PUBLISH_TEST(a_published_file_wins_over_another_name)
     help_assert_listed(&h, 5, "published"); /* the same after a restart */
 }
 
+static void assert_file(const char *path, const char *text)
+{
+    char bytes[64] = "";
+    const int fd = open(path, O_RDONLY);
+    assert_int_equal(read(fd, bytes, sizeof bytes), strlen(text));
+    assert_string_equal(bytes, text);
+    (void)close(fd);
+}
+
+PUBLISH_TEST(each_replaced_file_is_kept_also_on_a_disk_without_hard_links)
+{
+    static const char *const texts[] = {"first", "second", "third", "fourth"};
+    struct help_waiter told[4];
+    for (size_t i = 0; i < 4; i++) {
+        fail_linkat = i == 2 ? EPERM : 0;
+        help_waiter_init(&told[i]);
+        library_publish(h.lib, make_part(5, texts[i]), "", help_on_published, &told[i]);
+        assert_int_equal(help_wait_done(&told[i]), DI_OK);
+        help_assert_listed(&h, 5, texts[i]);
+    }
+    assert_string_equal(told[0].kept, "");
+    for (size_t i = 1; i < 4; i++)
+        assert_file(told[i].kept, texts[i - 1]);
+    assert_true(help_exists(dir, ".p2pdi/replaced/rfc5.txt.1"));
+}
+
+PUBLISH_TEST(a_file_that_cannot_be_kept_is_not_replaced)
+{
+    assert_int_equal(help_publish(h.lib, 5, "old", 3, ""), DI_OK);
+    help_write_text(dir, ".p2pdi", "a file in the way");
+    assert_int_not_equal(help_publish(h.lib, 5, "new", 3, ""), DI_OK);
+    help_assert_listed(&h, 5, "old");
+    assert_true(part_exists(5, "new"));
+}
+
 PUBLISH_TEST(a_link_of_that_name_is_replaced_and_not_followed)
 {
     char path[512], target[512];
@@ -286,7 +329,7 @@ PUBLISH_TEST(an_unverified_part_is_refused)
     help_waiter_init(&told);
     assert_int_equal(library_part_open(h.lib, 5, &digest, 4, &p, &have), DI_OK);
     assert_int_equal(library_part_append(p, "four", 4), DI_OK);
-    library_publish(h.lib, p, "", help_on_done, &told);
+    library_publish(h.lib, p, "", help_on_published, &told);
     assert_int_equal(help_wait_done(&told), DI_INVALID);
     assert_false(help_exists(dir, "rfc5.txt"));
 }
@@ -317,7 +360,7 @@ PUBLISH_TEST(after_a_failed_sync_of_all_files_each_is_synced)
     for (uint32_t i = 0; i < COUNT; i++)
         part[i] = make_part(i + 1, "text");
     for (uint32_t i = 0; i < COUNT; i++)
-        library_publish(h.lib, part[i], "", help_on_done, &told);
+        library_publish(h.lib, part[i], "", help_on_published, &told);
     for (uint32_t i = 0; i < COUNT; i++)
         assert_int_equal(help_wait_done(&told), DI_OK);
     assert_int_equal(unsynced_renames, 0);

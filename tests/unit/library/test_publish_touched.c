@@ -31,7 +31,7 @@ int __wrap_fsync(int fd)
     struct stat st;
     char path[300];
     void (*now)(const char *path) = NULL;
-    if (fstat(fd, &st) == 0 && S_ISDIR(st.st_mode))
+    if (fstat(fd, &st) == 0 && S_ISDIR(st.st_mode) && faccessat(fd, "rfc7.txt", F_OK, 0) == 0)
         now = atomic_exchange(&touch, NULL);
     snprintf(path, sizeof(path), "%s/rfc7.txt", dir);
     if (now != NULL)
@@ -66,8 +66,11 @@ static void publish(void (*meanwhile)(const char *path))
     assert_int_equal(library_part_open(h.lib, 7, &digest, strlen(TEXT), &p, &have), DI_OK);
     assert_int_equal(library_part_append(p, TEXT, strlen(TEXT)), DI_OK);
     assert_int_equal(library_part_verify(p), DI_OK);
+    char path[300]; /* keeping a replaced file would sync the directory earlier */
+    snprintf(path, sizeof(path), "%s/rfc7.txt", dir);
+    (void)unlink(path);
     atomic_store(&touch, meanwhile);
-    library_publish(h.lib, p, "", help_on_done, &done);
+    library_publish(h.lib, p, "", help_on_published, &done);
     assert_int_equal(help_wait_done(&done), DI_OK);
     assert_null(atomic_load(&touch));
 }

@@ -11,8 +11,9 @@
 #define P2PDI_STORE_LIBRARY_H
 
 #include "p2pdi/common/rfc/rfc_facts.h"
+#include "p2pdi/library/folder/beneath.h"
 
-#define LIBRARY_DOCUMENT_MAX (UINT64_C(256) << 20) /* larger files are not documents */
+#define LIBRARY_DOCUMENT_MAX BENEATH_FILE_MAX
 
 struct library;
 
@@ -169,11 +170,17 @@ enum di_err library_part_take_ranges(struct library_part *p, struct library_rang
 /*
  * Publishes a verified part, and takes it, whatever happens. The document can be looked up and
  * served within 0.2 s (events.added). Then it is made safe, in a batch with others: data to the disk,
- * rename to rfcN.txt, directory to the disk. At last the library's thread calls done(arg, err); if
- * it failed, after events.removed. title: from the index, may be empty. Blocks while too many
- * documents are being published, so it must not be called from the callbacks.
+ * rename to rfcN.txt, directory to the disk. At last the library's thread calls done; if it failed,
+ * after events.removed. title: from the index, may be empty. Blocks while too many documents are
+ * being published, so it must not be called from the callbacks.
+ *
+ * The document takes the place of one that is listed. A file that had the name rfcN.txt is kept in the
+ * hidden folder, and a kill at any moment loses neither. kept: its path for people, which begins with
+ * config.dir and is valid during the call; NULL: there was no such file. A file with another name,
+ * such as 8609_Title.txt, stays where it is and is not offered any more.
  */
+typedef void library_done_fn(void *arg, enum di_err err, const char *kept);
 void library_publish(struct library *lib, struct library_part *p, const char *title,
-                     void (*done)(void *arg, enum di_err err), void *arg);
+                     library_done_fn *done, void *arg);
 
 #endif

@@ -2,8 +2,8 @@
  * Files of the library's directory. Only regular files are opened, and by the functions beneath_*
  * only those beneath the directory: they follow no link. Any thread.
  */
-#ifndef P2PDI_STORE_BENEATH_H
-#define P2PDI_STORE_BENEATH_H
+#ifndef P2PDI_FOLDER_BENEATH_H
+#define P2PDI_FOLDER_BENEATH_H
 
 #include "p2pdi/common/base/err.h"
 
@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
+
+#define BENEATH_FILE_MAX (UINT64_C(256) << 20) /* larger files are not documents */
 
 /* Tells one state of a file from another without reading it. */
 struct file_id {

@@ -1,9 +1,8 @@
 /* Files of the library's directory: opened, told apart, deleted; and where links lead. Any thread. */
-#include "beneath.h"
+#include "p2pdi/library/folder/beneath.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
-#include "p2pdi/library/store/library.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -308,7 +307,7 @@ static enum di_err take_state(const struct stat *st, struct file_id *id)
     if (!S_ISREG(st->st_mode))
         return DI_INVALID;
     file_id_from_stat(st, id);
-    return id->size_bytes > LIBRARY_DOCUMENT_MAX ? DI_LIMIT : DI_OK;
+    return id->size_bytes > BENEATH_FILE_MAX ? DI_LIMIT : DI_OK;
 }
 
 enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id)

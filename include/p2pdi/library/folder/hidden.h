@@ -1,0 +1,30 @@
+/*
+ * The hidden folder of a library. It has the files that were replaced, and those that came from
+ * peers and are no RFCs. Several users and processes may use it at a time. Any thread.
+ */
+#ifndef P2PDI_FOLDER_HIDDEN_H
+#define P2PDI_FOLDER_HIDDEN_H
+
+#include "p2pdi/common/base/err.h"
+
+#define HIDDEN_FOLDER ".p2pdi"
+#define HIDDEN_REPLACED HIDDEN_FOLDER "/replaced"
+#define HIDDEN_PATH_SIZE 80
+
+/*
+ * Opens the hidden folder of the library dir_fd, and makes it if need be. Whoever may write into the
+ * library may write into it. A link in its place is an error.
+ */
+enum di_err hidden_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
+
+/*
+ * Renames the file `from` to `name`; both are paths below the library dir_fd, and `name` is short and
+ * has no directory. What had that name is kept first, and kept gets its path below the library:
+ * ".p2pdi/replaced/rfc8609.txt.1". kept is "" if nothing was there, or an empty file. Whenever the
+ * process or the machine stops, the old file has one of its two names. The caller syncs `from` before
+ * and the library's directory afterwards.
+ */
+enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
+                           char kept[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+
+#endif

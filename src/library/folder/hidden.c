@@ -1,0 +1,95 @@
+/* The hidden folder of a library, and replacing a file without losing it. Any thread. */
+#include "p2pdi/library/folder/hidden.h"
+
+#include "p2pdi/common/state/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/*
+ * Opens a folder in parent_fd. A new one gets the mode and the owners of its parent, as far as we may
+ * give them: else the first user's umask would lock the others out.
+ */
+static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
+{
+    struct stat parent;
+    const bool is_new = mkdirat(parent_fd, name, 0777) == 0;
+    if (!is_new && errno != EEXIST)
+        return di_err_from_errno(errno);
+    const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return di_err_from_errno(errno);
+    if (is_new && fstat(parent_fd, &parent) == 0) {
+        const int rc = fchown(fd, geteuid() == 0 ? parent.st_uid : (uid_t)-1, parent.st_gid);
+        (void)rc; /* we may not be in that group */
+        (void)fchmod(fd, (parent.st_mode & 07777) | S_IRWXU);
+    }
+    const enum di_err err = is_new ? disk_sync(parent_fd, fsync, NULL) : DI_OK;
+    if (err == DI_OK)
+        *out_fd = fd;
+    else
+        (void)close(fd);
+    return err;
+}
+
+enum di_err hidden_open(int dir_fd, int *out_fd)
+{
+    return open_folder(dir_fd, HIDDEN_FOLDER, out_fd);
+}
+
+/*
+ * Gives the file the first free name in the folder to_fd; *number: the one behind it. As a second
+ * name, if possible, so that the library is never without the document. Some disks have no hard
+ * links, and Linux may refuse them for another user's file: then the file moves.
+ */
+static enum di_err put_aside(int dir_fd, const char *name, int to_fd, unsigned *number)
+{
+    char to[HIDDEN_PATH_SIZE];
+    struct stat st;
+    for (*number = 1;; ++*number) {
+        (void)snprintf(to, sizeof to, "%s.%u", name, *number);
+        if (linkat(dir_fd, name, to_fd, to, 0) == 0)
+            return DI_OK;
+        if (errno == EEXIST || fstatat(to_fd, to, &st, AT_SYMLINK_NOFOLLOW) == 0)
+            continue;
+        return renameat(dir_fd, name, to_fd, to) == 0 ? DI_OK : di_err_from_errno(errno);
+    }
+}
+
+static enum di_err keep(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
+{
+    int hidden_fd = -1, replaced_fd = -1;
+    unsigned number = 0;
+    enum di_err err = hidden_open(dir_fd, &hidden_fd);
+    if (err != DI_OK)
+        return err;
+    err = open_folder(hidden_fd, "replaced", &replaced_fd);
+    (void)close(hidden_fd);
+    if (err != DI_OK)
+        return err;
+    err = put_aside(dir_fd, name, replaced_fd, &number);
+    if (err == DI_OK) {
+        (void)snprintf(kept, HIDDEN_PATH_SIZE, HIDDEN_REPLACED "/%s.%u", name, number);
+        err = disk_sync(replaced_fd, fsync, NULL);
+    }
+    (void)close(replaced_fd);
+    return err;
+}
+
+enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
+                           char kept[HIDDEN_PATH_SIZE])
+{
+    struct stat st;
+    enum di_err err = DI_OK;
+    kept[0] = '\0';
+    if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        err = errno == ENOENT ? DI_OK : di_err_from_errno(errno);
+    else if (!S_ISDIR(st.st_mode) && st.st_size > 0)
+        err = keep(dir_fd, name, kept);
+    if (err == DI_OK && renameat(dir_fd, from, dir_fd, name) != 0)
+        err = di_err_from_errno(errno);
+    return err;
+}
