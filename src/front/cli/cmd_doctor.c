@@ -1,7 +1,7 @@
 /*
  * `p2pdi doctor`: tries out what usually goes wrong, and says how to fix it. It joins as a peer of
  * its own that shares nothing. It keeps its cookie, so the server has one record of it, however
- * often it comes. Main thread.
+ * often it comes. Main thread; threads "ask N" ask several servers at once.
  */
 #include "commands.h"
 #include "nearby.h"
@@ -12,8 +12,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"
@@ -295,14 +295,13 @@ struct question {
     struct doctor *d;
     const struct addr *to;
     int64_t deadline_us;
-    struct thread thread;
     enum di_err err;
     struct census seen;
 };
 
-static void ask_server(void *arg)
+static void ask_server(void *arg, size_t i)
 {
-    struct question *q = arg;
+    struct question *q = (struct question *)arg + i;
     q->err = asker_peers(q->d->asker, q->to, q->deadline_us, count_row, &q->seen);
 }
 
@@ -310,13 +309,10 @@ static void ask_servers(struct doctor *d, struct question all[PEER_RS_MAX], int6
 {
     const int64_t deadline_us = clock_mono_us() + timeout_us;
 
-    for (size_t i = 0; i < d->server_count; i++) {
+    for (size_t i = 0; i < d->server_count; i++)
         all[i] = (struct question){.d = d, .to = &d->servers[i], .deadline_us = deadline_us};
-        if (thread_start(&all[i].thread, "ask", ask_server, &all[i]) != DI_OK)
-            ask_server(&all[i]);
-    }
+    at_once_run(&(struct at_once){.count = d->server_count, .ask = ask_server, .arg = all});
     for (size_t i = d->server_count; i-- > 0;) {
-        thread_join(&all[i].thread);
         if (all[i].err != DI_OK)
             continue;
         d->answered = &d->servers[i];

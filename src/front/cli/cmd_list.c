@@ -20,84 +20,35 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define ASK_US (10 * CLOCK_US_PER_S)
 #define MOMENT_US (50 * CLOCK_US_PER_MS)
 
-/* ---- asking many, until there are enough answers --------------------------------------------- */
-
-struct inquiry {
-    const struct addr *list;
-    size_t count;
-    struct asker *asker; /* is cancelled at the end */
-    void (*ask)(void *arg, const struct addr *to);
-    bool (*is_enough_locked)(void *arg);
-    int64_t moment_us; /* for further answers after that */
-    void *arg;
-
-    struct lock lock; /* guards all answers */
-    struct cond changed;
-    bool is_over; /* all have answered or failed */
-};
-
-static void ask_listed(void *arg)
-{
-    struct inquiry *q = arg;
-    ask_at_once(q->list, q->count, q->ask, q->arg);
-    lock_acquire(&q->lock);
-    q->is_over = true;
-    cond_broadcast(&q->changed);
-    lock_release(&q->lock);
-}
-
-static void inquire(struct inquiry *q)
-{
-    struct thread thread = {0};
-    int64_t until_us = INT64_MAX;
-    lock_init(&q->lock);
-    cond_init(&q->changed);
-    if (thread_start(&thread, "asking", ask_listed, q) != DI_OK)
-        ask_listed(q);
-    lock_acquire(&q->lock);
-    while (!q->is_over) {
-        if (until_us == INT64_MAX && q->is_enough_locked(q->arg))
-            until_us = clock_mono_us() + q->moment_us;
-        if (!cond_wait_until(&q->changed, &q->lock, until_us))
-            break;
-    }
-    lock_release(&q->lock);
-    asker_cancel(q->asker);
-    thread_join(&thread);
-    cond_fini(&q->changed);
-    lock_fini(&q->lock);
-}
-
 /* ---- peers ----------------------------------------------------------------------------------- */
 
 struct servers {
-    struct inquiry q;
-    size_t good;
+    struct at_once asking;
+    struct asker *asker;
+    const struct addr *list;
     struct answer {
         struct peer_table peers;
         enum di_err err;
     } answers[PEER_RS_MAX];
 };
 
-static void ask_server(void *arg, const struct addr *server)
+static void ask_server(void *arg, size_t i)
 {
     struct servers *s = arg;
-    struct answer *a = &s->answers[server - s->q.list];
-    a->err = asker_peers(s->q.asker, server, clock_mono_us() + ASK_US, peer_table_add, &a->peers);
-    lock_acquire(&s->q.lock);
-    s->good += a->err == DI_OK;
-    cond_broadcast(&s->q.changed);
-    lock_release(&s->q.lock);
+    struct answer *a = &s->answers[i];
+    a->err =
+        asker_peers(s->asker, &s->list[i], clock_mono_us() + ASK_US, peer_table_add, &a->peers);
+    if (a->err == DI_OK)
+        at_once_enough(&s->asking);
 }
 
-static bool has_good_answer(void *arg)
+static void cancel_servers(void *arg)
 {
-    return ((struct servers *)arg)->good > 0;
+    asker_cancel(((struct servers *)arg)->asker);
 }
 
 static void cancel(void *arg)
@@ -110,25 +61,26 @@ static enum di_err ask_servers(struct asker *asker, const struct addr *list, siz
                                struct peer_table *out)
 {
     enum di_err err = DI_NOT_FOUND;
-    struct servers s = {.q = {.list = list,
-                              .count = count,
-                              .asker = asker,
-                              .ask = ask_server,
-                              .is_enough_locked = has_good_answer,
-                              .moment_us = MOMENT_US,
-                              .arg = &s}};
-    inquire(&s.q);
+    size_t good = 0;
+    struct servers s = {.asker = asker, .list = list};
+    s.asking = (struct at_once){.count = count,
+                                .ask = ask_server,
+                                .cancel = cancel_servers,
+                                .late_us = MOMENT_US,
+                                .arg = &s};
+    at_once_run(&s.asking);
     for (size_t i = 0; i < count; i++) {
         struct answer *a = &s.answers[i];
+        good += a->err == DI_OK;
         for (size_t k = 0; k < a->peers.count && a->err == DI_OK; k++)
             (void)peer_table_add(out, &a->peers.rows[k]);
         if (err != DI_OK && a->err != DI_CANCELLED)
             err = a->err;
         peer_table_fini(&a->peers);
     }
-    if (s.good > 1)
+    if (good > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
-    return s.good > 0 ? DI_OK : err;
+    return good > 0 ? DI_OK : err;
 }
 
 static enum cli_exit ask_peers(const struct options *o, struct events *e, struct asker *a,
@@ -191,10 +143,14 @@ static enum cli_exit list_peers(const struct options *o, struct events *e, struc
 #define OTHERS_US CLOCK_US_PER_S
 
 struct survey {
-    struct inquiry q; /* its lock guards the answers */
+    struct at_once asking;
+    struct asker *asker;
+    const struct peer_table *peers;
     struct events *events;
     uint32_t few[FEW];
-    size_t few_count;        /* 0: they are too many, or no numbers */
+    size_t few_count; /* 0: they are too many, or no numbers */
+
+    struct lock lock;        /* guards all below */
     struct index_table all;  /* answers; its pattern is constant */
     struct index_table held; /* answers for single documents */
     size_t found;            /* how many of the few */
@@ -220,9 +176,9 @@ static size_t list_few(struct slice pattern, uint32_t out[FEW])
 static bool add_row(void *arg, const struct wire_index_row *row)
 {
     struct survey *s = arg;
-    lock_acquire(&s->q.lock);
+    lock_acquire(&s->lock);
     bool more = index_table_add_row(&s->all, row);
-    lock_release(&s->q.lock);
+    lock_release(&s->lock);
     return more;
 }
 
@@ -235,22 +191,30 @@ static bool has_row(const struct index_table *t, uint32_t rfc, const struct addr
     return false;
 }
 
+/* Gives the other peers a limit once the few documents are found. Some may be nowhere. */
+static void check_found_locked(struct survey *s)
+{
+    if (s->found > 0 && (s->found == s->few_count || s->looked == s->peers->count))
+        at_once_enough(&s->asking);
+}
+
 static void add_document(void *arg, struct wire_index_row *row, struct slice head)
 {
     struct survey *s = arg;
     (void)title_from_head(head, row->title);
-    lock_acquire(&s->q.lock);
+    lock_acquire(&s->lock);
     if (!has_row(&s->held, row->rfc, NULL))
         for (size_t i = 0; i < s->few_count; i++)
             s->found += s->few[i] == row->rfc;
     (void)index_table_add_row(&s->held, row);
-    cond_broadcast(&s->q.changed);
-    lock_release(&s->q.lock);
+    check_found_locked(s);
+    lock_release(&s->lock);
 }
 
-static void ask_peer(void *arg, const struct addr *peer)
+static void ask_peer(void *arg, size_t i)
 {
     struct survey *s = arg;
+    const struct addr *peer = &s->peers->rows[i].addr;
     const struct lookup lookup = {.rfcs = s->few,
                                   .count = s->few_count,
                                   .head_bytes = TITLE_HEAD_BYTES,
@@ -260,34 +224,41 @@ static void ask_peer(void *arg, const struct addr *peer)
     if (signals_exit_code() != 0)
         return;
     if (s->few_count > 0)
-        err = asker_look_up(s->q.asker, peer, &lookup, clock_mono_us() + ASK_US);
-    lock_acquire(&s->q.lock);
+        err = asker_look_up(s->asker, peer, &lookup, clock_mono_us() + ASK_US);
+    lock_acquire(&s->lock);
     s->looked++;
-    cond_broadcast(&s->q.changed);
-    lock_release(&s->q.lock);
+    check_found_locked(s);
+    lock_release(&s->lock);
     /* The index also tells of other formats. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
-        err = asker_index(s->q.asker, peer, clock_mono_us() + ASK_US, add_row, s);
+        err = asker_index(s->asker, peer, clock_mono_us() + ASK_US, add_row, s);
     if (err == DI_OK || err == DI_CANCELLED)
         return;
     char name[ADDR_TEXT_SIZE];
     addr_format(peer, name);
     events_say(s->events, "p2pdi: %s does not tell what it has: %s", name, di_err_text(err));
-    lock_acquire(&s->q.lock);
+    lock_acquire(&s->lock);
     s->silent++;
-    lock_release(&s->q.lock);
+    lock_release(&s->lock);
 }
 
-/* Have the few documents been found? Some may be nowhere. */
-static bool are_found(void *arg)
+static void cancel_survey(void *arg)
 {
-    const struct survey *s = arg;
-    return s->found > 0 && (s->found == s->few_count || s->looked == s->q.count);
+    asker_cancel(((struct survey *)arg)->asker);
 }
 
 static void ask_all(struct survey *s)
 {
-    inquire(&s->q);
+    for (size_t i = 0; i < s->peers->count; i++)
+        asker_note_peer(s->asker, &s->peers->rows[i]);
+    s->asking = (struct at_once){.count = s->peers->count,
+                                 .ask = ask_peer,
+                                 .cancel = cancel_survey,
+                                 .late_us = OTHERS_US,
+                                 .arg = s};
+    lock_init(&s->lock);
+    at_once_run(&s->asking);
+    lock_fini(&s->lock);
     for (size_t i = 0; i < s->held.count; i++) {
         const struct rfc_entry *e = &s->held.rows[i].entry;
         if (!has_row(&s->all, e->rfc, &e->holder))
@@ -324,12 +295,7 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
 static enum cli_exit list_documents(const struct options *o, struct events *e, struct asker *a)
 {
     struct peer_table peers = {0};
-    struct survey s = {.events = e,
-                       .q = {.asker = a,
-                             .ask = ask_peer,
-                             .is_enough_locked = are_found,
-                             .moment_us = OTHERS_US,
-                             .arg = &s}};
+    struct survey s = {.events = e, .asker = a, .peers = &peers};
     struct buf text;
 
     /* All arguments are one pattern, so nobody has to quote several words. */
@@ -342,14 +308,6 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
     s.all.failed = buf_status(&text) != DI_OK;
     s.few_count = list_few(s.all.pattern, s.few);
     enum cli_exit code = ask_peers(o, e, a, &peers);
-    struct addr *addresses = calloc(peers.count + 1, sizeof(*addresses));
-    for (size_t i = 0; i < peers.count && addresses != NULL && peers.rows != NULL; i++) {
-        addresses[i] = peers.rows[i].addr;
-        asker_note_peer(a, &peers.rows[i]);
-    }
-    s.q.list = addresses;
-    s.q.count = peers.count;
-    s.all.failed = s.all.failed || addresses == NULL;
     if (code == CLI_EXIT_OK && !s.all.failed) {
         ask_all(&s);
         code = signals_exit_or(CLI_EXIT_OK);
@@ -358,7 +316,6 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
         code = print_survey(e, &s, &peers);
     index_table_fini(&s.all);
     index_table_fini(&s.held);
-    free(addresses);
     peer_table_fini(&peers);
     buf_fini(&text);
     return code;

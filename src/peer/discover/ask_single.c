@@ -20,6 +20,7 @@
 
 struct search {
     struct queries *q;
+    const struct addr *peers;
     const uint32_t *rfcs;
     size_t count;
 };
@@ -81,9 +82,10 @@ static bool ask_short_index(const struct search *s, const struct addr *peer)
     return err != DI_LIMIT && err != DI_IN_USE;
 }
 
-static void ask_one(void *arg, const struct addr *peer)
+static void ask_one(void *arg, size_t i)
 {
     const struct search *s = arg;
+    const struct addr *peer = &s->peers[i];
     struct queries *q = s->q;
     enum di_err err = DI_PROTOCOL;
     struct claim claim = {0};
@@ -107,19 +109,20 @@ static void ask_one(void *arg, const struct addr *peer)
 enum di_err query_documents(struct queries *q, const struct addr *only, const uint32_t *rfcs,
                             size_t count, size_t others, int64_t since_us)
 {
-    struct search s = {.q = q, .rfcs = rfcs, .count = count};
+    struct search s = {.q = q, .peers = only, .rfcs = rfcs, .count = count};
     struct addr *peers = NULL;
     size_t peer_count = 0;
     int64_t recent_us = clock_mono_us() - AGAIN_US;
     if (only != NULL) {
-        ask_one(&s, only);
+        ask_one(&s, 0);
         return stop_is_requested(&q->env->stop) ? DI_CANCELLED : DI_OK;
     }
     enum di_err err = neighbours_list_unheard(
         q->neighbours, since_us > recent_us ? since_us : recent_us, others, &peers, &peer_count);
     if (err != DI_OK)
         return err;
-    ask_at_once(peers, peer_count, ask_one, &s);
+    s.peers = peers;
+    at_once_run(&(struct at_once){.count = peer_count, .ask = ask_one, .arg = &s});
     free(peers);
     return stop_is_requested(&q->env->stop) ? DI_CANCELLED : DI_OK;
 }

@@ -146,14 +146,14 @@ static struct patience patience_of(const struct round *r)
     return p;
 }
 
-static void ask_one(void *arg, const struct addr *peer)
+static void ask_one(void *arg, size_t i)
 {
     struct round *r = arg;
     bool changed = false;
     struct patience now = patience_of(r);
     if (clock_mono_us() >= now.deadline_us || stop_is_requested(&r->q->env->stop))
         return;
-    enum di_err err = query_one(r->q, peer, r->scope, &now, NULL, &changed);
+    enum di_err err = query_one(r->q, &r->peers[i], r->scope, &now, NULL, &changed);
     /* If another thread asks it, its answer serves all. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
@@ -164,7 +164,7 @@ static void ask_one(void *arg, const struct addr *peer)
 
 static enum di_err round_run(struct round *r)
 {
-    ask_at_once(r->peers, r->count, ask_one, r);
+    at_once_run(&(struct at_once){.count = r->count, .ask = ask_one, .arg = r});
     free(r->peers);
     if (stop_is_requested(&r->q->env->stop))
         return DI_CANCELLED;

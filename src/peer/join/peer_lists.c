@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/at_once.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <stdlib.h>
@@ -251,14 +252,13 @@ struct poll {
     struct membership *m;
     uint64_t limit;
     const struct patience *patience;
-    struct thread thread;
     enum di_err err;
 };
 
 /* The first answer ends the other polls. */
-static void run_poll(void *arg)
+static void run_poll(void *arg, size_t i)
 {
-    struct poll *p = arg;
+    struct poll *p = (struct poll *)arg + i;
     p->err = ask(p->m, p->limit, p->patience);
     if (p->err == DI_OK)
         net_waker_wake(p->patience->waker);
@@ -278,13 +278,9 @@ static enum di_err await_news(struct registrar *r, uint64_t limit, const struct 
         if (r->with[i].roster.version[0] != '\0' && rs_client_is_heard(r->rs, i))
             polls[count++] = (struct poll){.m = &r->with[i], .limit = limit, .patience = patience};
     lock_release(&r->lock);
+    at_once_run(&(struct at_once){.count = count, .ask = run_poll, .arg = polls});
     for (size_t i = 0; i < count; i++)
-        if (i + 1 == count || thread_start(&polls[i].thread, "list", run_poll, &polls[i]) != DI_OK)
-            run_poll(&polls[i]);
-    for (size_t i = 0; i < count; i++) {
-        thread_join(&polls[i].thread);
         err = i == 0 || polls[i].err == DI_OK ? polls[i].err : err;
-    }
     return err;
 }
 

@@ -1,16 +1,38 @@
-/* Asks many peers at the same time. */
+/* Asks several peers or servers at the same time, and goes on when enough of them have answered. */
 #ifndef P2PDI_CLIENT_AT_ONCE_H
 #define P2PDI_CLIENT_AT_ONCE_H
 
-#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/thread.h"
 
 #include <stddef.h>
+#include <stdint.h>
+
+/* The caller sets the fields that it needs, and leaves the others zero. */
+struct at_once {
+    size_t count;
+    /* Asks number i. Several threads call it at a time, so it guards what they share. */
+    void (*ask)(void *arg, size_t i);
+    /* Makes all calls of ask return soon, also later ones. NULL: every answer is awaited. */
+    void (*cancel)(void *arg);
+    int64_t late_us; /* how long the other answers may take after at_once_enough */
+    void *arg;
+
+    /* Private. */
+    struct lock lock; /* guards all below */
+    struct cond changed;
+    size_t begun, ended;
+    int64_t cancel_us; /* INT64_MAX: the answers are not enough yet */
+};
 
 /*
- * Calls ask for each peer, from several threads, this one among them. Returns when all calls have.
- * After a stop was requested, ask has to return at once.
+ * Calls ask for each number below count, up to 64 at a time. Returns when all calls have. If no thread
+ * can be started, the caller's thread asks one after another, and nothing is cancelled.
  */
-void ask_at_once(const struct addr *peers, size_t count,
-                 void (*ask)(void *arg, const struct addr *peer), void *arg);
+void at_once_run(struct at_once *a);
+/*
+ * Says that the answers so far are enough: what has not ended late_us after the first call is
+ * cancelled. For ask, which may call it in the middle of an answer.
+ */
+void at_once_enough(struct at_once *a);
 
 #endif

@@ -1,0 +1,93 @@
+/* Asking several at once: who is asked, and when the rest is cancelled. */
+#include "../../support/test.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/at_once.h"
+
+#define MANY 200 /* more than there are threads */
+#define NEVER_US (3600 * CLOCK_US_PER_S)
+
+struct crowd {
+    struct at_once asking;
+    struct lock lock; /* guards all below */
+    struct cond changed;
+    unsigned asked[MANY];
+    size_t arrived;
+    bool is_cancelled;
+};
+
+static void cancel(void *arg)
+{
+    struct crowd *c = arg;
+    lock_acquire(&c->lock);
+    c->is_cancelled = true;
+    cond_broadcast(&c->changed);
+    lock_release(&c->lock);
+}
+
+static void answer(void *arg, size_t i)
+{
+    struct crowd *c = arg;
+    c->asked[i]++;
+    at_once_enough(&c->asking);
+}
+
+static void answer_when_all_are_asked(void *arg, size_t i)
+{
+    struct crowd *c = arg;
+    answer(c, i);
+    lock_acquire(&c->lock);
+    c->arrived++;
+    cond_broadcast(&c->changed);
+    while (c->arrived < c->asking.count)
+        cond_wait(&c->changed, &c->lock);
+    lock_release(&c->lock);
+}
+
+/* The first one tells enough, but its answer does not end. The others are silent. */
+static void hang_until_cancelled(void *arg, size_t i)
+{
+    struct crowd *c = arg;
+    c->asked[i]++;
+    if (i == 0)
+        at_once_enough(&c->asking);
+    lock_acquire(&c->lock);
+    while (!c->is_cancelled)
+        cond_wait(&c->changed, &c->lock);
+    lock_release(&c->lock);
+}
+
+/* Checks that each one is asked once. Returns whether any was cancelled. */
+static bool run(struct at_once how)
+{
+    struct crowd c = {.asking = how};
+    c.asking.arg = &c;
+    lock_init(&c.lock);
+    cond_init(&c.changed);
+    at_once_run(&c.asking);
+    cond_fini(&c.changed);
+    lock_fini(&c.lock);
+    for (size_t i = 0; i < MANY; i++)
+        assert_int_equal(c.asked[i], i < how.count);
+    return c.is_cancelled;
+}
+
+TEST(each_one_is_asked_once)
+{
+    assert_false(run((struct at_once){.count = 0, .ask = answer, .cancel = cancel}));
+    assert_false(run((struct at_once){.count = 1, .ask = answer}));
+    assert_false(run((struct at_once){.count = MANY, .ask = answer}));
+}
+
+TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
+{
+    assert_false(run((struct at_once){
+        .count = 8, .ask = answer_when_all_are_asked, .cancel = cancel, .late_us = NEVER_US}));
+}
+
+TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
+{
+    assert_true(run((struct at_once){.count = 1, .ask = hang_until_cancelled, .cancel = cancel}));
+    assert_true(
+        run((struct at_once){.count = MANY, .ask = hang_until_cancelled, .cancel = cancel}));
+}
