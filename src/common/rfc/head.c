@@ -6,7 +6,7 @@
  */
 #include "p2pdi/common/rfc/head.h"
 
-#include "p2pdi/common/base/text_file.h"
+#include "lines.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -14,12 +14,10 @@
 #define BLOCK_LINES 8   /* a longer block is text */
 #define TITLE_BLOCKS 3  /* that a title may have */
 #define HEADER_BLOCKS 8 /* that may come before it */
-#define LINE_SIZE 160
-#define TAB_WIDTH 8
-#define LABEL_REST 8  /* between a label's word and its colon: "Obsoletes RFCs:" */
-#define COLUMN_GAP 4  /* spaces between two columns of a header */
-#define RIGHT_FROM 30 /* a line that begins here or later and ends ... */
-#define RIGHT_TO 60   /* ... here or later stands at the right margin */
+#define LABEL_REST 8    /* between a label's word and its colon: "Obsoletes RFCs:" */
+#define COLUMN_GAP 4    /* spaces between two columns of a header */
+#define RIGHT_FROM 30   /* a line that begins here or later and ends ... */
+#define RIGHT_TO 60     /* ... here or later stands at the right margin */
 #define PAGE_WIDTH 72
 #define OFF_CENTRE_MAX 20 /* of the lines of a title, in columns */
 #define CENTRED_FROM 6    /* title lines of a second block begin here or later */
@@ -29,25 +27,8 @@ struct block {
     struct slice line[BLOCK_LINES];
     size_t count;
     bool longer; /* more lines than fit */
-    char text[BLOCK_LINES][LINE_SIZE];
+    char text[BLOCK_LINES][RFC_LINE_SIZE];
 };
-
-/* Copies line with tabs as spaces and without blanks at its end. */
-static struct slice clean_line(struct slice line, char out[LINE_SIZE])
-{
-    size_t n = 0;
-    for (size_t i = 0; i < line.n && n < LINE_SIZE; i++) {
-        if (line.p[i] != '\t')
-            out[n++] = line.p[i];
-        else
-            do
-                out[n++] = ' ';
-            while (n % TAB_WIDTH != 0 && n < LINE_SIZE);
-    }
-    while (n > 0 && isspace((unsigned char)out[n - 1]))
-        n--;
-    return (struct slice){out, n};
-}
 
 static size_t indent_of(struct slice line)
 {
@@ -71,12 +52,10 @@ static bool next_block(struct slice *rest, struct block *out)
 {
     out->count = 0;
     out->longer = false;
-    while (rest->p != NULL) {
-        struct slice line = slice_split(*rest, '\n', rest);
-        bool page_ends = memchr(line.p, '\f', line.n) != NULL;
-        size_t at = out->count < BLOCK_LINES ? out->count : BLOCK_LINES - 1;
-        char spare[LINE_SIZE];
-        line = clean_line(line, out->count < BLOCK_LINES ? out->text[at] : spare);
+    while (rest->n > 0) {
+        char spare[RFC_LINE_SIZE], *text = out->count < BLOCK_LINES ? out->text[out->count] : spare;
+        bool page_ends;
+        struct slice line = {text, lines_next(rest, text, &page_ends)};
         if (line.n == 0 || page_ends) {
             if (out->count > 0)
                 return true;
@@ -243,22 +222,14 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
 
 struct slice titles_plain(struct slice text, struct buf *plain)
 {
-    struct text_decoder form = {0};
-    buf_init(plain, 2 * text.n);
-    if (text.n == 0 ||
-        (memchr(text.p, '\n', text.n) != NULL && memchr(text.p, '\0', text.n) == NULL))
-        return text;
-    (void)text_decode(&form, text, true, plain);
-    return (struct slice){buf_bytes(plain), plain->len};
+    return lines_plain(text, plain);
 }
 
 /* The first page, without a byte-order mark. */
 static struct slice first_page(struct slice text, struct buf *plain)
 {
     text.n = text.n < TITLE_HEAD_BYTES ? text.n : TITLE_HEAD_BYTES;
-    text = titles_plain(text, plain);
-    size_t mark = text.n >= 3 && memcmp(text.p, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
-    return (struct slice){text.p + mark, text.n - mark};
+    return lines_plain(text, plain);
 }
 
 bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])

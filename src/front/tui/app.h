@@ -16,7 +16,7 @@ struct wanted {
     struct reader_place at; /* where it opens */
     bool over;              /* the download has failed */
     bool offered;           /* another peer had it when that was known last */
-    char title[DOCUMENT_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
     uint32_t left; /* the user left while this RFC was on its way; 0: none */
 };
 

@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_KEY_HELP_H
 #define P2PDI_TUI_KEY_HELP_H
 
-#include "p2pdi/common/rfc/text.h"
+#include "document.h"
 #include "p2pdi/front/widget/column.h"
 #include "p2pdi/front/widget/keys.h"
 

@@ -64,9 +64,9 @@ static bool look_up(struct app *a, uint32_t rfc)
     char *title = a->wanted.title;
 
     if (r != NULL)
-        snprintf(title, DOCUMENT_TITLE_SIZE, "%s", shared_text_str(r->title));
+        snprintf(title, RFC_TITLE_SIZE, "%s", shared_text_str(r->title));
     else if (a->reader.document != NULL && !has_page(a) &&
-             !document_reference_title(a->reader.document, rfc, title))
+             !rfc_text_reference_title(a->reader.document->text, rfc, title))
         title[0] = '\0';
     return r != NULL && r->holders > 0;
 }
@@ -246,7 +246,8 @@ void open_pager(struct app *a)
 {
     screen_leave();
 
-    enum di_err err = pager_run(a->reader.document, a->cfg->wake_fd, a->cfg->stopping, a->cfg->ctx);
+    enum di_err err =
+        pager_run(a->reader.document->text, a->cfg->wake_fd, a->cfg->stopping, a->cfg->ctx);
 
     screen_return();
     if (err != DI_OK)

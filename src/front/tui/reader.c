@@ -54,7 +54,7 @@ void reader_close(struct reader *r)
 
 static size_t last_top(const struct reader *r)
 {
-    return r->document->count > r->page ? r->document->count - r->page : 0;
+    return r->document->text->count > r->page ? r->document->text->count - r->page : 0;
 }
 
 static void go_to(struct reader *r, size_t top)
@@ -77,8 +77,7 @@ static void show_line(struct reader *r, size_t line)
 /* Goes to the next reference, or the one before, around the end. */
 static void choose_link(struct reader *r, bool forward)
 {
-    struct document_link links[DOCUMENT_LINKS_MAX];
-    size_t count = r->document->count, line = forward ? r->at.top : r->at.top + r->page - 1;
+    size_t count = r->document->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
     bool from_chosen = r->at.has_link && is_visible(r, r->at.link_line);
 
     if (from_chosen)
@@ -86,7 +85,10 @@ static void choose_link(struct reader *r, bool forward)
     else if (line >= count)
         line = count - 1;
     for (size_t i = 0; i <= count; i++) {
-        size_t n = document_links(r->document, line, links);
+        size_t n;
+
+        (void)rfc_text_links(r->document->text, line, &n);
+
         size_t at = forward ? 0 : n - 1; /* not below n if there is none */
 
         if (i == 0 && from_chosen)
@@ -104,10 +106,11 @@ static void choose_link(struct reader *r, bool forward)
 
 bool reader_link(const struct reader *r, uint32_t *rfc)
 {
-    struct document_link links[DOCUMENT_LINKS_MAX];
+    size_t n;
+    const struct rfc_link *links = rfc_text_links(r->document->text, r->at.link_line, &n);
 
-    if (!r->at.has_link || !is_visible(r, r->at.link_line) ||
-        document_links(r->document, r->at.link_line, links) <= r->at.link_index)
+    if (!r->at.has_link || !is_visible(r, r->at.link_line) || n <= r->at.link_index ||
+        links[r->at.link_index].rfc == 0)
         return false;
     *rfc = links[r->at.link_index].rfc;
     return true;
@@ -115,12 +118,12 @@ bool reader_link(const struct reader *r, uint32_t *rfc)
 
 static bool has_search(const struct reader *r, size_t line)
 {
-    return strcasestr(r->document->lines[line], r->search) != NULL;
+    return strcasestr(r->document->text->lines[line].text, r->search) != NULL;
 }
 
 bool reader_search(struct reader *r, bool forward, bool from_here)
 {
-    size_t count = r->document->count;
+    size_t count = r->document->text->count;
     size_t start = r->has_found && is_visible(r, r->found_line) ? r->found_line : r->at.top;
 
     if (r->search[0] == '\0' || count == 0)
@@ -141,7 +144,7 @@ bool reader_search(struct reader *r, bool forward, bool from_here)
 void reader_matches(const struct reader *r, size_t *at, size_t *of)
 {
     *at = *of = 0;
-    for (size_t i = 0; i < r->document->count; i++) {
+    for (size_t i = 0; i < r->document->text->count; i++) {
         if (!has_search(r, i))
             continue;
         ++*of;
@@ -155,8 +158,8 @@ static size_t heading_here(const struct reader *r)
 {
     size_t at = 0;
 
-    for (size_t i = 0; i < r->document->heading_count; i++)
-        if (r->document->headings[i].line <= r->at.top)
+    for (size_t i = 0; i < r->document->text->section_count; i++)
+        if (r->document->text->sections[i].line <= r->at.top)
             at = i;
     return at;
 }
@@ -171,7 +174,7 @@ static bool contents_key(struct reader *r, enum key_action action)
 {
     switch (action) {
     case KEY_DO_FOLLOW:
-        go_to(r, r->document->headings[r->contents_at].line);
+        go_to(r, r->document->text->sections[r->contents_at].line);
         r->contents = false;
         return true;
     case KEY_DO_CONTENTS:
@@ -181,7 +184,8 @@ static bool contents_key(struct reader *r, enum key_action action)
         r->contents = false;
         return true;
     default:
-        return keys_move(action, page_step(r), r->document->heading_count - 1, &r->contents_at);
+        return keys_move(action, page_step(r), r->document->text->section_count - 1,
+                         &r->contents_at);
     }
 }
 
@@ -198,11 +202,11 @@ bool reader_key(struct reader *r, enum key_action action)
         return true;
     case KEY_DO_LINK_NEXT:
     case KEY_DO_LINK_PREV:
-        if (r->document->count > 0)
+        if (r->document->text->count > 0)
             choose_link(r, action == KEY_DO_LINK_NEXT);
         return true;
     case KEY_DO_CONTENTS:
-        r->contents = r->document->heading_count > 0;
+        r->contents = r->document->text->section_count > 0;
         r->contents_at = heading_here(r);
         return true;
     default:
@@ -213,7 +217,7 @@ bool reader_key(struct reader *r, enum key_action action)
 /* ---- drawing --------------------------------------------------------------------------------- */
 
 /* The cell of the body in which a reference begins. */
-static int link_cell(const struct reader *r, const char *text, const struct document_link *link)
+static int link_cell(const struct reader *r, const char *text, const struct rfc_link *link)
 {
     char before[1024];
 
@@ -223,25 +227,25 @@ static int link_cell(const struct reader *r, const char *text, const struct docu
 
 bool reader_click(struct reader *r, int y, int x)
 {
-    struct document_link links[DOCUMENT_LINKS_MAX];
     size_t row = (size_t)(y - r->body.y), line = r->at.top + row;
 
     if (y < r->body.y || y >= r->body.y + r->body.h)
         return false;
     if (r->contents) {
-        if (r->contents_top + row < r->document->heading_count) {
+        if (r->contents_top + row < r->document->text->section_count) {
             r->contents_at = r->contents_top + row;
             contents_key(r, KEY_DO_FOLLOW);
         }
         return false;
     }
-    if (line >= r->document->count)
+    if (line >= r->document->text->count)
         return false;
 
-    size_t n = document_links(r->document, line, links);
+    size_t n;
+    const struct rfc_link *links = rfc_text_links(r->document->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        int at = r->body.x + link_cell(r, r->document->lines[line], &links[i]);
+        int at = r->body.x + link_cell(r, r->document->text->lines[line].text, &links[i]);
 
         if (x < at || x >= at + (int)(links[i].to - links[i].from))
             continue;
@@ -256,9 +260,9 @@ bool reader_click(struct reader *r, int y, int x)
 /* Draws the references of a line again, in their own style. */
 static void draw_links(const struct reader *r, size_t line, int y, struct rect body)
 {
-    struct document_link links[DOCUMENT_LINKS_MAX];
-    const char *text = r->document->lines[line];
-    size_t n = document_links(r->document, line, links);
+    const char *text = r->document->text->lines[line].text;
+    size_t n;
+    const struct rfc_link *links = rfc_text_links(r->document->text, line, &n);
     char part[1024];
 
     for (size_t i = 0; i < n; i++) {
@@ -292,17 +296,18 @@ static void draw_document(const struct reader *r, struct rect body)
     const struct document *d = r->document;
     size_t heading = heading_here(r);
 
-    for (size_t i = 0; i < (size_t)body.h && r->at.top + i < d->count; i++) {
+    for (size_t i = 0; i < (size_t)body.h && r->at.top + i < d->text->count; i++) {
         size_t line = r->at.top + i;
         int y = body.y + (int)i;
 
-        while (heading < d->heading_count && d->headings[heading].line < line)
+        while (heading < d->text->section_count && d->text->sections[heading].line < line)
             heading++;
 
-        bool is_heading = heading < d->heading_count && d->headings[heading].line == line;
+        bool is_heading =
+            heading < d->text->section_count && d->text->sections[heading].line == line;
 
-        draw_text_from(y, body.x, body.w, style_of(r, line, is_heading), d->lines[line], r->shift,
-                       r->search);
+        draw_text_from(y, body.x, body.w, style_of(r, line, is_heading), d->text->lines[line].text,
+                       r->shift, r->search);
         draw_links(r, line, y, body);
     }
 }
@@ -316,14 +321,15 @@ static void draw_contents(struct reader *r, struct rect body)
         r->contents_top = r->contents_at;
     if (r->contents_at >= r->contents_top + page)
         r->contents_top = r->contents_at - page + 1;
-    for (size_t i = 0; i < page && r->contents_top + i < d->heading_count; i++) {
-        const struct document_heading *h = &d->headings[r->contents_top + i];
+    for (size_t i = 0; i < page && r->contents_top + i < d->text->section_count; i++) {
+        const struct rfc_section *h = &d->text->sections[r->contents_top + i];
         bool chosen = r->contents_top + i == r->contents_at;
         unsigned style = STYLE_TEXT | (chosen ? STYLE_REVERSE : 0);
         int indent = 1 + 2 * h->depth;
 
         draw_blank(body.y + (int)i, body.x, body.w, style);
-        draw_text(body.y + (int)i, body.x + indent, body.w - indent, style, d->lines[h->line]);
+        draw_text(body.y + (int)i, body.x + indent, body.w - indent, style,
+                  d->text->lines[h->line].text);
     }
 }
 
@@ -343,9 +349,9 @@ static void draw_header(const struct reader *r, struct rect header)
 
     int n = draw_text(header.y, header.x, header.w, style, text);
 
-    if (d->heading_count > 0 && !r->contents)
+    if (d->text->section_count > 0 && !r->contents)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
-                       d->lines[d->headings[heading_here(r)].line]);
+                       d->text->lines[d->text->sections[heading_here(r)].line].text);
     if (d->waiting)
         return;
     snprintf(text, sizeof(text), " %3zu%% ", last_top(r) > 0 ? r->at.top * 100 / last_top(r) : 100);

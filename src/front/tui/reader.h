@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_READER_H
 #define P2PDI_TUI_READER_H
 
-#include "p2pdi/common/rfc/text.h"
+#include "document.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
 

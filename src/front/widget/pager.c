@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 /* Returns a file in memory with the text, to be read from its start; NULL: no memory. */
-static FILE *text_file(const struct document *d)
+static FILE *text_file(const struct rfc_text *t)
 {
     int fd = memfd_create("document", MFD_CLOEXEC);
     FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
 
-    for (size_t i = 0; f != NULL && i < d->count; i++)
-        fprintf(f, "%s\n", d->lines[i]);
+    for (size_t i = 0; f != NULL && i < t->count; i++)
+        fprintf(f, "%s\n", t->lines[i].text);
     if (f != NULL && fseek(f, 0, SEEK_SET) == 0 && !ferror(f))
         return f;
     if (f != NULL)
@@ -53,11 +53,11 @@ static bool start(const char *pager, int text, pid_t *pid)
     return rc == 0;
 }
 
-enum di_err pager_run(const struct document *d, int wake_fd, bool (*should_stop)(void *arg),
+enum di_err pager_run(const struct rfc_text *t, int wake_fd, bool (*should_stop)(void *arg),
                       void *arg)
 {
     const char *pager = getenv("PAGER");
-    FILE *text = text_file(d);
+    FILE *text = text_file(t);
     pid_t pid;
     int status = 0;
 

@@ -115,7 +115,7 @@ TEST(some_texts_have_no_title)
 TEST(titles_are_clean_and_bounded)
 {
     assert_title(HEADER "\n\n           Red \x1b[31m and \xFF\n\nAbstract\n",
-                 "Red [31m and \xEF\xBF\xBD");
+                 "Red [31m and \xC3\xBF"); /* Latin-1 */
     char head[4096];
     char title[RFC_TITLE_SIZE];
     int n = snprintf(head, sizeof head, "%s\n\n", HEADER);

@@ -10,17 +10,48 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/rfc/text.h"
 
-static struct document *read_text(uint32_t rfc, const char *text)
+static struct rfc_text *read_text(uint32_t rfc, const char *text)
 {
-    struct document *d = NULL;
+    struct rfc_text *d = NULL;
 
-    assert_int_equal(document_new(rfc, text, strlen(text), &d), DI_OK);
+    assert_int_equal(rfc_text_new(rfc, (struct slice){text, strlen(text)}, &d), DI_OK);
     return d;
+}
+
+static size_t links_of(const struct rfc_text *t, size_t line, const struct rfc_link **links)
+{
+    size_t count;
+
+    *links = rfc_text_links(t, line, &count);
+    return count;
+}
+
+TEST(every_encoding_and_line_end_gives_the_same_lines)
+{
+    const struct slice files[] = {
+        SLICE("T\n\n1. \xc3\x84\n"),
+        SLICE("\xef\xbb\xbfT\r\n\r\n1. \xc3\x84\r\n"),
+        SLICE("T\r\r1. \xc3\x84\r"),
+        SLICE("T\n\n1. \xc4\n"),
+        SLICE("\xff\xfeT\0\n\0\n\0001\0.\0 \0\xc4\0\n\0"),
+        SLICE("\0T\0\r\0\n\0\r\0\n\0001\0.\0 \0\xc4"),
+    };
+
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        struct rfc_text *t = NULL;
+
+        assert_int_equal(rfc_text_new(1, files[i], &t), DI_OK);
+        assert_int_equal(t->count, 3);
+        assert_string_equal(t->lines[0].text, "T");
+        assert_string_equal(t->lines[2].text, "1. \xc3\x84");
+        assert_non_null(rfc_text_section(t, "1"));
+        rfc_text_free(t);
+    }
 }
 
 TEST(page_breaks_are_folded)
 {
-    struct document *d = read_text(1, "   A sentence that goes\n\n\n"
+    struct rfc_text *d = read_text(1, "   A sentence that goes\n\n\n"
                                       "Author            Informational            [Page 1]\n\f\n"
                                       "RFC 1             Title                   May 1999\n\n\n"
                                       "   on here. It ends.\n\n\n"
@@ -29,39 +60,39 @@ TEST(page_breaks_are_folded)
                                       "   Another one.\n");
 
     assert_int_equal(d->count, 4);
-    assert_string_equal(d->lines[0], "   A sentence that goes");
-    assert_string_equal(d->lines[1], "   on here. It ends.");
-    assert_string_equal(d->lines[2], "");
-    assert_string_equal(d->lines[3], "   Another one.");
-    document_free(d);
+    assert_string_equal(d->lines[0].text, "   A sentence that goes");
+    assert_string_equal(d->lines[1].text, "   on here. It ends.");
+    assert_string_equal(d->lines[2].text, "");
+    assert_string_equal(d->lines[3].text, "   Another one.");
+    rfc_text_free(d);
 }
 
 TEST(what_is_not_text_goes)
 {
-    struct document *d = read_text(1, "\xef\xbb\xbf"
+    struct rfc_text *d = read_text(1, "\xef\xbb\xbf"
                                       "Title\r\n\n\n\n\n\tTab \033[2Jend\nbold b\bbold\n");
 
-    assert_string_equal(d->lines[0], "Title");
+    assert_string_equal(d->lines[0].text, "Title");
     assert_int_equal(d->count, 5);
-    assert_string_equal(d->lines[3], "        Tab  [2Jend");
-    assert_string_equal(d->lines[4], "bold bold");
-    document_free(d);
+    assert_string_equal(d->lines[3].text, "        Tab  [2Jend");
+    assert_string_equal(d->lines[4].text, "bold bold");
+    rfc_text_free(d);
 }
 
 TEST(headings_make_the_contents)
 {
-    struct document *d = read_text(
+    struct rfc_text *d = read_text(
         1, "Network Working Group          A. B.\nRequest for Comments: 1\n\n"
            "Abstract\n\n   Words.\n\nTable of Contents\n\n   1. Intro .... 3\n\n"
            "1.  Introduction\n\n   Words.\n\n1.2.  Deeper   5\n\n1.3.  Terms\n\n   Words.\n\n"
            "Appendix A.  More\n\n   Words.\n12. not alone\n");
 
-    assert_int_equal(d->heading_count, 5);
-    assert_string_equal(d->lines[d->headings[2].line], "1.  Introduction");
-    assert_string_equal(d->lines[d->headings[3].line], "1.3.  Terms");
-    assert_int_equal(d->headings[3].depth, 1);
-    assert_string_equal(d->lines[d->headings[4].line], "Appendix A.  More");
-    document_free(d);
+    assert_int_equal(d->section_count, 5);
+    assert_string_equal(d->lines[d->sections[2].line].text, "1.  Introduction");
+    assert_string_equal(d->lines[d->sections[3].line].text, "1.3.  Terms");
+    assert_int_equal(d->sections[3].depth, 1);
+    assert_string_equal(d->lines[d->sections[4].line].text, "Appendix A.  More");
+    rfc_text_free(d);
 }
 
 static bool is_heading(const char *line)
@@ -70,10 +101,10 @@ static bool is_heading(const char *line)
 
     snprintf(text, sizeof(text), "Top\n\n%s\n\n   Words.\n", line);
 
-    struct document *d = read_text(1, text);
-    bool is = d->heading_count == 1 && d->headings[0].line == 2;
+    struct rfc_text *d = read_text(1, text);
+    bool is = d->section_count == 1 && d->sections[0].line == 2;
 
-    document_free(d);
+    rfc_text_free(d);
     return is;
 }
 
@@ -89,7 +120,6 @@ TEST(what_looks_like_a_heading_is_one)
         "1234. Year",
         "1.Title",
         "Appendix a",
-        "Appendix 1",
         "A.",
         "Some words",
         "1. A ..... 5",
@@ -123,33 +153,33 @@ TEST(paragraphs_are_joined_over_pages_only_where_they_go_on)
         snprintf(text, sizeof(text), "%s\n\fRFC x\nRFC 1  Title  May 1999\n\n%s\n", cases[i].before,
                  cases[i].after);
 
-        struct document *d = read_text(1, text);
+        struct rfc_text *d = read_text(1, text);
 
         /* "RFC x" has no number: it is no header, and stands between them. */
-        assert_string_equal(d->lines[0], cases[i].before);
-        assert_string_equal(d->lines[d->count - 1], cases[i].after);
-        document_free(d);
+        assert_string_equal(d->lines[0].text, cases[i].before);
+        assert_string_equal(d->lines[d->count - 1].text, cases[i].after);
+        rfc_text_free(d);
         snprintf(text, sizeof(text), "%s\n\f\nRFC 1  Title  May 1999\n\n%s\n", cases[i].before,
                  cases[i].after);
         d = read_text(1, text);
         if (d->count != cases[i].count)
             fail_msg("%zu lines: %s|%s", d->count, cases[i].before, cases[i].after);
-        document_free(d);
+        rfc_text_free(d);
     }
 }
 
-TEST(a_long_line_is_cut)
+TEST(a_long_line_goes_on_in_the_next)
 {
     char text[3000];
 
     memset(text, 'x', sizeof(text));
     text[sizeof(text) - 1] = '\0';
 
-    struct document *d = read_text(1, text);
+    struct rfc_text *d = read_text(1, text);
 
-    assert_int_equal(d->count, 1);
-    assert_in_range(strlen(d->lines[0]), 900, 1100);
-    document_free(d);
+    assert_int_equal(d->count, 3);
+    assert_int_equal(d->lines[0].len + d->lines[1].len + d->lines[2].len, sizeof(text) - 1);
+    rfc_text_free(d);
 }
 
 TEST(each_allocation_may_fail)
@@ -159,16 +189,16 @@ TEST(each_allocation_may_fail)
     for (int i = 0; i < 500; i++)
         strcat(text, i % 4 == 0 ? "1. Title\n" : "\n");
     for (int n = 1;; n++) {
-        struct document *d = NULL;
+        struct rfc_text *d = NULL;
 
         failing_alloc_at(n);
 
-        enum di_err err = document_new(1, text, strlen(text), &d);
+        enum di_err err = rfc_text_new(1, (struct slice){text, strlen(text)}, &d);
 
         if (!failing_alloc_off()) {
             assert_int_equal(err, DI_OK);
-            assert_true(d->count > 256 && d->heading_count > 32);
-            document_free(d);
+            assert_true(d->count > 256 && d->section_count > 32);
+            rfc_text_free(d);
             break;
         }
         assert_int_equal(err, DI_NOMEM);
@@ -178,20 +208,20 @@ TEST(each_allocation_may_fail)
 
 TEST(references_are_found)
 {
-    struct document *d =
+    struct rfc_text *d =
         read_text(8609, "See RFC 793, [RFC2119] and RFC-1 but not RFC 8609, RFCs, RFC\n"
                         "   791 or RFC 12345678.\n");
-    struct document_link links[DOCUMENT_LINKS_MAX];
+    const struct rfc_link *links;
 
-    assert_int_equal(document_links(d, 0, links), 3);
+    assert_int_equal(links_of(d, 0, &links), 3);
     assert_int_equal(links[0].rfc, 793);
     assert_int_equal(links[0].from, 4);
     assert_int_equal(links[0].to, 11);
     assert_int_equal(links[1].rfc, 2119);
     assert_int_equal(links[2].rfc, 1);
-    assert_int_equal(document_links(d, 1, links), 1);
+    assert_int_equal(links_of(d, 1, &links), 1);
     assert_int_equal(links[0].rfc, 791);
-    document_free(d);
+    rfc_text_free(d);
 }
 
 /* Any bytes: lines are clean, nothing is out of bounds (for the sanitizers). */
@@ -216,16 +246,14 @@ TEST(any_bytes_can_be_read)
                 text[n++] = (char)prng_below(&prng, 256);
         }
 
-        struct document *d = NULL;
-        struct document_link links[DOCUMENT_LINKS_MAX];
+        struct rfc_text *d = NULL;
 
-        assert_int_equal(document_new(1, text, n, &d), DI_OK);
+        assert_int_equal(rfc_text_new(1, (struct slice){text, n}, &d), DI_OK);
         for (size_t i = 0; i < d->count; i++) {
-            for (const char *c = d->lines[i]; *c != '\0'; c++)
+            for (const char *c = d->lines[i].text; *c != '\0'; c++)
                 assert_true((unsigned char)*c >= 0x20 && *c != 0x7f);
-            document_links(d, i, links);
         }
-        document_free(d);
+        rfc_text_free(d);
     }
 }
 
@@ -271,44 +299,44 @@ TEST(panes_never_overlap_and_the_focus_is_there)
 
 TEST(lists_of_references)
 {
-    struct document *d =
+    struct rfc_text *d =
         read_text(9293, "Obsoletes: 793, 9293, 879,\nUpdates: 5961     IETF\n"
                         "RFCs 1011, 1122 and 3168, and RFC 1 and 2 or RFCs in 2022\n"
                         "RFCs 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17 and 18\n");
-    struct document_link links[DOCUMENT_LINKS_MAX];
+    const struct rfc_link *links;
 
-    assert_int_equal(document_links(d, 0, links), 2);
+    assert_int_equal(links_of(d, 0, &links), 2);
     assert_int_equal(links[0].rfc, 793);
     assert_int_equal(links[0].from, 11);
     assert_int_equal(links[0].to, 14);
     assert_int_equal(links[1].rfc, 879);
-    assert_int_equal(document_links(d, 1, links), 1);
+    assert_int_equal(links_of(d, 1, &links), 1);
     assert_int_equal(links[0].rfc, 5961);
-    assert_int_equal(document_links(d, 2, links), 4);
+    assert_int_equal(links_of(d, 2, &links), 4);
     assert_int_equal(links[0].rfc, 1011);
     assert_int_equal(links[0].from, 0);
     assert_int_equal(links[1].rfc, 1122);
     assert_int_equal(links[1].from, 11);
     assert_int_equal(links[2].rfc, 3168);
     assert_int_equal(links[3].rfc, 1);
-    assert_int_equal(document_links(d, 3, links), DOCUMENT_LINKS_MAX);
-    document_free(d);
+    assert_int_equal(links_of(d, 3, &links), 18);
+    rfc_text_free(d);
 }
 
 TEST(titles_stand_in_the_lists_of_references)
 {
-    struct document *d =
+    struct rfc_text *d =
         read_text(1, "Front\n\nMUST and \"MAY\" are used as in RFC 2119.\n\n7.  References\n\n"
                      "   [1]  Postel, J., \"Transmission Control\n        Protocol\", STD 7,\n"
                      "        RFC 793, September 1981.\n\n"
                      "   [RFC2119]  Bradner, S., \"Key words for use in RFCs to Indicate Require-\n"
                      "              ment Levels\", BCP 14, RFC 2119, March 1997.\n");
-    char title[DOCUMENT_TITLE_SIZE];
+    char title[RFC_TITLE_SIZE];
 
-    assert_true(document_reference_title(d, 793, title));
+    assert_true(rfc_text_reference_title(d, 793, title));
     assert_string_equal(title, "Transmission Control Protocol");
-    assert_true(document_reference_title(d, 2119, title));
+    assert_true(rfc_text_reference_title(d, 2119, title));
     assert_string_equal(title, "Key words for use in RFCs to Indicate Require-ment Levels");
-    assert_false(document_reference_title(d, 8610, title));
-    document_free(d);
+    assert_false(rfc_text_reference_title(d, 8610, title));
+    rfc_text_free(d);
 }

@@ -1,54 +1,123 @@
-/* The text of an RFC for the reader: no page breaks, but headings and references. Pure. */
+/*
+ * The text of an RFC as every reader needs it: lines without page breaks, sections, references and
+ * links. The terminal, the web pages and the search use this, and parse nothing themselves. Pure.
+ */
 #ifndef P2PDI_RFC_TEXT_H
 #define P2PDI_RFC_TEXT_H
 
-#include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct document_heading {
-    size_t line;
-    int depth; /* 0: outermost */
+#define RFC_LINE_SIZE 1024  /* with the NUL; a longer line goes on in the next one */
+#define RFC_SECTION_SIZE 24 /* of a section's number, with the NUL */
+#define RFC_LABEL_SIZE 48
+
+/* What a line belongs to. The parts behind RFC_PART_ABSTRACT say nothing about the subject. */
+enum rfc_part {
+    RFC_PART_BODY,
+    RFC_PART_HEADING, /* of a section of the body */
+    RFC_PART_ABSTRACT,
+    RFC_PART_HEAD,        /* number, authors and title on the first page */
+    RFC_PART_BOILERPLATE, /* status, copyright, addresses, acknowledgements, index */
+    RFC_PART_CONTENTS,
+    RFC_PART_REFERENCES,
 };
 
-struct document {
-    uint32_t rfc; /* 0: it is the help */
-    bool waiting; /* it only tells how the download of that RFC goes */
-    char **lines; /* clean UTF-8 */
-    size_t count, cap;
-    struct document_heading *headings;
-    size_t heading_count, heading_cap;
-    char *styles; /* an enum style for each line; NULL: headings are bold */
+struct rfc_line {
+    const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
+    uint32_t source;  /* its number in the file, from 1 */
+    uint16_t len;     /* in bytes */
+    uint16_t indent;
+    enum rfc_part part;
 };
 
-/* Reads a text, which may come from outside. Copies the bytes. DI_NOMEM. */
-enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct document **out)
-    DI_MUST_CHECK;
-/* The same for lines of our own. styles: a byte for each line. Empties both buffers. */
-enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
-                                struct document **out) DI_MUST_CHECK;
-void document_free(struct document *d);
-
-/* A reference to an RFC: the bytes from..to of a line. */
-struct document_link {
-    size_t from, to;
-    uint32_t rfc;
+struct rfc_section {
+    char number[RFC_SECTION_SIZE]; /* "4.2", "A.1", "A"; "" if it has none, as "Abstract" */
+    char title[RFC_TITLE_SIZE];    /* without the number; may be "" */
+    bool is_appendix;
+    int depth;            /* 0: outermost */
+    size_t line;          /* of its heading */
+    size_t heading_lines; /* how many lines the heading takes */
+    size_t end;           /* the first line behind it and its subsections */
 };
-#define DOCUMENT_LINKS_MAX 16
+
+enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
+
+/* An entry of the lists of references. One that names several RFCs is here once for each. */
+struct rfc_reference {
+    char label[RFC_LABEL_SIZE]; /* without brackets: "HTTP", "RFC2119", "12"; "" if it has none */
+    uint32_t rfc;               /* 0: it is no RFC */
+    enum rfc_reference_kind kind;
+    size_t line, end; /* its first line, and the one behind its last */
+};
+
+enum rfc_link_kind {
+    RFC_LINK_CITATION, /* "RFC 793", "[RFC793]", "[HTTP]", "793" in "Obsoletes: 793" */
+    RFC_LINK_SECTION,  /* "Section 5.3", "Appendix A", a number in the table of contents */
+};
+
 /*
- * Finds the first references of a line, and returns how many. Each number counts in "RFCs 793, 879
- * and 1122" and in "Updates: 5961". "RFC" may stand at the end of the line before. References to
- * the document itself are left out.
+ * "Section 2 of [HTTP]" gives a link of each kind, and both lead to that section. A link into the
+ * document itself is only made if its target exists.
  */
-size_t document_links(const struct document *d, size_t line,
-                      struct document_link out[DOCUMENT_LINKS_MAX]);
+struct rfc_link {
+    size_t line;
+    uint16_t from, to; /* its bytes in that line */
+    enum rfc_link_kind kind;
+    uint32_t rfc;                          /* 0: it leads to target_line of this document */
+    char section[RFC_SECTION_SIZE];        /* "": the top, or an entry of the references */
+    size_t target_line;                    /* a heading, or an entry that is no RFC */
+    const struct rfc_reference *reference; /* the entry whose label it uses; NULL: none */
+};
 
-#define DOCUMENT_TITLE_SIZE 256
-/* Finds the title that the document's list of references has for an RFC. false: it has none. */
-bool document_reference_title(const struct document *d, uint32_t rfc,
-                              char out[DOCUMENT_TITLE_SIZE]);
+/* All arrays are in the order of the text. */
+struct rfc_text {
+    uint32_t rfc;
+    struct rfc_line *lines;
+    size_t count;
+    struct rfc_section *sections;
+    size_t section_count;
+    struct rfc_reference *references;
+    size_t reference_count;
+    bool divides_references; /* into normative and informative; false: all are undivided */
+    struct rfc_link *links;
+    size_t link_count;
+    char *bytes; /* of the lines, one behind the other, each with its NUL */
+};
+
+/*
+ * Reads the bytes of a file, which may come from outside: UTF-8, Windows-1252 or UTF-16, with any
+ * line ends. Copies them. DI_NOMEM.
+ */
+enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+void rfc_text_free(struct rfc_text *t);
+
+/* Finds a section by its number, such as "4.2" or "a.1". NULL: there is none. */
+const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
+/* Finds the innermost section that has a line. NULL: the line stands before the first. */
+const struct rfc_section *rfc_text_section_at(const struct rfc_text *t, size_t line);
+/* Returns the links of a line, from left to right: *count of them. */
+const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count);
+/* Finds the title that the lists of references have for an RFC. false: they have none. */
+bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE]);
+
+#define RFC_HEAD_NUMBERS_MAX 64
+
+/* What the first page says. What it does not say is "" or 0. */
+struct rfc_head {
+    char authors[256]; /* "R. Fielding, Ed., M. Nottingham, Ed." */
+    char category[48]; /* of its day: "Standards Track", "Informational" */
+    int year, month;   /* month: 1 to 12 */
+    uint32_t obsoletes[RFC_HEAD_NUMBERS_MAX], updates[RFC_HEAD_NUMBERS_MAX];
+    size_t obsoletes_count, updates_count;
+};
+
+/* For the title, see title_from_head. */
+void rfc_text_head(const struct rfc_text *t, struct rfc_head *out);
 
 #endif

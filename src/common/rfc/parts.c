@@ -1,0 +1,69 @@
+/* Tells the body of a text from its head, abstract, boilerplate, contents and references. Pure. */
+#include "parse.h"
+
+#include <string.h>
+
+#define HEAD_LINES_MAX 60 /* if no section begins by then, the head is the first block alone */
+
+/* "Normative References" is such a list, "Relative References" and "Reference Model" are not. */
+static bool names_references(const char *title)
+{
+    static const char kinds[] =
+        "Normative|Non-normative|Informative|Informational|Non-informative|Other|Additional|"
+        "Further|General|Selected|Annotated|Related|Cited|Document|List of|Notes|Acknowledgments|"
+        "Acknowledgements|and|&|/|,| ";
+    size_t n;
+
+    while ((n = scan_word(title, kinds)) > 0)
+        title += n;
+    n = scan_word(title, "References|Reference|Bibliography|Citations");
+    title += n + strspn(title + n, " .:-(/,");
+    return n > 0 && (*title == '\0' || scan_word(title, "and |Normative|Inform|Non-|Cited") > 0);
+}
+
+static enum rfc_part part_of(const struct rfc_section *s)
+{
+    static const char boilerplate[] =
+        "Status of this|Status of Memo|Copyright|Full Copyright|Intellectual Property|"
+        "Disclaimer of Validity|Acknowledg|Contributors|Author's|Authors'|Authors Addr|Author Addr|"
+        "Editor's Addr|Editors' Addr|Chair's Addr";
+    size_t n = scan_word(s->title, "Abstract|Index|Contents");
+    bool whole = n > 0 && s->title[n + strspn(s->title + n, ".:")] == '\0';
+
+    if (names_references(s->title))
+        return RFC_PART_REFERENCES;
+    if (whole && text_lower(s->title[0]) == 'a')
+        return RFC_PART_ABSTRACT;
+    if ((whole && text_lower(s->title[0]) == 'c') || scan_word(s->title, "Table of Contents") > 0)
+        return RFC_PART_CONTENTS;
+    return whole || scan_word(s->title, boilerplate) > 0 ? RFC_PART_BOILERPLATE : RFC_PART_BODY;
+}
+
+static void mark(struct rfc_text *t, size_t line, size_t end, enum rfc_part part)
+{
+    for (; line < end; line++)
+        t->lines[line].part = part;
+}
+
+void parts_mark(struct rfc_text *t)
+{
+    size_t head = t->section_count > 0 ? t->sections[0].line : SIZE_MAX;
+
+    if (head > HEAD_LINES_MAX)
+        for (head = 0; head < t->count && head < HEAD_LINES_MAX && t->lines[head].len > 0;)
+            head++;
+    mark(t, 0, head, RFC_PART_HEAD);
+    for (size_t i = 0; i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[i];
+        size_t next = i + 1 < t->section_count ? s[1].line : t->count;
+        enum rfc_part part = part_of(s);
+
+        if (t->lines[s->line].part == RFC_PART_REFERENCES)
+            continue; /* a subsection of them */
+        mark(t, s->line, part == RFC_PART_REFERENCES ? s->end : next, part);
+        if (part == RFC_PART_BODY)
+            mark(t, s->line, s->line + s->heading_lines, RFC_PART_HEADING);
+        else if (part == RFC_PART_ABSTRACT)
+            mark(t, s->line, s->line + s->heading_lines, RFC_PART_BOILERPLATE);
+    }
+}
