@@ -154,3 +154,73 @@ TEST(any_text_gives_a_table)
     rfc_titles_free(t);
     free(text);
 }
+
+#define NOW_S 1790000000 /* September 2026 */
+#define PREAMBLE                                                                                   \
+    "   RFC INDEX\n\n(CREATED ON: 08/21/2026.)\n\n  9 An example. (Status: X) (DOI: x)\n\n"
+#define PADDED                                                                                     \
+    "0012 Pigeons (and Doves) v1.2. A. Bird, Ed., B. Wing, Ed.. 1 April 1990.\n"                   \
+    "     (Format: TXT=12 bytes) (Obsoletes IEN123, RFC0010) (Obsoleted by\n"                      \
+    "     RFC0020, RFC0021) (Updates RFC0003) (Updated by RFC0030) (Also RFC0129,\n"               \
+    "     STD0005) (Status: INTERNET\n     STANDARD) (DOI: 10.17487/RFC0012) \n\n"
+#define PLAIN                                                                                      \
+    "13 Not Issued.\n\n"                                                                           \
+    "14 Lofts. The Loft Society. May 2008. (Status: HISTORIC) (DOI:\n     10.17487/RFC14)\n\n"
+
+struct entries {
+    struct rfc_card at[4];
+    size_t count;
+};
+
+static bool keep(void *ctx, const struct rfc_card *entry)
+{
+    struct entries *all = ctx;
+    all->at[all->count++] = *entry;
+    return true;
+}
+
+TEST(whole_entries_are_read_in_both_forms)
+{
+    struct entries all = {0};
+    struct rfc_list_edition e = rfc_index_txt_read(SLICE(PREAMBLE PADDED PLAIN), NOW_S, keep, &all);
+    assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+    assert_int_equal(e.date_s, 1787270400);
+    assert_int_equal(e.count, 2);
+    assert_int_equal(all.count, 2);
+    const struct rfc_card *a = &all.at[0], *b = &all.at[1];
+    assert_int_equal(a->rfc, 12);
+    assert_string_equal(a->title, "Pigeons (and Doves) v1.2");
+    assert_string_equal(a->authors, "A. Bird, Ed., B. Wing, Ed.");
+    assert_true(a->year == 1990 && a->month == 4 && a->day == 1);
+    assert_int_equal(a->status, RFC_STATUS_INTERNET_STANDARD);
+    assert_true(a->series == RFC_SERIES_STD && a->series_number == 5);
+    static const uint32_t counts[] = {1, 2, 1, 1}, firsts[] = {10, 20, 3, 30};
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++) {
+        assert_int_equal(a->relatives[r].count, counts[r]);
+        assert_int_equal(a->relatives[r].rfcs[0], firsts[r]);
+    }
+    assert_string_equal(b->authors, "The Loft Society");
+    assert_true(b->year == 2008 && b->month == 5 && b->day == 0);
+    assert_true(b->status == RFC_STATUS_HISTORIC && b->series == RFC_SERIES_NONE);
+}
+
+TEST(an_index_that_breaks_off_within_an_entry_is_cut_off)
+{
+    struct slice text = SLICE(PREAMBLE PADDED PADDED);
+    for (size_t n = strlen(PREAMBLE PADDED) + 1; n < text.n - strlen(" \n\n"); n++) {
+        struct entries all = {0};
+        assert_int_equal(rfc_index_txt_read((struct slice){text.p, n}, NOW_S, keep, &all).verdict,
+                         RFC_LIST_CUT_OFF);
+        assert_int_equal(all.count, 1);
+    }
+    assert_int_equal(rfc_index_txt_read(SLICE(PREAMBLE), NOW_S, NULL, NULL).verdict,
+                     RFC_LIST_CUT_OFF);
+}
+
+TEST(an_index_needs_a_date_that_is_not_in_the_future)
+{
+    assert_int_equal(rfc_index_txt_read(SLICE(PADDED), NOW_S, NULL, NULL).verdict, RFC_LIST_OTHER);
+    assert_int_equal(rfc_index_txt_read(SLICE(""), NOW_S, NULL, NULL).verdict, RFC_LIST_OTHER);
+    assert_int_equal(rfc_index_txt_read(SLICE(PREAMBLE PADDED), 1787000000, NULL, NULL).verdict,
+                     RFC_LIST_FUTURE);
+}

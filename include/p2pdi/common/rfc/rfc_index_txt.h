@@ -1,9 +1,23 @@
-/* The titles in the RFC Editor's rfc-index.txt. Immutable once parsed; pure. */
+/* Reads the RFC Editor's rfc-index.txt: whole entries, or a table of the titles. Pure. */
 #ifndef P2PDI_RFC_RFC_INDEX_TXT_H
 #define P2PDI_RFC_RFC_INDEX_TXT_H
 
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/rfc/card.h"
+#include "p2pdi/common/rfc/list_edition.h"
 
+/* The card is valid during the call. Returns whether to go on. */
+typedef bool rfc_card_fn(void *ctx, const struct rfc_card *card);
+
+/*
+ * Calls each (may be NULL) for every issued RFC, whatever the verdict is, but not for an entry that
+ * breaks off. The edition's date is that of "CREATED ON"; a text without it is no index. A file
+ * that was cut between two entries looks whole: only its count is lower.
+ */
+struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc_card_fn *each,
+                                           void *ctx);
+
+/* Immutable once parsed. */
 struct rfc_titles;
 
 /*
