@@ -1,0 +1,133 @@
+/* Markup with escaped arguments, and the frame of a page. Pure. */
+#include "p2pdi/common/html/html.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define FILE_POLICY "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'"
+
+static const char *const entities[128] = {
+    ['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;",
+};
+
+static bool is_plain(char c)
+{
+    return (c >= ' ' && c <= '~' && entities[(uint8_t)c] == NULL) || c == '\n' || c == '\t';
+}
+
+/* Writes the first character of text, which is not plain, and returns its length. */
+static size_t put_special(struct buf *out, struct slice text)
+{
+    uint32_t cp;
+    size_t taken = text_utf8_next(text, &cp);
+    char clean[8];
+
+    if (cp < 128 && entities[cp] != NULL)
+        buf_append_str(out, entities[cp]);
+    else if (cp == 0xfffe || cp == 0xffff) /* XML does not allow these two */
+        buf_append_str(out, "\xef\xbf\xbd");
+    else
+        buf_append(out, clean, text_clean(clean, sizeof(clean), (struct slice){text.p, taken}));
+    return taken;
+}
+
+void html_text(struct buf *out, struct slice text)
+{
+    while (text.n > 0) {
+        size_t n = 0;
+
+        while (n < text.n && is_plain(text.p[n]))
+            n++;
+        if (n > 0)
+            buf_append(out, text.p, n);
+        else
+            n = put_special(out, text);
+        text = (struct slice){text.p + n, text.n - n};
+    }
+}
+
+void html_url_part(struct buf *out, struct slice text)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        char c = text.p[i], lower = text_lower(c);
+
+        /* The unreserved characters of RFC 3986, section 2.3. */
+        if ((lower >= 'a' && lower <= 'z') || text_is_digit(c) || memchr("-._~", c, 4) != NULL)
+            buf_append_char(out, c);
+        else
+            buf_printf(out, "%%%02X", (uint8_t)c);
+    }
+}
+
+/* Does *at begin with that conversion? Then it is moved behind it. */
+static bool takes(const char **at, const char *conversion)
+{
+    size_t n = strlen(conversion);
+
+    if (strncmp(*at, conversion, n) != 0)
+        return false;
+    *at += n;
+    return true;
+}
+
+void html_put(struct buf *out, const char *markup, ...)
+{
+    va_list ap;
+
+    va_start(ap, markup);
+    while (*markup != '\0') {
+        size_t n = strcspn(markup, "%");
+
+        if (n > 0) {
+            buf_append(out, markup, n);
+            markup += n;
+        } else if (takes(&markup, "%s")) {
+            html_text(out, slice_of(va_arg(ap, const char *)));
+        } else if (takes(&markup, "%.*s")) {
+            size_t most = (size_t)va_arg(ap, int);
+            const char *text = va_arg(ap, const char *);
+
+            html_text(out, (struct slice){text, most == 0 ? 0 : strnlen(text, most)});
+        } else if (takes(&markup, "%d")) {
+            buf_printf(out, "%d", va_arg(ap, int));
+        } else if (takes(&markup, "%u")) {
+            buf_printf(out, "%u", va_arg(ap, unsigned));
+        } else if (takes(&markup, "%zu")) {
+            buf_printf(out, "%zu", va_arg(ap, size_t));
+        } else if (takes(&markup, "%lld")) {
+            buf_printf(out, "%lld", va_arg(ap, long long));
+        } else if (takes(&markup, "%llu")) {
+            buf_printf(out, "%llu", va_arg(ap, unsigned long long));
+        } else if (takes(&markup, "%%")) {
+            buf_append_char(out, '%');
+        } else {
+            assert(!"html_put does not know this conversion");
+            break;
+        }
+    }
+    va_end(ap);
+}
+
+void html_page_begin(struct buf *out, const struct html_page *page)
+{
+    html_put(out,
+             "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+             "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
+             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
+             "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
+             page->style_href != NULL ? HTML_POLICY : FILE_POLICY, page->title);
+    if (page->style_href != NULL)
+        html_put(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
+    else
+        buf_printf(out, "<style>\n%s</style>\n", page->style);
+}
+
+void html_page_body(struct buf *out)
+{
+    html_put(out, "</head>\n<body>\n");
+}
+
+void html_page_end(struct buf *out)
+{
+    html_put(out, "</body>\n</html>\n");
+}
