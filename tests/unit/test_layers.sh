@@ -18,6 +18,7 @@ clean_tree() {
     plant include/p2pdi/base/buf.h '#include <stddef.h>'
     plant include/p2pdi/rs/rs.h '#include <p2pdi/base/buf.h>'
     plant src/net/sock.c '#include <p2pdi/base/buf.h>' '#include <sys/socket.h>'
+    plant src/net/link.c 'n = recv(fd, bytes, len, 0);'
     plant src/cli/main.c '#include <p2pdi/base/buf.h>' '#include "p2pdi/peer/peer.h"' 'int main(void) { exit(0); }'
     plant src/base/log.c '// exit(1)' '/* exit(2)' '   exit(3) */' 'puts("exit(4) /*");' 'at_exit(5);' \
         '/* #include <p2pdi/rs/rs.h> */' '_exit(6);' '/*' '#include <ncurses.h>' '*/'
@@ -67,6 +68,8 @@ expect_found src/report/x.c '#include <ncursesw/ncurses.h>'
 expect_found src/peer/x.c '#include <sys/socket.h>'
 expect_found src/rs/x.h '#include <sqlite3.h>'
 expect_found src/report/x.c '#include <jansson.h>'
+expect_found src/net/x.c '    n = recv(fd, bytes, len, 0);'
+expect_found src/net/x.c '    (void)sendmsg(fd, &m, 0);'
 expect_found src/lab/x.c '    exit(1);'
 expect_found src/lab/x.c '/* so */ exit (EXIT_FAILURE); // there'
 

@@ -30,7 +30,7 @@ const struct addr *net_conn_local(struct net_conn *c)
     struct sockaddr_storage sa;
     socklen_t len = sizeof(sa);
 
-    if (c->local.port == 0 && getsockname(c->fd, (struct sockaddr *)&sa, &len) == 0)
+    if (c->local.port == 0 && getsockname(c->link.fd, (struct sockaddr *)&sa, &len) == 0)
         (void)sockaddr_to_addr(&sa, &c->local);
     return &c->local;
 }
@@ -40,7 +40,7 @@ uint64_t net_conn_rate(const struct net_conn *c)
     struct tcp_info info = {0};
     socklen_t len = sizeof(info);
 
-    if (getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
+    if (getsockopt(c->link.fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
         len < offsetof(struct tcp_info, tcpi_busy_time) + sizeof(info.tcpi_busy_time) ||
         info.tcpi_bytes_acked < ENOUGH_BYTES || info.tcpi_busy_time == 0)
         return 0;
@@ -55,7 +55,7 @@ int64_t net_conn_round_trip_us(const struct net_conn *c)
     struct tcp_info info = {0};
     socklen_t len = sizeof(info);
 
-    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt : 0;
+    return getsockopt(c->link.fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt : 0;
 }
 
 void net_conn_send_buf(struct net_conn *c, struct buf *b)

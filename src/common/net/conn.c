@@ -3,11 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#include <linux/sockios.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #define LINGER_US (2 * CLOCK_US_PER_S)
 #define HALF_CLOSED_US (2 * CLOCK_US_PER_S)
@@ -50,7 +47,7 @@ struct net_conn *net_conn_open(struct net_server *s, int fd, const struct addr *
     /* All that is the owner's: server is the first of it. */
     memset(&c->server, 0, sizeof(*c) - offsetof(struct net_conn, server));
     c->server = s;
-    c->fd = fd;
+    c->link.fd = fd;
     c->remote = *remote;
     c->readable = true; /* the request often comes with the connection */
     buf_init(&c->in, SIZE_MAX);
@@ -83,7 +80,7 @@ void net_conn_close(struct net_conn *c)
     buf_fini(&c->later);
     net_output_fini(&c->out);
     net_throttle_return(&s->throttle, c);
-    close(c->fd);
+    net_link_close(&c->link);
     STATS_ADD(s->stats, connections_open, -1);
     lock_acquire(&s->lock);
     net_queue_add(&s->free, c);
@@ -186,15 +183,6 @@ void net_conn_hear(struct net_conn *c)
 
 /* ---- waiting ---- */
 
-uint64_t net_conn_taken(const struct net_conn *c)
-{
-    int queued = 0;
-
-    if (ioctl(c->fd, SIOCOUTQ, &queued) != 0 || queued < 0)
-        return c->sent;
-    return c->sent > (uint64_t)queued ? c->sent - (uint64_t)queued : 0;
-}
-
 enum net_phase net_conn_phase(const struct net_conn *c)
 {
     if (c->lingering)
@@ -259,7 +247,7 @@ static bool watch(struct net_conn *c)
     };
     int op = c->watched == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
 
-    if (epoll_ctl(c->server->epoll_fd, op, c->fd, &ev) != 0)
+    if (epoll_ctl(c->server->epoll_fd, op, c->link.fd, &ev) != 0)
         return false;
     c->watched = events;
     return true;
@@ -277,7 +265,7 @@ bool net_conn_release(struct net_conn *c)
     if (phase != c->phase) {
         c->phase = phase;
         c->since_us = clock_mono_us();
-        c->mark = phase == PHASE_SEND ? net_conn_taken(c) : c->skip_left;
+        c->mark = phase == PHASE_SEND ? net_link_taken(&c->link) : c->skip_left;
     }
 
     struct net_server *s = c->server;

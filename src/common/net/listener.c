@@ -10,8 +10,6 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define EVENTS 256
 #define ACCEPT_ROUND 128
@@ -41,23 +39,27 @@ static void work_on(struct loop *l, struct net_conn *c)
 /* There is no slot or descriptor for this client. It is told so, if it listens at once. */
 static void turn_away(struct net_server *s, int fd)
 {
+    struct net_link link = {.fd = fd};
     char bytes[4096];
     struct buf answer;
+    size_t n;
 
     STATS_ADD(s->stats, connections_refused_total, 1);
     /* Errors come in the form of the request, if it is there already. */
-    ssize_t n = recv(fd, bytes, sizeof(bytes), 0);
-
+    (void)net_link_receive(&link, bytes, sizeof(bytes), &n);
     buf_init(&answer, REFUSAL_MAX);
-    s->service.refuse(s->ctx, NET_REFUSE_BUSY, bytes, n > 0 ? (size_t)n : 0, &answer);
+    s->service.refuse(s->ctx, NET_REFUSE_BUSY, bytes, n, &answer);
+
+    struct iovec v = net_link_vector(buf_bytes(&answer), answer.len);
+
     if (answer.len > 0)
-        (void)send(fd, buf_bytes(&answer), answer.len, MSG_NOSIGNAL);
+        (void)net_link_send(&link, &v, 1, false, &n);
     buf_fini(&answer);
-    shutdown(fd, SHUT_WR);
+    net_link_end(&link);
     /* Something unread would make the close a reset. */
-    for (int i = 0; i < 16 && recv(fd, bytes, sizeof(bytes), 0) > 0; i++)
+    for (int i = 0; i < 16 && net_link_receive(&link, bytes, sizeof(bytes), &n) == NET_IO_DONE; i++)
         ;
-    close(fd);
+    net_link_close(&link);
 }
 
 static void accept_round(struct loop *l)
@@ -125,7 +127,7 @@ static bool reads_fast_enough(const struct net_conn *c)
     const struct net_server_config *cfg = &c->server->cfg;
     uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_us / CLOCK_US_PER_S;
 
-    return net_conn_taken(c) >= c->mark + (least > 0 ? least : 1);
+    return net_link_taken(&c->link) >= c->mark + (least > 0 ? least : 1);
 }
 
 /* The listener owns c, and its time is over. */

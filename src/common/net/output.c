@@ -3,10 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 
 #define VECTORS 64
 #define READ_BYTES ((size_t)128 << 10)
@@ -80,32 +77,20 @@ static void drop(struct net_output *o, uint64_t n)
         net_output_fini(o);
 }
 
-/* The system's vector has no const, though what it points at is only read. */
-static struct iovec vector_of(const void *bytes, size_t len)
-{
-    struct iovec v = {.iov_len = len};
-
-    memcpy(&v.iov_base, &bytes, sizeof(bytes));
-    return v;
-}
-
 /*
  * Sends at most max bytes in one call: pieces in memory together with the first part of one that
- * has to be read, into chunk. Returns how many were sent, or -1 with errno; *asked is how many there
- * were to send.
+ * has to be read, into chunk. *taken is how many the link took.
  */
-static ssize_t send_pieces(const struct net_output *o, int fd, uint64_t max, char *chunk,
-                           size_t *asked)
+static enum net_io send_pieces(const struct net_output *o, struct net_link *l, uint64_t max,
+                               char *chunk, size_t *taken)
 {
     struct iovec v[VECTORS];
-    struct msghdr m = {.msg_iov = v};
+    size_t count = 0, asked = 0;
     bool has_read = false;
 
-    *asked = 0;
-    for (size_t i = o->first; i < o->count && m.msg_iovlen < VECTORS && *asked < max && !has_read;
-         i++) {
+    for (size_t i = o->first; i < o->count && count < VECTORS && asked < max && !has_read; i++) {
         const struct net_piece *p = &o->pieces[i];
-        uint64_t left = max - *asked;
+        uint64_t left = max - asked;
         size_t len = (size_t)(p->len < left ? p->len : left);
         const char *bytes = p->bytes;
 
@@ -116,53 +101,44 @@ static ssize_t send_pieces(const struct net_output *o, int fd, uint64_t max, cha
                 break; /* what is before it is good: the next call finds this piece first */
             bytes = chunk;
         }
-        v[m.msg_iovlen++] = vector_of(bytes, len);
-        *asked += len;
+        v[count++] = net_link_vector(bytes, len);
+        asked += len;
     }
-    if (m.msg_iovlen == 0) {
-        errno = EIO; /* what was announced cannot be kept */
-        return -1;
-    }
-
+    if (count == 0)
+        return NET_IO_BROKEN; /* what was announced cannot be kept */
     /* A small packet may wait for the rest, but not for what max holds back. */
-    int flags = MSG_NOSIGNAL | (*asked < o->size && *asked < max ? MSG_MORE : 0);
-    ssize_t n;
-
-    do
-        n = sendmsg(fd, &m, flags);
-    while (n < 0 && errno == EINTR);
-    return n;
+    return net_link_send(l, v, count, asked < o->size && asked < max, taken);
 }
 
-static ssize_t send_reading(const struct net_output *o, int fd, uint64_t max, size_t *asked)
+static enum net_io send_reading(const struct net_output *o, struct net_link *l, uint64_t max,
+                                size_t *taken)
 {
     char chunk[READ_BYTES];
 
-    return send_pieces(o, fd, max, chunk, asked);
+    return send_pieces(o, l, max, chunk, taken);
 }
 
 /* Most answers are in memory: they do without the large chunk, whose pages cost time. */
-static ssize_t send_some(const struct net_output *o, int fd, uint64_t max, size_t *asked)
+static enum net_io send_some(const struct net_output *o, struct net_link *l, uint64_t max,
+                             size_t *taken)
 {
     for (size_t i = o->first; i < o->count; i++)
         if (o->pieces[i].bytes == NULL)
-            return send_reading(o, fd, max, asked);
-    return send_pieces(o, fd, max, NULL, asked);
+            return send_reading(o, l, max, taken);
+    return send_pieces(o, l, max, NULL, taken);
 }
 
-enum net_sent net_output_send(struct net_output *o, int fd, uint64_t max, uint64_t *sent)
+enum net_io net_output_send(struct net_output *o, struct net_link *l, uint64_t max, uint64_t *sent)
 {
-    while (!o->failed && o->size > 0 && max > 0) {
-        size_t asked;
-        ssize_t n = send_some(o, fd, max, &asked);
+    enum net_io result = NET_IO_DONE;
 
-        if (n < 0)
-            return errno == EAGAIN ? NET_SENT_FULL : NET_SENT_BROKEN;
-        *sent += (uint64_t)n;
-        max -= (uint64_t)n;
-        drop(o, (uint64_t)n);
-        if ((size_t)n < asked)
-            return NET_SENT_FULL;
+    while (result == NET_IO_DONE && !o->failed && o->size > 0 && max > 0) {
+        size_t taken = 0;
+
+        result = send_some(o, l, max, &taken);
+        *sent += taken;
+        max -= taken;
+        drop(o, taken);
     }
-    return o->failed ? NET_SENT_BROKEN : NET_SENT;
+    return o->failed ? NET_IO_BROKEN : result;
 }

@@ -2,6 +2,8 @@
 #ifndef P2PDI_NET_OUTPUT_H
 #define P2PDI_NET_OUTPUT_H
 
+#include "link.h"
+
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/net/server.h"
 
@@ -36,13 +38,10 @@ static inline bool net_output_is_empty(const struct net_output *o)
     return o->size == 0 && !o->failed;
 }
 
-enum net_sent {
-    NET_SENT,       /* all of it, or as much as was allowed */
-    NET_SENT_FULL,  /* the socket has no room for more */
-    NET_SENT_BROKEN /* the connection is broken, something could not be read, or memory was short */
-};
-
-/* Sends at most max bytes, which is not 0. *sent is added to. */
-enum net_sent net_output_send(struct net_output *o, int fd, uint64_t max, uint64_t *sent);
+/*
+ * Sends at most max bytes, which is not 0. *sent is added to. NET_IO_DONE: all is sent, or as much as
+ * was allowed. NET_IO_BROKEN: also if something could not be read, or memory was short.
+ */
+enum net_io net_output_send(struct net_output *o, struct net_link *l, uint64_t max, uint64_t *sent);
 
 #endif

@@ -9,7 +9,7 @@
  *     conn.c        one connection: who owns it, what it waits for, its end
  *     throttle.c    who may send next under a limit
  *     queue.c       connections in a line
- *     accept.c, output.c, waker.c, sockaddr.c
+ *     accept.c, output.c, link.c, waker.c, sockaddr.c
  */
 #ifndef P2PDI_NET_SERVER_IMPL_H
 #define P2PDI_NET_SERVER_IMPL_H
@@ -113,15 +113,14 @@ struct net_conn {
     /* Below: the owner's. */
     struct net_server *server;
     struct net_conn *next; /* in the queue that owns it */
-    int fd;
+    struct net_link link;
     struct addr remote;
     struct addr local; /* port 0: not asked for yet */
     struct buf in;
     struct net_output out;
-    struct buf later;       /* to be sent 100 ms after out */
-    struct net_frame frame; /* message_len > 0: a whole message is at the front of in */
-    uint64_t skip_left;     /* bytes to throw away: of a body or, lingering, at most */
-    uint64_t sent;
+    struct buf later;         /* to be sent 100 ms after out */
+    struct net_frame frame;   /* message_len > 0: a whole message is at the front of in */
+    uint64_t skip_left;       /* bytes to throw away: of a body or, lingering, at most */
     _Atomic(uint64_t) *count; /* see net_conn_count; NULL: nobody counts */
     uint64_t allowance;       /* bytes that the server's limit lets it send */
     bool sharing;             /* the limit counts it among those that send */
@@ -130,7 +129,7 @@ struct net_conn {
     uint64_t mark;    /* then: bytes that the client had taken, or that were to be skipped */
     enum net_ending ending;
     uint32_t watched; /* epoll events asked for; 0: epoll does not know it */
-    bool readable;    /* recv() may find something that epoll will not tell of */
+    bool readable;    /* the link may have something that epoll will not tell of */
     bool blocked;     /* the socket is full */
     bool half_closed; /* the client sends no more */
     bool gone;        /* broken: to be closed */
@@ -164,8 +163,6 @@ bool net_conn_release(struct net_conn *c);
 
 /* Owner. */
 enum net_phase net_conn_phase(const struct net_conn *c);
-/* Owner. Bytes that the client's system has acknowledged. */
-uint64_t net_conn_taken(const struct net_conn *c);
 /* Owner. Names it for epoll and for net_server_answer. */
 struct net_token net_conn_token(const struct net_conn *c);
 

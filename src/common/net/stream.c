@@ -4,17 +4,16 @@
  */
 #include "connect.h"
 #include "limit.h"
+#include "link.h"
 #include "waker.h"
 
 #include "p2pdi/common/base/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 struct net_stream {
-    int fd;
+    struct net_link link;
     struct net_waker *cancel;
     struct net_limit *limit; /* NULL: none */
     int64_t resume_us;       /* when the limit lets it receive again */
@@ -49,12 +48,14 @@ static enum di_err wait_for_limit(const struct net_stream *s, int64_t *deadline_
     return err == DI_TIMEOUT ? DI_OK : err;
 }
 
-/* After a call that failed: waits if it only came too early. */
-static enum di_err wait_or_fail(const struct net_stream *s, short events, int64_t deadline_us)
+/* After a call that is not done: waits if it only came too early. */
+static enum di_err wait_or_fail(const struct net_stream *s, enum net_io result, int64_t deadline_us)
 {
-    if (errno == EAGAIN || errno == EINTR)
-        return wait_for(s, s->fd, events, deadline_us);
-    return socket_error(errno);
+    if (result == NET_IO_ENDED)
+        return DI_CLOSED;
+    if (result == NET_IO_BROKEN)
+        return socket_error(errno);
+    return wait_for(s, s->link.fd, result == NET_IO_WANTS_READ ? POLLIN : POLLOUT, deadline_us);
 }
 
 static bool is_cancelled(const struct net_stream *s)
@@ -74,8 +75,8 @@ enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct n
     s = malloc(sizeof(*s));
     if (s == NULL)
         return DI_NOMEM;
-    *s = (struct net_stream){.fd = -1, .cancel = cancel};
-    err = connect_one(to, deadline_us, cancel, &s->fd);
+    *s = (struct net_stream){.link.fd = -1, .cancel = cancel};
+    err = connect_one(to, deadline_us, cancel, &s->link.fd);
     if (err != DI_OK) {
         net_stream_close(s);
         return err;
@@ -90,7 +91,7 @@ void net_stream_close(struct net_stream *s)
         return;
     if (s->limit != NULL)
         net_limit_leave(s->limit, &s->joined);
-    close_if_open(s->fd);
+    net_link_close(&s->link);
     free(s);
 }
 
@@ -111,23 +112,25 @@ enum di_err net_stream_send(struct net_stream *s, const void *bytes, size_t len,
 {
     const char *at = bytes;
 
-    while (len > 0) {
+    for (;;) {
+        struct iovec v = net_link_vector(at, len);
+        size_t taken;
+
         if (is_cancelled(s))
             return DI_CANCELLED;
 
-        ssize_t n = send(s->fd, at, len, MSG_NOSIGNAL);
+        enum net_io result = net_link_send(&s->link, &v, 1, false, &taken);
 
-        if (n < 0) {
-            enum di_err err = wait_or_fail(s, POLLOUT, deadline_us);
+        if (result == NET_IO_DONE)
+            return DI_OK;
 
-            if (err != DI_OK)
-                return err;
-            continue;
-        }
-        at += n;
-        len -= (size_t)n;
+        enum di_err err = wait_or_fail(s, result, deadline_us);
+
+        if (err != DI_OK)
+            return err;
+        at += taken;
+        len -= taken;
     }
-    return DI_OK;
 }
 
 enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_t *got,
@@ -144,10 +147,9 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
         if (is_cancelled(s))
             return DI_CANCELLED;
 
-        ssize_t n = recv(s->fd, bytes, cap, 0);
+        enum net_io result = net_link_receive(&s->link, bytes, cap, got);
 
-        if (n > 0) {
-            *got = (size_t)n;
+        if (result == NET_IO_DONE) {
             if (s->limit != NULL)
                 s->resume_us = net_limit_take(s->limit, &s->joined, *got);
             return DI_OK;
@@ -155,9 +157,7 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
         /* While it has nothing to receive, its share of the limit is for the other streams. */
         if (s->limit != NULL)
             net_limit_leave(s->limit, &s->joined);
-        if (n == 0)
-            return DI_CLOSED;
-        err = wait_or_fail(s, POLLIN, deadline_us);
+        err = wait_or_fail(s, result, deadline_us);
         if (err != DI_OK)
             return err;
     }
@@ -165,9 +165,7 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
 
 bool net_stream_is_idle_alive(struct net_stream *s)
 {
-    char byte;
-
     if (s->limit != NULL)
         net_limit_leave(s->limit, &s->joined);
-    return recv(s->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+    return net_link_is_quiet(&s->link);
 }

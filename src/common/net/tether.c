@@ -3,13 +3,11 @@
 
 #include "server_impl.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #define MOST 100000
 #define SERVER_FDS ((rlim_t)24576) /* a server uses no more, whatever the limit */
@@ -34,7 +32,7 @@ size_t net_tethers_max(void)
 int net_tether_new(struct net_conn *c)
 {
     const int on = 1, ask_s = ASK_S, again_s = ASK_AGAIN_S, times = ASK_TIMES;
-    int fd = fcntl(c->fd, F_DUPFD_CLOEXEC, 0);
+    int fd = fcntl(c->link.fd, F_DUPFD_CLOEXEC, 0);
 
     if (fd < 0)
         return -1;
@@ -50,12 +48,10 @@ int net_tether_new(struct net_conn *c)
 
 bool net_tether_holds(int fd)
 {
-    char byte;
-
-    return recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+    return net_link_is_quiet(&(struct net_link){.fd = fd});
 }
 
 void net_tether_cut(int fd)
 {
-    close(fd);
+    net_link_close(&(struct net_link){.fd = fd});
 }

@@ -7,7 +7,6 @@
 #include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -49,7 +48,6 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
     struct net_throttle *t = &c->server->throttle;
 
     STATS_ADD(c->server->stats, bytes_sent_total, (int64_t)n);
-    c->sent += n;
     if (c->count != NULL)
         atomic_fetch_add_explicit(c->count, n, memory_order_relaxed);
     w->bytes -= n;
@@ -76,14 +74,14 @@ static enum step send_output(struct net_conn *c, struct work *w)
         !c->is_tether) {
         /* The last packet waits for the close, which comes at once, so that it can say that it is
          * the last. Should this fail, there is one packet more. A tether's end does not come. */
-        (void)setsockopt(c->fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
+        (void)setsockopt(c->link.fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
     }
 
-    enum net_sent result = net_output_send(&c->out, c->fd, max, &sent);
+    enum net_io result = net_output_send(&c->out, &c->link, max, &sent);
 
     count_sent(c, w, sent);
-    c->blocked = result == NET_SENT_FULL;
-    return result == NET_SENT_BROKEN ? STEP_CLOSE : STEP_ON;
+    c->blocked = result == NET_IO_WANTS_WRITE;
+    return result == NET_IO_BROKEN ? STEP_CLOSE : STEP_ON;
 }
 
 /* ---- reading ---- */
@@ -91,23 +89,18 @@ static enum step send_output(struct net_conn *c, struct work *w)
 /* Reads once into bytes, of which there are READ_BYTES. */
 static enum step receive(struct net_conn *c, char *bytes, size_t *got)
 {
-    ssize_t n;
+    enum net_io result = net_link_receive(&c->link, bytes, READ_BYTES, got);
 
-    *got = 0;
-    do
-        n = recv(c->fd, bytes, READ_BYTES, 0);
-    while (n < 0 && errno == EINTR);
-    if (n < 0 && errno == EAGAIN) {
+    if (result == NET_IO_WANTS_READ) {
         c->readable = false;
         return STEP_WAIT;
     }
-    if (n <= 0)
+    if (result != NET_IO_DONE)
         return STEP_CLOSE;
     /* There is no more, and epoll will tell of what comes; but not once it has told of the end. */
-    if (n < READ_BYTES && !c->half_closed)
+    if (c->link.is_drained && !c->half_closed)
         c->readable = false;
-    STATS_ADD(c->server->stats, bytes_received_total, n);
-    *got = (size_t)n;
+    STATS_ADD(c->server->stats, bytes_received_total, (int64_t)*got);
     return STEP_ON;
 }
 
@@ -172,7 +165,7 @@ static enum step finish(struct net_conn *c)
 {
     if (c->ending == ENDING_CLOSE && c->skip_left == 0 && c->in.len == 0 && discard(c) != STEP_ON)
         return STEP_CLOSE;
-    shutdown(c->fd, SHUT_WR);
+    net_link_end(&c->link);
     buf_fini(&c->in);
     c->lingering = c->readable = true;
     c->skip_left = LINGER_BYTES;

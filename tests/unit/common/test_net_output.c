@@ -18,6 +18,7 @@ static struct {
     size_t len, room, calls;
     bool full, broken, more;
 } sink;
+static struct net_link door;
 
 ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags);
 ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
@@ -88,14 +89,14 @@ TEST(pieces_arrive_in_order_whatever_the_socket_takes)
     for (size_t room = 1; room <= sizeof(all); room++) {
         struct net_output o = {0};
         uint64_t sent = 0;
-        enum net_sent result;
+        enum net_io result;
 
         memset(&sink, 0, sizeof(sink));
         sink.room = room;
         fill(&o);
-        while ((result = net_output_send(&o, 0, UINT64_MAX, &sent)) == NET_SENT_FULL)
+        while ((result = net_output_send(&o, &door, UINT64_MAX, &sent)) == NET_IO_WANTS_WRITE)
             assert_int_equal(sent, sink.len);
-        assert_int_equal(result, NET_SENT);
+        assert_int_equal(result, NET_IO_DONE);
         assert_int_equal(sent, strlen(all));
         assert_string_equal(sink.got, all);
         assert_string_equal(released, "esr");
@@ -114,7 +115,7 @@ TEST(not_a_byte_more_is_sent_than_allowed)
         while (!net_output_is_empty(&o)) {
             uint64_t sent = 0, due = o.size < max ? o.size : max;
 
-            assert_int_equal(net_output_send(&o, 0, max, &sent), NET_SENT);
+            assert_int_equal(net_output_send(&o, &door, max, &sent), NET_IO_DONE);
             assert_int_equal(sent, due);
             assert_false(sink.more); /* the rest does not follow at once */
         }
@@ -132,7 +133,7 @@ TEST(all_kinds_of_pieces_leave_in_one_call)
     sink.room = SIZE_MAX;
     fill(&o);
     o.size -= o.pieces[--o.count].len; /* what is read ends a call */
-    assert_int_equal(net_output_send(&o, 0, UINT64_MAX, &sent), NET_SENT);
+    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_DONE);
     assert_int_equal(sink.calls, 1);
     assert_false(sink.more);
 }
@@ -147,7 +148,7 @@ TEST(everything_before_an_unreadable_piece_is_sent)
     sink.room = SIZE_MAX;
     fill(&o);
     net_output_add(&o, &(struct net_piece){.read = read_text, .len = 100, .arg = shared});
-    assert_int_equal(net_output_send(&o, 0, UINT64_MAX, &sent), NET_SENT_BROKEN);
+    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     assert_string_equal(sink.got, all);
     net_output_fini(&o);
 }
@@ -161,7 +162,7 @@ TEST(a_broken_connection_or_buffer_ends_the_output)
     memset(&sink, 0, sizeof(sink));
     sink.broken = true;
     fill(&o);
-    assert_int_equal(net_output_send(&o, 0, UINT64_MAX, &sent), NET_SENT_BROKEN);
+    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     net_output_fini(&o);
     assert_string_equal(released, "esr");
 
@@ -169,6 +170,6 @@ TEST(a_broken_connection_or_buffer_ends_the_output)
     buf_append_str(&b, "four");
     net_output_take(&o, &b);
     assert_false(net_output_is_empty(&o));
-    assert_int_equal(net_output_send(&o, 0, UINT64_MAX, &sent), NET_SENT_BROKEN);
+    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     assert_int_equal(sink.calls, 1);
 }

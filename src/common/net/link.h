@@ -1,0 +1,50 @@
+/*
+ * The one door for the bytes of a TCP connection: nothing else in the program sends or receives
+ * them. No call waits. One thread at a time uses a link.
+ */
+#ifndef P2PDI_NET_LINK_H
+#define P2PDI_NET_LINK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/uio.h>
+
+/* Begins as {.fd = fd}, with a socket that does not block. */
+struct net_link {
+    int fd;
+    uint64_t sent;   /* bytes handed to the system */
+    bool is_drained; /* the last net_link_receive left nothing behind: epoll tells of what comes */
+};
+
+enum net_io {
+    NET_IO_DONE,
+    NET_IO_WANTS_READ,  /* call again when the socket is readable */
+    NET_IO_WANTS_WRITE, /* call again when it has room */
+    NET_IO_ENDED,       /* the other side sends no more */
+    NET_IO_BROKEN       /* errno says why */
+};
+
+/* Receives at most cap bytes; at least one if the result is NET_IO_DONE, else none. */
+enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t *got);
+
+/* The system's vector has no const, though what it points at is only read. */
+struct iovec net_link_vector(const void *bytes, size_t len);
+/*
+ * Sends the vectors. *taken is how many of their bytes the link took, whatever the result; all of them
+ * if it is NET_IO_DONE. is_more: more follows at once, so a small packet may wait for it.
+ */
+enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
+                          size_t *taken);
+
+/* Is it still open, with nothing to receive? */
+bool net_link_is_quiet(const struct net_link *l);
+/* Counts the bytes on the wire that the other side's system has acknowledged. */
+uint64_t net_link_taken(const struct net_link *l);
+
+/* Tells the other side that nothing more comes. The link still receives. */
+void net_link_end(struct net_link *l);
+/* Closes the socket, unless fd is -1. */
+void net_link_close(struct net_link *l);
+
+#endif
