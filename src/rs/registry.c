@@ -2,7 +2,7 @@
  * The records: an index in memory, and a store that follows it. Any thread.
  *
  * Each change is queued for the store under the lock, so that the store sees changes in their
- * order. Renewals are written up to a second later.
+ * order. Renewals are written later: see store_renewal_locked.
  */
 #include "internal.h"
 
@@ -319,6 +319,18 @@ bool registry_is_covered_locked(struct registry *g, const struct peer_record *r,
     return is_covered;
 }
 
+/*
+ * A peer with a tether notices when the RS ends, and renews as soon as it is back. So its renewals
+ * need not reach the disk soon, and an RS with such peers rests.
+ */
+static enum di_err store_renewal_locked(struct registry *g, const struct sha256 *cookie,
+                                        int64_t wall_s)
+{
+    lock_assert_held(&g->lock);
+    return tethers_has(&g->tethers, cookie) ? record_store_renew_later(g->store, cookie, wall_s)
+                                            : record_store_renew(g->store, cookie, wall_s);
+}
+
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r)
 {
@@ -344,7 +356,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (err == DI_OK && g->changed != NULL)
         g->changed(g->changed_arg, r);
     bool written =
-        err != DI_OK || !r->active || record_store_renew(g->store, &cookie, t.wall_s) == DI_OK;
+        err != DI_OK || !r->active || store_renewal_locked(g, &cookie, t.wall_s) == DI_OK;
     lock_release(&g->lock);
     if (!written)
         log_write(LOG_WARN, "rs: the store is behind: a renewal was not written");

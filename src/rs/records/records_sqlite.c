@@ -29,6 +29,8 @@
 #define PUTS_MAX 65536
 #define RENEWALS_MAX 1000000
 #define RENEW_DELAY_US CLOCK_US_PER_S
+/* A peer renews before half of the TTL is over. So its stored record does not run out meanwhile. */
+#define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
 /* Larger files are not checked when they are opened, since loading reads every page as well. */
 #define QUICK_CHECK_MAX ((uint64_t)16 << 20)
@@ -125,10 +127,15 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
     return full ? DI_LIMIT : DI_OK;
 }
 
-enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
+static enum di_err queue_renewal(struct record_store *s, const struct sha256 *cookie,
+                                 int64_t wall_s, int64_t due_us)
 {
     struct waiting_renewal *w = NULL;
     lock_acquire(&s->lock);
+    if (s->renewals == NULL || due_us < s->renew_us) {
+        s->renew_us = due_us;
+        cond_signal(&s->work);
+    }
     HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
     if (w == NULL && HASH_COUNT(s->renewals) < RENEWALS_MAX && (w = calloc(1, sizeof *w)) != NULL) {
         w->cookie = *cookie;
@@ -136,15 +143,23 @@ enum di_err record_store_renew(struct record_store *s, const struct sha256 *cook
         if (!hash_was_added(w)) {
             free(w);
             w = NULL;
-        } else if (HASH_COUNT(s->renewals) == 1) {
-            s->renew_us = clock_mono_us() + RENEW_DELAY_US;
-            cond_signal(&s->work);
         }
     }
     if (w != NULL)
         w->expires_s = wall_s + PEER_TTL_S;
     lock_release(&s->lock);
     return w != NULL ? DI_OK : DI_LIMIT;
+}
+
+enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
+{
+    return queue_renewal(s, cookie, wall_s, clock_mono_us() + RENEW_DELAY_US);
+}
+
+enum di_err record_store_renew_later(struct record_store *s, const struct sha256 *cookie,
+                                     int64_t wall_s)
+{
+    return queue_renewal(s, cookie, wall_s, clock_mono_us() + RENEW_LATER_US);
 }
 
 static uint64_t file_size(const char *path)

@@ -121,6 +121,28 @@ TEST_WITH(a_renewal_is_written_within_about_a_second, records_make_dir, NULL)
     record_store_close(s);
 }
 
+TEST_WITH(a_renewal_for_later_is_written_with_an_urgent_one_or_at_the_end, records_make_dir, NULL)
+{
+    struct stored_record r, unknown;
+    sqlite3 *db = NULL;
+    struct record_store *s = records_open();
+    records_make(&r, 1);
+    records_make(&unknown, 2);
+    assert_int_equal(records_put(s, &r), DI_OK);
+    assert_int_equal(sqlite3_open_v2(records_path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_busy_timeout(db, 10000), SQLITE_OK);
+    int64_t start_us = clock_mono_us();
+    assert_int_equal(record_store_renew_later(s, &r.record.cookie, NOW_S + 1), DI_OK);
+    assert_int_equal(record_store_renew(s, &unknown.record.cookie, NOW_S + 1), DI_OK);
+    while (stored_expiry(db) != NOW_S + 1 + PEER_TTL_S)
+        if (clock_mono_us() - start_us > 30 * CLOCK_US_PER_S)
+            fail_msg("not written after 30 s");
+    assert_int_equal(record_store_renew_later(s, &r.record.cookie, NOW_S + 2), DI_OK);
+    record_store_close(s);
+    assert_int_equal(stored_expiry(db), NOW_S + 2 + PEER_TTL_S);
+    sqlite3_close(db);
+}
+
 TEST_WITH(a_put_replaces_an_earlier_renewal, records_make_dir, NULL)
 {
     struct stored_record r;

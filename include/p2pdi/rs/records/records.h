@@ -50,6 +50,9 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
  */
 enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
     DI_MUST_CHECK;
+/* The same, but up to an hour later, or when the store closes: the disk may sleep meanwhile. */
+enum di_err record_store_renew_later(struct record_store *s, const struct sha256 *cookie,
+                                     int64_t wall_s) DI_MUST_CHECK;
 /* Bytes used on the disk, for the dashboard. */
 uint64_t record_store_size_bytes(struct record_store *s);
 /* Commits what is queued, calls every durable, closes, frees. */
