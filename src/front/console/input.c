@@ -18,6 +18,9 @@
 void input_init(struct input *in, bool keep)
 {
     *in = (struct input){.keep = keep};
+    /* It takes two bytes to tell the encoding, and Enter alone is one. */
+    if (isatty(STDIN_FILENO) == 1)
+        in->decoder.form = TEXT_FORM_BYTES;
     buf_init(&in->raw, INPUT_MAX);
     buf_init(&in->held, INPUT_MAX);
 }
