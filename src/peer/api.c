@@ -282,6 +282,13 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     return err;
 }
 
+void peer_mirror(struct peer *p, uint32_t last)
+{
+    downloads_limit_sync(p->downloads, last);
+    if (catalog_wait_scanned(p->catalog) == DI_OK)
+        seeker_sync(p->seeker, true);
+}
+
 /* ---- documents ------------------------------------------------------------------------------- */
 
 static enum di_err read_held(struct library *lib, const struct library_doc *doc, char **bytes)

@@ -85,8 +85,13 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     DI_MUST_CHECK;
 /* Neighbours that do not answer. Copies the first max, and returns how many there are. */
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
-/* Downloads every document that appears, until peer_sync_end. */
+/*
+ * Downloads every document that appears, until peer_sync_end. Registers first if need be. If no RS
+ * answers, the peer goes on asking. DI_CANCELLED.
+ */
 enum di_err peer_sync(struct peer *p) DI_MUST_CHECK;
+/* The same for the numbers up to last. It does not register, and does not wait for an RS. */
+void peer_mirror(struct peer *p, uint32_t last);
 /* Documents that appeared before this call are still downloaded. */
 void peer_sync_end(struct peer *p);
 /*

@@ -19,7 +19,7 @@
 
 #define LOCK_NAME "lock"
 #define COOKIE_MAX ((uint64_t)INT64_MAX)
-#define COOKIE_SIZE 32 /* decimal text, a newline, and room to notice a longer text */
+#define NUMBER_SIZE 32 /* decimal text, a newline, and room to notice a longer text */
 
 static enum di_err join(char out[STATE_PATH_SIZE], const char *dir, const char *name)
 {
@@ -152,6 +152,24 @@ enum di_err state_peer_name(const char *rs, const char *library, char out[40])
     return DI_OK;
 }
 
+/* Reads a file that has one line, with a number from 1 to max. DI_NOT_FOUND, DI_CORRUPT. */
+static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0)
+        return errno == ENOENT ? DI_NOT_FOUND : di_err_from_errno(errno);
+    char text[NUMBER_SIZE];
+    ssize_t n = read(fd, text, sizeof text);
+    int errnum = errno;
+    (void)close(fd);
+    if (n < 0)
+        return di_err_from_errno(errnum);
+    if (n < 2 || text[n - 1] != '\n' ||
+        !text_parse_u64((struct slice){text, (size_t)n - 1}, max, number) || *number == 0)
+        return DI_CORRUPT;
+    return DI_OK;
+}
+
 /* ---- the cookies ---------------------------------------------------------------------------- */
 
 static enum di_err cookie_path(const struct state_dir *d, unsigned server, const char *end,
@@ -170,24 +188,12 @@ enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64
     enum di_err err = cookie_path(d, server, "", path);
     if (err != DI_OK)
         return err;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0)
-        return errno == ENOENT ? DI_NOT_FOUND : di_err_from_errno(errno);
-    char text[COOKIE_SIZE];
-    ssize_t n = read(fd, text, sizeof text);
-    int errnum = errno;
-    (void)close(fd);
-    if (n < 0)
-        return di_err_from_errno(errnum);
-    if (n < 2 || text[n - 1] != '\n' ||
-        !text_parse_u64((struct slice){text, (size_t)n - 1}, COOKIE_MAX, cookie) || *cookie == 0)
-        return DI_CORRUPT;
-    return DI_OK;
+    return read_number(path, COOKIE_MAX, cookie);
 }
 
 enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64_t cookie)
 {
-    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE], text[COOKIE_SIZE];
+    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE], text[NUMBER_SIZE];
     if (cookie == 0 || cookie > COOKIE_MAX)
         return DI_INVALID;
     enum di_err err = cookie_path(d, server, "", path);
@@ -209,4 +215,25 @@ enum di_err state_cookie_forget(const struct state_dir *d, unsigned server)
     if (unlink(path) != 0)
         return errno == ENOENT ? DI_OK : di_err_from_errno(errno);
     return sync_directory(d->path);
+}
+
+/* ---- the port ------------------------------------------------------------------------------- */
+
+uint16_t state_port_load(const struct state_dir *d)
+{
+    char path[STATE_PATH_SIZE];
+    uint64_t port = 0;
+    if (join(path, d->path, "port") != DI_OK || read_number(path, UINT16_MAX, &port) != DI_OK)
+        return 0;
+    return (uint16_t)port;
+}
+
+enum di_err state_port_save(const struct state_dir *d, uint16_t port)
+{
+    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE], text[NUMBER_SIZE];
+    enum di_err err = join(path, d->path, "port");
+    if (err == DI_OK)
+        err = join(fresh, d->path, "port.new");
+    (void)snprintf(text, sizeof text, "%u\n", port);
+    return err == DI_OK ? sync_replace(path, fresh, slice_of(text), false) : err;
 }

@@ -231,6 +231,9 @@ static enum cli_exit run_hold(struct batch_session *s)
     else if (code != CLI_EXIT_OK)
         return code;
     enum input_event ev = s->input == NULL ? input_sleep(INT64_MAX) : input_wait_end(s->input);
+    if (ev == INPUT_END)
+        events_say(s->events, "hold ends, because standard input has ended; with </dev/null it "
+                              "goes on until a signal comes");
     return ev == INPUT_TOO_LONG ? batch_input_too_long(s->events) : CLI_EXIT_OK;
 }
 

@@ -1,4 +1,7 @@
-/* `p2pdi peer`: a peer that runs batch commands, or serves until a signal comes. Main thread. */
+/*
+ * `p2pdi peer` and `p2pdi mirror`: a peer that runs batch commands, or serves until a signal comes.
+ * Main thread.
+ */
 #include "commands.h"
 #include "nearby.h"
 #include "p2pdi/front/batch/script.h"
@@ -7,6 +10,7 @@
 #include "setup.h"
 
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/lab/lab.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,12 +67,35 @@ static enum cli_exit choose_source(const struct options *o, struct events *e, st
     return CLI_EXIT_OK;
 }
 
+/* A configuration that makes peers mirrors does not change what a script does. */
+static bool is_mirror(const struct options *o, const struct source *source)
+{
+    bool has_script = source->input || source->text != NULL;
+    return o->command == COMMAND_MIRROR ||
+           (options_flag(o, OPT_MIRROR) &&
+            (!has_script || o->set[OPT_MIRROR].source == SOURCE_LINE));
+}
+
+static enum cli_exit run_script(struct batch_session *s, const struct source *source)
+{
+    struct peer_status status;
+    enum cli_exit code = source->input
+                             ? script_run_input(s)
+                             : script_run_text(s, source->name, 1, slice_of(source->text));
+
+    peer_status(s->peer, &status);
+    if (code == CLI_EXIT_OK && status.syncing && !s->quit && signals_exit_code() == 0)
+        events_say(s->events, "sync ends with the commands; `p2pdi mirror` goes on");
+    return code;
+}
+
 static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
                          struct screen *screen)
 {
     struct setup_peer own;
     struct problem p;
     struct input input;
+    const bool mirrors = is_mirror(o, source);
 
     enum cli_exit code = setup_peer_open(o, screen_on_event, screen_on_trace, screen, &own, &p);
     if (code != CLI_EXIT_OK) {
@@ -81,12 +108,12 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
         screen_serve_peer(screen, own.peer, own.state.path, options_text(o, OPT_SHARE));
     input_init(&input, source->input);
     struct batch_command hold = {.verb = BATCH_HOLD};
+    if (mirrors)
+        peer_mirror(own.peer, LAB_RFC_FIRST - 1); /* without generated samples */
     struct batch_session s = {
         .peer = own.peer, .events = e, .input = &input, .manual = options_flag(o, OPT_MANUAL)};
-    if (source->input)
-        code = script_run_input(&s);
-    else if (source->text != NULL)
-        code = script_run_text(&s, source->name, 1, slice_of(source->text));
+    if (source->input || source->text != NULL)
+        code = run_script(&s, source);
     else if (!screen_is_hidden(screen))
         code = screen_run_peer(screen, own.peer, own.state.path,
                                options_flag(o, OPT_MANUAL) ? NULL : "register; pquery; rfcquery");
@@ -124,4 +151,9 @@ enum cli_exit cmd_peer(const struct options *o, struct events *e)
     free(source.owned);
     free(source.path);
     return code;
+}
+
+enum cli_exit cmd_mirror(const struct options *o, struct events *e)
+{
+    return cmd_peer(o, e);
 }

@@ -175,6 +175,8 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     const char *word = argc > 1 ? argv[1] : "", *next = argc > 2 ? argv[2] : "";
     const char *name = word + strspn(word, "-");
 
+    if (strcasecmp(word, "sync") == 0)
+        word = command_info(COMMAND_MIRROR)->name;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (strcasecmp(word, command_info(c)->name) == 0)
             return run_command(e, c, argc - 1, argv + 1, text);

@@ -93,7 +93,7 @@ const struct options *nearby_server(const struct options *o, struct events *e, s
 {
     struct found found = {0};
     const bool wanted = options_flag(o, OPT_DISCOVER);
-    const bool is_peer = o->command == COMMAND_PEER;
+    const bool is_peer = options_run_peer(o);
     bool offers = wanted;
 
     if (o->set[OPT_RS].source != SOURCE_DEFAULT || options_flag(o, OPT_CLASSIC) ||
@@ -117,7 +117,10 @@ const struct options *nearby_server(const struct options *o, struct events *e, s
                    "Offer the documents in %s to everybody who uses it? [y/N]",
                    n->rs, options_text(o, OPT_SHARE));
         offers = agrees();
-        if (!offers)
+        if (offers)
+            events_say(e, "to make that permanent, put the line `rs = %s` into %s", n->rs,
+                       o->path[0] != NULL ? o->path[0] : "~/.config/p2pdi/config");
+        else
             events_say(e, "using it only to download");
     } else {
         events_say(e, "using the registration server %s, which answers in this network", n->rs);

@@ -17,9 +17,12 @@ static const struct command_info commands_[] = {
 #undef X
 };
 
+#define WITH_MIRROR(id, commands)                                                                  \
+    ((commands) | ((ON(PEER) & (commands)) != 0 && !ONLY_PEER(id) ? ON(MIRROR) : 0))
+
 static const struct option_info options_[] = {
 #define X(ID, letter, name, kind, value, deflt, where, commands, help)                             \
-    {name, letter, KIND_##kind, value, deflt, where, commands, help},
+    {name, letter, KIND_##kind, value, deflt, where, WITH_MIRROR(OPT_##ID, commands), help},
     OPTION_MAP(X)
 #undef X
 };
@@ -50,6 +53,11 @@ void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE]
 bool option_applies(enum option_id id, enum command c)
 {
     return (options_[id].commands >> c & 1U) != 0;
+}
+
+bool options_run_peer(const struct options *o)
+{
+    return o->command == COMMAND_PEER || o->command == COMMAND_MIRROR;
 }
 
 const char *options_text(const struct options *o, enum option_id id)

@@ -256,7 +256,7 @@ static bool find_key(const char *key, enum option_id *id, unsigned *commands)
     *commands = dot == NULL ? ON_ALL : 0;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (slice_equal_nocase(command, slice_of(command_info(c)->name)))
-            *commands = 1U << c;
+            *commands = c == COMMAND_PEER ? ON(PEER) | ON(MIRROR) : 1U << c;
     for (*id = 0; *id < OPTION_COUNT; (*id)++)
         if (option_info(*id)->anywhere &&
             slice_equal_nocase(slice_of(option_info(*id)->name), slice_of(name)))

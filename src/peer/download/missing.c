@@ -95,8 +95,19 @@ void downloads_allow(struct downloads *d, const struct numbers *rfcs)
     lock_release(&d->lock);
 }
 
+void downloads_limit_sync(struct downloads *d, uint32_t last)
+{
+    d->sync_last = last;
+}
+
 void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs)
 {
+    size_t kept = 0;
+    uint32_t last = d->sync_last;
+    for (size_t i = 0; i < rfcs->count; i++)
+        if (last == 0 || rfcs->n[i] <= last)
+            rfcs->n[kept++] = rfcs->n[i];
+    rfcs->count = kept;
     lock_acquire(&d->lock);
     numbers_remove(rfcs, &d->refused);
     lock_release(&d->lock);

@@ -64,7 +64,8 @@ struct downloads {
     struct peer_env *env;
     struct download_parts with;
     struct download_events events;
-    _Atomic(bool) wants_all; /* sync */
+    _Atomic(bool) wants_all;     /* sync */
+    _Atomic(uint32_t) sync_last; /* the highest number that sync wants; 0: any */
 
     struct lock lock;    /* not held during I/O */
     struct pool *pools;  /* guarded by lock, as all below and everything in pools */

@@ -1,6 +1,6 @@
 /*
  * The state directory: made if missing (0700), one locked subdirectory per RS and library for a
- * peer; the cookies in it. Main thread.
+ * peer; the cookies and the port in it. Main thread.
  */
 #ifndef P2PDI_STATE_STATE_H
 #define P2PDI_STATE_STATE_H
@@ -45,5 +45,9 @@ enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64
 enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64_t cookie)
     DI_MUST_CHECK;
 enum di_err state_cookie_forget(const struct state_dir *d, unsigned server) DI_MUST_CHECK;
+
+/* The port that the peer had when it last ran, or has; 0: none is known. d need not be locked. */
+uint16_t state_port_load(const struct state_dir *d);
+enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CHECK;
 
 #endif

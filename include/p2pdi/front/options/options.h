@@ -24,6 +24,8 @@
     X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
       "p2pdi peer --rs rs.example.org --share ~/rfcs --up 2m",                                     \
       "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
+    X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
+      "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
     X(GET, get, "N... | A-B | all", 1, INT_MAX, "Joins, downloads and checks RFCs, then leaves.",  \
       "p2pdi get 8609 8620-8650", "p2pdi get all --rs rs.example.org --share ~/rfcs")              \
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
@@ -88,7 +90,7 @@ enum option_kind {
  *   default   NULL: there is none, or options_load works it out and the help text tells it
  *   where     ANYWHERE: also in the environment as P2PDI_NAME and in configuration files;
  *             LINE: on the command line only
- *   commands  those that take it
+ *   commands  those that take it; mirror takes the options of peer, but for ONLY_PEER
  */
 #define OPTION_MAP(X)                                                                              \
     X(RS, 0, "rs", SERVERS, "HOST[:PORT][,...]", "127.0.0.1:65423", ANYWHERE, ON_ASK,              \
@@ -113,9 +115,10 @@ enum option_kind {
     X(COMMAND, 'c', "command", SCRIPT, "'CMD; CMD'", NULL, LINE, ON(PEER),                         \
       "run these commands, see p2pdi help batch")                                                  \
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
+    X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
-      "use a server found nearby; rs: be found")                                                   \
+      "find a server, or be found")                                                                \
     X(TASK, 0, "task", TASK, "TASK", "all", ANYWHERE, ON(EXPERIMENT), "1, 2, 2worst, 3 or all")    \
     X(RFCS, 0, "rfcs", DIR, "DIR", NULL, ANYWHERE, ON_LAB,                                         \
       "documents to use (generated from the seed)")                                                \
@@ -135,6 +138,9 @@ enum option_kind {
     X(HELP, 'h', "help", FLAG, NULL, "no", LINE, ON_ALL, "print this")                             \
     X(VERSION, 'V', "version", FLAG, NULL, "no", LINE, ON_ALL, "print the version")
 
+#define ONLY_PEER(id)                                                                              \
+    ((id) == OPT_BATCH || (id) == OPT_COMMAND || (id) == OPT_MANUAL || (id) == OPT_MIRROR)
+
 /*
  * Abbreviations that a release accepted, and that a later option would make ambiguous.
  * tests/unit/front/test_abbreviations.c names those that a new option needs here.
@@ -142,6 +148,7 @@ enum option_kind {
  */
 #define ABBREVIATION_MAP(X)                                                                        \
     X("b", BATCH, ON(PEER))                                                                        \
+    X("m", MANUAL, ON(PEER))                                                                       \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {
@@ -226,6 +233,8 @@ void option_hint_key(const struct options *o, const char *line, const char *valu
 
 /* Is it an option of this command? */
 bool option_applies(enum option_id id, enum command c);
+/* Is the command `peer` or `mirror`, which run until they are stopped? */
+bool options_run_peer(const struct options *o);
 /* NULL if it is not set and has no default. */
 const char *options_text(const struct options *o, enum option_id id);
 bool options_flag(const struct options *o, enum option_id id);

@@ -101,6 +101,8 @@ enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct 
 enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs) DI_MUST_CHECK;
 /* Turns sync on or off: every document is wanted that a holder offers. */
 void downloads_want_all(struct downloads *d, bool on);
+/* From now on sync leaves out the numbers above last. */
+void downloads_limit_sync(struct downloads *d, uint32_t last);
 bool downloads_wants_all(const struct downloads *d);
 void downloads_drop(struct downloads *d, uint32_t rfc);
 /* Drops documents that the user does not want. sync leaves them out until a get wants them. */
