@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Stand-ins for the programs of the original experiment (docs/ORIGINAL.md).
 
-    original.py rs                      a registration server; prints its port
+    original.py rs [full]               a registration server; prints its port. full: of old records
+    original.py records RS              prints the port and the Active_flag of each record
     original.py peer RS DIR             a peer that registers and serves DIR/N_title.txt
     original.py get RS PORT DIR         registers that port, downloads all documents of all others
     original.py slow RS                 framed requests in pieces are not taken for one-line ones
@@ -17,6 +18,15 @@ import threading
 import time
 
 VERSION = "P2P-DI/1.0"
+unanswered = []
+
+
+def run(serve, connection):
+    """After an error they send nothing, and leave the connection open."""
+    try:
+        serve(connection)
+    except (LookupError, ValueError, OSError):
+        unanswered.append(connection)
 
 
 def listen(serve, rs=None):
@@ -27,7 +37,7 @@ def listen(serve, rs=None):
     print(port, flush=True)
     while True:
         connection, _ = server.accept()
-        threading.Thread(target=serve, args=(connection,), daemon=True).start()
+        threading.Thread(target=run, args=(serve, connection), daemon=True).start()
 
 
 # ---- the registration server ----
@@ -35,31 +45,47 @@ def listen(serve, rs=None):
 peers = {}
 
 
+def add_record(host, port, is_active=1):
+    cookie = random.choice([n for n in range(101) if n not in peers])
+    peers[cookie] = {"hostname": host, "port": port, "Active_flag": is_active, "TTL": 7200}
+    peers[cookie].update({"Recently_active": time.ctime(), "Connected_count": 1})
+    return cookie
+
+
+def next_words(connection, size):
+    return connection.recv(size).decode().split(" ")
+
+
 def answer_peer(connection):
-    host = connection.getpeername()[0]
-    for _ in range(3):
-        words = connection.recv(1024).decode().split(" ")
-        if words == [""]:
+    """Drops a first message that is not REGISTER. Never removes a record, nor changes its port."""
+    host, registered = connection.getpeername()[0], None
+    words = next_words(connection, 2048)
+    if words[0] == "REGISTER":
+        registered = int(words[5]) if words[4] == "Cookie:" else add_record(host, words[5])
+        peers[registered]["Active_flag"] = 1
+        connection.send(f"{VERSION} 200 OK Cookie: {registered} ".encode())
+    for _ in range(2):
+        words = next_words(connection, 2048)
+        status = {"LEAVE": 300, "PQUERY": 400, "KEEP-ALIVE": 500}.get(words[0])
+        if words[0] == "LEAVE":
+            peers[int(words[5])]["Active_flag"] = 0
+        if words[0] == "KEEP-ALIVE":
+            peers[registered]["TTL"] = 7200
+        if status:
+            connection.send(f"{VERSION} {status} OK Host:{host}".encode())
+        if words[0] != "PQUERY":
             break
-        method, cookie = words[0], int(words[5]) if words[4:5] == ["Cookie:"] else 0
-        if method == "REGISTER":
-            if cookie not in peers:
-                cookie = random.choice([n for n in range(10, 100) if n not in peers])
-                peers[cookie] = {"Connected_count": 0}
-            port = words[words.index("Port:") + 1]
-            count = peers[cookie]["Connected_count"] + 1
-            peers[cookie] = {"hostname": host, "port": port, "Active_flag": 1, "TTL": 7200}
-            peers[cookie] |= {"Recently_active": time.ctime(), "Connected_count": count}
-            connection.send(f"{VERSION} 200 OK Cookie: {cookie} ".encode())
-            continue
-        status = {"LEAVE": 300, "PQUERY": 400, "KEEP-ALIVE": 500}[method]
-        if method == "LEAVE":
-            peers[cookie]["Active_flag"] = 0
-        connection.send(f"{VERSION} {status} OK Host:127.0.0.1".encode())
-        if method == "PQUERY":
-            time.sleep(0.1)
-            connection.send(pickle.dumps(peers))
+        connection.send(pickle.dumps(peers))
     connection.close()
+
+
+def print_records(rs):
+    connection = connect(rs)
+    connection.send(b" " * 2048 + f"PQUERY {VERSION} ".encode())
+    connection.shutdown(socket.SHUT_WR)
+    answer = connection.makefile("rb").read()
+    for peer in pickle.loads(answer[answer.index(b"\x80"):]).values():
+        print(int(peer["port"]), peer["Active_flag"])
 
 
 # ---- a peer ----
@@ -75,14 +101,14 @@ def answer_document(connection, directory):
         connection.close()
         return
     index = {
-        n: [{"RFC Title": name.split("_")[1][:-4], "peer name": "127.0.0.1", "TTL": 7200}]
+        n: [{"RFC Title": name.split("_")[1], "peer name": "127.0.0.1", "TTL": 7200}]
         for n, name in rfcs.items()
     }
     connection.send(pickle.dumps(index))
     words = connection.recv(1024).decode().split(" ")
     if words[:2] == ["GET", "RFC"] and words[2] in rfcs:
         with open(os.path.join(directory, rfcs[words[2]]), "rb") as file:
-            connection.sendall(file.read())
+            connection.sendall(file.read().decode("utf-8").encode())
     connection.close()
 
 
@@ -126,6 +152,7 @@ def get_all(rs, port, directory):
     assert words[1:3] == ["400", "OK"], words
     for peer in pickle.loads(connection.recv(4096)).values():
         assert peer["TTL"] <= 7200 and len(peer["Recently_active"]) == 24, peer
+        socket.inet_aton(peer["hostname"])
         if peer["port"] == port or not peer["Active_flag"]:
             continue
         for number, rows in download(peer["port"], None, None).items():
@@ -146,7 +173,11 @@ def send_slowly(rs):
 
 
 if sys.argv[1] == "rs":
+    while sys.argv[2:] == ["full"] and len(pickle.dumps(peers)) < 4000:
+        add_record(f"10.0.0.{len(peers)}", str(40000 + len(peers)), 0)
     listen(answer_peer)
+elif sys.argv[1] == "records":
+    print_records(sys.argv[2])
 elif sys.argv[1] == "peer":
     listen(lambda connection: answer_document(connection, sys.argv[3]), sys.argv[2])
 elif sys.argv[1] == "get":

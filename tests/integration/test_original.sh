@@ -49,10 +49,13 @@ python3 "$tool" slow "${rs#*:}"
 # 2. Their registration server, and peers of both kinds.
 original rs2 rs
 rs=127.0.0.1:$port
-expect 3 framed peers --rs "$rs"
-has framed.err --classic
-expect 3 framed get all --rs "$rs" --share got2.rfcs --state framed.state
-has framed.err --classic
+original_rs=$port
+# Without --classic its silence leads to the option, and it lists nothing of ours.
+echo register >register.batch
+"$P2PDI" peer --rs "$rs" --listen 127.0.0.1:0 --share got.rfcs --state framed.state \
+    --batch=register.batch >framed.log 2>framed.err &
+pid[framed]=$!
+printf 'caf\xe9\n' >theirs/91000_Not\ UTF-8.txt
 original peer2 peer "$port" theirs
 start_peer ours2 --classic
 cp truth/rfc9100[4-6].txt ours2.rfcs
@@ -63,16 +66,42 @@ expect 0 ls2 ls --classic --rs "$rs"
 has ls2.log 'Title of 91002' 91005
 expect 0 get2 get all --classic --rs "$rs" --share got2.rfcs --state got2.state
 same got2.rfcs 91001 91006
+has get2.err 'RFC 91000 but does not send it' 'not UTF-8'
+rm theirs/91000_*
+say ours2 keepalive
 say ours2 leave
 event ours2 left
 expect 0 list3 peers --classic --rs "$rs"
 has_not list3.log "${at#*:}"
-expect 0 doctor doctor --classic --rs "$rs" --listen 127.0.0.1:0 --share got2.rfcs --state doctor.state
 
 # What a peer of theirs holds now is what comes, not what it held before.
 cp truth/rfc91004.txt "theirs/91001_Title of 91001.txt"
 expect 0 get3 get 91001 --classic --rs "$rs" --share got3.rfcs --state got3.state
 cmp got3.rfcs/rfc91001.txt truth/rfc91004.txt
+
+# Asking and downloading leave no record.
+status=0
+wait "${pid[framed]}" || status=$?
+unset "pid[framed]"
+((status == 3)) || fail "a peer without --classic ends with $status"
+has framed.err --classic
+python3 "$tool" records "$original_rs" | sort >records
+printf '%s\n' "$port 1" "${at#*:} 0" | sort | diff - records
+
+# A peer that comes back at another port does not revive its old record.
+for i in 1 2; do
+    expect 0 "back$i" peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs \
+        --state back.state --batch=register.batch
+done
+python3 "$tool" records "$original_rs" >records
+has records "$(sed -n 's/^listening .*://p' back2.log back2.err) 0"
+expect 0 doctor doctor --classic --rs "$rs" --listen 127.0.0.1:0 --share got2.rfcs --state doctor.state
+
+# Its peers read 4,096 bytes of the list.
+original rs3 rs full
+expect 3 full peer --classic --rs "127.0.0.1:$port" --share got3.rfcs --state full.state \
+    --batch=register.batch
+has full.err 'list is full'
 
 say ours quit
 ended ours 0

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/wire/line.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -328,6 +329,8 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     buf_init(&message, WIRE_HEAD_MAX);
     buf_init(&out->body, PEER_BODY_MAX);
     wire_request_format(&message, request);
+    if (request->method == WIRE_REGISTER)
+        wire_line_shield(&message);
     if (kept != NULL)
         *kept = NULL;
     if (old != NULL && client_is_idle_alive(old))

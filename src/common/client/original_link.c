@@ -1,7 +1,8 @@
 /*
  * Translates between callers, who know the framed form, and a server that speaks only the one-line
- * form (docs/ORIGINAL.md). The calling thread waits. Each request has a connection of its own.
+ * form (docs/ORIGINAL.md). The calling thread waits. Each request has connections of its own.
  */
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
@@ -15,8 +16,12 @@
 #define DOCUMENT_MAX ((size_t)16 << 20)   /* it is kept in memory; the original has RFCs as text */
 #define ANSWER_MAX (DOCUMENT_MAX + WIRE_HEAD_MAX)
 #define RECV_BYTES ((size_t)64 << 10)
-#define SELF 1                           /* what an RS without peer ids calls this peer */
-#define READING_US (60 * CLOCK_US_PER_S) /* documents that are new in an index */
+#define UNSENT UINT64_MAX /* as the length of a document that its peer does not send */
+#define SELF 1            /* what an RS without peer ids calls this peer */
+#define READING_US (60 * CLOCK_US_PER_S)  /* documents that are new in an index */
+#define REPEAT_US (100 * CLOCK_US_PER_MS) /* so that the RS reads two messages, not one */
+#define SENDING_US (2 * CLOCK_US_PER_S)   /* for a peer to begin a document */
+#define RECORD_BYTES 128 /* one more peer makes the RS's pickle no longer than that */
 
 static struct slice bytes_of(const struct buf *b)
 {
@@ -32,6 +37,15 @@ static int64_t soon_us(const struct original_link *l)
     return soon_us < l->pace.deadline_us ? soon_us : l->pace.deadline_us;
 }
 
+/*
+ * The RS drops the first message of a connection unless it is REGISTER. These it answers when they
+ * come again. A REGISTER before them would leave a record that it never removes.
+ */
+static bool is_repeated(enum wire_method m)
+{
+    return m == WIRE_PQUERY || m == WIRE_LEAVE;
+}
+
 static enum di_err say(const struct original_link *l, struct net_stream *s, struct wire_request q)
 {
     char host[ADDR_HOST_SIZE];
@@ -40,6 +54,8 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
     q.host = slice_of(host);
     buf_init(&out, WIRE_HEAD_MAX);
     wire_line_format(&out, &q);
+    if (is_repeated(q.method))
+        buf_append_char(&out, '\n'); /* an RS of ours tells the copies apart by it */
     enum di_err err = buf_status(&out);
     if (err == DI_OK) {
         sink_trace(l->sink, false, &l->to, buf_bytes(&out), out.len, NULL, 0);
@@ -50,26 +66,19 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
 }
 
 /* Appends what comes next. */
-static enum di_err hear(struct original_link *l, struct net_stream *s, struct buf *in)
+static enum di_err hear(struct original_link *l, struct net_stream *s, struct buf *in,
+                        int64_t wait_us)
 {
+    const int64_t until_us = clock_mono_us() + wait_us;
     size_t got = 0;
     char *room = buf_reserve(in, RECV_BYTES);
     if (room == NULL)
         return buf_status(in) == DI_NOMEM ? DI_NOMEM : DI_PROTOCOL;
-    enum di_err err = net_stream_recv(s, room, RECV_BYTES, &got, soon_us(l));
+    enum di_err err =
+        net_stream_recv(s, room, RECV_BYTES, &got, until_us < soon_us(l) ? until_us : soon_us(l));
     buf_commit(in, got);
     pace_on_bytes(&l->pace, got);
     return err;
-}
-
-/* Connects, and sends the request. *s is to be closed in every case. */
-static enum di_err ask(const struct original_link *l, struct wire_request q, struct net_stream **s)
-{
-    enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, s);
-    if (err != DI_OK)
-        return err;
-    net_stream_limit(*s, l->limit);
-    return say(l, *s, q);
 }
 
 /* Receives a whole pickle. It may have begun to come. */
@@ -85,7 +94,7 @@ static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, st
             verdict = wire_pickle_read(bytes_of(in), NULL, NULL);
         }
         if (verdict == WIRE_MORE)
-            err = hear(l, s, in);
+            err = hear(l, s, in, PEER_CALL_US);
     }
     return err == DI_OK && verdict != WIRE_WHOLE ? DI_PROTOCOL : err;
 }
@@ -122,6 +131,7 @@ struct peer_rows {
     size_t count;
     uint64_t key; /* under which the list has the peer */
     struct wire_peer_row peer;
+    struct wire_peer_row own; /* has the request's cookie; port 0: no record has */
 };
 
 /* Leaves out the peer that asks, whose cookie is the key, and those that cannot be contacted. */
@@ -129,8 +139,10 @@ static void end_peer(struct peer_rows *rows)
 {
     const struct wire_request *q = rows->request;
     const struct wire_peer_row *p = &rows->peer;
-    if (!p->active || p->addr.port == 0 || addr_is_any(&p->addr) ||
-        (q->has_cookie && q->cookie == rows->key))
+    const bool is_own = q->has_cookie && q->cookie == rows->key;
+    if (is_own)
+        rows->own = *p;
+    if (is_own || !p->active || p->addr.port == 0 || addr_is_any(&p->addr))
         return;
     wire_peer_row_format(&rows->text, p);
     rows->count++;
@@ -172,83 +184,169 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     }
 }
 
-static enum di_err list_peers(struct original_link *l, const struct wire_request *q,
-                              struct slice pickle)
+/* What the RS answers. */
+struct rs_answer {
+    uint64_t cookie;  /* to REGISTER */
+    struct addr host; /* to others: the address from which it was asked */
+    struct buf rest;  /* to PQUERY: the pickle */
+};
+
+/* Sends one request, and reads its answer. DI_ACCESS: the RS refuses it. */
+static enum di_err talk(struct original_link *l, struct net_stream *s, const struct wire_request *q,
+                        int64_t trip_us, struct rs_answer *a)
 {
-    struct peer_rows rows = {.request = q};
-    buf_init(&rows.text, PEER_BODY_MAX);
-    wire_peer_header_format(&rows.text);
-    (void)wire_pickle_read(pickle, add_peer_value, &rows);
-    end_peer(&rows);
-    begin(l, 200);
-    wire_head_field_u64(&l->given, "Active-Peers", rows.count);
-    wire_head_field(&l->given, "Index-Version", WIRE_LINE_VERSION);
-    end(l, bytes_of(&rows.text), true);
-    enum di_err err = buf_status(&rows.text);
-    buf_fini(&rows.text);
+    const struct slice version = SLICE("P2P-DI/");
+    const size_t host_at = wire_line_ok(q->method).n;
+    enum wire_verdict verdict = WIRE_MORE;
+    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * trip_us : PEER_CALL_US;
+    struct buf *in = &a->rest;
+    size_t line_len = 0;
+    enum di_err err = DI_OK;
+    buf_clear(in);
+    do {
+        err = say(l, s, *q);
+        if (err == DI_OK)
+            err = hear(l, s, in, wait_us);
+        wait_us *= 2;
+    } while (err == DI_TIMEOUT && wait_us < PEER_CALL_US && clock_mono_us() < soon_us(l));
+    while (err == DI_OK && verdict == WIRE_MORE) {
+        verdict = wire_line_answer_parse(bytes_of(in), q->method, &a->cookie, &line_len);
+        if (verdict == WIRE_MORE)
+            err = hear(l, s, in, PEER_CALL_US);
+    }
+    if (err == DI_OK && verdict == WIRE_BAD)
+        return in->len > version.n && memcmp(buf_bytes(in), version.p, version.n) == 0
+                   ? DI_ACCESS
+                   : DI_PROTOCOL;
+    if (err != DI_OK || q->method != WIRE_PQUERY)
+        return err;
+    if (!addr_parse_host((struct slice){buf_bytes(in) + host_at, line_len - host_at}, &a->host))
+        a->host = (struct addr){0};
+    buf_consume(in, line_len);
+    return hear_pickle(l, s, in);
+}
+
+/* Sends q as that method, on a connection of its own. */
+static enum di_err call_rs(struct original_link *l, struct wire_request q, enum wire_method method,
+                           struct rs_answer *a)
+{
+    struct net_stream *s = NULL;
+    const int64_t begun_us = clock_mono_us();
+    enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, &s);
+    const int64_t trip_us = clock_mono_us() - begun_us;
+    q.method = WIRE_REGISTER;
+    if (err == DI_OK && method == WIRE_KEEP_ALIVE) /* it renews the record of this REGISTER */
+        err = talk(l, s, &q, trip_us, a);
+    q.method = method;
+    if (err == DI_OK)
+        err = talk(l, s, &q, trip_us, a);
+    net_stream_close(s);
     return err;
+}
+
+/*
+ * Reads the list, and checks by it that the request does no harm. DI_ACCESS: the cookie is not this
+ * peer's. The RS has only 101 cookies, gives them out again, and never changes a record's address.
+ */
+static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer *a)
+{
+    const struct wire_request *q = rows->request;
+    const size_t len = a->rest.len;
+    wire_peer_header_format(&rows->text);
+    (void)wire_pickle_read(bytes_of(&a->rest), add_peer_value, rows);
+    end_peer(rows);
+    if (wire_pickle_is_ours(bytes_of(&a->rest))) /* it has no cookies in it, and checks them */
+        return DI_OK;
+    if (q->has_cookie)
+        return rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host)
+                   ? DI_OK
+                   : DI_ACCESS;
+    bool would_overflow = len <= WIRE_LINE_PEERS_MAX && len + RECORD_BYTES > WIRE_LINE_PEERS_MAX;
+    return q->method == WIRE_REGISTER && would_overflow ? DI_FULL_LIST : DI_OK;
 }
 
 static enum di_err ask_rs(struct original_link *l, const struct wire_request *q)
 {
-    const struct slice version = SLICE("P2P-DI/");
-    enum wire_verdict verdict = WIRE_MORE;
-    struct net_stream *s = NULL;
-    struct buf in;
-    uint64_t cookie = 0;
-    size_t line_len = 0;
-    buf_init(&in, PICKLE_MAX);
-    enum di_err err = ask(l, *q, &s);
-    while (err == DI_OK && verdict == WIRE_MORE) {
-        err = hear(l, s, &in);
-        verdict = wire_line_answer_parse(bytes_of(&in), q->method, &cookie, &line_len);
-    }
-    if (err == DI_OK && verdict == WIRE_BAD) {
-        /* Its only reason to refuse a request is the cookie. */
-        bool is_refusal = in.len > version.n && memcmp(buf_bytes(&in), version.p, version.n) == 0;
-        err = is_refusal ? refuse(l, 401) : DI_PROTOCOL;
+    struct peer_rows rows = {.request = q};
+    struct rs_answer a = {0};
+    buf_init(&a.rest, PICKLE_MAX);
+    buf_init(&rows.text, PEER_BODY_MAX);
+    enum di_err err = call_rs(l, *q, WIRE_PQUERY, &a);
+    if (err == DI_OK)
+        err = check_by_list(&rows, &a);
+    if (err == DI_OK && q->method != WIRE_PQUERY)
+        err = call_rs(l, *q, q->method, &a);
+    if (err == DI_ACCESS) {
+        begin(l, 401);
+        end(l, SLICE("no record has this peer's cookie, address and port"), true);
+        err = DI_OK;
     } else if (err == DI_OK && q->method == WIRE_PQUERY) {
-        buf_consume(&in, line_len);
-        err = hear_pickle(l, s, &in);
-        if (err == DI_OK)
-            err = list_peers(l, q, bytes_of(&in));
+        begin(l, 200);
+        wire_head_field_u64(&l->given, "Active-Peers", rows.count);
+        wire_head_field(&l->given, "Index-Version", WIRE_LINE_VERSION);
+        end(l, bytes_of(&rows.text), true);
+        err = buf_status(&rows.text);
     } else if (err == DI_OK) {
         begin(l, 200);
         if (q->method == WIRE_REGISTER) {
-            wire_head_field_u64(&l->given, "Cookie", cookie);
+            wire_head_field_u64(&l->given, "Cookie", a.cookie);
             wire_head_field_u64(&l->given, "Peer", SELF);
         }
         wire_head_field_u64(&l->given, "TTL", WIRE_TTL_MAX_S);
         end(l, SLICE(""), false);
     }
-    buf_fini(&in);
-    net_stream_close(s);
+    buf_fini(&rows.text);
+    buf_fini(&a.rest);
     return err;
 }
 
 /* ---- a peer ---------------------------------------------------------------------------------- */
 
+/* Connects, and asks for the index. *s is to be closed in every case. */
 static enum di_err ask_index(struct original_link *l, struct net_stream **s, struct buf *pickle)
 {
-    enum di_err err = ask(l, (struct wire_request){.method = WIRE_GET_INDEX}, s);
+    enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, s);
+    if (err != DI_OK)
+        return err;
+    net_stream_limit(*s, l->limit);
+    err = say(l, *s, (struct wire_request){.method = WIRE_GET_INDEX});
     return err == DI_OK ? hear_pickle(l, *s, pickle) : err;
+}
+
+/* The peer has answered on this connection, and is silent about that document alone. */
+static enum di_err give_up(struct original_link *l, uint32_t rfc)
+{
+    char name[ADDR_TEXT_SIZE];
+    addr_format(&l->to, name);
+    log_write(LOG_WARN,
+              "%s lists RFC %u but does not send it. The original's peers cannot send a file that "
+              "is not UTF-8",
+              name, rfc);
+    originals_set_facts(l->all, &l->to, rfc, &(struct rfc_facts){.size_bytes = UNSENT});
+    return DI_NOT_FOUND;
 }
 
 /*
  * Reads a document. Its peer expects the question for the index before. DI_NOT_FOUND: it does not
- * have the document.
+ * have the document, or cannot send it.
  */
 static enum di_err read_document(struct original_link *l, uint32_t rfc, struct buf *text,
                                  struct rfc_facts *facts)
 {
     struct net_stream *s = NULL;
+    const int64_t begun_us = clock_mono_us();
     buf_init(text, DOCUMENT_MAX);
     enum di_err err = ask_index(l, &s, text);
     buf_clear(text);
     if (err == DI_OK)
         err = say(l, s, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc});
+    if (err == DI_OK) {
+        err = hear(l, s, text, SENDING_US + 4 * (clock_mono_us() - begun_us));
+        if (err == DI_TIMEOUT && clock_mono_us() < l->pace.deadline_us)
+            err = give_up(l, rfc);
+    }
     while (err == DI_OK)
-        err = hear(l, s, text);
+        err = hear(l, s, text, PEER_CALL_US);
     net_stream_close(s);
     if (err != DI_CLOSED)
         return err;
@@ -288,6 +386,8 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
         if (err != DI_OK)
             return;
     }
+    if (rfc.facts.size_bytes == UNSENT)
+        return;
     (void)text_clean(rfc.title, sizeof(rfc.title), value);
     wire_index_row_format(&rows->text, &rfc);
 }

@@ -31,6 +31,13 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
                r->has_port ? r->port : UINT16_MAX);
 }
 
+void wire_line_shield(struct buf *request)
+{
+    for (size_t i = request->start + 1; i < request->start + request->len; i++)
+        if (request->data[i - 1] == ':' && request->data[i] == ' ')
+            request->data[i] = '\t';
+}
+
 struct slice wire_line_ok(enum wire_method m)
 {
     switch (m) {
@@ -76,12 +83,15 @@ void wire_line_refuse(struct buf *out, int status)
 #define PEER_ROW "I%u\n(dg0\nV%s\nsg1\nV%u\nsg2\nI%d\nsg3\nI%u\nsg4\nV%s\nsg5\nI%u\nss"
 #define INDEX_NAMES "VRFC Title\np0\n0Vpeer name\np1\n0VTTL\np2\n0d"
 #define INDEX_ROW "V%u\n(l(dg0\nV%.200s\nsg1\nV%s\nsg2\nI%u\nsas"
+/* In a long index all numbers share one list. */
+#define NUMBERS_NAMES "(l(dVRFC Title\nVRFC\nsVpeer name\nVp2pdi\nsVTTL\nI7200\nsap0\n0d"
+#define NUMBERS_ROW "V%u\ng0\ns"
 
 /* Appends the next row, unless it is of no use to the original. False: there are no more. */
 typedef bool row_fn(struct buf *out, struct wire_rows *cursor, struct slice rows);
 
-/* Leaves out the rows that do not fit into max bytes. */
-static void pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
+/* Leaves out the rows that do not fit into max bytes. False: there were such. */
+static bool pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
                    size_t max)
 {
     const size_t end = out->len + max;
@@ -92,9 +102,11 @@ static void pickle(struct buf *out, struct slice rows, const char *names, row_fn
     do
         row = out->len;
     while (append(out, &cursor, rows) && out->len < end);
-    if (out->len >= end)
+    const bool fits = out->len < end;
+    if (!fits)
         out->len = row;
     buf_append_char(out, '.');
+    return fits;
 }
 
 static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice rows)
@@ -103,6 +115,9 @@ static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice 
 
     if (!wire_peer_rows_next(cursor, rows, &peer))
         return false;
+    /* The original's peers crash at a peer that they cannot connect to. They know only IPv4. */
+    if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO)
+        return true;
 
     char host[ADDR_HOST_SIZE], when[32] = "";
     const time_t t = (time_t)peer.last_registered_s;
@@ -136,14 +151,30 @@ static bool append_rfc(struct buf *out, struct wire_rows *cursor, struct slice r
     return true;
 }
 
+static bool append_number(struct buf *out, struct wire_rows *cursor, struct slice rows)
+{
+    struct wire_index_row rfc;
+
+    if (!wire_index_rows_next(cursor, rows, &rfc))
+        return false;
+    if (rfc.ttl_s != 0)
+        buf_printf(out, NUMBERS_ROW, rfc.rfc);
+    return true;
+}
+
 void wire_pickle_peers(struct buf *out, struct slice rows)
 {
-    pickle(out, rows, OURS PEER_NAMES, append_peer, WIRE_LINE_PEERS_MAX);
+    (void)pickle(out, rows, OURS PEER_NAMES, append_peer, WIRE_LINE_PEERS_MAX);
 }
 
 void wire_pickle_index(struct buf *out, struct slice rows)
 {
-    pickle(out, rows, OURS INDEX_NAMES, append_rfc, WIRE_LINE_INDEX_MAX);
+    const size_t start = out->len;
+
+    if (pickle(out, rows, OURS INDEX_NAMES, append_rfc, WIRE_LINE_INDEX_MAX))
+        return;
+    out->len = start;
+    (void)pickle(out, rows, OURS NUMBERS_NAMES, append_number, WIRE_LINE_INDEX_MAX);
 }
 
 bool wire_pickle_is_ours(struct slice data)

@@ -100,6 +100,8 @@ const char *setup_server_hint(enum di_err err)
     case DI_PROTOCOL:
     case DI_CLOSED:
         return RS_STRANGE_HINT;
+    case DI_TIMEOUT:
+        return RS_SILENT_HINT;
     case DI_BUSY:
         return "ask again in a while";
     case DI_REMOTE:
@@ -280,6 +282,8 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
     char name[40], why[256] = "";
 
     *out = (struct setup_peer){.state = {.lock_fd = -1}};
+    /* The original's RS never removes a record, and its peers crash once the list is long. */
+    cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
     (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
     enum cli_exit code = setup_servers(o, cfg.rs, &cfg.rs_count, p);
     if (code == CLI_EXIT_RS && o->command == COMMAND_PEER) {

@@ -250,6 +250,10 @@ static const char *hint_for(enum di_err err)
     case DI_PROTOCOL:
     case DI_CLOSED:
         return RS_STRANGE_HINT;
+    case DI_TIMEOUT:
+        return RS_SILENT_HINT;
+    case DI_FULL_LIST:
+        return "start that server again: it never removes a record";
     case DI_NOT_FOUND:
         return "register first";
     case DI_BUSY:

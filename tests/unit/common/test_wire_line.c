@@ -315,16 +315,24 @@ TEST(lists_are_cut_where_their_readers_stop)
     buf_clear(&out);
     seen = (struct seen){0};
     wire_index_header_format(&rows);
-    for (rfc.rfc = 1; rfc.rfc <= 10000; rfc.rfc++) {
+    for (rfc.rfc = 1; rfc.rfc <= 100; rfc.rfc++) {
         rfc.ttl_s = rfc.rfc == 2 ? 0 : 7200; /* held as PDF alone */
         wire_index_row_format(&rows, &rfc);
     }
     wire_pickle_index(&out, (struct slice){buf_bytes(&rows), rows.len});
-    assert_in_range(out.len, 409000, 409600);
     assert_int_equal(wire_pickle_read((struct slice){buf_bytes(&out), out.len}, see, &seen),
                      WIRE_WHOLE);
-    assert_in_range(seen.values, 3 * 3000, 3 * 9999);
+    assert_int_equal(seen.values, 3 * 99);
     assert_memory_equal(seen.text, "1:Caf-- - S-MIME- Why- 1:7200 3:", 32);
+
+    buf_clear(&out);
+    for (; rfc.rfc <= 10000; rfc.rfc++)
+        wire_index_row_format(&rows, &rfc);
+    wire_pickle_index(&out, (struct slice){buf_bytes(&rows), rows.len});
+    assert_in_range(out.len, WIRE_LINE_INDEX_MAX - 20, WIRE_LINE_INDEX_MAX);
+    assert_int_equal(wire_pickle_read((struct slice){buf_bytes(&out), out.len}, NULL, NULL),
+                     WIRE_WHOLE);
+    assert_non_null(memmem(buf_bytes(&out), out.len, "V3000\n", 6));
     buf_fini(&rows);
     buf_fini(&out);
 }

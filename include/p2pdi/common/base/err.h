@@ -28,6 +28,7 @@
     X(MISMATCH, "content did not match its SHA-256")                                               \
     X(CORRUPT, "stored state is damaged")                                                          \
     X(CANCELLED, "cancelled")                                                                      \
+    X(FULL_LIST, "its list is full: the original's peers would crash at one more record")          \
     X(LONG_INDEX,                                                                                  \
       "its index is over the limit (100,000 RFCs or 32 MiB of its own, 64 MiB in all, "            \
       "4 MiB from an original peer)")

@@ -8,8 +8,9 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 
-#define WIRE_LINE_PEERS_MAX 4096   /* bytes of a pickled list of peers: its reader takes no more */
-#define WIRE_LINE_INDEX_MAX 409600 /* the same for an index */
+#define WIRE_LINE_PEERS_MAX 4096 /* bytes of a pickled list of peers: its reader takes no more */
+/* The same for an index. Its reader takes what has arrived, and loopback brings 32 KiB at once. */
+#define WIRE_LINE_INDEX_MAX 32000
 /* The Version in the row of a peer that speaks this form alone. */
 #define WIRE_LINE_VERSION "original"
 
@@ -29,6 +30,11 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
                    struct wire_fault *fault) DI_MUST_CHECK;
 /* Appends a request; r->host is the server's. CLOSE CONNECTION: as above. */
 void wire_line_format(struct buf *out, const struct wire_request *r);
+/*
+ * Puts tabs in place of the blanks behind the colons of a framed REGISTER. The original's RS would
+ * list its sixth word as a port, and the original's peers crash at such a record.
+ */
+void wire_line_shield(struct buf *request);
 
 /* With what a good answer to REGISTER, LEAVE, KEEP-ALIVE or PQUERY begins. */
 struct slice wire_line_ok(enum wire_method m);
@@ -45,7 +51,7 @@ enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, 
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-/* Appends the pickle of a body of peer rows or index rows (rows.h): as many as fit. */
+/* Appends the pickle of a body of peer rows or index rows (rows.h): as many as fit. A long index has no titles. */
 void wire_pickle_peers(struct buf *out, struct slice rows);
 void wire_pickle_index(struct buf *out, struct slice rows);
 /* Did p2pdi write this pickle? Then its sender speaks the framed form, too. */

@@ -12,6 +12,9 @@
 
 /* The hint if a server answers in another form, or closes the connection without an answer. */
 #define RS_STRANGE_HINT "check --rs; a server of the original experiment needs --classic"
+/* The hint if no answer comes. */
+#define RS_SILENT_HINT                                                                             \
+    "check --rs and the network; a server of the original experiment needs --classic"
 
 struct rs_client;
 
