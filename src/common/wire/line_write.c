@@ -33,9 +33,14 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
 
 void wire_line_shield(struct buf *request)
 {
-    for (size_t i = request->start + 1; i < request->start + request->len; i++)
-        if (request->data[i - 1] == ':' && request->data[i] == ' ')
-            request->data[i] = '\t';
+    static const char *const fields[] = {"\nHost: ", "\nOS: ", "\nUser-Agent: ", "\nNonce: "};
+
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]) && request->len > 0; i++) {
+        const size_t len = strlen(fields[i]);
+        char *at = memmem(request->data + request->start, request->len, fields[i], len);
+        if (at != NULL)
+            at[len - 1] = '\t';
+    }
 }
 
 struct slice wire_line_ok(enum wire_method m)

@@ -31,8 +31,8 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
 /* Appends a request; r->host is the server's. CLOSE CONNECTION: as above. */
 void wire_line_format(struct buf *out, const struct wire_request *r);
 /*
- * Puts tabs in place of the blanks behind the colons of a framed REGISTER. The original's RS would
- * list its sixth word as a port, and the original's peers crash at such a record.
+ * Puts tabs behind so many colons of a framed REGISTER that it has at most four blanks. The original's
+ * RS would list its sixth word as a port, and the original's peers crash at such a record.
  */
 void wire_line_shield(struct buf *request);
 
