@@ -1,50 +1,32 @@
-/* See sha256.h. */
+/*
+ * SHA-256 by libcrypto, and digests as text.
+ *
+ * It calls the functions that OpenSSL 3 has deprecated in favour of EVP. They run the same code, but
+ * cannot fail and allocate nothing. And the first call of EVP takes a process one or two milliseconds.
+ */
 #include "p2pdi/common/base/sha256.h"
 
-#include "sha256_blocks.h"
-
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <openssl/sha.h>
 #include <string.h>
+
+_Static_assert(sizeof(SHA256_CTX) <= sizeof(struct sha256_stream) &&
+                   _Alignof(SHA256_CTX) <= _Alignof(struct sha256_stream),
+               "a SHA256_CTX does not fit into struct sha256_stream");
 
 void sha256_start(struct sha256_stream *s)
 {
-    *s = (struct sha256_stream){.state = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
-                                          0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19}};
+    (void)SHA256_Init((SHA256_CTX *)s);
 }
 
 void sha256_add(struct sha256_stream *s, const void *data, size_t len)
 {
-    const uint8_t *p = data;
-    size_t waiting = s->bytes % sizeof(s->block);
-
-    if (len == 0)
-        return;
-    s->bytes += len;
-    if (waiting > 0) {
-        size_t n = sizeof(s->block) - waiting < len ? sizeof(s->block) - waiting : len;
-
-        memcpy(s->block + waiting, p, n);
-        if (waiting + n < sizeof(s->block))
-            return;
-        sha256_blocks(s->state, s->block, 1);
-        p += n;
-        len -= n;
-    }
-    sha256_blocks(s->state, p, len / sizeof(s->block));
-    memcpy(s->block, p + len / sizeof(s->block) * sizeof(s->block), len % sizeof(s->block));
+    (void)SHA256_Update((SHA256_CTX *)s, data, len);
 }
 
 void sha256_finish(struct sha256_stream *s, struct sha256 *out)
 {
-    static const uint8_t padding[64] = {0x80};
-    uint64_t bits = s->bytes * 8;
-    uint8_t length[8];
-
-    for (size_t i = 0; i < 8; i++)
-        length[i] = (uint8_t)(bits >> (56 - 8 * i));
-    sha256_add(s, padding, 1 + (119 - s->bytes % 64) % 64); /* leaves 8 bytes of the last block */
-    sha256_add(s, length, sizeof(length));
-    for (size_t i = 0; i < sizeof(out->byte); i++)
-        out->byte[i] = (uint8_t)(s->state[i / 4] >> (24 - 8 * (i % 4)));
+    (void)SHA256_Final(out->byte, (SHA256_CTX *)s);
 }
 
 void sha256_of(const void *data, size_t len, struct sha256 *out)

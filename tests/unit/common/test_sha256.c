@@ -5,8 +5,6 @@
 
 #include "p2pdi/common/base/sha256.h"
 
-#include "../../../src/common/base/sha256_blocks.h"
-
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 #define EMPTY "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 #define MILLION_A "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0"
@@ -51,30 +49,6 @@ TEST(the_digest_does_not_depend_on_the_pieces)
                 sha256_add(&s, text + at, piece < len - at ? piece : len - at);
             sha256_finish(&s, &d);
             assert_true(sha256_equal(&d, &whole));
-        }
-    }
-}
-
-/* The blocks end where the array ends, so that a sanitizer sees a read behind them. */
-TEST(all_ways_of_this_processor_agree)
-{
-    struct sha256_way ways[SHA256_WAYS_MAX];
-    size_t count = sha256_ways(ways);
-    uint8_t bytes[64 * 20];
-
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        bytes[i] = (uint8_t)(i * 37 + i / 7);
-    for (size_t blocks = 0; blocks <= 20; blocks++) {
-        const uint8_t *first = bytes + sizeof(bytes) - 64 * blocks;
-        uint32_t expected[8] = {1, 2, 3, 4, 5, 6, 7, 8};
-
-        for (size_t n = 0; n < blocks; n++)
-            sha256_blocks(expected, first + 64 * n, 1);
-        for (size_t i = 0; i < count; i++) {
-            uint32_t got[8] = {1, 2, 3, 4, 5, 6, 7, 8};
-
-            ways[i].blocks(got, first, blocks);
-            assert_memory_equal(got, expected, sizeof(got));
         }
     }
 }

@@ -17,9 +17,7 @@ struct sha256 {
 
 /* One running hash; used by one thread at a time. */
 struct sha256_stream {
-    uint32_t state[8];
-    uint64_t bytes;    /* added so far */
-    uint8_t block[64]; /* the last of them, until they are a block */
+    uint32_t state[28]; /* libcrypto's */
 };
 
 void sha256_start(struct sha256_stream *s);
