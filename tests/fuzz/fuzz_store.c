@@ -4,6 +4,7 @@
  */
 #include "../../src/library/store/names.h"
 #include "p2pdi/common/rfc/head.h"
+#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
 
 #include <stdlib.h>
@@ -47,6 +48,13 @@ static void try_head(struct slice head)
     check_title(title);
     uint32_t number = 1;
     must(head_is_of_rfc(head, &number) || number == 0);
+
+    /* The verdict does not depend on the pieces in which a file comes. */
+    struct no_text whole = {0}, pieces = {0};
+    no_text_add(&whole, head);
+    for (size_t i = 0; i < head.n; i++)
+        no_text_add(&pieces, (struct slice){head.p + i, 1});
+    must(no_text_why(&whole) == no_text_why(&pieces));
 }
 
 static void try_index(struct slice text)

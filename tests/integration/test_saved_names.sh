@@ -53,13 +53,13 @@ has_not page.log 8612
 
 # What comes later is offered, too.
 save 8621 'new/one/rfc8621.txt'
-# Downloads that went wrong are offered as their names say, with a warning.
+# Downloads that went wrong are not offered. A text is offered as its name says, with a warning.
 gzip -c b.rfcs/RFC8601.TXT >b.rfcs/rfc8622.txt
 echo '<!doctype html><title>Not found</title>' >b.rfcs/rfc8623.txt
 cp b.rfcs/RFC8601.TXT b.rfcs/rfc8624.txt
-say b 'wait rfcs 12 timeout 60' quit
+say b 'wait rfcs 10 timeout 60' quit
 ended b 0
-has b.err 'rfc8622.txt is offered as a text, but is packed' 'rfc8623.txt is offered as a text, but is a web page' \
+has b.err 'rfc8622.txt is not offered: it is packed' 'rfc8623.txt is not offered: it is a web page' \
     'rfc8624.txt is offered as RFC 8624, but its heading says RFC 8601'
 has_not b.err 'rfc8621.txt is offered'
 

@@ -52,12 +52,13 @@ enum disk_kind disk_kind(int fd, const char **name)
 
 /*
  * Does errno say that the disk does not offer the call? SMB and VirtualBox refuse to sync
- * directories, for one. Other errors mean that something was not written.
+ * directories, for one. Other errors mean that something was not written. So does EROFS: ext4
+ * answers that once it has met an error, and its syncfs then succeeds without doing anything.
  */
 static bool is_refused(void)
 {
     return errno == EINVAL || errno == EBADF || errno == EPERM || errno == EACCES ||
-           errno == EROFS || errno == ENOSYS || errno == EOPNOTSUPP;
+           errno == ENOSYS || errno == EOPNOTSUPP;
 }
 
 enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure)

@@ -64,7 +64,7 @@ static bool parse_time(struct slice word, struct tm *t)
  *   Sunday, 06-Nov-94 08:49:37 GMT
  *   Sun Nov  6 08:49:37 1994
  */
-static bool parse_date(struct slice s, int64_t now_s, int64_t *out_s)
+bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
 {
     struct slice words[6];
     struct tm t = {0};
@@ -144,7 +144,7 @@ int wire_check_conditions(const struct wire_request *r, const struct wire_valida
         if (!r->if_match_any &&
             (now == NULL || !names_digest(r, HEAD_IF_MATCH, r->if_match, now->sha256)))
             return is_http ? 412 : 409;
-    } else if (now != NULL && parse_date(r->if_unmodified_since, now->now_s, &date_s) &&
+    } else if (now != NULL && head_parse_date(r->if_unmodified_since, now->now_s, &date_s) &&
                now->modified_s > date_s) {
         return 412;
     }
@@ -154,7 +154,7 @@ int wire_check_conditions(const struct wire_request *r, const struct wire_valida
             (now != NULL && names_digest(r, HEAD_IF_NONE_MATCH, r->if_none_match, now->sha256));
         return is_known ? 304 : 200;
     }
-    if (now != NULL && parse_date(r->if_modified_since, now->now_s, &date_s) &&
+    if (now != NULL && head_parse_date(r->if_modified_since, now->now_s, &date_s) &&
         now->modified_s <= date_s)
         return 304;
     return 200;
@@ -165,7 +165,7 @@ struct wire_range wire_wanted_range(const struct wire_request *r, const struct w
     int64_t date_s;
 
     if (r->if_range.p == NULL || names_digest(r, HEAD_IF_RANGE, r->if_range, now->sha256) ||
-        (parse_date(r->if_range, now->now_s, &date_s) && date_s == now->modified_s))
+        (head_parse_date(r->if_range, now->now_s, &date_s) && date_s == now->modified_s))
         return r->range;
     return (struct wire_range){0};
 }

@@ -25,6 +25,7 @@
     X(IF_RANGE, "If-Range")                                                                        \
     X(IF_UNMODIFIED_SINCE, "If-Unmodified-Since")                                                  \
     X(INDEX_VERSION, "Index-Version")                                                              \
+    X(LAST_MODIFIED, "Last-Modified")                                                              \
     X(LIMIT, "Limit")                                                                              \
     X(LOCATION, "Location")                                                                        \
     X(NONCE, "Nonce")                                                                              \
@@ -105,6 +106,8 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
 bool head_list_has(struct slice list, const char *token);
 /* Accept-Encoding as WIRE_ZSTD | WIRE_GZIP, without those that have q=0. */
 unsigned head_parse_accept(struct slice list);
+/* An HTTP date, in any of its three forms. now_s tells the century of a year with two digits. */
+bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s);
 /* false: no valid single range. Only HTTP has open ranges and suffixes. */
 bool head_parse_range(struct slice value, enum wire_form form, struct wire_range *out);
 

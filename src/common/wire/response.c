@@ -4,9 +4,10 @@
 static const uint64_t known_fields =
     HEAD_BIT(HEAD_ACTIVE_PEERS) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_CONTENT_ENCODING) |
     HEAD_BIT(HEAD_CONTENT_LENGTH) | HEAD_BIT(HEAD_CONTENT_RANGE) | HEAD_BIT(HEAD_COOKIE) |
-    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) | HEAD_BIT(HEAD_LOCATION) |
-    HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) |
-    HEAD_BIT(HEAD_RETRY_AFTER) | HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_TTL);
+    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) | HEAD_BIT(HEAD_LAST_MODIFIED) |
+    HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_PEER) |
+    HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) | HEAD_BIT(HEAD_SERVER) |
+    HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_TTL);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -59,6 +60,10 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         return r->delta;
     case HEAD_INDEX_VERSION:
         r->index_version = line.value;
+        return true;
+    case HEAD_LAST_MODIFIED:
+        if (!head_parse_date(line.value, 0, &r->modified_s))
+            r->modified_s = 0; /* the document is good without it */
         return true;
     case HEAD_LOCATION:
         r->location = line.value;

@@ -68,18 +68,19 @@ void file_id_settle(const struct file_id *id)
     }
 }
 
-bool file_is_open_for_writing(int fd)
+enum file_writers file_find_writers(int fd)
 {
     /*
      * The kernel gives no read lease on such a file. If somebody opens it while we have the lease,
      * it sends a signal: SIGIO would end the process, SIGURG is ignored.
      */
     if (fcntl(fd, F_SETSIG, SIGURG) != 0)
-        return false;
+        return FILE_WRITERS_UNKNOWN;
     if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
-        return errno == EAGAIN && disk_kind(fd, NULL) != DISK_REMOTE;
+        return errno == EAGAIN && disk_kind(fd, NULL) != DISK_REMOTE ? FILE_HAS_WRITER
+                                                                     : FILE_WRITERS_UNKNOWN;
     (void)fcntl(fd, F_SETLEASE, F_UNLCK);
-    return false;
+    return FILE_NO_WRITER;
 }
 
 enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got)
@@ -166,7 +167,7 @@ static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
 }
 
 /*
- * Did we make the file, can only we write to it, and has it no other name? Some disks give all
+ * Did we make the file, may only we and its group write to it, and has it no other name? Some disks give all
  * files one owner and one mode. So an owner and writers whom the directory has, too, are fine: they
  * could replace the file in any case.
  */
@@ -176,7 +177,7 @@ static bool is_only_ours(int dir_fd, const struct stat *st)
     struct stat dir;
     if (st->st_nlink != 1)
         return false;
-    if (st->st_uid == geteuid() && (st->st_mode & others) == 0)
+    if (st->st_uid == geteuid() && (st->st_mode & S_IWOTH) == 0)
         return true;
     return fstat(dir_fd, &dir) == 0 && (dir.st_mode & S_ISVTX) == 0 &&
            (st->st_uid == geteuid() || st->st_uid == dir.st_uid) &&
@@ -205,7 +206,7 @@ static enum di_err open_regular(int dir_fd, const char *name, int flags, int *ou
                                 struct file_id *id)
 {
     const bool writes = (flags & O_ACCMODE) == O_RDWR;
-    int fd = open_beneath(dir_fd, name, flags | OPEN_FLAGS, (flags & O_CREAT) != 0 ? 0644 : 0);
+    int fd = open_beneath(dir_fd, name, flags | OPEN_FLAGS, (flags & O_CREAT) != 0 ? 0666 : 0);
     if (fd < 0)
         return not_opened();
     struct stat st;

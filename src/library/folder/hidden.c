@@ -2,10 +2,12 @@
 #include "p2pdi/library/folder/hidden.h"
 
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/folder/beneath.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -79,17 +81,51 @@ static enum di_err keep(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE
     return err;
 }
 
+static bool have_same_bytes(int a_fd, int b_fd)
+{
+    char a[16384], b[sizeof a];
+    size_t a_len = sizeof a, b_len = 0;
+    for (uint64_t at = 0; a_len == sizeof a; at += a_len)
+        if (file_read(a_fd, at, a, sizeof a, &a_len) != DI_OK ||
+            file_read(b_fd, at, b, sizeof b, &b_len) != DI_OK || a_len != b_len ||
+            memcmp(a, b, a_len) != 0)
+            return false;
+    return true;
+}
+
+static bool is_copy(int dir_fd, const char *a, const char *b)
+{
+    int a_fd = -1, b_fd = -1;
+    if (beneath_open(dir_fd, a, &a_fd, NULL) != DI_OK)
+        return false;
+    const bool is_same =
+        beneath_open(dir_fd, b, &b_fd, NULL) == DI_OK && have_same_bytes(a_fd, b_fd);
+    if (b_fd >= 0)
+        (void)close(b_fd);
+    (void)close(a_fd);
+    return is_same;
+}
+
 enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
                            char kept[HIDDEN_PATH_SIZE])
 {
     struct stat st;
-    enum di_err err = DI_OK;
     kept[0] = '\0';
-    if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        err = errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    else if (!S_ISDIR(st.st_mode) && st.st_size > 0)
-        err = keep(dir_fd, name, kept);
-    if (err == DI_OK && renameat(dir_fd, from, dir_fd, name) != 0)
-        err = di_err_from_errno(errno);
-    return err;
+    const bool is_there = fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+    if (!is_there && errno != ENOENT)
+        return di_err_from_errno(errno);
+    /* Two users may download the same document at the same time. */
+    const bool is_same = is_there && is_copy(dir_fd, from, name);
+    if (is_there && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
+        const enum di_err err = keep(dir_fd, name, kept);
+        if (err != DI_OK)
+            return err;
+    }
+    if (renameat(dir_fd, from, dir_fd, name) == 0)
+        return DI_OK;
+    const int errnum = errno;
+    /* The sticky bit protects the other user's file. */
+    if (errnum == EPERM && is_copy(dir_fd, from, name) && unlinkat(dir_fd, from, 0) == 0)
+        return DI_OK;
+    return di_err_from_errno(errnum);
 }

@@ -115,7 +115,8 @@ static enum di_err compare_text(const struct library_file *f, const struct file_
      * after a download, so only another mtime makes an open writer suspicious.
      */
     bool touched = id->mtime_ns != f->id.mtime_ns;
-    if (id->size_bytes != f->id.size_bytes || (touched && file_is_open_for_writing(f->fd)))
+    if (id->size_bytes != f->id.size_bytes ||
+        (touched && file_find_writers(f->fd) == FILE_HAS_WRITER))
         return DI_MISMATCH;
     enum di_err err = hash_open_file(NULL, f->fd, LIBRARY_TXT, &now);
     return err == DI_OK && !sha256_equal(&now.sha256, &f->sha256) ? DI_MISMATCH : err;

@@ -13,6 +13,7 @@
 
 #define PATH_SIZE 4200
 #define SELECT "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title FROM hash"
+#define CHECKED "CREATE TABLE checked (unused)"
 #define GATHERED_MAX 1024
 #define GATHERED_US CLOCK_US_PER_S
 
@@ -33,7 +34,7 @@ static const struct sqlite_schema schema = {
     .create = "CREATE TABLE hash ("
               "name TEXT PRIMARY KEY, inode INTEGER NOT NULL, size_bytes INTEGER NOT NULL,"
               "mtime_ns INTEGER NOT NULL, ctime_ns INTEGER NOT NULL, sha256 BLOB NOT NULL,"
-              "title TEXT NOT NULL) WITHOUT ROWID",
+              "title TEXT NOT NULL) WITHOUT ROWID; " CHECKED,
 };
 
 static void close_db(struct hash_cache *hc)
@@ -47,12 +48,26 @@ static void close_db(struct hash_cache *hc)
     hc->gathered = 0;
 }
 
+/*
+ * A row says that its file may be offered. Releases that did not look into texts also have rows for
+ * error pages. Their caches lack the empty table `checked`, and are emptied once.
+ */
+static enum di_err drop_unchecked(sqlite3 *db)
+{
+    int count = 0;
+    enum di_err err =
+        sqlite_query_int(db, "SELECT count(*) FROM sqlite_master WHERE name = 'checked'", &count);
+    return err == DI_OK && count == 0 ? sqlite_run(db, "DELETE FROM hash; " CHECKED) : err;
+}
+
 static enum di_err open_db(struct hash_cache *hc)
 {
     enum di_err err = sqlite_open_checked(hc->path, &schema, &hc->db);
     /* NORMAL: a power cut may cost the last rows, never the file; 512 KiB of pages are plenty. */
     if (err == DI_OK)
         err = sqlite_run(hc->db, "PRAGMA synchronous = NORMAL; PRAGMA cache_size = -512");
+    if (err == DI_OK)
+        err = drop_unchecked(hc->db);
     if (err == DI_OK)
         err = sqlite_prepare(hc->db, SELECT " WHERE name = ?1", &hc->find);
     if (err == DI_OK)

@@ -9,28 +9,25 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/rfc/no_text.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #define BLOCK_BYTES ((size_t)64 << 10) /* most documents are shorter */
+/* How long a file must be unchanged if the system does not show its writers. */
+#define QUIET_S 10
+#define QUIET_IF_CUT_S 60
+#define WRITE_BYTES 4096 /* programs and pipes write multiples of it until they come to the end */
 
-/* Downloads go wrong in these ways. The name decides what is offered, so the owner is only told. */
+/* The name decides which RFC a file is, so the owner is only told. */
 static void tell_if_odd(const char *name, struct slice head)
 {
     struct doc_name parsed;
     uint32_t number = 0;
-    const struct slice text = slice_trim(head);
-    if (head.n >= 2 && memcmp(head.p, "\x1f\x8b", 2) == 0)
-        log_write(LOG_WARN, "%s is offered as a text, but is packed with gzip", name);
-    else if (text.n >= 9 &&
-             (strncasecmp(text.p, "<!DOCTYPE", 9) == 0 || strncasecmp(text.p, "<html", 5) == 0))
-        log_write(LOG_WARN, "%s is offered as a text, but is a web page", name);
-    else if (head_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
-             number != parsed.rfc)
+    if (head_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
+        number != parsed.rfc)
         log_write(LOG_WARN, "%s is offered as RFC %u, but its heading says RFC %u", name,
                   parsed.rfc, number);
 }
@@ -40,6 +37,7 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
 {
     const uint64_t size = out->id.size_bytes;
     struct sha256_stream stream;
+    struct no_text seen = {0};
     struct stat st;
     struct file_id after;
     size_t len = 0;
@@ -53,12 +51,15 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
             (void)title_from_head((struct slice){block, len}, out->title);
         if (at == 0 && format == LIBRARY_TXT && name != NULL)
             tell_if_odd(name, (struct slice){block, len});
+        if (format == LIBRARY_TXT)
+            no_text_add(&seen, (struct slice){block, len});
         sha256_add(&stream, block, len);
     }
     if (fstat(fd, &st) != 0)
         return di_err_from_errno(errno);
     file_id_from_stat(&st, &after);
     sha256_finish(&stream, &out->sha256);
+    out->no_text = format == LIBRARY_TXT ? no_text_why(&seen) : NULL;
     return file_id_equal(&after, &out->id) ? DI_OK : DI_IN_USE;
 }
 
@@ -76,17 +77,39 @@ enum di_err hash_open_file(const char *name, int fd, enum library_format format,
     return err;
 }
 
-/* The kernel announces the end of writing a moment before the file counts as closed. */
-static bool is_being_written(int fd)
+/* Does the file seem to break off? Of the real RFCs 27 do. */
+static bool seems_cut(int fd, const struct file_id *id, enum library_format format)
 {
-    if (!file_is_open_for_writing(fd))
-        return false;
-    clock_nap();
-    return file_is_open_for_writing(fd);
+    char last = '\n';
+    if (id->size_bytes % WRITE_BYTES == 0)
+        return true;
+    return format == LIBRARY_TXT && pread(fd, &last, 1, (off_t)id->size_bytes - 1) == 1 &&
+           last != '\n' && last != '\f';
+}
+
+/*
+ * Is somebody still writing? The system tells that only of our own files on local disks. Of others
+ * the time since the last write has to tell. A library that was filled just before the start does not
+ * wait for that, except for the files that seem to break off.
+ */
+static bool is_being_written(int fd, const struct file_id *id, enum library_format format,
+                             enum arrival arrival)
+{
+    enum file_writers writers = file_find_writers(fd);
+    if (writers == FILE_HAS_WRITER) {
+        clock_nap(); /* inotify announces the end of writing a moment before the file is closed */
+        writers = file_find_writers(fd);
+    }
+    if (writers != FILE_WRITERS_UNKNOWN || arrival == ARRIVED_WHOLE)
+        return writers == FILE_HAS_WRITER;
+    /* The clock of a file server may be ahead of ours. */
+    const int64_t age_s = llabs(clock_wall_s() - id->mtime_ns / INT64_C(1000000000));
+    return (arrival == ARRIVED_UNSEEN && age_s < QUIET_S) ||
+           (age_s < QUIET_IF_CUT_S && seems_cut(fd, id, format));
 }
 
 enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                      struct hashed *out)
+                      enum arrival arrival, struct hashed *out)
 {
     int fd = -1;
     enum di_err err = is_link ? linked_open(dir_fd, name, &fd, &out->id)
@@ -94,7 +117,26 @@ enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_f
     if (err != DI_OK)
         return err;
     /* A write that begins after this check changes the state that was just taken. */
-    err = is_being_written(fd) ? DI_IN_USE : hash_open_file(name, fd, format, out);
+    err = is_being_written(fd, &out->id, format, arrival) ? DI_IN_USE
+                                                          : hash_open_file(name, fd, format, out);
     (void)close(fd);
-    return err;
+    return err == DI_OK && out->no_text != NULL ? DI_MISMATCH : err;
+}
+
+const char *hash_why_no_text(int dir_fd, const char *name)
+{
+    char block[16384];
+    struct no_text seen = {0};
+    int fd = -1;
+    struct file_id id;
+    size_t len = 0;
+    enum di_err err = linked_open(dir_fd, name, &fd, &id);
+    if (err != DI_OK)
+        return NULL;
+    do {
+        err = file_read(fd, seen.size_bytes, block, sizeof block, &len);
+        no_text_add(&seen, (struct slice){block, len});
+    } while (err == DI_OK && len == sizeof block);
+    (void)close(fd);
+    return err == DI_OK ? no_text_why(&seen) : NULL;
 }

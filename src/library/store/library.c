@@ -78,7 +78,7 @@ static void run(void *arg)
 
 static enum di_err open_directory(const struct library_config *cfg, int *out_fd, char why[256])
 {
-    enum di_err err = state_make_directory(cfg->dir, 0755);
+    enum di_err err = state_make_directory(cfg->dir, 0777);
     if (err != DI_OK && err != DI_EXISTS && errno != EROFS) {
         (void)snprintf(why, 256, "cannot make the directory %.120s: %s", cfg->dir, strerror(errno));
         return err;

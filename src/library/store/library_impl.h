@@ -116,11 +116,13 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key);
 
 /* ---- look.c --------------------------------------------------------------------------------- */
 
-/*
- * Looks at that file again: it is listed, replaced or removed. written: somebody wrote to it, which
- * the times of the file may not show.
- */
-void look_at_file(struct library *lib, const char *name, bool written);
+enum look_why {
+    LOOK_TOUCHED, /* it is gone, or its mode or times have changed */
+    LOOK_NAMED,   /* a whole file got that name */
+    LOOK_WRITTEN, /* its writer has closed it; the times of the file may not show the last write */
+};
+/* Looks at that file again: it is listed, replaced or removed. */
+void look_at_file(struct library *lib, const char *name, enum look_why event);
 /*
  * Reads rfc-index.txt if it has changed, and lists documents under their new titles. Has it
  * changed?

@@ -2,6 +2,8 @@
  * library_review. */
 #include "listing.h"
 
+#include "hash_file.h"
+
 #include "p2pdi/common/rfc/head.h"
 
 #include "p2pdi/common/index/rfc_index.h"
@@ -9,6 +11,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +20,6 @@
 
 #define NAMES_MAX ((size_t)256 << 20)
 #define INDEX_FILE_MAX ((uint64_t)32 << 20)
-#define DIRECTORIES_MAX 1000
 #define DEPTH_MAX 8
 #define UNKNOWN_FORMAT LIBRARY_FORMATS       /* rfc8609.json: it is never offered */
 #define DOCUMENTS_MAX RFC_HOLDER_ENTRIES_MAX /* other peers refuse a longer index */
@@ -168,22 +170,56 @@ static void refuse_name(struct reading *r, const char *path, bool is_link, bool 
     leave_out(r, path, why, may_be_rfc);
 }
 
+/* Why the files of that directory are not part of the library; NULL: they are. */
+static const char *why_set_aside(const char *path)
+{
+    static const char bin[] = "it is a recycle bin", system[] = "it has the disk's own copies";
+    static const struct {
+        const char *pattern;
+        const char *why;
+    } kinds[] = {
+        {"[#@$_]recycle*", bin}, /* Synology, QNAP, Windows */
+        {"recycle", bin},
+        {"recycle[dr]", bin},
+        {"recycle?bin", bin},
+        {"recyclebin", bin},
+        {"trash", bin},
+        {"trashbox", bin},
+        {"network trash folder", bin},
+        {"[#@~]*snapshot*", system},
+        {"@eadir", system},
+        {"system volume information", system},
+        {"authors", "the RFC Editor keeps unpublished proofs in a directory of this name"},
+    };
+    const char *slash = strrchr(path, '/');
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        if (fnmatch(kinds[i].pattern, slash != NULL ? slash + 1 : path, FNM_CASEFOLD) == 0)
+            return kinds[i].why;
+    return NULL;
+}
+
+bool listing_enters(const char *path)
+{
+    return name_depth(path) < DEPTH_MAX && why_set_aside(path) == NULL;
+}
+
 static void take_directory(struct reading *r, const char *path)
 {
     char why[LISTING_WHY_SIZE];
-    size_t depth = 1;
-    for (const char *c = path; *c != '\0'; c++)
-        depth += *c == '/';
-    if (depth <= DEPTH_MAX && r->dir_count < DIRECTORIES_MAX) {
+    if (listing_enters(path) && r->dir_count < LISTING_DIRECTORIES_MAX) {
         buf_append(&r->dirs, path, strlen(path) + 1);
         r->dir_count++;
         return;
     }
-    if (depth > DEPTH_MAX)
+    const char *aside = why_set_aside(path);
+    if (aside != NULL)
+        (void)snprintf(why, sizeof why, "%s", aside);
+    else if (name_depth(path) >= DEPTH_MAX)
         (void)snprintf(why, sizeof why, "it is a directory more than %d levels deep", DEPTH_MAX);
     else
-        (void)snprintf(why, sizeof why, "only %d directories are looked at", DIRECTORIES_MAX);
-    leave_out(r, path, why, true);
+        (void)snprintf(why, sizeof why, "only %d directories are looked at",
+                       LISTING_DIRECTORIES_MAX);
+    leave_out(r, path, why, aside == NULL);
 }
 
 /* Some file systems do not tell the type of an entry. */
@@ -313,6 +349,26 @@ static int compare_claims(const void *a, const void *b)
     return name_compare(x->parsed.rank, x->name, y->parsed.rank, y->name);
 }
 
+/*
+ * Like listing_admits, for the file at that place of the sorted list. A file that is no text must not
+ * hide a rival, so it is read here. Of the others hashing tells.
+ */
+static enum di_err admit(struct reading *r, size_t at, char why[LISTING_WHY_SIZE])
+{
+    struct listed_file *f = &r->l->file[at];
+    const bool has_rival = at + 1 < r->l->count && f[1].parsed.rfc == f->parsed.rfc &&
+                           f[1].parsed.format == f->parsed.format;
+    const enum di_err err = listing_admits(r->dir_fd, r->titles, f, why);
+    if (err != DI_OK || f->parsed.format != LIBRARY_TXT || !(has_rival || r->events->reads_texts))
+        return err;
+    const char *no_text = hash_why_no_text(r->dir_fd, f->name);
+    if (no_text == NULL)
+        return DI_OK;
+    (void)snprintf(why, LISTING_WHY_SIZE, "%s", no_text);
+    r->l->rivals += has_rival;
+    return DI_MISMATCH;
+}
+
 /* Keeps, for each number and format, the first file that may be offered. */
 static void settle(struct reading *r)
 {
@@ -339,7 +395,7 @@ static void settle(struct reading *r)
             refuse_name(r, f->name, false, is_new);
             continue;
         }
-        enum di_err err = listing_admits(r->dir_fd, r->titles, f, why);
+        enum di_err err = admit(r, i, why);
         if (err == DI_OK) {
             numbers += is_new;
             l->file[kept++] = *f;
@@ -357,7 +413,7 @@ enum di_err listing_read(int dir_fd, const struct rfc_titles *titles,
     struct reading r = {.dir_fd = dir_fd, .titles = titles, .events = events, .l = out};
     *out = (struct listing){0};
     buf_init(&out->names, NAMES_MAX);
-    buf_init(&r.dirs, (size_t)DIRECTORIES_MAX * PATH_MAX);
+    buf_init(&r.dirs, (size_t)LISTING_DIRECTORIES_MAX * PATH_MAX);
     enum di_err err = read_directory(&r, "");
     if (err == DI_OK)
         err = read_below(&r);
@@ -408,7 +464,8 @@ enum di_err library_review(const char *dir, library_left_out_fn *left_out, void 
                            size_t *documents)
 {
     struct listing l;
-    enum di_err err = review(dir, &(struct listing_events){.left_out = left_out, .arg = arg}, &l);
+    const struct listing_events events = {.left_out = left_out, .reads_texts = true, .arg = arg};
+    enum di_err err = review(dir, &events, &l);
     *documents = err == DI_OK ? l.count : 0;
     listing_free(&l);
     return err;

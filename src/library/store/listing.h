@@ -34,6 +34,8 @@ struct listing_events {
     library_left_out_fn *left_out;
     /* left_out is called only for what may be an RFC that is not offered under another name. */
     bool only_rfcs;
+    /* Reads every text, to leave out what is plainly no RFC. Else only those that have a rival. */
+    bool reads_texts;
     /* A directory below the library's, before it is read. */
     void (*directory)(void *arg, const char *path);
     void *arg;
@@ -43,6 +45,10 @@ struct listing_events {
 enum di_err listing_read(int dir_fd, const struct rfc_titles *titles,
                          const struct listing_events *events, struct listing *out) DI_MUST_CHECK;
 void listing_free(struct listing *l);
+
+/* Does a reading go into that directory below the library's, if it is not one too many? */
+bool listing_enters(const char *path);
+#define LISTING_DIRECTORIES_MAX 1000
 
 #define LISTING_WHY_SIZE 160
 /*

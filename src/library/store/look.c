@@ -44,13 +44,15 @@ bool look_may_stay(const struct library *lib, const struct doc *d)
     if (!name_parse_document(d->name, &f.parsed))
         return false;
     enum di_err err = listing_admits(lib->dir_fd, lib->titles, &f, why);
+    if (err == DI_OK && f.parsed.format == LIBRARY_TXT && !file_id_equal(&f.id, &d->id))
+        return hash_why_no_text(lib->dir_fd, d->name) == NULL;
     return err == DI_OK || err == DI_IN_USE;
 }
 
 /* Could not be read, for the moment or for longer: scans again later. */
 static void on_unreadable(struct library *lib, const char *name, enum di_err err)
 {
-    if (err == DI_NOT_FOUND)
+    if (err == DI_NOT_FOUND || err == DI_MISMATCH)
         return;
     if (err != DI_IN_USE) /* inotify tells when its writer closes it */
         log_write(LOG_WARN, "%s is not offered: %s", name, di_err_text(err));
@@ -81,10 +83,12 @@ void look_take(struct library *lib, const struct listed_file *f, enum di_err err
     }
 }
 
-void look_at_file(struct library *lib, const char *name, bool written)
+void look_at_file(struct library *lib, const char *name, enum look_why event)
 {
+    const bool written = event == LOOK_WRITTEN;
+    const enum arrival arrival = event == LOOK_TOUCHED ? ARRIVED_UNSEEN : ARRIVED_WHOLE;
     struct listed_file f = {.name = name};
-    struct hashed hashed;
+    struct hashed hashed = {0};
     char why[LISTING_WHY_SIZE];
     if (!name_parse_document(name, &f.parsed))
         return;
@@ -103,9 +107,11 @@ void look_at_file(struct library *lib, const char *name, bool written)
         return;
     }
     if (admitted)
-        err = hash_file(lib->dir_fd, name, f.is_link, f.parsed.format, &hashed);
+        err = hash_file(lib->dir_fd, name, f.is_link, f.parsed.format, arrival, &hashed);
     else if (err != DI_IN_USE)
         err = DI_NOT_FOUND; /* or not to be offered, which is told at the start only */
+    if (err == DI_MISMATCH && event != LOOK_TOUCHED)
+        log_write(LOG_WARN, "%s is not offered: %s", name, hashed.no_text);
     look_take(lib, &f, err, &hashed);
 }
 

@@ -235,8 +235,18 @@ void name_format_plain(uint32_t rfc, enum library_format f, char out[NAME_PLAIN_
     (void)snprintf(out, NAME_PLAIN_SIZE, "rfc%u.%s", rfc, formats[f].suffix);
 }
 
+int name_depth(const char *path)
+{
+    int depth = 0;
+    for (; *path != '\0'; path++)
+        depth += *path == '/';
+    return depth;
+}
+
 int name_compare(enum name_rank a_rank, const char *a, enum name_rank b_rank, const char *b)
 {
+    if (name_depth(a) != name_depth(b))
+        return name_depth(a) - name_depth(b);
     return a_rank != b_rank ? (int)a_rank - (int)b_rank : strcmp(a, b);
 }
 

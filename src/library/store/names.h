@@ -10,7 +10,7 @@
 
 /*
  * How sure is it, by its name, that a file is an RFC? If several files have the same number and
- * format, the lowest rank wins, then the lowest name.
+ * format, the one nearest to the top wins, then the lowest rank, then the lowest name.
  */
 enum name_rank {
     NAME_PLAIN,    /* rfc10.txt in the library's directory itself, as publishing writes it */
@@ -32,6 +32,8 @@ uint32_t name_mentioned(const char *path);
 /* What the name of a document has besides "RFC", the number and suffixes: perhaps the title. */
 struct slice name_words(const char *path);
 void name_format_plain(uint32_t rfc, enum library_format f, char out[NAME_PLAIN_SIZE]);
+/* How many directories lie between the library and the file. */
+int name_depth(const char *path);
 /* < 0 if a (of rank a_rank) wins over b. */
 int name_compare(enum name_rank a_rank, const char *a, enum name_rank b_rank, const char *b);
 

@@ -56,6 +56,7 @@ enum di_err library_part_reset(struct library_part *p)
     p->verified = false;
     p->have_bytes = 0;
     p->text.title[0] = '\0';
+    p->seen = (struct no_text){0};
     sha256_start(&p->hash);
     return ftruncate(p->fd, 0) == 0 ? DI_OK : di_err_from_errno(errno);
 }
@@ -66,6 +67,7 @@ static void count_bytes(struct library_part *p, const char *bytes, size_t len)
     if (p->have_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
         (void)title_from_head((struct slice){bytes, len}, p->text.title);
     p->have_bytes += len;
+    no_text_add(&p->seen, (struct slice){bytes, len});
     sha256_add(&p->hash, bytes, len);
 }
 
@@ -108,6 +110,14 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     name_format_part(rfc, edition, p->name);
     struct file_id id = {0};
     enum di_err err = open_file(lib->dir_fd, p->name, &p->fd, &id);
+    if (err == DI_ACCESS) {
+        /* Another user left the part, and the sticky bit protects it. Ours gets another name. */
+        const uid_t user = geteuid();
+        struct sha256 ours = *edition;
+        memcpy(&ours, &user, sizeof user);
+        name_format_part(rfc, &ours, p->name);
+        err = open_file(lib->dir_fd, p->name, &p->fd, &id);
+    }
     if (err == DI_OK && id.size_bytes > size_bytes)
         err = library_part_reset(p);
     else if (err == DI_OK)
@@ -150,6 +160,16 @@ enum di_err library_part_verify(struct library_part *p)
     sha256_finish(&p->hash, &digest);
     p->verified = sha256_equal(&digest, &p->text.sha256);
     return p->verified ? DI_OK : DI_MISMATCH;
+}
+
+const char *library_part_why_no_text(const struct library_part *p)
+{
+    return no_text_why(&p->seen);
+}
+
+void library_part_set_date(struct library_part *p, int64_t date_s)
+{
+    p->date_s = date_s;
 }
 
 void library_part_keep(struct library_part *p)

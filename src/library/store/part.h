@@ -8,6 +8,7 @@
 #include "hash_file.h"
 #include "names.h"
 
+#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/library/folder/hidden.h"
 
 struct library_part {
@@ -22,6 +23,8 @@ struct library_part {
     uint64_t have_bytes;
     int fd; /* locked (flock): one owner in all processes */
     struct sha256_stream hash;
+    struct no_text seen;
+    int64_t date_s; /* for the complete file; 0: none */
     bool verified;
     bool is_open; /* counted in the library's open_parts */
     char name[NAME_PART_SIZE];

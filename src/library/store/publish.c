@@ -107,6 +107,8 @@ void library_publish(struct library *lib, struct library_part *p, const char *ti
 {
     struct publisher *pub = &lib->publisher;
     (void)text_clean(p->title, sizeof p->title, slice_of(title));
+    if (p->date_s > 0 && p->date_s < clock_wall_s()) /* some disks refuse: then it has today's */
+        (void)futimens(p->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, {.tv_sec = p->date_s}});
     p->done = done;
     p->arg = arg;
     lock_acquire(&pub->lock);
@@ -305,7 +307,7 @@ static void list_anew(struct library *lib, uint32_t rfc, bool replaces)
 {
     char name[NAME_PLAIN_SIZE];
     name_format_plain(rfc, LIBRARY_TXT, name);
-    look_at_file(lib, name, false);
+    look_at_file(lib, name, LOOK_NAMED);
     if (replaces && doc_table_peek(lib, doc_key(rfc, LIBRARY_TXT)) == NULL)
         lib->rescan = true; /* the document that was listed before has another name */
 }

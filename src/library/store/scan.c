@@ -31,6 +31,7 @@ struct job {
 
 struct scan {
     struct library *lib;
+    enum arrival arrival; /* of the files that it finds */
     struct listing files;
     size_t new_count; /* so many files, at the front of the list, have to be hashed */
     struct job *jobs;
@@ -39,6 +40,14 @@ struct scan {
     atomic_size_t due_job;  /* for which the library's thread waits */
     size_t missed;          /* files that may be RFCs and are not offered */
 };
+
+/* `p2pdi library` lists all, with all reasons. */
+static void on_left_out(void *arg, const char *path, const char *why)
+{
+    struct scan *s = arg;
+    if (s->lib->scans == 1 && s->missed++ < NAMED_MAX)
+        log_write(LOG_WARN, "%s is not offered: %s", path, why);
+}
 
 /* ---- hashing -------------------------------------------------------------------------------- */
 
@@ -49,7 +58,8 @@ static void run_helper(void *arg)
     while ((i = atomic_fetch_add(&s->next_job, 1)) < s->job_count) {
         struct job *job = &s->jobs[i];
         const struct listed_file *f = job->file;
-        job->err = hash_file(s->lib->dir_fd, f->name, f->is_link, f->parsed.format, &job->hashed);
+        job->err = hash_file(s->lib->dir_fd, f->name, f->is_link, f->parsed.format, s->arrival,
+                             &job->hashed);
         atomic_store(&job->done, true);
         if (i == atomic_load(&s->due_job))
             library_wake(s->lib);
@@ -97,6 +107,8 @@ static bool run_jobs(struct scan *s)
             continue;
         }
         finish_job(lib, job);
+        if (job->err == DI_MISMATCH)
+            on_left_out(s, job->file->name, job->hashed.no_text);
         publish_queued(lib);
         s->files.left_out += job->err != DI_OK && job->err != DI_IN_USE && job->err != DI_NOT_FOUND;
         done++;
@@ -182,14 +194,6 @@ static void clean_part(struct library *lib, const char *name)
 
 /* ---- the directory -------------------------------------------------------------------------- */
 
-/* `p2pdi library` lists all, with all reasons. */
-static void on_left_out(void *arg, const char *path, const char *why)
-{
-    struct scan *s = arg;
-    if (s->lib->scans == 1 && s->missed++ < NAMED_MAX)
-        log_write(LOG_WARN, "%s is not offered: %s", path, why);
-}
-
 static void on_directory(void *arg, const char *path)
 {
     const struct scan *s = arg;
@@ -200,16 +204,12 @@ static enum di_err read_files(struct scan *s)
 {
     const struct listing_events events = {
         .left_out = on_left_out, .only_rfcs = true, .directory = on_directory, .arg = s};
-    enum di_err err = listing_read(s->lib->dir_fd, s->lib->titles, &events, &s->files);
-    if (s->missed > NAMED_MAX)
-        log_write(LOG_WARN, "%zu more files with RFC in their names are not offered",
-                  s->missed - NAMED_MAX);
-    return err;
+    return listing_read(s->lib->dir_fd, s->lib->titles, &events, &s->files);
 }
 
 void library_scan(struct library *lib)
 {
-    struct scan s = {.lib = lib};
+    struct scan s = {.lib = lib, .arrival = lib->scans == 0 ? ARRIVED_BEFORE : ARRIVED_UNSEEN};
     const int64_t start_us = clock_mono_us();
     lib->scans++;
     lib->rescan = false;
@@ -233,6 +233,9 @@ void library_scan(struct library *lib)
     /* Hashing a new file may have to wait for it, which says nothing about the disk. */
     const int64_t took_us = clock_mono_us() - start_us;
     hash_all(&s);
+    if (s.missed > NAMED_MAX)
+        log_write(LOG_WARN, "%zu more files with RFC in their names are not offered",
+                  s.missed - NAMED_MAX);
     for (size_t i = 0; i < s.files.part_count; i++)
         clean_part(lib, s.files.part[i]);
     if (lib->scans == 1 && lib->cache != NULL && !atomic_load(&lib->stop))

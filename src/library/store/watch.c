@@ -216,20 +216,28 @@ static void scan_soon(struct library *lib)
 }
 
 /*
- * Is the new file complete? A link is, and so is a second name of a file. Of others inotify tells
- * again when their writer closes them.
+ * A name was made. A file that is being written has the same mtime and ctime, and inotify tells when
+ * its writer closes it. link(2) sets only the ctime, and no further event comes. Where the times do
+ * not tell the two apart, a scan does.
  */
-static bool is_made_whole(const struct library *lib, const char *path)
+static void on_created(struct library *lib, const char *path)
 {
     struct stat st;
-    return fstatat(lib->dir_fd, path, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-           (S_ISLNK(st.st_mode) || st.st_nlink > 1);
+    struct file_id id;
+    struct doc_name parsed;
+    if (!name_parse_document(path, &parsed) ||
+        fstatat(lib->dir_fd, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return;
+    file_id_from_stat(&st, &id);
+    if (S_ISLNK(st.st_mode) || st.st_nlink > 1 || id.ctime_ns != id.mtime_ns)
+        look_at_file(lib, path, LOOK_NAMED);
+    else if (id.size_bytes > 0)
+        scan_soon(lib);
 }
 
 static void on_entry(struct library *lib, const char *dir, const struct inotify_event *ev)
 {
     char path[PATH_MAX];
-    struct doc_name parsed;
     int n = snprintf(path, sizeof path, "%s%s%s", dir, dir[0] == '\0' ? "" : "/", ev->name);
     /* A deleted directory causes no event while we have it open. But its files are deleted first. */
     if ((ev->mask & (IN_DELETE | IN_MOVED_FROM)) != 0)
@@ -237,17 +245,24 @@ static void on_entry(struct library *lib, const char *dir, const struct inotify_
     if (n < 0 || (size_t)n >= sizeof path || ev->name[0] == '.')
         return;
     if ((ev->mask & IN_ISDIR) != 0) {
+        /* At once, to see which of its files are closed. */
+        if ((ev->mask & IN_CREATE) != 0 && listing_enters(path) &&
+            lib->watched_count <= LISTING_DIRECTORIES_MAX)
+            watch_directory(lib, path);
         scan_soon(lib);
     } else if (strcmp(path, INDEX_FILE_NAME) == 0) {
         /* It may confirm that other files are RFCs. */
         lib->rescan = look_at_titles(lib) || lib->rescan;
-    } else if ((ev->mask & IN_CREATE) == 0 ||
-               (name_parse_document(path, &parsed) && is_made_whole(lib, path))) {
+    } else if ((ev->mask & IN_CREATE) != 0) {
+        on_created(lib, path);
+    } else if ((ev->mask & IN_CLOSE_WRITE) != 0) {
         /*
          * A write sets the file's times when it begins. If a scan read the file in the middle of
          * it, the times do not show the rest.
          */
-        look_at_file(lib, path, (ev->mask & IN_CLOSE_WRITE) != 0);
+        look_at_file(lib, path, LOOK_WRITTEN);
+    } else {
+        look_at_file(lib, path, (ev->mask & IN_MOVED_TO) != 0 ? LOOK_NAMED : LOOK_TOUCHED);
     }
 }
 

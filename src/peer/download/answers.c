@@ -164,6 +164,7 @@ static enum di_err receive_document(struct session *s, struct transfer *t,
             return skip_body(s, head);
         }
     }
+    library_part_set_date(t->part, head->modified_s);
     body_begin(s->body, t, head);
     enum di_err err = receive_body(s, t, head->content_length);
     if (s->body->local != DI_OK) {

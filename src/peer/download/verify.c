@@ -7,6 +7,8 @@
 #include "body.h"
 #include "outcome.h"
 
+#include "p2pdi/common/base/log.h"
+
 /*
  * The holder sent another text than it had announced. From then on nothing is downloaded from it.
  */
@@ -18,6 +20,18 @@ static void blame_holder(struct session *s, struct transfer *t)
     library_part_discard(t->part);
     t->part = NULL;
     session_fail(s, t, SCHED_MISMATCH, 0);
+}
+
+/* Older programs offer error pages under the names of RFCs. Another holder may have the RFC. */
+static void refuse_text(struct session *s, struct transfer *t)
+{
+    char holder[ADDR_TEXT_SIZE];
+    addr_format(&t->holder, holder);
+    log_write(LOG_WARN, "what %s has as RFC %u is not taken: %s", holder, t->request.rfc,
+              library_part_why_no_text(t->part));
+    library_part_discard(t->part);
+    t->part = NULL;
+    session_fail(s, t, SCHED_NOT_FOUND, 0);
 }
 
 bool verify_document(struct session *s, struct transfer *t)
@@ -35,6 +49,8 @@ bool verify_document(struct session *s, struct transfer *t)
         blame_holder(s, t);
     } else if (err != DI_OK) {
         session_fail_here(s, t, err);
+    } else if (library_part_why_no_text(t->part) != NULL) {
+        refuse_text(s, t);
     } else if (session_is_outvoted(s, t)) {
         session_abandon(s, t); /* its part stays, in case the other edition cannot be had */
     } else {

@@ -125,3 +125,17 @@ TEST_WITH(a_damaged_file_is_made_anew, make_dir, NULL)
         hash_cache_close(hc);
     }
 }
+
+TEST_WITH(rows_of_a_release_that_offered_error_pages_are_dropped, make_dir, NULL)
+{
+    sqlite3 *db = NULL;
+    struct hash_cache *hc = open_cache();
+    put_rows(hc, 3);
+    hash_cache_close(hc);
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, "DROP TABLE checked", NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    hc = open_cache();
+    assert_rows(hc, 0);
+    hash_cache_close(hc);
+}

@@ -58,6 +58,7 @@ static bool is_in_memory(const struct library_doc *d)
 TEST_WITH(small_documents_are_kept_in_memory_when_asked_for_often, make_dirs, NULL)
 {
     static char large[65537];
+    memset(large, 'x', sizeof large);
     help_write_text(dir, "rfc1.txt", "small");
     help_write_file(dir, "rfc2.txt", large, sizeof large);
     help_library_open(&h, dir, state_dir);

@@ -173,9 +173,9 @@ static void serve_and_store(void)
     struct sha256 digest;
     struct help_waiter told;
     uint64_t have = 0;
-    help_write_text(dir, "rfc1.txt", "one");
+    help_write_text(dir, "rfc1.txt", "one\n");
     help_library_open(&h, dir, state_dir);
-    assert_served(1, "one");
+    assert_served(1, "one\n");
     sha256_of("two", 3, &digest);
     assert_int_equal(library_part_open(h.lib, 2, &digest, 3, &p, &have), DI_OK);
     assert_int_equal(library_part_append(p, "t", 1), DI_OK);

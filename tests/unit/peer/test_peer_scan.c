@@ -1,6 +1,7 @@
 /* What a peer answers while it reads its library for the first time. */
 #include "../../support/test.h"
 
+#include "../../../src/library/store/hash_file.h"
 #include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -11,20 +12,19 @@
 
 /* ld: -Wl,--wrap=hash_file */
 
-struct hashed;
 enum di_err __real_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             struct hashed *out);
+                             enum arrival arrival, struct hashed *out);
 enum di_err __wrap_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             struct hashed *out);
+                             enum arrival arrival, struct hashed *out);
 
 static _Atomic(bool) is_held; /* the disk is slow: no file can be read */
 
 enum di_err __wrap_hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
-                             struct hashed *out)
+                             enum arrival arrival, struct hashed *out)
 {
     while (is_held)
         usleep(1000);
-    return __real_hash_file(dir_fd, name, is_link, format, out);
+    return __real_hash_file(dir_fd, name, is_link, format, arrival, out);
 }
 
 /* Lets the disk answer once somebody waits for the peer. */

@@ -31,7 +31,7 @@ static inline bool disk_announces_changes(int dir_fd)
 /*
  * Syncs a file, or the names in a directory, by how: fsync or fdatasync. Where the disk cannot do
  * that for one file, this syncs the whole disk, if it can. If not, it sets *is_unsure, which may be
- * NULL. DI_IO, DI_NO_SPACE: something was not written, and errno tells why.
+ * NULL. DI_IO, DI_NO_SPACE, DI_READ_ONLY: something was not written, and errno tells why.
  */
 enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK;
 #define DISK_UNSURE_TEXT                                                                           \

@@ -190,6 +190,7 @@ struct wire_response {
     bool delta;
     bool has_sha256;
     struct sha256 sha256;
+    int64_t modified_s; /* Last-Modified; 0: none */
     bool has_content_range;
     uint64_t range_first, range_last, range_total;
     enum wire_encoding encoding;

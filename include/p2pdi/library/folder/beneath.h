@@ -34,10 +34,14 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
 void file_id_settle(const struct file_id *id);
 /*
  * Has anybody opened the file for writing, or mapped it? A write under way, and stores through a
- * mapping, need not show in the file's times. fd: opened for reading only. Also false where the
- * file system, or the file's owner, does not let us know.
+ * mapping, need not show in the file's times. fd: opened for reading only.
  */
-bool file_is_open_for_writing(int fd);
+enum file_writers {
+    FILE_NO_WRITER,
+    FILE_HAS_WRITER,
+    FILE_WRITERS_UNKNOWN, /* it is another user's file, or the disk does not tell */
+};
+enum file_writers file_find_writers(int fd);
 
 /* Reads len bytes from that offset on, or fewer if the file ends before: *got. */
 enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got) DI_MUST_CHECK;
@@ -53,7 +57,8 @@ enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len) D
 enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_id *id)
     DI_MUST_CHECK;
 /*
- * Makes the file, or opens it if it is ours alone, for reading and writing, and locks it (flock).
+ * Makes the file, or opens it if it is ours alone, for reading and writing, and locks it (flock). A
+ * new one gets the mode of any other new file: the umask or the directory's default ACL decides.
  * DI_IN_USE: another owner has it. DI_NOT_FOUND: the last one has just deleted or renamed it.
  * DI_INVALID as above. DI_ACCESS: others may write to it.
  */

@@ -20,7 +20,7 @@ enum di_err hidden_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
 /*
  * Renames the file `from` to `name`; both are paths below the library dir_fd, and `name` is short and
  * has no directory. What had that name is kept first, and kept gets its path below the library:
- * ".p2pdi/replaced/rfc8609.txt.1". kept is "" if nothing was there, or an empty file. Whenever the
+ * ".p2pdi/replaced/rfc8609.txt.1". kept is "" if nothing was there, an empty file, or the same bytes. Whenever the
  * process or the machine stops, the old file has one of its two names. The caller syncs `from` before
  * and the library's directory afterwards.
  */

@@ -101,7 +101,10 @@ void library_file_release(void *file);
 typedef void library_left_out_fn(void *arg, const char *name, const char *why);
 enum di_err library_review(const char *dir, library_left_out_fn *left_out, void *arg,
                            size_t *documents) DI_MUST_CHECK;
-/* Tells which texts it would offer: their numbers in ascending order, and their paths below dir. */
+/*
+ * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
+ * be quick it does not read them, so one may be no text after all (no_text.h).
+ */
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),
                           void *arg) DI_MUST_CHECK;
 
@@ -139,6 +142,10 @@ enum di_err library_part_append(struct library_part *p, const void *bytes, size_
     DI_MUST_CHECK;
 /* All bytes are there: is the digest right? DI_MISMATCH, DI_NOMEM. */
 enum di_err library_part_verify(struct library_part *p) DI_MUST_CHECK;
+/* All bytes are there: why are they plainly no RFC text? NULL: they may be one. */
+const char *library_part_why_no_text(const struct library_part *p);
+/* The published file gets that date (wall clock), unless it is in the future. */
+void library_part_set_date(struct library_part *p, int64_t date_s);
 /* Deletes the bytes and starts at 0 (after a mismatch). */
 enum di_err library_part_reset(struct library_part *p) DI_MUST_CHECK;
 /* Closes; the file stays for a later part_open. */

@@ -1,0 +1,52 @@
+/* Files that are plainly no RFC, and odd texts that are. */
+#include "../../support/test.h"
+
+#include "p2pdi/common/rfc/no_text.h"
+
+#include <string.h>
+
+/* Of that start, so many zeros, and that end. */
+static const char *why(const char *start, size_t zeros, const char *end)
+{
+    static const char none[100];
+    struct no_text t = {0};
+    no_text_add(&t, slice_of(start));
+    for (size_t at = 0; at < zeros; at += sizeof none)
+        no_text_add(&t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
+    no_text_add(&t, slice_of(end));
+    return no_text_why(&t);
+}
+
+TEST(what_went_wrong_is_named)
+{
+    static const struct {
+        const char *start;
+        size_t zeros;
+        const char *end, *word;
+    } cases[] = {
+        {"<!DOCTYPE html><title>Not Found</title>", 0, "", "web page"},
+        {"\xef\xbb\xbf\r\n\r\n  <HTML>", 0, "", "web page"},
+        {"<?xml version=\"1.0\"?><Error>", 0, "", "web page"},
+        {"404: Not Found", 0, "", "error message"},
+        {"{ \"message\": \"slow down\" }", 0, "", "JSON"},
+        {"\x1f\x8b\x08", 5, "x", "gzip"},
+        {"%PDF-1.7\n", 0, "", "PDF"},
+        {" \n\n", 0, "", "white space"},
+        {"", 10, "", "zeros"},
+        {"Network Working Group\n", 4096, "", "zeros"},
+        {"Network Working Group\n", 4096, "[Page 9]\n", "zeros"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *reason = why(cases[i].start, cases[i].zeros, cases[i].end);
+        assert_non_null(reason);
+        assert_non_null(strstr(reason, cases[i].word));
+    }
+}
+
+TEST(odd_texts_pass)
+{
+    assert_null(why("<ARCHIVE>NOTE.TXT;1, 1-JAN-74\n", 0, ""));
+    assert_null(why("An old text, padded to the end of its block\n", 700, ""));
+    assert_null(why("This one is only on paper.\n", 0, ""));
+    assert_null(why("Request for Comments: 1\n\nThe Status Not Found\n\nA short text.\n", 0, ""));
+}
