@@ -244,12 +244,14 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
 /* Most peers answer at once. The others get the time that is left. */
 static enum di_err ask_everyone(struct peer *p, const struct patience *patience)
 {
-    struct patience brief = *patience;
-    brief.first_us = clock_mono_us() + PEER_PROMPT_US;
-    enum di_err err = query_all(&p->queries, RFC_SCOPE_ALL, SIZE_MAX, true, &brief);
-    if (err == DI_CANCELLED || !neighbours_any_failed(p->neighbours))
+    struct query query = {
+        .whom = {.others = SIZE_MAX}, .scope = RFC_SCOPE_ALL, .patience = *patience};
+    query.patience.first_us = clock_mono_us() + PEER_PROMPT_US;
+    enum di_err err = query_many(&p->queries, &query);
+    if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
         return err;
-    enum di_err late = query_failed(&p->queries, RFC_SCOPE_ALL, patience);
+    query.whom.kind = WHOM_FAILED;
+    enum di_err late = query_many(&p->queries, &query);
     return err == DI_OK && late != DI_CANCELLED ? DI_OK : late;
 }
 

@@ -1,132 +1,15 @@
 /*
  * peer_get and peer_sync. A get asks who has what, and downloads each document as soon as a holder
- * is known: a neighbour that answers late delays only what nobody else has. The caller's thread;
- * the thread "asking" asks the neighbours meanwhile.
+ * is known: a neighbour that answers late delays only what nobody else has. The caller's thread.
  */
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/peer/discover/holder_search.h"
 
-#include <stdatomic.h>
-#include <stdlib.h>
-#include <string.h>
-
-/* Neighbours that are asked at the beginning, besides the partners. */
-#define ASKED_FIRST 48
-/* So long an RS may be silent: a network may be gone for 30 s. */
-#define OUTAGE_US (40 * CLOCK_US_PER_S)
 #define JOIN_US (2 * CLOCK_US_PER_S) /* the RS tries for a second to connect to this peer */
-/* While they answer, a get looks that often for documents that it did not know, or less often if
- * looking takes long. */
-#define LOOK_EVERY_US (20 * CLOCK_US_PER_MS)
-#define LOOK_SHARE 10
-
-static struct patience patience_now(struct peer *p)
-{
-    return (struct patience){.deadline_us = clock_mono_us() + PEER_CALL_US,
-                             .waker = p->env.stop.waker};
-}
-
-/* ---- asking the neighbours ------------------------------------------------------------------- */
-
-struct asking {
-    struct peer *peer;
-    const struct peer_get *what;
-    struct numbers few; /* the documents, if they are asked for one by one; else empty */
-    int64_t start_us;
-    struct thread thread;
-    _Atomic(bool) done; /* all have answered or failed, or need not be asked */
-};
-
-/* Lists the documents that are not here, if they are few. */
-static void list_few(struct peer *p, const struct peer_get *what, struct numbers *out)
-{
-    size_t count = what->all ? SIZE_MAX : 0;
-    for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
-        count += what->ranges[i].last - what->ranges[i].first + 1;
-    for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
-        for (uint32_t n = what->ranges[i].first; n <= what->ranges[i].last; n++)
-            if (!catalog_has(p->catalog, n))
-                numbers_add(out, n);
-    if (out->err != DI_OK)
-        numbers_fini(out);
-}
-
-static bool is_index_known(struct peer *p)
-{
-    struct catalog_counts n;
-    catalog_count(p->catalog, &n);
-    return n.entries > n.owned && neighbours_have_told(p->neighbours);
-}
-
-/* Asks neighbours who have not answered yet. again: each was asked before, and gets more time. */
-static enum di_err ask_some(struct asking *a, bool again)
-{
-    struct peer *p = a->peer;
-    struct patience patience = patience_now(p);
-    const struct addr *only = a->what->has_from ? &a->what->from : NULL;
-    bool changed = false;
-    if (a->few.count > 0)
-        return query_documents(&p->queries, only, a->few.n, a->few.count, ASKED_FIRST, a->start_us);
-    if (only != NULL)
-        return query_one(&p->queries, only, RFC_SCOPE_OWN, &patience, NULL, &changed);
-    if (again)
-        return query_failed(&p->queries, RFC_SCOPE_OWN, &patience);
-    patience.first_us = clock_mono_us() + PEER_PROMPT_US;
-    return query_all(&p->queries, RFC_SCOPE_OWN, ASKED_FIRST, true, &patience);
-}
-
-/* Are there neighbours that were not asked, and may they be needed? */
-static bool has_more_to_ask(const struct asking *a)
-{
-    return !a->what->has_from && !neighbours_all_asked(a->peer->neighbours, a->start_us) &&
-           (a->few.count > 0 || !is_index_known(a->peer));
-}
-
-/* Waits a second if a neighbour that failed may answer soon. false: none may. */
-static bool wait_for_failed(const struct asking *a)
-{
-    struct peer *p = a->peer;
-    const struct addr *only = a->what->has_from ? &a->what->from : NULL;
-    struct patience patience = patience_now(p);
-    bool changed = false;
-    patience.first_us = clock_mono_us() + PEER_PROMPT_US;
-    return neighbours_refresh(p->neighbours, &patience, false, &changed) != DI_CANCELLED &&
-           neighbours_may_answer(p->neighbours, only, a->start_us) &&
-           stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK;
-}
-
-static void ask_all(void *arg)
-{
-    struct asking *a = arg;
-    struct neighbours *n = a->peer->neighbours;
-    bool again = false, more = true;
-    while (more && !select_is_final(a->peer->catalog, a->what)) {
-        enum di_err err = ask_some(a, again);
-        if (err == DI_CANCELLED || err == DI_NOMEM)
-            break;
-        if (has_more_to_ask(a)) {
-            again = false;
-        } else {
-            more = neighbours_any_failed(n) && !select_is_final(a->peer->catalog, a->what) &&
-                   (wait_for_failed(a) || !again);
-            again = true;
-        }
-    }
-    a->done = true;
-    neighbours_tell_news(n);
-}
-
-static void asking_begin(struct asking *a)
-{
-    a->done = false;
-    if (thread_start(&a->thread, "asking", ask_all, a) != DI_OK)
-        ask_all(a);
-}
 
 /* ---- joining --------------------------------------------------------------------------------- */
 
@@ -141,7 +24,8 @@ static bool has_address(struct peer *p)
 /* Registers if need be, and asks the RS for peers. */
 static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
 {
-    struct patience patience = patience_now(p);
+    struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+                                .waker = p->env.stop.waker};
     bool changed = false;
     enum di_err err = DI_OK;
     if (joining) {
@@ -158,14 +42,14 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
 /* If the network seems to be gone, it goes on trying for a while. */
 static enum di_err find_peers(struct peer *p, bool joining, bool once)
 {
-    int64_t until_us = clock_mono_us() + OUTAGE_US;
+    int64_t until_us = clock_mono_us() + SCHED_OUTAGE_US;
     enum di_err err = ask_rs(p, joining, PEER_PROMPT_US);
     bool is_told = false;
     while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once && has_address(p) &&
            clock_mono_us() < until_us) {
         if (!is_told)
             log_write(LOG_WARN, "the registration server does not answer: %s; trying for %d s",
-                      di_err_text(err), (int)(OUTAGE_US / CLOCK_US_PER_S));
+                      di_err_text(err), (int)(SCHED_OUTAGE_US / CLOCK_US_PER_S));
         is_told = true;
         if (stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) != DI_OK)
             return DI_CANCELLED;
@@ -203,19 +87,6 @@ static void end_joining(struct peer *p)
 }
 
 /* ---- peer_get -------------------------------------------------------------------------------- */
-
-/*
- * Asks the neighbours who has what, if that is needed. A get of given numbers does not wait for
- * answers: the seeker asks, and the first holder that answers is used.
- */
-static void find_holders(struct peer *p, const struct peer_get *what, struct asking *asking)
-{
-    if (select_is_final(p->catalog, what) ||
-        (!what->has_from && is_index_known(p) && !neighbours_any_failed(p->neighbours)))
-        return;
-    list_few(p, what, &asking->few);
-    asking_begin(asking);
-}
 
 /* The get waits for these documents from now on. Its first ones need a pool. */
 static enum di_err wait_for(struct peer *p, struct wait *get, const struct numbers *sorted,
@@ -275,44 +146,29 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
     return err;
 }
 
-/* May an answer that is under way name more of the documents? */
-static bool may_hear_more(struct peer *p, const struct peer_get *what, const struct asking *asking)
-{
-    if (!asking->done)
-        return true;
-    /* If all have told of each document, their indexes say no more. */
-    return asking->thread.started && asking->few.count == 0 &&
-           neighbours_any_asked_first(p->neighbours) && !select_is_final(p->catalog, what);
-}
+struct call {
+    struct peer *peer;
+    const struct peer_get *what;
+    struct wait *get;
+};
 
-/* Downloads what becomes known, until all neighbours have answered. */
-static enum di_err get_while_asking(struct peer *p, const struct peer_get *what, struct wait *get,
-                                    const struct asking *asking)
+static enum di_err on_news(void *arg, bool grows)
 {
-    for (;;) {
-        bool last = !may_hear_more(p, what, asking);
-        uint64_t news = neighbours_news(p->neighbours);
-        int64_t start_us = clock_mono_us();
-        waits_set_growing(p->waits, get, !last && asking->few.count == 0);
-        enum di_err err = get_known(p, what, get, last);
-        if (stop_is_requested(&p->env.stop))
-            return DI_CANCELLED;
-        if (last || err != DI_OK)
-            return err;
-        int64_t end_us = clock_mono_us(), pause_us = LOOK_SHARE * (end_us - start_us);
-        pause_us = pause_us > LOOK_EVERY_US ? pause_us : LOOK_EVERY_US;
-        (void)neighbours_wait_news(p->neighbours, news, end_us + pause_us);
-    }
+    const struct call *c = arg;
+    waits_set_growing(c->peer->waits, c->get, grows);
+    return get_known(c->peer, c->what, c->get, false);
 }
 
 static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct wait *get)
 {
-    struct asking asking = {.peer = p, .what = what, .start_us = clock_mono_us(), .done = true};
     waits_add(p->waits, get);
-    find_holders(p, what, &asking);
-    enum di_err err = get_while_asking(p, what, get, &asking);
-    thread_join(&asking.thread);
-    numbers_fini(&asking.few);
+    enum di_err err =
+        holder_search_for_get(&p->queries, what, on_news, &(struct call){p, what, get});
+    waits_set_growing(p->waits, get, false);
+    if (err == DI_OK && !stop_is_requested(&p->env.stop))
+        err = get_known(p, what, get, true);
+    if (stop_is_requested(&p->env.stop))
+        err = DI_CANCELLED;
     if (err == DI_OK)
         err = waits_await(p->waits, get);
     waits_remove(p->waits, get);

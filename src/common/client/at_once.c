@@ -1,4 +1,4 @@
-/* The threads "ask N". The caller's thread asks too, unless it has to watch the time. */
+/* The threads "ask N". The caller's thread asks too, unless it has something else to do. */
 #include "p2pdi/common/client/at_once.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -33,25 +33,36 @@ static void cancel_late_ones(struct at_once *a)
         a->cancel(a->arg);
 }
 
-void at_once_run(struct at_once *a)
+static void ask_all(void *arg)
 {
+    struct at_once *a = arg;
     struct thread threads[THREADS_MAX] = {0};
-    lock_init(&a->lock);
-    cond_init(&a->changed);
-    a->begun = a->ended = 0;
-    a->cancel_us = INT64_MAX;
-    for (size_t i = a->cancel != NULL ? 0 : 1; i < a->count && i < THREADS_MAX; i++) {
+    for (size_t i = 1; i < a->count && i < THREADS_MAX; i++) {
         char name[16];
         snprintf(name, sizeof(name), "ask %u", (unsigned)i % 1000);
         if (thread_start(&threads[i], name, ask_next, a) != DI_OK)
             break;
     }
-    if (threads[0].started)
-        cancel_late_ones(a);
-    else
-        ask_next(a);
+    ask_next(a);
     for (size_t i = 0; i < THREADS_MAX; i++)
         thread_join(&threads[i]);
+}
+
+void at_once_run(struct at_once *a)
+{
+    struct thread first = {0};
+    bool is_busy = a->count > 0 && (a->cancel != NULL || a->meanwhile != NULL);
+    lock_init(&a->lock);
+    cond_init(&a->changed);
+    a->begun = a->ended = 0;
+    a->cancel_us = INT64_MAX;
+    if (!is_busy || thread_start(&first, "ask 0", ask_all, a) != DI_OK)
+        ask_all(a);
+    else if (a->meanwhile != NULL)
+        a->meanwhile(a->arg);
+    else
+        cancel_late_ones(a);
+    thread_join(&first);
     cond_fini(&a->changed);
     lock_fini(&a->lock);
 }

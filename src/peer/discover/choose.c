@@ -1,18 +1,13 @@
-/* Chooses the neighbours that are asked next for their index. Any thread. */
+/* Lists the neighbours that are asked next. Any thread. */
 #include "neighbours_impl.h"
 
 #include <stdlib.h>
 
 #define PARTNERS_MAX 8
 
-static bool is_failed(const struct neighbour *e)
-{
-    return e->asked && e->outcome != DI_OK;
-}
-
 static bool may_be_partner(const struct neighbour *e)
 {
-    return neighbour_is_usable(e) && !is_failed(e);
+    return neighbour_is_usable(e) && !neighbour_has_failed(e);
 }
 
 /* Partners stay while they answer. Draws the missing ones from the others. */
@@ -52,13 +47,26 @@ static int by_time_asked(const void *a, const void *b)
     return (x->asked_us > y->asked_us) - (x->asked_us < y->asked_us);
 }
 
-typedef bool question_fn(const struct neighbour *e, int64_t since_us);
-
-/* Lists those that fit: partners and those that the user named, then at most that many others. */
-static enum di_err list(struct neighbours *n, question_fn *fits, int64_t since_us, size_t others,
-                        struct addr **out, size_t *count)
+static bool fits(const struct neighbour *e, const struct whom *whom)
 {
-    size_t found = 0;
+    if (whom->only != NULL)
+        return addr_equal(whom->only, &e->addr);
+    switch (whom->kind) {
+    case WHOM_NOT_POLLED:
+        return !e->polled;
+    case WHOM_FAILED:
+        return neighbour_has_failed(e);
+    case WHOM_UNHEARD:
+        return e->heard_us < whom->since_us;
+    default:
+        return true;
+    }
+}
+
+enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struct addr **out,
+                            size_t *count)
+{
+    size_t found = 0, others = whom->others;
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
     struct candidate *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
@@ -66,7 +74,7 @@ static enum di_err list(struct neighbours *n, question_fn *fits, int64_t since_u
         choose_partners_locked(n);
     HASH_ITER (hh, n->table, e, next) {
         bool always = e->partner || e->named;
-        if (all != NULL && neighbour_is_usable(e) && fits(e, since_us))
+        if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
             all[found++] =
                 (struct candidate){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
     }
@@ -89,98 +97,21 @@ static enum di_err list(struct neighbours *n, question_fn *fits, int64_t since_u
     return DI_NOMEM;
 }
 
-static bool is_any(const struct neighbour *e, int64_t since_us)
+struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us)
 {
-    (void)since_us;
-    return e != NULL;
-}
-
-static bool is_not_polled(const struct neighbour *e, int64_t since_us)
-{
-    (void)since_us;
-    return !e->polled;
-}
-
-static bool has_failed(const struct neighbour *e, int64_t since_us)
-{
-    (void)since_us;
-    return is_failed(e);
-}
-
-static bool is_unheard(const struct neighbour *e, int64_t since_us)
-{
-    return e->heard_us < since_us;
-}
-
-enum di_err neighbours_list(struct neighbours *n, size_t others, bool polled_too, struct addr **out,
-                            size_t *count)
-{
-    return list(n, polled_too ? is_any : is_not_polled, 0, others, out, count);
-}
-
-enum di_err neighbours_list_failed(struct neighbours *n, struct addr **out, size_t *count)
-{
-    return list(n, has_failed, 0, SIZE_MAX, out, count);
-}
-
-enum di_err neighbours_list_unheard(struct neighbours *n, int64_t since_us, size_t others,
-                                    struct addr **out, size_t *count)
-{
-    return list(n, is_unheard, since_us, others, out, count);
-}
-
-/* ---- is there any? --------------------------------------------------------------------------- */
-
-static bool has_any(struct neighbours *n, question_fn *is, int64_t since_us)
-{
-    bool any = false;
+    struct neighbours_survey s = {0};
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
-    HASH_ITER (hh, n->table, e, next)
-        any = any || (neighbour_is_usable(e) && is(e, since_us));
+    HASH_ITER (hh, n->table, e, next) {
+        bool is_being_asked = neighbour_is_being_asked(e);
+        if (!neighbour_is_usable(e))
+            continue;
+        s.any_unasked |= e->asked_us < since_us && e->heard_us < since_us && !is_being_asked;
+        s.any_failed |= neighbour_has_failed(e);
+        s.any_told |= neighbour_has_told(e);
+        s.any_in_part |= !neighbour_has_told(e) && e->heard_us != 0;
+        s.any_first_index |= is_being_asked && neighbour_is_new(e);
+    }
     lock_release(&n->lock);
-    return any;
-}
-
-static bool has_told(const struct neighbour *e, int64_t since_us)
-{
-    (void)since_us;
-    return e->told;
-}
-
-static bool is_known_in_part(const struct neighbour *e, int64_t since_us)
-{
-    (void)since_us;
-    return !e->told && e->heard_us != 0;
-}
-
-static bool is_asked_first(const struct neighbour *e, int64_t since_us)
-{
-    (void)since_us;
-    return e->asking && !e->asked;
-}
-
-static bool is_not_asked(const struct neighbour *e, int64_t since_us)
-{
-    return e->asked_us < since_us && e->heard_us < since_us && !e->asking;
-}
-
-bool neighbours_any_failed(struct neighbours *n)
-{
-    return has_any(n, has_failed, 0);
-}
-
-bool neighbours_have_told(struct neighbours *n)
-{
-    return has_any(n, has_told, 0) && !has_any(n, is_known_in_part, 0);
-}
-
-bool neighbours_any_asked_first(struct neighbours *n)
-{
-    return has_any(n, is_asked_first, 0);
-}
-
-bool neighbours_all_asked(struct neighbours *n, int64_t since_us)
-{
-    return !has_any(n, is_not_asked, since_us);
+    return s;
 }

@@ -63,17 +63,10 @@ struct neighbour *neighbours_get_locked(struct neighbours *n, const struct addr 
 void neighbours_release_locked(struct neighbours *n, struct neighbour *e)
 {
     lock_assert_held(&n->lock);
-    if (e->listed || e->named || e->asking || e->distrusted)
+    if (e->listed || e->named || neighbour_is_being_asked(e) || e->distrusted)
         return;
     HASH_DEL(n->table, e);
     free(e);
-}
-
-/* Unreachable peers and low ports are never asked, whoever names them. */
-bool neighbour_is_usable(const struct neighbour *e)
-{
-    return (e->named || (e->listed && e->row.reachable != WIRE_REACHABLE_NO)) &&
-           e->addr.port >= PEER_PORT_MIN && !e->distrusted;
 }
 
 /* ---- this peer's own addresses --------------------------------------------------------------- */
@@ -173,8 +166,8 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
         bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY;
-        d = (struct dealings){.asked = e->asked,
-                              .failed = e->asked && (e->distrusted || !answered),
+        d = (struct dealings){.asked = !neighbour_is_new(e),
+                              .failed = e->distrusted || !answered,
                               .sent_bytes = e->sent_bytes};
     }
     lock_release(&n->lock);

@@ -4,41 +4,14 @@
 
 #include "p2pdi/peer/discover/neighbours.h"
 
-#include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+
+#include "neighbour.h"
 
 /* Neighbours that the RS is asked for. Others stay if they were asked for their index. */
 #define LIST_MAX 256
 #define SELF_MAX 16 /* addresses of this peer that it remembers */
-
-struct neighbour {
-    struct addr addr; /* key */
-
-    /* Why it is known. */
-    struct wire_peer_row row; /* what the RS says of it, if listed */
-    bool listed;              /* by the RS, as active */
-    bool named;               /* by the user */
-    bool distrusted;          /* it sent what it had not announced: it is never used again */
-    int64_t expires_us;       /* when the RS's record runs out */
-    uint64_t seen;            /* the last whole list that named it */
-
-    /* How it is asked for its index. */
-    bool partner;
-    bool polled; /* a long poll to it is open */
-    bool asking; /* a thread asks it at this moment, */
-    bool lapsed; /* and it has left meanwhile: the version in that answer means nothing */
-    int64_t asked_us;
-    bool told;                          /* what it holds, since it registered */
-    int64_t heard_us;                   /* its last answer tells what it held then; 0: none came */
-    bool is_awaited;                    /* the user was told that it does not answer */
-    bool asked;                         /* at least one question has ended, */
-    enum di_err outcome;                /* the last one so */
-    char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
-
-    uint64_t sent_bytes; /* of documents, to it */
-    UT_hash_handle hh;
-};
 
 struct neighbours {
     struct peer_env *env;
@@ -65,7 +38,5 @@ struct neighbour *neighbours_get_locked(struct neighbours *n, const struct addr 
 /* Forgets it unless something about it is worth remembering. */
 void neighbours_release_locked(struct neighbours *n, struct neighbour *e);
 bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a);
-/* May it be asked and downloaded from? */
-bool neighbour_is_usable(const struct neighbour *e);
 
 #endif

@@ -6,34 +6,16 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
 
+#include "policy.h"
+
 #include <string.h>
 
-#define PATIENCE_MIN_US (50 * CLOCK_US_PER_MS)
-/*
- * A busy peer answers late, but its system accepts the connection at once. A firewall drops the
- * attempt without a word. Then TCP tries again after one second and after three.
- */
-#define CONNECT_US (5 * CLOCK_US_PER_S)
-#define CONNECT_DOUBTFUL_US (2 * CLOCK_US_PER_S) /* the RS could not connect either */
-
-/*
- * How long a neighbour may take to answer again. A network may be gone for 30 s, and the next attempt
- * to connect takes some seconds more. If only this neighbour is silent, it has probably left.
- */
-#define OUTAGE_US (40 * CLOCK_US_PER_S)
-#define ABSENCE_US (10 * CLOCK_US_PER_S)
-#define BUSY_US (60 * CLOCK_US_PER_S) /* it reads its library */
-#define TELL_US (PEER_PROMPT_US / 2)  /* after that time the user is told */
-
-static bool is_doubtful(const struct neighbour *e)
-{
-    return !e->named && !e->told && e->row.reachable != WIRE_REACHABLE_YES;
-}
+#define TELL_US (PEER_PROMPT_US / 2) /* after that time the user is told for whom the peer waits */
 
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
-    out->is_silent = e->asked && e->outcome == DI_TIMEOUT;
-    out->connect_us = is_doubtful(e) ? CONNECT_DOUBTFUL_US : CONNECT_US;
+    out->is_silent = e->outcome == DI_TIMEOUT;
+    out->connect_us = policy_connect_us(e);
     e->asked_us = out->asked_us = clock_mono_us();
     memcpy(out->since, e->version, sizeof(out->since));
 }
@@ -61,10 +43,10 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct 
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e == NULL || !neighbour_is_usable(e)) {
         err = DI_ACCESS;
-    } else if (e->asking) {
+    } else if (neighbour_is_being_asked(e)) {
         err = DI_IN_USE;
     } else {
-        e->asking = true;
+        e->index = policy_index_after(e->index, INDEX_ON_ASK);
         begin_locked(e, out);
     }
     lock_release(&n->lock);
@@ -78,16 +60,14 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
-        e->asking = false;
         if (outcome != DI_CANCELLED) {
-            was_new = !e->asked;
-            has_failed = outcome != DI_OK && (was_new || outcome != e->outcome);
-            e->asked = true;
+            was_new = neighbour_is_new(e);
+            has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
-            e->told = !e->lapsed && (e->told || outcome == DI_OK);
         }
-        changes_copy_version(e->version, slice_of(e->lapsed ? "" : claim->since));
-        e->lapsed = false;
+        changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
+        e->index =
+            policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
         neighbours_release_locked(n, e);
     }
     lock_release(&n->lock);
@@ -117,12 +97,11 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
 {
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
-    bool is_back = e != NULL && outcome == DI_OK && e->asked && e->outcome != DI_OK;
+    bool is_back = e != NULL && outcome == DI_OK && neighbour_has_failed(e);
     if (e != NULL && outcome != DI_CANCELLED) {
         end_locked(n, e, outcome, claim);
         if (outcome == DI_OK) /* it says nothing about documents that were wanted later */
             e->heard_us = claim->asked_us;
-        e->asked = outcome != DI_OK || e->told; /* if it was silent, its index may be asked for */
     }
     lock_release(&n->lock);
     if (is_back)
@@ -147,7 +126,7 @@ size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t ma
     lock_acquire(&n->lock);
     struct neighbour *e = NULL, *next = NULL;
     HASH_ITER (hh, n->table, e, next) {
-        if (!e->asked && e->heard_us == 0)
+        if (neighbour_is_new(e) && e->heard_us == 0)
             continue;
         enum sched_why why = e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_why(e->outcome);
         if (e->distrusted)
@@ -195,7 +174,7 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
-        bool is_silent = e->asked && e->outcome != DI_OK && !e->told;
+        bool is_silent = neighbour_has_failed(e) && !neighbour_has_told(e);
         if (!is_silent || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         if (count < max)
@@ -204,21 +183,6 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     }
     lock_release(&n->lock);
     return count;
-}
-
-/* Until when may that neighbour answer, if the caller has needed it since then? 0: it need not. */
-static int64_t until_us(const struct neighbours *n, const struct neighbour *e, int64_t since_us,
-                        bool is_online)
-{
-    int64_t last_us = e->heard_us > since_us ? e->heard_us : since_us;
-    bool is_silent = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
-    if (!e->asked || !neighbour_is_usable(e))
-        return 0;
-    if (e->outcome == DI_BUSY)
-        return since_us + BUSY_US;
-    if (!is_silent || (is_online && is_doubtful(e)))
-        return 0;
-    return last_us + (e->heard_us < since_us && n->heard_us > since_us ? ABSENCE_US : OUTAGE_US);
 }
 
 static void tell_awaited(const struct addr *a, enum di_err outcome, int64_t left_us)
@@ -239,8 +203,8 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
         is_online = is_online || rs_client_is_heard(n->with.rs, i);
     lock_acquire(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
-        int64_t left = until_us(n, e, since_us, is_online) - now_us;
-        if (left <= 0 || (only != NULL && !addr_equal(only, &e->addr)))
+        int64_t left = policy_await_until_us(e, since_us, n->heard_us, is_online) - now_us;
+        if (left <= 0 || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         any = true;
         if (e->is_awaited || now_us - since_us < TELL_US)
@@ -255,12 +219,6 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
     return any;
 }
 
-/* How long to wait for other answers if the first took that long. */
-static int64_t patience_us(int64_t took_us)
-{
-    return 3 * took_us > PATIENCE_MIN_US ? 3 * took_us : PATIENCE_MIN_US;
-}
-
 /*
  * Is there a neighbour that has yet to answer for the first time? Sets *since_us back to when the
  * first of them was asked.
@@ -271,10 +229,12 @@ static bool is_any_new(struct neighbours *n, int64_t *since_us)
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
-        if (e->asked || e->heard_us != 0 || !neighbour_is_usable(e) || !(e->partner || e->asking))
+        bool is_being_asked = neighbour_is_being_asked(e);
+        if (!neighbour_is_new(e) || e->heard_us != 0 || !neighbour_is_usable(e) ||
+            !(e->partner || is_being_asked))
             continue;
         any = true;
-        if (e->asking && e->asked_us < *since_us)
+        if (is_being_asked && e->asked_us < *since_us)
             *since_us = e->asked_us;
     }
     lock_release(&n->lock);
@@ -290,6 +250,6 @@ void neighbours_await_answers(struct neighbours *n, int64_t first_us)
         news = neighbours_news(n);
         if (!is_any_new(n, &since_us) || stop_is_requested(&n->env->stop))
             return;
-        until_us = first_us + patience_us(first_us - since_us);
+        until_us = first_us + policy_await_others_us(first_us - since_us);
     } while (neighbours_wait_news(n, news, until_us));
 }

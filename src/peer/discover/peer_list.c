@@ -13,6 +13,8 @@
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/join/rs_client.h"
 
+#include "policy.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,8 +50,7 @@ static void unlist_locked(struct neighbours *n, struct neighbour *e, struct chan
     seen->changed = true;
     e->listed = false;
     e->version[0] = '\0';
-    e->told = false;
-    e->lapsed = e->asking;
+    e->index = policy_index_after(e->index, INDEX_ON_LEAVE);
     n->active--;
     neighbours_release_locked(n, e);
 }
@@ -88,8 +89,8 @@ static void unlist_unseen_locked(struct neighbours *n, bool sample, int64_t now_
     struct neighbour *e = NULL, *next = NULL;
     lock_assert_held(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
-        bool lost = !e->asked || (e->outcome != DI_OK && e->expires_us <= now_us);
-        if (e->seen != n->lists && (!sample || (!e->asking && lost)))
+        bool lost = neighbour_is_new(e) || (neighbour_has_failed(e) && e->expires_us <= now_us);
+        if (e->seen != n->lists && (!sample || (!neighbour_is_being_asked(e) && lost)))
             unlist_locked(n, e, seen);
     }
 }

@@ -152,7 +152,8 @@ void polls_keep(struct polls *p, unsigned wait_s)
     size_t count = 0;
     bool any_left = false;
     p->wait_s = wait_s;
-    if (neighbours_list(p->with->neighbours, 0, true, &partners, &count) != DI_OK)
+    if (neighbours_list(p->with->neighbours, &(struct whom){.others = 0}, &partners, &count) !=
+        DI_OK)
         return;
     for (size_t i = 0; i < POLLERS_MAX; i++) {
         struct poller *poller = &p->pollers[i];

@@ -1,16 +1,13 @@
-/* RFCQuery: asks peers for their index. Any thread. */
+/* RFCQuery: asks a peer for its index. Any thread. */
 #include "p2pdi/peer/discover/query.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/client/at_once.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "merge.h"
 
-#include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 static enum di_err connect(struct queries *q, const struct addr *to,
@@ -120,70 +117,4 @@ enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope
     /* The peer may close an idle connection: tries a new one, unless the peer has left. */
     enum di_err again = query_once(q, from, scope, patience, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
-}
-
-/* ---- many at once ---------------------------------------------------------------------------- */
-
-/* The peers that some threads ask together. */
-struct round {
-    struct queries *q;
-    enum rfc_scope scope;
-    struct patience patience;
-    int64_t start_us; /* patience is for each peer, as if asked then; 0: for all together */
-    struct addr *peers;
-    size_t count;
-    _Atomic(size_t) failed;
-    _Atomic(int) first_error;
-};
-
-/* The time for a peer that is asked now. */
-static struct patience patience_of(const struct round *r)
-{
-    struct patience p = r->patience;
-    int64_t late_us = r->start_us != 0 ? clock_mono_us() - r->start_us : 0;
-    p.deadline_us += late_us;
-    p.first_us += p.first_us != 0 ? late_us : 0;
-    return p;
-}
-
-static void ask_one(void *arg, size_t i)
-{
-    struct round *r = arg;
-    bool changed = false;
-    struct patience now = patience_of(r);
-    if (clock_mono_us() >= now.deadline_us || stop_is_requested(&r->q->env->stop))
-        return;
-    enum di_err err = query_one(r->q, &r->peers[i], r->scope, &now, NULL, &changed);
-    /* If another thread asks it, its answer serves all. */
-    if (err != DI_OK && err != DI_IN_USE) {
-        int none = DI_OK;
-        atomic_compare_exchange_strong(&r->first_error, &none, (int)err);
-        atomic_fetch_add(&r->failed, 1);
-    }
-}
-
-static enum di_err round_run(struct round *r)
-{
-    at_once_run(&(struct at_once){.count = r->count, .ask = ask_one, .arg = r});
-    free(r->peers);
-    if (stop_is_requested(&r->q->env->stop))
-        return DI_CANCELLED;
-    return r->count > 0 && r->failed == r->count ? (enum di_err)r->first_error : DI_OK;
-}
-
-enum di_err query_all(struct queries *q, enum rfc_scope scope, size_t others, bool polled_too,
-                      const struct patience *patience)
-{
-    struct round r = {.q = q, .scope = scope, .patience = *patience, .start_us = clock_mono_us()};
-    enum di_err err = neighbours_list(q->neighbours, others, polled_too, &r.peers, &r.count);
-    return err == DI_OK ? round_run(&r) : err;
-}
-
-enum di_err query_failed(struct queries *q, enum rfc_scope scope, const struct patience *patience)
-{
-    struct round r = {.q = q, .scope = scope, .patience = *patience};
-    if (r.patience.first_us == 0)
-        r.patience.first_us = patience->deadline_us;
-    enum di_err err = neighbours_list_failed(q->neighbours, &r.peers, &r.count);
-    return err == DI_OK ? round_run(&r) : err;
 }

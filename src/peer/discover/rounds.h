@@ -5,12 +5,8 @@
 #ifndef P2PDI_DISCOVER_ROUNDS_H
 #define P2PDI_DISCOVER_ROUNDS_H
 
-#include "p2pdi/peer/discover/query.h"
+#include "policy.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#define ROUND_EVERY_US CLOCK_US_PER_S
 #define POLL_MIN_S 2 /* long polls wait at least that long */
 
 struct polls;
@@ -25,10 +21,7 @@ struct rounds {
     int64_t listed_us;                  /* when the RS was asked for its list */
     bool rs_silent;                     /* it did not answer, which was reported */
     int64_t lacking_us; /* since when a document has lacked a holder; 0: none does */
-
-    size_t missing;         /* documents that others have and this peer does not */
-    int64_t again_us;       /* when sync tries to get them again */
-    int64_t again_pause_us; /* the pause before that */
+    struct policy_sync retry;
 };
 
 /* Runs one round. Returns whether the next one is due at once. */

@@ -6,7 +6,6 @@
 #define BACKOFF_MIN_US INT64_C(250000)
 #define BACKOFF_MAX_US INT64_C(30000000)
 #define RETRY_AFTER_MAX_US INT64_C(10000000)
-#define OUTAGE_US INT64_C(40000000)
 
 /* Doubles with each failure; a random part keeps many peers from coming back at the same moment. */
 static int64_t backoff_us(struct sched *s, unsigned failures)
@@ -39,7 +38,7 @@ static void give_up_at(struct sched *s, struct holder *h, unsigned *in_a_row, un
 bool trouble_is_outage(const struct holder *h, enum sched_why why, int64_t now_us)
 {
     return (why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT) && h->heard_us != 0 &&
-           now_us - h->heard_us < OUTAGE_US;
+           now_us - h->heard_us < SCHED_OUTAGE_US;
 }
 
 void trouble_connection(struct sched *s, struct holder *h, enum sched_why why, unsigned weight,

@@ -91,3 +91,9 @@ TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
     assert_true(
         run((struct at_once){.count = MANY, .ask = hang_until_cancelled, .cancel = cancel}));
 }
+
+TEST(the_caller_works_while_others_ask)
+{
+    assert_true(
+        run((struct at_once){.count = 3, .ask = hang_until_cancelled, .meanwhile = cancel}));
+}

@@ -15,6 +15,8 @@ struct at_once {
     /* Makes all calls of ask return soon, also later ones. NULL: every answer is awaited. */
     void (*cancel)(void *arg);
     int64_t late_us; /* how long the other answers may take after at_once_enough */
+    /* Runs once in the caller's thread while others ask; nothing is cancelled then. May be NULL. */
+    void (*meanwhile)(void *arg);
     void *arg;
 
     /* Private. */
@@ -26,7 +28,7 @@ struct at_once {
 
 /*
  * Calls ask for each number below count, up to 64 at a time. Returns when all calls have. If no thread
- * can be started, the caller's thread asks one after another, and nothing is cancelled.
+ * can be started, the caller's thread asks one after another, and calls neither cancel nor meanwhile.
  */
 void at_once_run(struct at_once *a);
 /*

@@ -91,29 +91,31 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
 /* ---- whom to ask next (choose.c) ------------------------------------------------------------- */
 
-/*
- * Heap array of addresses to ask: partners and those that the user named, then at most that many
- * others, first those that were not asked for longest. polled_too: also those to which a long poll
- * is open. DI_NOMEM.
- */
-enum di_err neighbours_list(struct neighbours *n, size_t others, bool polled_too, struct addr **out,
+/* Partners and those that the user named come first, then the others that were not asked for longest. */
+struct whom {
+    enum whom_kind {
+        WHOM_ALL,
+        WHOM_NOT_POLLED, /* no long poll to it is open */
+        WHOM_FAILED,     /* its last answer did not come or was useless */
+        WHOM_UNHEARD,    /* it has not answered since since_us */
+    } kind;
+    int64_t since_us;
+    size_t others;           /* at most so many */
+    const struct addr *only; /* this one, whatever the other fields say; may be NULL */
+};
+/* Makes a heap array of their addresses. DI_NOMEM. */
+enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struct addr **out,
                             size_t *count) DI_MUST_CHECK;
-/* Heap array of those whose last answer did not come or was useless. DI_NOMEM. */
-enum di_err neighbours_list_failed(struct neighbours *n, struct addr **out, size_t *count)
-    DI_MUST_CHECK;
-/*
- * Heap array of those that have not answered since then: partners, and at most that many others.
- * DI_NOMEM.
- */
-enum di_err neighbours_list_unheard(struct neighbours *n, int64_t since_us, size_t others,
-                                    struct addr **out, size_t *count) DI_MUST_CHECK;
-bool neighbours_any_failed(struct neighbours *n);
-/* Has the index of any of them come, and of all that have answered about single documents? */
-bool neighbours_have_told(struct neighbours *n);
-/* Does any thread wait for the first answer of a neighbour? */
-bool neighbours_any_asked_first(struct neighbours *n);
-/* Was each neighbour that may be asked, asked since then? */
-bool neighbours_all_asked(struct neighbours *n, int64_t since_us);
+
+/* Is there such a neighbour among those that may be asked? */
+struct neighbours_survey {
+    bool any_unasked;     /* since since_us */
+    bool any_failed;      /* its last answer did not come or was useless */
+    bool any_told;        /* its index has come */
+    bool any_in_part;     /* it has answered only about single documents */
+    bool any_first_index; /* a thread waits for its first index */
+};
+struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us);
 
 /* ---- asking, and waiting for answers (patience.c) --------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/rfc_index.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/env/env.h"
 
 #include <stdbool.h>
@@ -35,24 +36,25 @@ struct queries {
  */
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
                       const struct patience *patience, struct client **kept, bool *changed);
-/*
- * Asks partners and that many others at once (neighbours_list). The time in patience is for each of
- * them, from when it is asked: a silent one takes no time from those that come later. Returns the
- * first error if all failed.
- */
-enum di_err query_all(struct queries *q, enum rfc_scope scope, size_t others, bool polled_too,
-                      const struct patience *patience);
-/*
- * Asks those again whose last answer did not come or was useless. The time in patience is for all
- * together: those whose turn does not come are not asked.
- */
-enum di_err query_failed(struct queries *q, enum rfc_scope scope, const struct patience *patience);
 
-/*
- * Asks partners and that many others at once which of these documents they hold, unless they have
- * just answered and did so since then. only: asks no other; may be NULL. DI_NOMEM, DI_CANCELLED.
- */
-enum di_err query_documents(struct queries *q, const struct addr *only, const uint32_t *rfcs,
-                            size_t count, size_t others, int64_t since_us);
+/* A question to several neighbours. */
+struct query {
+    struct whom whom;
+    const struct numbers *few; /* which of these documents they hold; NULL: for their indexes */
+    enum rfc_scope scope;      /* of the indexes */
+    /*
+     * The time for each index, from when it is asked for: a silent peer takes no time from those that
+     * come later. With WHOM_FAILED only the deadline counts, for all together. A stop ends it.
+     */
+    struct patience patience;
+    /*
+     * The caller's thread calls it again and again until all have answered. It has to return when there
+     * are more news than `seen` (neighbours_wait_news). May be NULL.
+     */
+    void (*meanwhile)(void *arg, uint64_t seen);
+    void *arg;
+};
+/* Asks them at once. DI_NOMEM, DI_CANCELLED, or the first error if no index came. */
+enum di_err query_many(struct queries *q, const struct query *query);
 
 #endif

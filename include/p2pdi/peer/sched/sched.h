@@ -233,6 +233,11 @@ void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kep
  * then.
  */
 #define SCHED_REDIRECT_US INT64_C(500000)
+/*
+ * So long a peer or an RS may be silent. A network may be gone for 30 s, and the next attempt to
+ * connect takes some seconds more.
+ */
+#define SCHED_OUTAGE_US INT64_C(40000000)
 
 /* ---- state ----------------------------------------------------------------------------------- */
 

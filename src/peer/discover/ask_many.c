@@ -1,0 +1,87 @@
+/* Puts one question to several neighbours at once. Any thread, and the threads "ask N". */
+#include "p2pdi/peer/discover/query.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/at_once.h"
+
+#include "ask_single.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+struct answers {
+    struct queries *q;
+    const struct query *query;
+    int64_t start_us;
+    struct addr *peers;
+    size_t count;
+    _Atomic(size_t) ended, failed;
+    _Atomic(int) first_error;
+};
+
+/* The time for a peer that is asked now. */
+static struct patience patience_of(const struct answers *a)
+{
+    struct patience p = a->query->patience;
+    p.waker = a->q->env->stop.waker;
+    if (a->query->whom.kind == WHOM_FAILED) {
+        p.first_us = p.deadline_us;
+        return p;
+    }
+    int64_t late_us = clock_mono_us() - a->start_us;
+    p.deadline_us += late_us;
+    p.first_us += p.first_us != 0 ? late_us : 0;
+    return p;
+}
+
+static void ask_for_index(struct answers *a, const struct addr *peer)
+{
+    bool changed = false;
+    struct patience now = patience_of(a);
+    if (clock_mono_us() >= now.deadline_us)
+        return;
+    enum di_err err = query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
+    /* If another thread asks it, its answer serves all. */
+    if (err != DI_OK && err != DI_IN_USE) {
+        int none = DI_OK;
+        atomic_compare_exchange_strong(&a->first_error, &none, (int)err);
+        a->failed++;
+    }
+}
+
+static void ask(void *arg, size_t i)
+{
+    struct answers *a = arg;
+    if (!stop_is_requested(&a->q->env->stop)) {
+        if (a->query->few != NULL)
+            ask_for_documents(a->q, &a->peers[i], a->query->few);
+        else
+            ask_for_index(a, &a->peers[i]);
+    }
+    if (++a->ended == a->count && a->query->meanwhile != NULL)
+        neighbours_tell_news(a->q->neighbours);
+}
+
+static void follow_answers(void *arg)
+{
+    struct answers *a = arg;
+    struct neighbours *n = a->q->neighbours;
+    for (uint64_t seen = neighbours_news(n); a->ended < a->count; seen = neighbours_news(n))
+        a->query->meanwhile(a->query->arg, seen);
+}
+
+enum di_err query_many(struct queries *q, const struct query *query)
+{
+    struct answers a = {.q = q, .query = query, .start_us = clock_mono_us()};
+    enum di_err err = neighbours_list(q->neighbours, &query->whom, &a.peers, &a.count);
+    if (err != DI_OK)
+        return err;
+    at_once_run(&(struct at_once){.count = a.count,
+                                  .ask = ask,
+                                  .meanwhile = query->meanwhile != NULL ? follow_answers : NULL,
+                                  .arg = &a});
+    free(a.peers);
+    if (stop_is_requested(&q->env->stop))
+        return DI_CANCELLED;
+    return a.count > 0 && a.failed == a.count ? (enum di_err)a.first_error : DI_OK;
+}

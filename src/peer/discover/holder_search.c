@@ -1,0 +1,119 @@
+/* Gathers the facts for policy.c, and carries out its steps. The thread of a get, or the seeker. */
+#include "p2pdi/peer/discover/holder_search.h"
+
+#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/peer/download/download.h"
+
+#include "holder_search_impl.h"
+
+/* Without news, a get looks that often for documents, or less often if looking takes long. */
+#define LOOK_EVERY_US (20 * CLOCK_US_PER_MS)
+#define LOOK_SHARE 10
+
+static struct policy_facts gather(const struct holder_search *s)
+{
+    struct queries *q = s->with;
+    struct catalog_counts n;
+    struct policy_facts f = {0};
+    if (s->err == DI_OK && !stop_is_requested(&q->env->stop))
+        f.lacks = s->state.gives_up ? downloads_lack_holders(q->downloads)
+                                    : !select_is_final(q->catalog, s->what);
+    if (!f.lacks)
+        return f;
+    f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
+    f.neighbours.any_unasked = f.neighbours.any_unasked && !s->lacks_memory;
+    catalog_count(q->catalog, &n);
+    f.is_index_known = n.entries > n.owned && f.neighbours.any_told && !f.neighbours.any_in_part;
+    if (s->state.last == POLICY_LIST)
+        f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
+    return f;
+}
+
+static void tell_news(struct holder_search *s)
+{
+    if (s->err == DI_OK)
+        s->err = s->on_news(s->arg, s->state.few.count == 0);
+}
+
+/* Lets the get take what is known, and waits a moment for more news than `seen`. */
+static void follow_news(void *arg, uint64_t seen)
+{
+    struct holder_search *s = arg;
+    int64_t start_us = clock_mono_us();
+    tell_news(s);
+    int64_t end_us = clock_mono_us(), pause_us = LOOK_SHARE * (end_us - start_us);
+    pause_us = pause_us > LOOK_EVERY_US ? pause_us : LOOK_EVERY_US;
+    (void)neighbours_wait_news(s->with->neighbours, seen, end_us + pause_us);
+}
+
+enum policy_step holder_search_step(struct holder_search *s)
+{
+    const struct policy_facts facts = gather(s);
+    enum policy_step step = policy_next(&s->state, &facts);
+    if (step == POLICY_ASK || step == POLICY_RETRY) {
+        struct query query = policy_query(&s->state, clock_mono_us());
+        query.meanwhile = s->on_news != NULL ? follow_news : NULL;
+        query.arg = s;
+        /* The table of neighbours keeps all other errors. */
+        s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
+    }
+    return step;
+}
+
+/* ---- for a get ------------------------------------------------------------------------------- */
+
+/* Lists the documents that are not here, if they are few. */
+static void list_few(struct catalog *c, const struct peer_get *what, struct numbers *out)
+{
+    size_t count = what->all ? SIZE_MAX : 0;
+    for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
+        count += what->ranges[i].last - what->ranges[i].first + 1;
+    for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
+        for (uint32_t n = what->ranges[i].first; n <= what->ranges[i].last; n++)
+            if (!catalog_has(c, n))
+                numbers_add(out, n);
+    if (out->err != DI_OK)
+        numbers_fini(out);
+}
+
+/* A failure changes nothing: the search goes on with the neighbours that are known. */
+static void ask_rs(struct holder_search *s)
+{
+    int64_t now_us = clock_mono_us();
+    bool changed = false;
+    const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
+                                      .first_us = now_us + PEER_PROMPT_US,
+                                      .waker = s->with->env->stop.waker};
+    if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_CANCELLED)
+        s->err = DI_CANCELLED;
+}
+
+static void pause_search(struct holder_search *s)
+{
+    int64_t until_us = clock_mono_us() + ROUND_EVERY_US;
+    while (clock_mono_us() < until_us && !stop_is_requested(&s->with->env->stop))
+        follow_news(s, neighbours_news(s->with->neighbours));
+}
+
+enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
+                                  enum di_err (*on_news)(void *arg, bool grows), void *arg)
+{
+    struct holder_search s = {.with = with, .what = what, .on_news = on_news, .arg = arg};
+    s.state.only = what->has_from ? &what->from : NULL;
+    s.state.since_us = s.needed_us = clock_mono_us();
+    list_few(with->catalog, what, &s.state.few);
+    for (enum policy_step step = POLICY_BEGIN; step != POLICY_END;) {
+        uint64_t seen = neighbours_news(with->neighbours);
+        step = holder_search_step(&s);
+        if (step == POLICY_LIST) {
+            tell_news(&s); /* the last answer must not wait for the RS */
+            ask_rs(&s);
+        } else if (step == POLICY_PAUSE) {
+            pause_search(&s);
+        } else if (step == POLICY_AWAIT) {
+            follow_news(&s, seen);
+        }
+    }
+    numbers_fini(&s.state.few);
+    return s.err;
+}

@@ -1,0 +1,183 @@
+/* See policy.h. Pure. */
+#include "policy.h"
+
+/* ---- one search ------------------------------------------------------------------------------ */
+
+/* Neighbours that are asked at a time besides the partners: for news, and in a search. */
+#define ASKED_BESIDES 4
+#define ASKED_IN_NEED 48
+/* A neighbour that has just answered about single documents need not be asked again. */
+#define AGAIN_US (5 * CLOCK_US_PER_S)
+
+/* A get of many documents is content with the indexes of some neighbours. */
+static bool has_more_to_ask(const struct policy_search *s, const struct policy_facts *f)
+{
+    return s->only == NULL && f->neighbours.any_unasked &&
+           (s->gives_up || s->few.count > 0 || !f->is_index_known);
+}
+
+/* Nobody is left to ask. */
+static enum policy_step finish(const struct policy_search *s, const struct policy_facts *f)
+{
+    if (s->gives_up)
+        return POLICY_GIVE_UP;
+    /* If all have told of each document, their indexes say no more. */
+    return s->few.count == 0 && f->neighbours.any_first_index ? POLICY_AWAIT : POLICY_END;
+}
+
+static enum policy_step decide(const struct policy_search *s, const struct policy_facts *f)
+{
+    bool any_failed = f->neighbours.any_failed;
+    if (!f->lacks)
+        return POLICY_END;
+    switch (s->last) {
+    case POLICY_BEGIN:
+        if (!s->gives_up && s->only == NULL && f->is_index_known && !any_failed)
+            return POLICY_END;
+        return POLICY_ASK;
+    case POLICY_MORE:
+        return POLICY_ASK;
+    case POLICY_ASK:
+    case POLICY_RETRY:
+        if (has_more_to_ask(s, f))
+            return POLICY_MORE;
+        /* A holder may have come, and one that failed may have left. */
+        return s->gives_up || any_failed ? POLICY_LIST : finish(s, f);
+    case POLICY_LIST:
+        if (has_more_to_ask(s, f))
+            return POLICY_MORE;
+        /* A number that nobody has is reported soon: only a peer that may answer delays that. */
+        if (any_failed && !s->has_retried && !(s->gives_up && s->few.count > 0))
+            return POLICY_RETRY;
+        return f->may_answer ? POLICY_PAUSE : finish(s, f);
+    case POLICY_PAUSE:
+        return POLICY_RETRY;
+    default:
+        return finish(s, f);
+    }
+}
+
+enum policy_step policy_next(struct policy_search *s, const struct policy_facts *f)
+{
+    s->last = decide(s, f);
+    if (s->last == POLICY_ASK || s->last == POLICY_RETRY)
+        s->has_retried = s->last == POLICY_RETRY;
+    return s->last;
+}
+
+static struct query query_index(enum whom_kind kind, size_t others, int64_t now_us)
+{
+    return (struct query){.whom = {.kind = kind, .others = others},
+                          .scope = RFC_SCOPE_OWN,
+                          .patience = {.deadline_us = now_us + PEER_CALL_US}};
+}
+
+struct query policy_query(const struct policy_search *s, int64_t now_us)
+{
+    struct query q = query_index(WHOM_ALL, ASKED_IN_NEED, now_us);
+    q.whom.only = s->only;
+    if (s->few.count > 0) {
+        q.few = &s->few;
+        q.whom.kind = WHOM_UNHEARD;
+        q.whom.since_us = s->since_us > now_us - AGAIN_US ? s->since_us : now_us - AGAIN_US;
+    } else if (s->only == NULL && s->last == POLICY_RETRY) {
+        q = query_index(WHOM_FAILED, SIZE_MAX, now_us);
+    } else if (s->only ==
+               NULL) { /* most answer at once; a slow one gets its time in POLICY_RETRY */
+        q.patience.first_us = now_us + PEER_PROMPT_US;
+    }
+    return q;
+}
+
+struct query policy_query_news(size_t idle, int64_t now_us)
+{
+    return query_index(WHOM_NOT_POLLED, idle < ASKED_BESIDES ? idle : ASKED_BESIDES, now_us);
+}
+
+/* ---- one neighbour --------------------------------------------------------------------------- */
+
+/*
+ * A busy peer answers late, but its system accepts the connection at once. A firewall drops the
+ * attempt without a word. Then TCP tries again after one second and after three.
+ */
+#define CONNECT_US (5 * CLOCK_US_PER_S)
+#define CONNECT_DOUBTFUL_US (2 * CLOCK_US_PER_S)
+/* If others answer and only this neighbour is silent, it has probably left. */
+#define ABSENCE_US (10 * CLOCK_US_PER_S)
+#define BUSY_US (60 * CLOCK_US_PER_S) /* it reads its library */
+#define OTHERS_MIN_US (50 * CLOCK_US_PER_MS)
+
+enum index_state policy_index_after(enum index_state state, enum index_event event)
+{
+    /* clang-format off */
+    static const enum index_state after[INDEX_STATES][INDEX_EVENTS] = {
+        /*                  ask             answer         no answer      leave */
+        [INDEX_UNKNOWN]  = {INDEX_ASKING,   INDEX_UNKNOWN, INDEX_UNKNOWN, INDEX_UNKNOWN},
+        [INDEX_ASKING]   = {INDEX_ASKING,   INDEX_KNOWN,   INDEX_UNKNOWN, INDEX_LAPSED},
+        [INDEX_KNOWN]    = {INDEX_UPDATING, INDEX_KNOWN,   INDEX_KNOWN,   INDEX_UNKNOWN},
+        [INDEX_UPDATING] = {INDEX_UPDATING, INDEX_KNOWN,   INDEX_KNOWN,   INDEX_LAPSED},
+        [INDEX_LAPSED]   = {INDEX_LAPSED,   INDEX_UNKNOWN, INDEX_UNKNOWN, INDEX_LAPSED},
+    };
+    /* clang-format on */
+    return after[state][event];
+}
+
+/* Has neither the RS nor this peer ever reached it? */
+static bool is_doubtful(const struct neighbour *e)
+{
+    return !e->named && !neighbour_has_told(e) && e->row.reachable != WIRE_REACHABLE_YES;
+}
+
+int64_t policy_connect_us(const struct neighbour *e)
+{
+    return is_doubtful(e) ? CONNECT_DOUBTFUL_US : CONNECT_US;
+}
+
+int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,
+                              bool is_online)
+{
+    bool is_silent = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
+    if (e->outcome == DI_BUSY)
+        return since_us + BUSY_US;
+    if (!is_silent || (is_online && is_doubtful(e)))
+        return 0;
+    if (e->heard_us >= since_us)
+        return e->heard_us + SCHED_OUTAGE_US;
+    return since_us + (others_us > since_us ? ABSENCE_US : SCHED_OUTAGE_US);
+}
+
+int64_t policy_await_others_us(int64_t took_us)
+{
+    return 3 * took_us > OTHERS_MIN_US ? 3 * took_us : OTHERS_MIN_US;
+}
+
+/* ---- between rounds -------------------------------------------------------------------------- */
+
+/* The longest pauses between rounds; the second while a user only watches. */
+#define QUIET_ROUND_US (16 * CLOCK_US_PER_S)
+#define WATCH_ROUND_US (60 * CLOCK_US_PER_S)
+#define RETRY_FIRST_US (2 * CLOCK_US_PER_S)
+#define RETRY_LAST_US (60 * CLOCK_US_PER_S)
+
+static int64_t doubled(int64_t us, int64_t most_us)
+{
+    return 2 * us < most_us ? 2 * us : most_us;
+}
+
+int64_t policy_pause_us(int64_t last_pause_us, bool is_quiet, bool only_watches)
+{
+    return is_quiet ? doubled(last_pause_us, only_watches ? WATCH_ROUND_US : QUIET_ROUND_US)
+                    : ROUND_EVERY_US;
+}
+
+bool policy_sync_is_due(struct policy_sync *r, size_t missing, int64_t now_us)
+{
+    if (missing < r->missing) /* the last try was not in vain */
+        *r = (struct policy_sync){0};
+    r->missing = missing;
+    if (missing == 0 || now_us < r->at_us)
+        return false;
+    r->pause_us = r->pause_us == 0 ? RETRY_FIRST_US : doubled(r->pause_us, RETRY_LAST_US);
+    r->at_us = now_us + r->pause_us;
+    return true;
+}

@@ -1,0 +1,181 @@
+/* The decisions of the search for holders, from tables. */
+#include "../../support/test.h"
+
+#include "../../../src/peer/discover/policy.h"
+
+#define S CLOCK_US_PER_S
+#define NOW (1000 * S)
+
+/* What a search finds before a step. Something is missing, unless it is FOUND. */
+enum { FOUND = 1, UNASKED = 2, FAILED = 4, KNOWN = 8, MAY_ANSWER = 16, FIRST_INDEX = 32 };
+/* What kind of search it is. */
+enum { GET = 0, SEEKER = 1, FEW = 2, ONLY = 4 };
+
+static uint32_t rfcs[] = {8601, 8609};
+static const struct addr holder = {.port = 4000};
+
+static struct policy_search search_of(unsigned kind)
+{
+    return (struct policy_search){.gives_up = kind & SEEKER,
+                                  .few = {.n = rfcs, .count = kind & FEW ? 2 : 0},
+                                  .only = kind & ONLY ? &holder : NULL};
+}
+
+static struct policy_facts facts_of(unsigned is)
+{
+    return (struct policy_facts){.lacks = !(is & FOUND),
+                                 .neighbours = {.any_unasked = is & UNASKED,
+                                                .any_failed = is & FAILED,
+                                                .any_first_index = is & FIRST_INDEX},
+                                 .is_index_known = is & KNOWN,
+                                 .may_answer = is & MAY_ANSWER};
+}
+
+/* clang-format off */
+#define THEN(facts, step) {facts, POLICY_##step}
+static const struct {
+    const char *name;
+    unsigned kind;
+    struct { unsigned facts; enum policy_step step; } steps[10];
+} searches[] = {
+    {"nothing is missing", GET, {THEN(FOUND, END)}},
+    {"a get asks the neighbours, and not the RS", GET, {THEN(UNASKED, ASK), THEN(KNOWN, END)}},
+    {"a get uses the indexes that are here", GET, {THEN(KNOWN | UNASKED, END)}},
+    {"it asks if a neighbour has failed", GET, {THEN(KNOWN | FAILED, ASK)}},
+    {"some indexes are enough for a get", GET,
+     {THEN(UNASKED, ASK), THEN(UNASKED, MORE), THEN(UNASKED, ASK), THEN(UNASKED | KNOWN, END)}},
+    {"all are asked for a short range", GET | FEW,
+     {THEN(UNASKED, ASK), THEN(UNASKED | KNOWN, MORE), THEN(UNASKED | KNOWN, ASK), THEN(FOUND, END)}},
+    {"a named holder is always asked, and no other", GET | ONLY,
+     {THEN(KNOWN, ASK), THEN(UNASKED, END)}},
+    {"one that failed gets a second try", GET,
+     {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, RETRY), THEN(FAILED, LIST), THEN(FAILED, END)}},
+    {"one that failed and left gets none", GET, {THEN(0, ASK), THEN(FAILED, LIST), THEN(0, END)}},
+    {"one that may answer is waited for", GET | FEW,
+     {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED | MAY_ANSWER, RETRY), THEN(FAILED, LIST),
+      THEN(FAILED | MAY_ANSWER, PAUSE), THEN(FAILED, RETRY), THEN(0, END)}},
+    {"a get waits for the index that another thread asked for", GET,
+     {THEN(0, ASK), THEN(FIRST_INDEX, AWAIT), THEN(FIRST_INDEX, AWAIT), THEN(0, END)}},
+    {"a short range needs no index", GET | FEW, {THEN(0, ASK), THEN(FIRST_INDEX, END)}},
+    {"the seeker stops at the first holder", SEEKER | FEW, {THEN(KNOWN, ASK), THEN(FOUND, END)}},
+    {"it asks all before it gives up", SEEKER, {THEN(KNOWN, ASK), THEN(KNOWN | UNASKED, MORE)}},
+    {"also those that have just come", SEEKER, {THEN(0, ASK), THEN(0, LIST), THEN(UNASKED, MORE)}},
+    {"a slow index gets more time", SEEKER,
+     {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, RETRY), THEN(FAILED, LIST), THEN(FAILED, GIVE_UP)}},
+    {"a peer that is gone does not keep a number open", SEEKER | FEW,
+     {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, GIVE_UP)}},
+    {"one that may answer does", SEEKER | FEW,
+     {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED | MAY_ANSWER, PAUSE)}},
+};
+/* clang-format on */
+
+TEST(a_search_takes_these_steps)
+{
+    for (size_t i = 0; i < sizeof(searches) / sizeof(searches[0]); i++) {
+        struct policy_search s = search_of(searches[i].kind);
+        for (size_t k = 0; searches[i].steps[k].step != POLICY_BEGIN; k++) {
+            const struct policy_facts facts = facts_of(searches[i].steps[k].facts);
+            if (policy_next(&s, &facts) != searches[i].steps[k].step)
+                fail_msg("%s: step %zu is %d", searches[i].name, k + 1, s.last);
+        }
+    }
+}
+
+TEST(a_step_asks_these_neighbours)
+{
+    static const struct {
+        unsigned kind;
+        enum policy_step step;
+        enum whom_kind whom;
+        bool is_brief; /* a peer that does not begin to answer at once fails */
+    } rows[] = {
+        {GET, POLICY_ASK, WHOM_ALL, true},
+        {SEEKER, POLICY_ASK, WHOM_ALL, true},
+        {GET, POLICY_RETRY, WHOM_FAILED, false},
+        {GET | FEW, POLICY_ASK, WHOM_UNHEARD, false},
+        {GET | FEW, POLICY_RETRY, WHOM_UNHEARD, false},
+        {GET | ONLY, POLICY_ASK, WHOM_ALL, false},
+        {GET | ONLY, POLICY_RETRY, WHOM_ALL, false},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct policy_search s = search_of(rows[i].kind);
+        s.last = rows[i].step;
+        const struct query q = policy_query(&s, NOW);
+        assert_int_equal(q.whom.kind, rows[i].whom);
+        assert_ptr_equal(q.whom.only, s.only);
+        assert_ptr_equal(q.few, rows[i].kind & FEW ? &s.few : NULL);
+        assert_int_equal(q.patience.first_us != 0, rows[i].is_brief);
+    }
+    assert_int_equal(policy_query_news(1, NOW).whom.others, 1);
+    assert_true(policy_query_news(SIZE_MAX, NOW).whom.others < 100);
+}
+
+TEST(a_neighbour_that_failed_is_awaited_so_long)
+{
+    enum wait { NOT, BRIEFLY, OUTAGE, LONGER };
+    static const struct {
+        enum di_err outcome;
+        bool was_reached, others_answer, is_online;
+        enum wait wait;
+    } rows[] = {
+        {DI_OK, true, false, true, NOT},
+        {DI_PROTOCOL, true, false, true, NOT},
+        {DI_BUSY, false, true, true, LONGER},
+        {DI_TIMEOUT, true, false, true, OUTAGE},
+        {DI_UNREACHABLE, true, false, true, OUTAGE},
+        {DI_TIMEOUT, true, true, true, BRIEFLY},
+        {DI_TIMEOUT, false, false, true, NOT},
+        {DI_TIMEOUT, false, false, false, OUTAGE},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const struct neighbour e = {.outcome = rows[i].outcome,
+                                    .index = rows[i].was_reached ? INDEX_KNOWN : INDEX_UNKNOWN};
+        int64_t others_us = rows[i].others_answer ? NOW + S : 0;
+        int64_t us = policy_await_until_us(&e, NOW, others_us, rows[i].is_online) - NOW;
+        enum wait wait = us <= 0                 ? NOT
+                         : us < SCHED_OUTAGE_US  ? BRIEFLY
+                         : us == SCHED_OUTAGE_US ? OUTAGE
+                                                 : LONGER;
+        assert_int_equal(wait, rows[i].wait);
+    }
+    const struct neighbour heard = {.outcome = DI_TIMEOUT, .named = true, .heard_us = NOW + S};
+    assert_int_equal(policy_await_until_us(&heard, NOW, NOW + 2 * S, true),
+                     NOW + S + SCHED_OUTAGE_US);
+}
+
+TEST(an_index_counts_until_its_peer_leaves)
+{
+    static const struct {
+        enum index_event event;
+        bool has_told, is_being_asked;
+    } life[] = {
+        {INDEX_ON_ASK, false, true},     {INDEX_ON_NO_ANSWER, false, false},
+        {INDEX_ON_ASK, false, true},     {INDEX_ON_ANSWER, true, false},
+        {INDEX_ON_ASK, true, true},      {INDEX_ON_NO_ANSWER, true, false},
+        {INDEX_ON_ASK, true, true},      {INDEX_ON_LEAVE, false, true},
+        {INDEX_ON_ANSWER, false, false}, {INDEX_ON_ASK, false, true},
+        {INDEX_ON_ANSWER, true, false},  {INDEX_ON_LEAVE, false, false},
+    };
+    struct neighbour e = {0};
+    for (size_t i = 0; i < sizeof(life) / sizeof(life[0]); i++) {
+        e.index = policy_index_after(e.index, life[i].event);
+        assert_int_equal(neighbour_has_told(&e), life[i].has_told);
+        assert_int_equal(neighbour_is_being_asked(&e), life[i].is_being_asked);
+    }
+}
+
+TEST(pauses_grow_while_nothing_happens)
+{
+    struct policy_sync sync = {0};
+    assert_int_equal(policy_pause_us(2 * S, true, false), 4 * S);
+    assert_int_equal(policy_pause_us(8 * S, false, false), ROUND_EVERY_US);
+    assert_true(policy_pause_us(NOW, true, false) < policy_pause_us(NOW, true, true));
+
+    assert_false(policy_sync_is_due(&sync, 0, NOW));
+    assert_true(policy_sync_is_due(&sync, 3, NOW));
+    int64_t first_us = sync.pause_us;
+    assert_false(policy_sync_is_due(&sync, 3, NOW + first_us - 1));
+    assert_true(policy_sync_is_due(&sync, 3, NOW + first_us));
+    assert_int_equal(sync.pause_us, 2 * first_us);
+    assert_true(policy_sync_is_due(&sync, 2, NOW + first_us)); /* one has come */
+}
