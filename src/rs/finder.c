@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/wire/find.h"
@@ -39,12 +40,20 @@ static bool was_answered(const struct finder *f, uint64_t nonce)
     return false;
 }
 
+/* Does the question come from our network? A server must not lure the clients of another one. */
+static bool is_for_us(struct slice question)
+{
+    struct slice name = wire_find_key(question);
+
+    return net_keys_are_used() ? net_keys_have(name) : name.n == 0;
+}
+
 static void answer(struct finder *f, struct slice message, const struct addr *from)
 {
     char text[WIRE_FIND_SIZE];
     uint64_t nonce = 0;
 
-    if (!wire_find_is_asked(message, &nonce) || was_answered(f, nonce))
+    if (!wire_find_is_asked(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
         return;
     size_t len = wire_find_answer(nonce, f->port, text);
     if (!bucket_take(&f->bucket, len, clock_mono_us()) ||

@@ -18,6 +18,7 @@
 #define P2PDI_RS_INTERNAL_H
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/quota.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/net/server.h"
@@ -50,6 +51,8 @@ struct tethers {
     int64_t tidy_us; /* not before then */
 };
 void tethers_free(struct tethers *t);
+/* Sets the gauges of /metrics. */
+void tethers_count(const struct tethers *t, struct stats_counters *stats);
 /*
  * Called by serve(). Ties the peer of that cookie, which is listed at that address, to the connection.
  * run: a number that stands for its process. False: there are too many.
@@ -202,6 +205,7 @@ struct rs_view;
 struct rs {
     struct service service;
     struct registry *registry;
+    struct quota registrations; /* for each address */
     struct probes *probes;
     struct stats_counters stats;
     int64_t started_us;

@@ -21,6 +21,9 @@
 #define HEAD_MAX ((size_t)4096)
 #define NONCE_SIZE 80 /* more than wire_request_parse lets one have */
 
+/* Registrations of one address. Each costs a record on the disk, and a connection back. */
+static const struct quota_rate registration_rate = {.at_once = 1000, .per_s = 50};
+
 /* A peer to which the RS tries to connect. */
 struct probe {
     struct registry *registry;
@@ -198,6 +201,12 @@ void rs_on_register(struct service_request *q)
         return;
     }
     struct peer_record r = {.addr = *net_conn_remote(q->conn)};
+    if (!quota_take(&rs_of(q)->registrations, registration_rate, &r.addr, q->now_us)) {
+        STATS_ADD(q->service->stats, registrations_limited_total, 1);
+        service_send_error(q, 429,
+                           "too many registrations from your address: try again in a second");
+        return;
+    }
     r.addr.port = w->port;
     (void)text_clean(r.name, sizeof(r.name), w->host);
     (void)text_clean(r.os, sizeof(r.os), w->os);

@@ -40,9 +40,7 @@ struct probes {
 
 static enum wire_reachable ask(const struct probes *p, const struct question *q)
 {
-    struct net_stream *s = NULL;
-    enum di_err err = net_stream_open(&q->at, clock_mono_us() + q->wait_us, p->waker, &s);
-    net_stream_close(s);
+    enum di_err err = net_knock(&q->at, clock_mono_us() + q->wait_us, p->waker);
     if (err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT)
         return WIRE_REACHABLE_NO;
     return err == DI_OK ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;

@@ -19,6 +19,7 @@ static void on_http(struct service_request *q)
     struct registry *g = rs_of(q)->registry;
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g); /* metrics tell how many peers are active */
+    tethers_count(&g->tethers, g->stats);
     lock_release(&g->lock);
     STATS_ADD(q->service->stats, http_total, 1);
     service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);

@@ -31,6 +31,12 @@ void tethers_free(struct tethers *t)
     }
 }
 
+void tethers_count(const struct tethers *t, struct stats_counters *stats)
+{
+    STATS_SET(stats, tethers_held, HASH_COUNT(t->by_cookie));
+    STATS_SET(stats, tethers_possible, (int64_t)net_tethers_max());
+}
+
 static void drop(struct tethers *t, struct tether *e)
 {
     /* The analyzer does not see that uthash takes e out, and warns of its next use. */

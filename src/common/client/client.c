@@ -152,7 +152,8 @@ enum di_err client_head(struct client *c, struct wire_response *out, int64_t dea
             c->head_len = frame.head_len;
             if (c->stream != NULL)
                 sink_trace(c->sink, true, &c->remote, c->data + c->start, frame.head_len, NULL, 0);
-            return wire_response_parse(c->data + c->start, frame.head_len, out, &fault);
+            enum di_err err = wire_response_parse(c->data + c->start, frame.head_len, out, &fault);
+            return err == DI_OK && out->status == 403 ? DI_KEY_NEEDED : err;
         }
         case WIRE_BAD:
             return DI_PROTOCOL;

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/find.h"
 
@@ -13,6 +14,7 @@
 #define TRIES 3 /* wireless networks lose multicast messages */
 #define TRY_US (300 * CLOCK_US_PER_MS)
 #define OTHERS_US (50 * CLOCK_US_PER_MS) /* how long to wait for others, once a server answered */
+#define SHAKE_US CLOCK_US_PER_S
 
 struct found {
     struct addr *at;
@@ -26,6 +28,20 @@ static void add(struct found *f, const struct addr *a)
             return;
     if (f->count < f->max)
         f->at[f->count++] = *a;
+}
+
+/* Has that server our key, if we have one? Anybody can answer, and older servers answer everybody. */
+static bool is_member(const struct addr *server, struct net_waker *cancel)
+{
+    struct net_stream *s = NULL;
+
+    if (!net_keys_are_used())
+        return true;
+
+    enum di_err err = net_stream_open(server, clock_mono_us() + SHAKE_US, cancel, &s);
+
+    net_stream_close(s);
+    return err == DI_OK;
 }
 
 /* Adds the servers that answer in time. An answer leads to the address it came from, nowhere else. */
@@ -45,7 +61,7 @@ static enum di_err collect(struct net_group *g, struct net_waker *cancel, uint64
         if (err != DI_OK)
             return err;
         if (!wire_find_is_answered((struct slice){text, got}, &nonce, &from.port) ||
-            nonce - first >= TRIES)
+            nonce - first >= TRIES || !is_member(&from, cancel))
             continue;
         if (out->count == 0)
             deadline_us = clock_mono_us() + OTHERS_US;
@@ -53,21 +69,30 @@ static enum di_err collect(struct net_group *g, struct net_waker *cancel, uint64
     }
 }
 
+/* Sends the question, once for each key. false: it could not be sent. */
+static bool ask(struct net_group *g, uint64_t nonce)
+{
+    char text[WIRE_FIND_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
+    size_t count = net_keys_names(names), len = wire_find_ask(nonce, text);
+    bool is_sent = count == 0 && net_group_send(g, WIRE_FIND_PORT, text, len);
+
+    for (size_t i = 0; i < count; i++)
+        is_sent |= net_group_send(g, WIRE_FIND_PORT, text, wire_find_add_key(names[i], len, text));
+    return is_sent;
+}
+
 size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max)
 {
     const struct addr any = {0};
     struct found found = {.at = out, .max = max};
     struct net_group *g = NULL;
-    char text[WIRE_FIND_SIZE];
     uint64_t first = random_cookie();
 
     if (net_group_open(&any, 0, &g) != DI_OK)
         return 0;
     enum di_err err = DI_TIMEOUT;
     for (uint64_t i = 0; i < TRIES && found.count == 0 && err == DI_TIMEOUT; i++)
-        err = net_group_send(g, WIRE_FIND_PORT, text, wire_find_ask(first + i, text))
-                  ? collect(g, cancel, first, &found)
-                  : DI_UNREACHABLE;
+        err = ask(g, first + i) ? collect(g, cancel, first, &found) : DI_UNREACHABLE;
     net_group_close(g);
     return found.count;
 }

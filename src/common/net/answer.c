@@ -20,6 +20,11 @@ const struct addr *net_conn_remote(const struct net_conn *c)
     return &c->remote;
 }
 
+bool net_conn_has_key(const struct net_conn *c)
+{
+    return c->link.state == LINK_SECURE;
+}
+
 void net_conn_count(struct net_conn *c, _Atomic(uint64_t) *sent)
 {
     c->count = sent;

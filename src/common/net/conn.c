@@ -2,6 +2,7 @@
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/keys.h"
 
 #include <string.h>
 #include <sys/epoll.h>
@@ -47,7 +48,7 @@ struct net_conn *net_conn_open(struct net_server *s, int fd, const struct addr *
     /* All that is the owner's: server is the first of it. */
     memset(&c->server, 0, sizeof(*c) - offsetof(struct net_conn, server));
     c->server = s;
-    c->link.fd = fd;
+    c->link = (struct net_link){.fd = fd, .state = net_keys_are_used() ? LINK_UNKNOWN : LINK_PLAIN};
     c->remote = *remote;
     c->readable = true; /* the request often comes with the connection */
     buf_init(&c->in, SIZE_MAX);
@@ -80,7 +81,10 @@ void net_conn_close(struct net_conn *c)
     buf_fini(&c->later);
     net_output_fini(&c->out);
     net_throttle_return(&s->throttle, c);
-    net_link_close(&c->link);
+    if (c->is_tether)
+        net_link_let_go(&c->link);
+    else
+        net_link_close(&c->link);
     STATS_ADD(s->stats, connections_open, -1);
     lock_acquire(&s->lock);
     net_queue_add(&s->free, c);
@@ -187,7 +191,9 @@ enum net_phase net_conn_phase(const struct net_conn *c)
 {
     if (c->lingering)
         return PHASE_LINGER;
-    if (!net_output_is_empty(&c->out))
+    if (c->link.state == LINK_SHAKING)
+        return PHASE_SHAKE;
+    if (!net_output_is_empty(&c->out) || !net_link_is_flushed(&c->link))
         return PHASE_SEND;
     if (c->later.len > 0)
         return PHASE_LATER;
@@ -209,6 +215,8 @@ static int64_t deadline_of(const struct net_conn *c)
         return c->since_us + LINGER_US;
     case PHASE_SEND:
         return c->since_us + cfg->send_us;
+    case PHASE_SHAKE:
+        return c->since_us + cfg->head_us;
     case PHASE_LATER:
         return c->since_us + LATER_US;
     case PHASE_PARKED:

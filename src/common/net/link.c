@@ -2,37 +2,52 @@
 #include "link.h"
 
 #include "connect.h"
+#include "key_use.h"
+#include "tls.h"
 
+#include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/sockios.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
+/* So much is encrypted for one call of the system. A slow reader costs that much memory at most. */
+#define BATCH_BYTES (2 * TLS_RECORD_BYTES)
+
+/* ---- the wire -------------------------------------------------------------------------------- */
+
+static enum net_io receive_with(int fd, int flags, void *bytes, size_t cap, size_t *got)
 {
     ssize_t n;
 
     do
-        n = recv(l->fd, bytes, cap, 0);
+        n = recv(fd, bytes, cap, flags);
     while (n < 0 && errno == EINTR);
     *got = n > 0 ? (size_t)n : 0;
-    l->is_drained = *got < cap;
     if (n < 0)
         return errno == EAGAIN ? NET_IO_WANTS_READ : NET_IO_BROKEN;
     return n == 0 ? NET_IO_ENDED : NET_IO_DONE;
 }
 
-struct iovec net_link_vector(const void *bytes, size_t len)
+static enum net_io peek(int fd, uint8_t *byte)
 {
-    struct iovec v = {.iov_len = len};
+    size_t got;
 
-    memcpy(&v.iov_base, &bytes, sizeof(bytes));
-    return v;
+    return receive_with(fd, MSG_PEEK | MSG_DONTWAIT, byte, 1, &got);
 }
 
-enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
-                          size_t *taken)
+static enum net_io wire_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
+{
+    enum net_io result = receive_with(l->fd, 0, bytes, cap, got);
+
+    l->is_drained = *got < cap;
+    return result;
+}
+
+static enum net_io wire_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
+                             size_t *taken)
 {
     struct msghdr m = {.msg_iov = v};
     size_t asked = 0;
@@ -50,11 +65,151 @@ enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, boo
     return *taken < asked ? NET_IO_WANTS_WRITE : NET_IO_DONE;
 }
 
+struct iovec net_link_vector(const void *bytes, size_t len)
+{
+    struct iovec v = {.iov_len = len};
+
+    memcpy(&v.iov_base, &bytes, sizeof(bytes));
+    return v;
+}
+
+/* ---- through TLS ----------------------------------------------------------------------------- */
+
+bool net_link_is_flushed(const struct net_link *l)
+{
+    return l->tls == NULL || tls_output(l->tls)->len == 0;
+}
+
+static enum net_io flush(struct net_link *l, bool is_more)
+{
+    if (net_link_is_flushed(l))
+        return NET_IO_DONE;
+
+    struct buf *output = tls_output(l->tls);
+    struct iovec v = net_link_vector(buf_bytes(output), output->len);
+    size_t taken;
+    enum net_io result = wire_send(l, &v, 1, is_more, &taken);
+
+    buf_consume(output, taken);
+    if (output->len == 0)
+        buf_fini(output);
+    return result;
+}
+
+enum net_io net_link_flush(struct net_link *l)
+{
+    return flush(l, false);
+}
+
+static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t count,
+                               bool is_more, size_t *taken)
+{
+    enum net_io result = flush(l, false);
+    size_t room = BATCH_BYTES;
+
+    *taken = 0;
+    for (size_t i = 0, at = 0; result == NET_IO_DONE && i < count;) {
+        size_t len = v[i].iov_len - at < room ? v[i].iov_len - at : room;
+
+        if (len > 0 && !tls_write(l->tls, (const char *)v[i].iov_base + at, len))
+            return NET_IO_BROKEN;
+        *taken += len;
+        room -= len;
+        at += len;
+        if (at == v[i].iov_len) {
+            i++;
+            at = 0;
+        }
+        if (room == 0 || i == count) {
+            result = flush(l, is_more || i < count);
+            room = BATCH_BYTES;
+        }
+    }
+    return result;
+}
+
+/* Is there nothing left, neither in the socket nor in OpenSSL, where epoll would not see it? */
+static bool is_all_read(const struct net_link *l)
+{
+    return l->is_drained && !tls_has_pending(l->tls);
+}
+
+static enum net_io secure_receive(struct net_link *l, char *bytes, size_t cap, size_t *got)
+{
+    enum net_io result;
+
+    *got = 0;
+    l->is_drained = false;
+    do {
+        size_t n;
+
+        result = tls_read(l->tls, bytes + *got, cap - *got, &n);
+        *got += n;
+    } while (result == NET_IO_DONE && *got < cap && !is_all_read(l));
+    l->is_drained = result == NET_IO_WANTS_READ || (result == NET_IO_DONE && is_all_read(l));
+    return *got > 0 ? NET_IO_DONE : result;
+}
+
+/* ---- opening --------------------------------------------------------------------------------- */
+
+bool net_link_offer(struct net_link *l, const struct key *key)
+{
+    l->tls = tls_new(key, wire_receive, l);
+    if (l->tls != NULL)
+        l->state = LINK_SHAKING;
+    return l->tls != NULL;
+}
+
+enum net_io net_link_look(struct net_link *l)
+{
+    uint8_t byte = 0;
+    enum net_io result = peek(l->fd, &byte);
+
+    if (result != NET_IO_DONE)
+        return result;
+    if (byte == TLS_HANDSHAKE_BYTE)
+        return net_link_offer(l, NULL) ? NET_IO_DONE : NET_IO_BROKEN;
+    l->state = LINK_PLAIN;
+    return NET_IO_DONE;
+}
+
+enum net_io net_link_shake(struct net_link *l)
+{
+    enum net_io result = tls_shake(l->tls);
+    enum net_io sent = flush(l, false); /* after a failure: the alert that says why */
+
+    if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
+        return result;
+    if (sent != NET_IO_DONE || result != NET_IO_DONE)
+        return sent != NET_IO_DONE ? sent : result;
+    if (!net_keys_bind(l->fd, tls_key_name(l->tls)))
+        return NET_IO_ENDED;
+    l->state = LINK_SECURE;
+    return NET_IO_DONE;
+}
+
+/* ---- an open link ---------------------------------------------------------------------------- */
+
+enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
+{
+    assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
+    return l->tls == NULL ? wire_receive(l, bytes, cap, got) : secure_receive(l, bytes, cap, got);
+}
+
+enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
+                          size_t *taken)
+{
+    assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
+    return l->tls == NULL ? wire_send(l, v, count, is_more, taken)
+                          : secure_send(l, v, count, is_more, taken);
+}
+
+/* A member sends no records besides its messages and its end, so any byte counts. */
 bool net_link_is_quiet(const struct net_link *l)
 {
-    char byte;
+    uint8_t byte;
 
-    return recv(l->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+    return (l->tls == NULL || !tls_has_pending(l->tls)) && peek(l->fd, &byte) == NET_IO_WANTS_READ;
 }
 
 uint64_t net_link_taken(const struct net_link *l)
@@ -66,13 +221,44 @@ uint64_t net_link_taken(const struct net_link *l)
     return l->sent > (uint64_t)queued ? l->sent - (uint64_t)queued : 0;
 }
 
+/* ---- the end --------------------------------------------------------------------------------- */
+
+/* Tells the end in TLS, if there is room. It leaves in one packet with the end of TCP. */
+static void say_end(struct net_link *l)
+{
+    if (l->state != LINK_SECURE || !net_link_is_flushed(l))
+        return;
+    tls_end(l->tls);
+    (void)flush(l, true);
+}
+
 void net_link_end(struct net_link *l)
 {
+    say_end(l);
     (void)shutdown(l->fd, SHUT_WR);
 }
 
 void net_link_close(struct net_link *l)
 {
+    say_end(l);
+    net_link_let_go(l);
+}
+
+int net_link_duplicate(const struct net_link *l)
+{
+    int fd = fcntl(l->fd, F_DUPFD_CLOEXEC, 0);
+
+    if (fd < 0 || l->tls == NULL || net_keys_bind(fd, tls_key_name(l->tls)))
+        return fd;
+    close_if_open(fd);
+    return -1;
+}
+
+void net_link_let_go(struct net_link *l)
+{
+    tls_free(l->tls);
+    if (l->fd >= 0)
+        net_keys_unbind(l->fd);
     close_if_open(l->fd);
-    l->fd = -1;
+    *l = (struct net_link){.fd = -1};
 }

@@ -18,6 +18,9 @@
 #define STOP_LOOK_US (10 * CLOCK_US_PER_MS)
 #define REFUSAL_MAX 4096
 
+/* Connections of one address: a class behind one NAT router stays far below. */
+static const struct quota_rate arrival_rate = {.at_once = 5000, .per_s = 500};
+
 struct loop {
     struct net_server *s;
     struct net_queue jobs; /* for the workers, pushed together at the end of a round */
@@ -36,19 +39,21 @@ static void work_on(struct loop *l, struct net_conn *c)
 
 /* ---- accepting ---- */
 
-/* There is no slot or descriptor for this client. It is told so, if it listens at once. */
-static void turn_away(struct net_server *s, int fd)
+/*
+ * Tells a client why it gets no slot, if it listens at once. That is plain text also with keys: a
+ * handshake would cost what the refusal is to save.
+ */
+static void turn_away(struct net_server *s, int fd, enum net_refusal why)
 {
     struct net_link link = {.fd = fd};
     char bytes[4096];
     struct buf answer;
     size_t n;
 
-    STATS_ADD(s->stats, connections_refused_total, 1);
     /* Errors come in the form of the request, if it is there already. */
     (void)net_link_receive(&link, bytes, sizeof(bytes), &n);
     buf_init(&answer, REFUSAL_MAX);
-    s->service.refuse(s->ctx, NET_REFUSE_BUSY, bytes, n, &answer);
+    s->service.refuse(s->ctx, why, bytes, n, &answer);
 
     struct iovec v = net_link_vector(buf_bytes(&answer), answer.len);
 
@@ -82,11 +87,17 @@ static void accept_round(struct loop *l)
         }
         if (fd < 0)
             continue;
+        if (!full && !quota_take(&s->arrivals, arrival_rate, &remote, l->now_us)) {
+            STATS_ADD(s->stats, connections_limited_total, 1);
+            turn_away(s, fd, NET_REFUSE_LIMIT);
+            continue;
+        }
         c = full ? NULL : net_conn_open(s, fd, &remote);
         if (c != NULL) {
             net_queue_add(&fresh, c);
         } else {
-            turn_away(s, fd);
+            STATS_ADD(s->stats, connections_refused_total, 1);
+            turn_away(s, fd, NET_REFUSE_BUSY);
             full = true;
         }
     }

@@ -130,7 +130,7 @@ static enum net_io send_some(const struct net_output *o, struct net_link *l, uin
 
 enum net_io net_output_send(struct net_output *o, struct net_link *l, uint64_t max, uint64_t *sent)
 {
-    enum net_io result = NET_IO_DONE;
+    enum net_io result = net_link_flush(l);
 
     while (result == NET_IO_DONE && !o->failed && o->size > 0 && max > 0) {
         size_t taken = 0;

@@ -9,7 +9,7 @@
  *     conn.c        one connection: who owns it, what it waits for, its end
  *     throttle.c    who may send next under a limit
  *     queue.c       connections in a line
- *     accept.c, output.c, link.c, waker.c, sockaddr.c
+ *     accept.c, output.c, link.c, keys.c, tls.c, waker.c, sockaddr.c
  */
 #ifndef P2PDI_NET_SERVER_IMPL_H
 #define P2PDI_NET_SERVER_IMPL_H
@@ -20,6 +20,7 @@
 
 #include "p2pdi/common/base/bucket.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/quota.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/server.h"
 
@@ -63,6 +64,7 @@ enum net_news {
  *
  *     phase    waits for                 at most                        then
  *     IDLE     the next message          idle_us                        closes
+ *     SHAKE    the rest of a handshake   head_us                        closes
  *     HEAD     the rest of a message     head_us                        refuses, then closes
  *              or a pause that ends it   NET_PAUSE_US, from each byte   takes it as whole
  *     SKIP     a body to throw away      head_us, more for a long one   closes
@@ -77,6 +79,7 @@ enum net_news {
 enum net_phase {
     PHASE_NEW, /* the time starts anew */
     PHASE_IDLE,
+    PHASE_SHAKE,
     PHASE_HEAD,
     PHASE_SKIP,
     PHASE_SEND,
@@ -268,6 +271,7 @@ struct net_server {
     int epoll_fd;
     struct net_waker *waker; /* ends the listener's wait */
     struct net_acceptor acceptor;
+    struct quota arrivals; /* of connections, for each address */
     struct net_throttle throttle;
     struct net_pool pool;
     struct thread listener;

@@ -3,8 +3,10 @@
  * deadline or until the waker is woken. One thread at a time uses a stream.
  */
 #include "connect.h"
+#include "key_use.h"
 #include "limit.h"
 #include "link.h"
+#include "tls.h"
 #include "waker.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -63,6 +65,43 @@ static bool is_cancelled(const struct net_stream *s)
     return s->cancel != NULL && net_waker_is_awake(s->cancel);
 }
 
+/* Makes a new connection, and does the handshake with that key. */
+static enum di_err try_key(struct net_stream *s, const struct addr *to, const struct key *key,
+                           int64_t deadline_us)
+{
+    net_link_close(&s->link);
+
+    enum di_err err = connect_one(to, deadline_us, s->cancel, &s->link.fd);
+
+    if (err == DI_OK && !net_link_offer(&s->link, key))
+        err = DI_NOMEM;
+    while (err == DI_OK) {
+        enum net_io result = net_link_shake(&s->link);
+
+        if (result == NET_IO_DONE)
+            break;
+        err = result == NET_IO_ENDED || result == NET_IO_BROKEN
+                  ? tls_refusal(s->link.tls)
+                  : wait_or_fail(s, result, deadline_us);
+    }
+    return err;
+}
+
+/* OpenSSL offers one key in a handshake. So each key takes a connection of its own. */
+static enum di_err try_keys(struct net_stream *s, const struct addr *to, int64_t deadline_us)
+{
+    struct key_list keys;
+    enum di_err err = DI_KEY_UNKNOWN;
+
+    net_keys_to_try(&keys);
+    for (size_t i = 0; i < keys.count && err == DI_KEY_UNKNOWN; i++) {
+        err = try_key(s, to, &keys.key[i], deadline_us);
+        if (err == DI_OK && i > 0)
+            net_keys_prefer(keys.key[i].name);
+    }
+    return err;
+}
+
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out)
 {
@@ -76,13 +115,27 @@ enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct n
     if (s == NULL)
         return DI_NOMEM;
     *s = (struct net_stream){.link.fd = -1, .cancel = cancel};
-    err = connect_one(to, deadline_us, cancel, &s->link.fd);
+    err = net_keys_are_used() ? try_keys(s, to, deadline_us)
+                              : connect_one(to, deadline_us, cancel, &s->link.fd);
     if (err != DI_OK) {
         net_stream_close(s);
         return err;
     }
     *out = s;
     return DI_OK;
+}
+
+enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
+{
+    int fd = -1;
+
+    if (cancel != NULL && net_waker_is_awake(cancel))
+        return DI_CANCELLED;
+
+    enum di_err err = connect_one(to, deadline_us, cancel, &fd);
+
+    close_if_open(fd);
+    return err;
 }
 
 void net_stream_close(struct net_stream *s)

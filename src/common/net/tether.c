@@ -3,7 +3,6 @@
 
 #include "server_impl.h"
 
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/resource.h>
@@ -32,7 +31,7 @@ size_t net_tethers_max(void)
 int net_tether_new(struct net_conn *c)
 {
     const int on = 1, ask_s = ASK_S, again_s = ASK_AGAIN_S, times = ASK_TIMES;
-    int fd = fcntl(c->link.fd, F_DUPFD_CLOEXEC, 0);
+    int fd = net_link_duplicate(&c->link);
 
     if (fd < 0)
         return -1;

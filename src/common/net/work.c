@@ -2,7 +2,9 @@
  * What the owner of a connection does with it until it would have to wait: sends, serves, reads,
  * and so on. Workers run it, and the listener until a message is whole.
  */
+#include "key_use.h"
 #include "server_impl.h"
+#include "tls.h"
 
 #include "p2pdi/common/base/clock.h"
 
@@ -28,6 +30,33 @@ struct work {
     uint64_t bytes;   /* to send that are left */
     int64_t until_us; /* 0: no message yet */
 };
+
+/* ---- with keys: the beginning ---- */
+
+/* Finds out whether the client begins a handshake, and leaves that to a worker. */
+static enum step open_link(struct net_conn *c, const struct work *w)
+{
+    const bool is_shaking = c->link.state == LINK_SHAKING;
+
+    if (atomic_load_explicit(&c->server->stopping, memory_order_relaxed))
+        return STEP_CLOSE;
+    if (c->blocked || !c->readable)
+        return STEP_WAIT;
+    if (is_shaking && w->is_listener)
+        return STEP_QUEUE;
+
+    enum net_io result = is_shaking ? net_link_shake(&c->link) : net_link_look(&c->link);
+
+    if (result == NET_IO_ENDED || result == NET_IO_BROKEN) {
+        STATS_ADD(c->server->stats, handshakes_failed_total, is_shaking);
+        return STEP_CLOSE;
+    }
+    if (c->link.state == LINK_SECURE)
+        net_keys_count(tls_key_name(c->link.tls));
+    c->readable = result != NET_IO_WANTS_READ;
+    c->blocked = result == NET_IO_WANTS_WRITE;
+    return STEP_ON;
+}
 
 /* ---- sending ---- */
 
@@ -268,6 +297,8 @@ static enum step step(struct net_conn *c, struct work *w)
 {
     if (c->gone)
         return STEP_CLOSE;
+    if (c->link.state == LINK_UNKNOWN || c->link.state == LINK_SHAKING)
+        return open_link(c, w);
     switch (net_conn_phase(c)) {
     case PHASE_SEND:
         return send_output(c, w);

@@ -2,6 +2,7 @@
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/keys.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -217,6 +218,7 @@ static enum di_err write_metrics(const struct service *s, struct service_page **
     struct buf text;
     buf_init(&text, METRICS_MAX);
     stats_format_prometheus(&text, s->stats, s->role->name);
+    net_keys_format_prometheus(&text, s->role->name);
     *out = buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
     buf_fini(&text);
     return *out != NULL ? DI_OK : DI_NOMEM;

@@ -2,6 +2,7 @@
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/wire/line.h"
 
 #define LISTS_HELD_MAX ((uint64_t)64 << 20)
@@ -39,6 +40,10 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
     case NET_REFUSE_BUSY:
         wire_fault_set(&frame.fault, 503, "too many requests are waiting: try again in a second");
         break;
+    case NET_REFUSE_LIMIT:
+        wire_fault_set(&frame.fault, 429,
+                       "too many connections from your address: try again in a second");
+        break;
     }
     const struct wire_request request = {
         .form = frame.form,
@@ -68,6 +73,12 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
     }
     if (s->is_plain)
         wire.accept = 0;
+    const char *refusal = gate_refusal(c, &wire);
+    if (refusal != NULL) {
+        STATS_ADD(s->stats, outsiders_refused_total, 1);
+        service_send_error(&q, 403, refusal);
+        return;
+    }
     if (status != 0)
         service_send_error(&q, status, fault.text);
     else if (s->role->handler[wire.method] == NULL)

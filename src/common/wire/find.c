@@ -8,6 +8,7 @@
 
 #define ASK "DISCOVER "
 #define ANSWER "RS "
+#define KEY "Key: "
 #define NONCE_DIGITS 16
 
 size_t wire_find_ask(uint64_t nonce, char out[WIRE_FIND_SIZE])
@@ -19,6 +20,11 @@ size_t wire_find_answer(uint64_t nonce, uint16_t port, char out[WIRE_FIND_SIZE])
 {
     return (size_t)snprintf(out, WIRE_FIND_SIZE, ANSWER "%016" PRIx64 " %u P2P-DI/1.0\r\n", nonce,
                             (unsigned)port);
+}
+
+size_t wire_find_add_key(const char *name, size_t len, char out[WIRE_FIND_SIZE])
+{
+    return len + (size_t)snprintf(out + len, WIRE_FIND_SIZE - len, KEY "%.8s\r\n", name);
 }
 
 /* Reads the nonce behind the first word. Whoever calls this writes the message again to check it. */
@@ -37,6 +43,16 @@ static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
 static bool begins_with(struct slice message, const char *text, size_t n)
 {
     return message.n >= n && memcmp(message.p, text, n) == 0;
+}
+
+struct slice wire_find_key(struct slice question)
+{
+    struct slice rest;
+
+    (void)slice_split(question, '\n', &rest);
+    if (!begins_with(rest, KEY, strlen(KEY)))
+        return SLICE("");
+    return slice_split((struct slice){rest.p + strlen(KEY), rest.n - strlen(KEY)}, '\r', &rest);
 }
 
 bool wire_find_is_asked(struct slice message, uint64_t *nonce)

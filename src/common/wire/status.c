@@ -29,8 +29,8 @@ const char *wire_status_phrase(int status)
 
 bool wire_status_closes(int status)
 {
-    return status == 400 || status == 408 || status == 413 || status == 414 || status == 431 ||
-           status == 503 || status == 505;
+    return status == 400 || status == 403 || status == 408 || status == 413 || status == 414 ||
+           status == 431 || status == 503 || status == 505;
 }
 
 void wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...)

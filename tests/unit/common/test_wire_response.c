@@ -184,7 +184,7 @@ TEST(every_status_has_its_line_in_both_forms)
 
 TEST(errors_that_leave_the_stream_in_doubt_close)
 {
-    static const int closing[] = {400, 408, 413, 414, 431, 503, 505};
+    static const int closing[] = {400, 403, 408, 413, 414, 431, 503, 505};
 
     for (size_t i = 0; i < sizeof(statuses) / sizeof(statuses[0]); i++) {
         bool closes = false;

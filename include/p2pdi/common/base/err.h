@@ -29,6 +29,9 @@
     X(CORRUPT, "stored state is damaged")                                                          \
     X(CANCELLED, "cancelled")                                                                      \
     X(FULL_LIST, "its list is full: the original's peers would crash at one more record")          \
+    X(KEY_NEEDED, "it needs a key")                                                                \
+    X(KEY_NONE, "it has no key")                                                                   \
+    X(KEY_UNKNOWN, "it does not know your key")                                                    \
     X(LONG_INDEX,                                                                                  \
       "its index is over the limit (100,000 RFCs or 32 MiB of its own, 64 MiB in all, "            \
       "4 MiB from an original peer)")

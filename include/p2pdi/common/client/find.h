@@ -14,7 +14,8 @@ struct net_waker;
 
 /*
  * Lists at most max servers, in the order of their answers. Waits up to a second for the first one,
- * and a moment for others. The waker ends that; it may be NULL. Returns how many there are.
+ * and a moment for others. The waker ends that; it may be NULL. With keys, only servers that
+ * have one of them count. Returns how many there are.
  */
 size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max);
 /* Like net_resolve, but knows FIND_ANY, too. */

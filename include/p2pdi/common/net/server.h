@@ -10,13 +10,17 @@
  * later. Clients use this to wait for news (long polls).
  *
  * With all connections in use, further ones are accepted, refused with NET_REFUSE_BUSY and closed.
- * When descriptors run out, accepting pauses for 10 to 100 ms.
+ * So are those of an address that connects too often, with NET_REFUSE_LIMIT. When descriptors run out,
+ * accepting pauses for 10 to 100 ms.
  *
  * The limit send_rate_max counts all bytes handed to the system, heads included. Connections that
  * have something to send get portions of 10 ms of it, one after the other. So a short answer waits
  * for one portion of each connection that was there before. Unused time is kept for 20 ms at most.
  *
- * Counted here: connections_*, accept_paused, requests (calls of serve()), bytes_*.
+ * With keys (keys.h) a client may begin with a TLS handshake, which a worker does. The service sees
+ * the same messages either way, and asks net_conn_has_key.
+ *
+ * Counted here: connections_*, handshakes_failed, accept_paused, requests (calls of serve()), bytes_*.
  */
 #ifndef P2PDI_NET_SERVER_H
 #define P2PDI_NET_SERVER_H
@@ -67,7 +71,8 @@ struct net_frame {
 enum net_refusal {
     NET_REFUSE_BAD,     /* frame() said NET_BAD */
     NET_REFUSE_TIMEOUT, /* the message was not whole in time: 408 */
-    NET_REFUSE_BUSY     /* too many connections: 503 */
+    NET_REFUSE_BUSY,    /* too many connections: 503 */
+    NET_REFUSE_LIMIT    /* too many in a short time from this address: 429 */
 };
 
 /* What a program puts behind a port. All callbacks must be quick and never block. */
@@ -123,6 +128,8 @@ void net_server_free(struct net_server *s);
 
 const struct addr *net_conn_remote(const struct net_conn *c);
 const struct addr *net_conn_local(struct net_conn *c);
+/* Has the client shown that it has one of our keys? */
+bool net_conn_has_key(const struct net_conn *c);
 /*
  * How fast the link to the client is, in bytes a second; 0: not known yet. This is the lower of two
  * rates that the system measures by acknowledgements: the last sample, and the average of the time

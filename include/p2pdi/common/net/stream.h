@@ -53,10 +53,14 @@ struct net_stream;
 
 /*
  * Connects. cancel may be NULL; it ends all waits of the stream, which then return DI_CANCELLED.
- * DI_REFUSED, DI_UNREACHABLE, DI_TIMEOUT, DI_CANCELLED, DI_LIMIT, DI_NOMEM.
+ * DI_REFUSED, DI_UNREACHABLE, DI_TIMEOUT, DI_CANCELLED, DI_LIMIT, DI_NOMEM. With keys (keys.h) the
+ * handshake is part of it: also DI_KEY_NONE, DI_KEY_UNKNOWN, DI_BUSY, DI_CLOSED, DI_PROTOCOL.
  */
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out) DI_MUST_CHECK;
+/* Finds out whether a connection is accepted there, and sends nothing. Errors as without keys. */
+enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
+    DI_MUST_CHECK;
 void net_stream_close(struct net_stream *s);
 /*
  * What it receives counts in this limit alone. Time that it waits for the limit is added to its

@@ -17,6 +17,11 @@
     X(connections_parked, gauge, "Of these, waiting for news")                                     \
     X(connections_timed_out_total, counter,                                                        \
       "Connections closed for idleness, slow heads, slow reading")                                 \
+    X(connections_limited_total, counter, "Connections refused at the limit for their address")    \
+    X(registrations_limited_total, counter,                                                        \
+      "REGISTER requests refused at the limit for their address")                                  \
+    X(handshakes_failed_total, counter, "TLS handshakes that failed, mostly for an unknown key")   \
+    X(outsiders_refused_total, counter, "Requests without a key that got 403")                     \
     X(accept_paused_total, counter, "Times accepting paused for lack of descriptors")              \
     X(requests_total, counter, "Requests served")                                                  \
     X(request_errors_total, counter, "Requests answered with 4xx or 5xx")                          \
@@ -32,6 +37,8 @@
     X(encoded_total, counter, "Answers sent compressed")                                           \
     X(peers_active, gauge, "Peers active now")                                                     \
     X(peers_known, gauge, "Peer records kept")                                                     \
+    X(tethers_held, gauge, "Connections that peers hold to notice the end of this server")         \
+    X(tethers_possible, gauge, "How many of them the limit of descriptors allows")                 \
     X(documents_held, gauge, "RFCs in the library")                                                \
     X(downloads_done_total, counter, "Documents downloaded, verified and published")               \
     X(downloads_failed_total, counter, "Documents that no holder could deliver")                   \

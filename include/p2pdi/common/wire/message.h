@@ -54,6 +54,7 @@ const char *wire_method_words(enum wire_method m);
     X(304, "Not Modified")                                                                         \
     X(400, "Bad Request")                                                                          \
     X(401, "Unauthorized")                                                                         \
+    X(403, "Forbidden")                                                                            \
     X(404, "Not Found")                                                                            \
     X(405, "Method Not Allowed")                                                                   \
     X(408, "Request Timeout")                                                                      \
@@ -71,7 +72,7 @@ const char *wire_method_words(enum wire_method m);
 
 /* "OK" for 200 and so on; "Unknown" for a code that is not in the table. */
 const char *wire_status_phrase(int status);
-/* After 400, 408, 413, 414, 431, 503 and 505 the connection closes. */
+/* After 400, 403, 408, 413, 414, 431, 503 and 505 the connection closes. */
 bool wire_status_closes(int status);
 
 /*

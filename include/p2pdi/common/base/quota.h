@@ -1,0 +1,30 @@
+/*
+ * How often each address may do something (PROTOCOL.md "Limits for each address"). An IPv6 network
+ * of 64 bits counts as one address, and loopback has no limit. Any thread.
+ *
+ * The table has a fixed size and holds no addresses. Two that share a place share the limit, but nobody
+ * can choose such an address: the hash has a secret key.
+ */
+#ifndef P2PDI_BASE_QUOTA_H
+#define P2PDI_BASE_QUOTA_H
+
+#include "p2pdi/common/base/addr.h"
+
+#include <stdatomic.h>
+
+#define QUOTA_PLACES 4096
+
+struct quota_rate {
+    int64_t at_once; /* after a pause */
+    int64_t per_s;
+};
+
+/* Begins with zeros. */
+struct quota {
+    _Atomic(int64_t) paid_us[QUOTA_PLACES]; /* when time will have made up for all that was taken */
+};
+
+/* Counts one more for that address. false: it is beyond the limit, and nothing is counted. */
+bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from, int64_t now_us);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * The keys of this process. Once it has some, every stream that it opens is TLS with one of them, and
+ * every server of it knows members from outsiders. No caller has to ask for that, and none can opt
+ * out (PROTOCOL.md "A network with a key").
+ */
+#ifndef P2PDI_NET_KEYS_H
+#define P2PDI_NET_KEYS_H
+
+#include "p2pdi/common/base/key.h"
+
+/*
+ * Takes the keys of that file, with the errors of key_list_load. From then on the thread "keys" reads
+ * the file once a second, and ends the connections of a key that has left it. A file that is missing or
+ * damaged changes nothing. Main thread, before there is a connection.
+ */
+enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE]) DI_MUST_CHECK;
+/* Main thread, after the last connection. Does nothing without keys. */
+void net_keys_close(void);
+
+/* ---- any thread ------------------------------------------------------------------------------ */
+
+bool net_keys_are_used(void);
+/* Copies the names of the keys, the newest first. Returns how many there are. */
+size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE]);
+/* Is that the name of one of the keys? */
+bool net_keys_have(struct slice name);
+/* Appends to the text of /metrics how many connections came with each key. */
+void net_keys_format_prometheus(struct buf *out, const char *role);
+/*
+ * Says what the user can do about one of the errors DI_KEY_...; NULL for any other. The text is valid
+ * until this thread calls again.
+ */
+const char *net_keys_hint(enum di_err err);
+
+#endif

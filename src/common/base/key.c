@@ -1,0 +1,195 @@
+/* Makes keys, and writes and reads them as text. Any thread. */
+#include "p2pdi/common/base/key.h"
+
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/typed.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define BITS 128
+#define DIGITS 26 /* of five bits; the last two bits are 0 */
+#define CHARACTERS (DIGITS + 2)
+/* The largest prime that two digits hold. It finds any one wrong digit, and any two swapped ones. */
+#define CHECK_PRIME 1021
+
+static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out)
+{
+    /* The system's openssl.cnf has no say in this protocol, and reading it takes time. */
+    bool is_done = OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1 &&
+                   HMAC(EVP_sha256(), k->byte, sizeof(k->byte), (const unsigned char *)text.p,
+                        text.n, out->byte, NULL) != NULL;
+
+    return is_done ? DI_OK : DI_NOMEM;
+}
+
+static enum di_err set_name(struct key *k)
+{
+    struct sha256 digest = {{0}};
+    char hex[SHA256_HEX_SIZE];
+    enum di_err err = key_derive(k, SLICE("p2pdi1 name"), &digest);
+
+    sha256_format(&digest, hex);
+    snprintf(k->name, sizeof(k->name), "%.8s", hex);
+    return err;
+}
+
+enum di_err key_make(struct key *out)
+{
+    random_secret(out->byte, sizeof(out->byte));
+    return set_name(out);
+}
+
+/* ---- as text --------------------------------------------------------------------------------- */
+
+static void to_digits(const struct key *k, uint8_t digits[CHARACTERS])
+{
+    unsigned check = 0;
+
+    memset(digits, 0, CHARACTERS);
+    for (unsigned bit = 0; bit < BITS; bit++)
+        if (k->byte[bit / 8] & 0x80U >> bit % 8)
+            digits[bit / 5] |= (uint8_t)(0x10U >> bit % 5);
+    for (size_t i = 0; i < DIGITS; i++)
+        check = (check * 32 + digits[i]) % CHECK_PRIME;
+    digits[DIGITS] = (uint8_t)(check / 32);
+    digits[DIGITS + 1] = (uint8_t)(check % 32);
+}
+
+/* false: the check characters do not fit. */
+static bool from_digits(const uint8_t digits[CHARACTERS], struct key *out)
+{
+    uint8_t again[CHARACTERS];
+
+    *out = (struct key){0};
+    for (unsigned bit = 0; bit < BITS; bit++)
+        if (digits[bit / 5] & 0x10U >> bit % 5)
+            out->byte[bit / 8] |= (uint8_t)(0x80U >> bit % 8);
+    to_digits(out, again);
+    return memcmp(again, digits, CHARACTERS) == 0;
+}
+
+void key_format(const struct key *k, char out[KEY_TEXT_SIZE])
+{
+    uint8_t digits[CHARACTERS];
+
+    to_digits(k, digits);
+    memset(out, '-', KEY_TEXT_SIZE);
+    for (size_t i = 0; i < CHARACTERS; i++)
+        out[i + i / 4] = alphabet[digits[i]];
+    out[KEY_TEXT_SIZE - 1] = '\0';
+}
+
+/* Finds a character in the alphabet, which leaves out the letters that look like 0 and 1. */
+static const char *find_digit(char typed)
+{
+    int c = toupper((unsigned char)typed);
+
+    return memchr(alphabet, c == 'O' ? '0' : c == 'I' || c == 'L' ? '1' : c, sizeof(alphabet) - 1);
+}
+
+/* Returns what is wrong with the line, or NULL. *is_empty: it has no key. */
+static const char *parse_line(struct slice line, struct key *out, bool *is_empty)
+{
+    uint8_t digits[CHARACTERS];
+    size_t count = 0, len = 0;
+
+    for (; line.n > 0 && line.p[0] != '#'; line = (struct slice){line.p + len, line.n - len}) {
+        char c = typed_char(line, &len);
+        const char *digit = find_digit(c);
+
+        if (c == '-' || isspace((unsigned char)c))
+            continue;
+        if (digit == NULL)
+            return "it has a character that no key has";
+        if (count == CHARACTERS)
+            return "it has more than the 28 characters of a key";
+        digits[count++] = (uint8_t)(digit - alphabet);
+    }
+    *is_empty = count == 0;
+    if (count < CHARACTERS)
+        return count == 0 ? NULL : "it has fewer than the 28 characters of a key";
+    return from_digits(digits, out) ? NULL : "a character of the key is wrong, or two are swapped";
+}
+
+/* ---- lists ----------------------------------------------------------------------------------- */
+
+const struct key *key_list_find(const struct key_list *l, struct slice name)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (slice_equal_nocase(slice_of(l->key[i].name), name))
+            return &l->key[i];
+    return NULL;
+}
+
+void key_list_format(const struct key_list *l, struct buf *out)
+{
+    char text[KEY_TEXT_SIZE];
+
+    for (size_t i = 0; i < l->count; i++) {
+        key_format(&l->key[i], text);
+        buf_printf(out, "%s  # key %s\n", text, l->key[i].name);
+    }
+}
+
+static enum di_err fail(enum di_err err, const char *words, char why[KEY_WHY_SIZE])
+{
+    snprintf(why, KEY_WHY_SIZE, "%s", words != NULL ? words : di_err_text(err));
+    return err;
+}
+
+enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY_WHY_SIZE])
+{
+    out->count = 0;
+    for (unsigned number = 1; text.n > 0; number++) {
+        struct key k;
+        bool is_empty = false;
+        const char *wrong = parse_line(slice_split(text, '\n', &text), &k, &is_empty);
+
+        if (wrong != NULL) {
+            snprintf(why, KEY_WHY_SIZE, "line %u: %s", number, wrong);
+            return number == 1 && text.n == 0 ? fail(DI_INVALID, wrong, why) : DI_INVALID;
+        }
+        if (!is_empty && set_name(&k) != DI_OK)
+            return fail(DI_NOMEM, NULL, why);
+        if (is_empty || key_list_find(out, slice_of(k.name)) != NULL)
+            continue;
+        if (out->count == KEYS_MAX)
+            return fail(DI_INVALID, "there are more than 4 keys in it", why);
+        out->key[out->count++] = k;
+    }
+    return out->count > 0 ? DI_OK : fail(DI_INVALID, "there is no key in it", why);
+}
+
+enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE])
+{
+    struct stat st;
+    char *text = NULL;
+
+    if (stat(path, &st) != 0)
+        return fail(di_err_from_errno(errno), NULL, why);
+    if (!S_ISREG(st.st_mode)) /* a pipe could not be read again */
+        return fail(DI_INVALID, "it is not a regular file", why);
+    if (st.st_mode & (S_IROTH | S_IWOTH))
+        return fail(DI_IN_USE, "every user of this machine may read or change it", why);
+
+    enum di_err err = text_file_read(path, KEY_FILE_MAX, &text);
+
+    if (err == DI_LIMIT && st.st_size > KEY_FILE_MAX)
+        err = DI_INVALID;
+    if (err != DI_OK)
+        return fail(err, err == DI_INVALID ? "it is not a file of keys" : NULL, why);
+    err = key_list_parse(slice_of(text), out, why);
+    free(text);
+    return err;
+}

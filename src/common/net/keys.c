@@ -1,0 +1,278 @@
+/* The keys of this process, and the sockets that use each. The thread "keys" follows the file. */
+#include "key_use.h"
+#include "tls.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/thread.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define LOOK_US CLOCK_US_PER_S
+/* Then a client tries the newest key first again: the others may have got it meanwhile. */
+#define PREFER_US (10 * CLOCK_US_PER_S)
+
+struct name {
+    char text[KEY_NAME_SIZE]; /* empty: none */
+};
+
+static struct {
+    char *path; /* NULL: no keys; constant while there are connections */
+    struct thread thread;
+    struct lock lock;
+    /* Below: under lock. */
+    struct cond wake;
+    bool stop;
+    struct key_list list;
+    uint64_t accepted[KEYS_MAX]; /* connections, by the key's place in list */
+    struct name preferred;
+    int64_t preferred_until_us;
+    struct name *bound; /* the key of each socket, by its descriptor */
+    size_t bound_count, bound_cap;
+} keys = {.lock = LOCK_INITIALIZER};
+
+/* Returns the place of a key in the list; KEYS_MAX: it is not there. */
+static size_t place_locked(struct slice name)
+{
+    const struct key *k = key_list_find(&keys.list, name);
+
+    return k != NULL ? (size_t)(k - keys.list.key) : KEYS_MAX;
+}
+
+static bool find_key(struct slice name, struct key *out)
+{
+    lock_acquire(&keys.lock);
+    size_t at = place_locked(name);
+
+    if (at < KEYS_MAX)
+        *out = keys.list.key[at];
+    lock_release(&keys.lock);
+    return at < KEYS_MAX;
+}
+
+/* ---- following the file ---------------------------------------------------------------------- */
+
+/* Whoever waits for a socket that is shut down wakes up, and closes it. */
+static void replace_locked(const struct key_list *list)
+{
+    uint64_t accepted[KEYS_MAX] = {0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        size_t at = place_locked(slice_of(list->key[i].name));
+
+        accepted[i] = at < KEYS_MAX ? keys.accepted[at] : 0;
+    }
+    memcpy(keys.accepted, accepted, sizeof(accepted));
+    keys.list = *list;
+    for (size_t fd = 0; fd < keys.bound_count; fd++) {
+        struct slice name = slice_of(keys.bound[fd].text);
+
+        if (name.n > 0 && place_locked(name) == KEYS_MAX)
+            (void)shutdown((int)fd, SHUT_RDWR);
+    }
+}
+
+static void take(const struct key_list *list)
+{
+    char names[KEYS_MAX * KEY_NAME_SIZE + 1];
+
+    lock_acquire(&keys.lock);
+    bool is_same = list->count == keys.list.count &&
+                   memcmp(list->key, keys.list.key, list->count * sizeof(list->key[0])) == 0;
+
+    if (!is_same)
+        replace_locked(list);
+    lock_release(&keys.lock);
+    if (is_same)
+        return;
+    for (size_t i = 0; i < list->count; i++)
+        snprintf(names + i * KEY_NAME_SIZE, KEY_NAME_SIZE + 1, " %.8s", list->key[i].name);
+    log_write(LOG_WARN, "the key file has changed; keys in use:%s", names);
+}
+
+/* Waits until it is time to look at the file. false: the thread is to end. */
+static bool rest(void)
+{
+    const int64_t until_us = clock_mono_us() + LOOK_US;
+
+    lock_acquire(&keys.lock);
+    while (!keys.stop && cond_wait_until(&keys.wake, &keys.lock, until_us))
+        ;
+    bool goes_on = !keys.stop;
+
+    lock_release(&keys.lock);
+    return goes_on;
+}
+
+static void follow(void *arg)
+{
+    enum di_err before = DI_OK;
+
+    (void)arg;
+    while (rest()) {
+        struct key_list list;
+        char why[KEY_WHY_SIZE];
+        enum di_err err = key_list_load(keys.path, &list, why);
+
+        if (err == DI_OK)
+            take(&list);
+        else if (err != before)
+            log_write(LOG_WARN, "the keys in use stay: cannot use %s: %s", keys.path, why);
+        before = err;
+    }
+}
+
+enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE])
+{
+    enum di_err err = key_list_load(path, &keys.list, why);
+
+    if (err != DI_OK)
+        return err;
+    keys.path = strdup(path);
+    if (keys.path != NULL)
+        cond_init(&keys.wake);
+    err = keys.path != NULL ? tls_start(find_key) : DI_NOMEM;
+    if (err == DI_OK)
+        err = thread_start(&keys.thread, "keys", follow, NULL);
+    if (err != DI_OK) {
+        snprintf(why, KEY_WHY_SIZE, "TLS cannot be set up: %s", di_err_text(err));
+        net_keys_close();
+    }
+    return err;
+}
+
+void net_keys_close(void)
+{
+    if (keys.path == NULL)
+        return;
+    lock_acquire(&keys.lock);
+    keys.stop = true;
+    cond_signal(&keys.wake);
+    lock_release(&keys.lock);
+    thread_join(&keys.thread);
+    tls_stop();
+    cond_fini(&keys.wake);
+    free(keys.bound);
+    free(keys.path);
+    lock_fini(&keys.lock);
+    memset(&keys, 0, sizeof(keys));
+    lock_init(&keys.lock);
+}
+
+/* ---- for links ------------------------------------------------------------------------------- */
+
+void net_keys_to_try(struct key_list *out)
+{
+    lock_acquire(&keys.lock);
+    size_t at = place_locked(slice_of(keys.preferred.text));
+
+    *out = keys.list;
+    if (at < KEYS_MAX && clock_mono_us() < keys.preferred_until_us) {
+        memmove(out->key + 1, out->key, at * sizeof(out->key[0]));
+        out->key[0] = keys.list.key[at];
+    }
+    lock_release(&keys.lock);
+}
+
+void net_keys_prefer(const char *name)
+{
+    lock_acquire(&keys.lock);
+    memcpy(keys.preferred.text, name, KEY_NAME_SIZE);
+    keys.preferred_until_us = clock_mono_us() + PREFER_US;
+    lock_release(&keys.lock);
+}
+
+void net_keys_count(const char *name)
+{
+    lock_acquire(&keys.lock);
+    size_t at = place_locked(slice_of(name));
+
+    if (at < KEYS_MAX)
+        keys.accepted[at]++;
+    lock_release(&keys.lock);
+}
+
+bool net_keys_bind(int fd, const char *name)
+{
+    lock_acquire(&keys.lock);
+    while (keys.bound_count <= (size_t)fd &&
+           ARRAY_ROOM(keys.bound, keys.bound_count, keys.bound_cap))
+        keys.bound[keys.bound_count++].text[0] = '\0';
+
+    bool is_bound = (size_t)fd < keys.bound_count && place_locked(slice_of(name)) < KEYS_MAX;
+
+    if (is_bound)
+        memcpy(keys.bound[fd].text, name, KEY_NAME_SIZE);
+    lock_release(&keys.lock);
+    return is_bound;
+}
+
+void net_keys_unbind(int fd)
+{
+    if (!net_keys_are_used())
+        return;
+    lock_acquire(&keys.lock);
+    if ((size_t)fd < keys.bound_count)
+        keys.bound[fd].text[0] = '\0';
+    lock_release(&keys.lock);
+}
+
+/* ---- for others ------------------------------------------------------------------------------ */
+
+bool net_keys_are_used(void)
+{
+    return keys.path != NULL;
+}
+
+size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE])
+{
+    if (!net_keys_are_used())
+        return 0;
+    lock_acquire(&keys.lock);
+    size_t count = keys.list.count;
+
+    for (size_t i = 0; i < count; i++)
+        memcpy(out[i], keys.list.key[i].name, KEY_NAME_SIZE);
+    lock_release(&keys.lock);
+    return count;
+}
+
+bool net_keys_have(struct slice name)
+{
+    struct key k;
+
+    return net_keys_are_used() && find_key(name, &k);
+}
+
+void net_keys_format_prometheus(struct buf *out, const char *role)
+{
+    if (!net_keys_are_used())
+        return;
+    buf_append_str(out, "# HELP p2pdi_key_connections_total Connections accepted with each key\n"
+                        "# TYPE p2pdi_key_connections_total counter\n");
+    lock_acquire(&keys.lock);
+    for (size_t i = 0; i < keys.list.count; i++)
+        buf_printf(out, "p2pdi_key_connections_total{role=\"%s\",key=\"%s\"} %" PRIu64 "\n", role,
+                   keys.list.key[i].name, keys.accepted[i]);
+    lock_release(&keys.lock);
+}
+
+const char *net_keys_hint(enum di_err err)
+{
+    static _Thread_local char hint[96];
+    char names[KEYS_MAX][KEY_NAME_SIZE];
+
+    if (err == DI_KEY_NEEDED)
+        return "p2pdi key add, with the key that a member of this network gives you";
+    if (err == DI_KEY_NONE)
+        return "--key none to use an open network, or give it your key and start it again";
+    if (err != DI_KEY_UNKNOWN || net_keys_names(names) == 0)
+        return NULL;
+    snprintf(hint, sizeof(hint), "p2pdi key there, to compare: your key is %s", names[0]);
+    return hint;
+}

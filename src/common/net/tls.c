@@ -1,0 +1,311 @@
+/*
+ * All that calls libssl, for OpenSSL 1.1.1 and 3. The thread that owns a connection runs it.
+ *
+ * A client's identity is "p2pdi1.<name of the key>.<number of its process>". The pre-shared key is the
+ * HMAC of that identity under the network's key.
+ */
+#include "tls.h"
+
+#include "p2pdi/common/base/random.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PREFIX "p2pdi1."
+#define NUMBER_DIGITS 16
+#define NAME_AT (sizeof(PREFIX) - 1)
+#define NUMBER_AT (NAME_AT + KEY_NAME_SIZE)
+#define IDENTITY_LEN (NUMBER_AT + NUMBER_DIGITS)
+#define ALERT_BYTE 21
+#define OUTPUT_MAX (8 * TLS_RECORD_BYTES)
+
+struct tls {
+    SSL *ssl;
+    tls_wire_fn *wire;
+    struct net_link *link;
+    struct buf output;
+    struct key key;
+    char identity[IDENTITY_LEN + 1]; /* a client's */
+    char first[16];                  /* the first bytes from the wire, and NUL */
+    size_t first_len;
+    enum net_io over; /* how it ended or broke; NET_IO_DONE: it has not */
+    int errnum;       /* why it broke */
+    bool has_failed;  /* OpenSSL has given up: it must not be asked again */
+    bool saw_certificate;
+};
+
+/* Constant between tls_start and tls_stop. */
+static struct {
+    SSL_CTX *ctx;
+    BIO_METHOD *method;
+    tls_find_fn *find;
+    char number[NUMBER_DIGITS + 1]; /* of this process */
+} all;
+
+/* ---- the bytes on the wire ------------------------------------------------------------------- */
+
+static int bio_read(BIO *b, char *bytes, size_t cap, size_t *got)
+{
+    struct tls *t = BIO_get_data(b);
+    enum net_io result = t->wire(t->link, bytes, cap, got);
+
+    BIO_clear_retry_flags(b);
+    if (result == NET_IO_WANTS_READ) {
+        BIO_set_retry_read(b);
+    } else if (result != NET_IO_DONE) {
+        t->over = result;
+        t->errnum = errno;
+    }
+    for (size_t i = 0; i < *got && t->first_len + 1 < sizeof(t->first); i++)
+        t->first[t->first_len++] = bytes[i];
+    return result == NET_IO_DONE;
+}
+
+/* It takes everything, so OpenSSL never has to be called again with the same bytes. */
+static int bio_write(BIO *b, const char *bytes, size_t len, size_t *taken)
+{
+    struct tls *t = BIO_get_data(b);
+
+    buf_append(&t->output, bytes, len);
+    *taken = buf_status(&t->output) == DI_OK ? len : 0;
+    return *taken > 0;
+}
+
+static long bio_control(BIO *b, int command, long number, void *pointer)
+{
+    (void)b;
+    (void)number;
+    (void)pointer;
+    return command == BIO_CTRL_FLUSH;
+}
+
+/* ---- the pre-shared key ---------------------------------------------------------------------- */
+
+/* OpenSSL takes a pre-shared key in the form of a session. NULL: memory is short. */
+static SSL_SESSION *session_new(SSL *ssl, const struct key *key, struct slice identity)
+{
+    static const unsigned char aes_128_gcm_sha256[] = {0x13, 0x01};
+    const SSL_CIPHER *cipher = SSL_CIPHER_find(ssl, aes_128_gcm_sha256);
+    SSL_SESSION *s = SSL_SESSION_new();
+    struct sha256 psk;
+
+    if (s != NULL && cipher != NULL && key_derive(key, identity, &psk) == DI_OK &&
+        SSL_SESSION_set1_master_key(s, psk.byte, sizeof(psk.byte)) == 1 &&
+        SSL_SESSION_set_cipher(s, cipher) == 1 &&
+        SSL_SESSION_set_protocol_version(s, TLS1_3_VERSION) == 1)
+        return s;
+    SSL_SESSION_free(s);
+    return NULL;
+}
+
+static int on_client_key(SSL *ssl, const EVP_MD *md, const unsigned char **identity, size_t *len,
+                         SSL_SESSION **out)
+{
+    const struct tls *t = SSL_get_app_data(ssl);
+
+    (void)md; /* there is only one cipher suite */
+    *identity = (const unsigned char *)t->identity;
+    *len = IDENTITY_LEN;
+    *out = session_new(ssl, &t->key, slice_of(t->identity));
+    return *out != NULL;
+}
+
+/*
+ * Without a session the handshake fails, since the server has no certificate. It refuses the number of
+ * its own process: else an outsider could send its requests back to it (RFC 9257, section 4.1).
+ */
+static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_SESSION **out)
+{
+    struct tls *t = SSL_get_app_data(ssl);
+    const char *identity = (const char *)bytes;
+
+    *out = NULL;
+    if (len == IDENTITY_LEN && memcmp(identity, PREFIX, NAME_AT) == 0 &&
+        memcmp(identity + NUMBER_AT, all.number, NUMBER_DIGITS) != 0 &&
+        all.find((struct slice){identity + NAME_AT, KEY_NAME_SIZE - 1}, &t->key))
+        *out = session_new(ssl, &t->key, (struct slice){identity, len});
+    return 1;
+}
+
+/* By default a client would go on with any server that shows a certificate in place of the key. */
+static int on_certificate(X509_STORE_CTX *store, void *arg)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+    struct tls *t = SSL_get_app_data(ssl);
+
+    (void)arg;
+    t->saw_certificate = true;
+    return 0;
+}
+
+/* ---- start and end --------------------------------------------------------------------------- */
+
+enum di_err tls_start(tls_find_fn *find)
+{
+    snprintf(all.number, sizeof(all.number), "%016" PRIx64, random_cookie());
+    all.find = find;
+    if (OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_LOAD_SSL_STRINGS |
+                             OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS,
+                         NULL) != 1)
+        return DI_NOMEM;
+    all.method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
+    all.ctx = SSL_CTX_new(TLS_method());
+    if (all.method == NULL || all.ctx == NULL)
+        return DI_NOMEM;
+    /* No tickets: any byte behind its answer would end a tether. */
+    if (BIO_meth_set_read_ex(all.method, bio_read) != 1 ||
+        BIO_meth_set_write_ex(all.method, bio_write) != 1 ||
+        BIO_meth_set_ctrl(all.method, bio_control) != 1 ||
+        SSL_CTX_set_min_proto_version(all.ctx, TLS1_3_VERSION) != 1 ||
+        SSL_CTX_set_ciphersuites(all.ctx, "TLS_AES_128_GCM_SHA256") != 1 ||
+        SSL_CTX_set1_groups(all.ctx, (int[]){NID_X25519}, 1) != 1 ||
+        SSL_CTX_set_num_tickets(all.ctx, 0) != 1)
+        return DI_INVALID;
+    SSL_CTX_set_session_cache_mode(all.ctx, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_mode(all.ctx, SSL_MODE_RELEASE_BUFFERS);
+    SSL_CTX_set_read_ahead(all.ctx, 1); /* else each record takes two calls of the system */
+    SSL_CTX_set_psk_use_session_callback(all.ctx, on_client_key);
+    SSL_CTX_set_psk_find_session_callback(all.ctx, on_server_key);
+    SSL_CTX_set_cert_verify_callback(all.ctx, on_certificate, NULL);
+    return DI_OK;
+}
+
+void tls_stop(void)
+{
+    SSL_CTX_free(all.ctx);
+    BIO_meth_free(all.method);
+    memset(&all, 0, sizeof(all));
+}
+
+struct tls *tls_new(const struct key *key, tls_wire_fn *wire, struct net_link *l)
+{
+    struct tls *t = malloc(sizeof(*t));
+
+    if (t == NULL)
+        return NULL;
+    *t = (struct tls){.ssl = SSL_new(all.ctx), .wire = wire, .link = l};
+    buf_init(&t->output, OUTPUT_MAX);
+
+    BIO *b = t->ssl != NULL && SSL_set_app_data(t->ssl, t) == 1 ? BIO_new(all.method) : NULL;
+
+    if (b == NULL) {
+        tls_free(t);
+        return NULL;
+    }
+    BIO_set_data(b, t);
+    BIO_set_init(b, 1);
+    SSL_set_bio(t->ssl, b, b);
+    if (key == NULL) {
+        SSL_set_accept_state(t->ssl);
+        return t;
+    }
+    t->key = *key;
+    snprintf(t->identity, sizeof(t->identity), PREFIX "%s.%s", key->name, all.number);
+    SSL_set_verify(t->ssl, SSL_VERIFY_PEER, NULL);
+    SSL_set_connect_state(t->ssl);
+    return t;
+}
+
+void tls_free(struct tls *t)
+{
+    if (t == NULL)
+        return;
+    SSL_free(t->ssl);
+    buf_fini(&t->output);
+    free(t);
+}
+
+/* ---- a connection ---------------------------------------------------------------------------- */
+
+struct buf *tls_output(struct tls *t)
+{
+    return &t->output;
+}
+
+static enum net_io give_up(struct tls *t)
+{
+    t->has_failed = true;
+    if (t->over == NET_IO_DONE) {
+        t->over = NET_IO_BROKEN;
+        t->errnum = ECONNRESET;
+    }
+    errno = t->errnum;
+    return t->over;
+}
+
+/* Tells what a call of OpenSSL has returned. It leaves the thread's queue of errors empty. */
+static enum net_io result_of(struct tls *t, int returned)
+{
+    if (returned == 1)
+        return NET_IO_DONE;
+
+    int error = SSL_get_error(t->ssl, returned);
+
+    if (error == SSL_ERROR_WANT_READ)
+        return NET_IO_WANTS_READ;
+    ERR_clear_error();
+    return error == SSL_ERROR_ZERO_RETURN ? NET_IO_ENDED : give_up(t);
+}
+
+enum net_io tls_shake(struct tls *t)
+{
+    ERR_clear_error();
+
+    enum net_io result = result_of(t, SSL_do_handshake(t->ssl));
+
+    return result == NET_IO_DONE && SSL_session_reused(t->ssl) != 1 ? give_up(t) : result;
+}
+
+const char *tls_key_name(const struct tls *t)
+{
+    return t->key.name;
+}
+
+enum di_err tls_refusal(const struct tls *t)
+{
+    if (t->saw_certificate)
+        return DI_KEY_NONE;
+    if (t->first[0] == ALERT_BYTE)
+        return DI_KEY_UNKNOWN;
+    if (t->first_len == 0 || t->first[0] == TLS_HANDSHAKE_BYTE)
+        return DI_CLOSED;
+    if (strncmp(t->first, "P2P-D", strlen("P2P-D")) != 0)
+        return DI_PROTOCOL;
+    /* A server that turns a client away spends no handshake on it. */
+    return strstr(t->first, " 429") != NULL || strstr(t->first, " 503") != NULL ? DI_BUSY
+                                                                                : DI_KEY_NONE;
+}
+
+enum net_io tls_read(struct tls *t, void *bytes, size_t cap, size_t *got)
+{
+    *got = 0;
+    return t->has_failed ? give_up(t) : result_of(t, SSL_read_ex(t->ssl, bytes, cap, got));
+}
+
+bool tls_has_pending(const struct tls *t)
+{
+    return SSL_has_pending(t->ssl) == 1;
+}
+
+bool tls_write(struct tls *t, const void *bytes, size_t len)
+{
+    size_t taken = 0;
+
+    if (!t->has_failed && result_of(t, SSL_write_ex(t->ssl, bytes, len, &taken)) == NET_IO_DONE)
+        return true;
+    errno = ECONNRESET;
+    return false;
+}
+
+void tls_end(struct tls *t)
+{
+    if (t->has_failed || (SSL_get_shutdown(t->ssl) & SSL_SENT_SHUTDOWN) != 0)
+        return;
+    if (SSL_shutdown(t->ssl) < 0)
+        ERR_clear_error();
+}

@@ -1,0 +1,51 @@
+/* Decides whether a request is answered. Worker threads. */
+#include "p2pdi/common/service/gate.h"
+
+#include "p2pdi/common/net/keys.h"
+
+static enum gate_web who_browses;
+
+void gate_set_web(enum gate_web web)
+{
+    who_browses = web;
+}
+
+enum gate_web gate_web(void)
+{
+    return who_browses;
+}
+
+/*
+ * A foreign site can let its name lead to 127.0.0.1, and then read our pages in a browser of this
+ * machine (DNS rebinding). But its requests have its name in Host.
+ */
+static bool is_local(const struct net_conn *c, struct slice field)
+{
+    struct slice host = {0};
+    struct addr numeric;
+    uint16_t port = 0;
+
+    if (!addr_is_loopback(net_conn_remote(c)))
+        return false;
+    return field.n == 0 ||
+           (addr_split(field, &host, &port) &&
+            (slice_equal_nocase(host, SLICE("localhost")) || addr_parse_host(host, &numeric)));
+}
+
+const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
+{
+    const bool has_keys = net_keys_are_used();
+
+    if (has_keys && net_conn_has_key(c))
+        return NULL;
+    if (r->form != WIRE_HTTP)
+        return has_keys ? "this network needs a key" : NULL;
+    if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && is_local(c, r->host)))
+        return NULL;
+    if (who_browses == GATE_WEB_OFF)
+        return has_keys ? "this network needs a key, and shows no pages"
+                        : "no pages are shown here";
+    return has_keys ? "this network needs a key: its pages open only on a member's own machine, as "
+                      "localhost"
+                    : "these pages open only on their own machine, as localhost";
+}
