@@ -10,6 +10,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/front/dashboard/screen.h"
 
 #define WALL_S INT64_C(1790000000)
 
@@ -541,6 +542,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .ctx = &child,
         .snapshot = child_snapshot,
         .stopping = child_stopping,
+        .read_line = screen_read_line,
         .command = child_command,
         .cancel = child_cancel,
         .choose = child_choose,

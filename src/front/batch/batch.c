@@ -314,6 +314,12 @@ static enum di_err parse_arguments(struct parse *p)
     return parse_end(p);
 }
 
+enum batch_verb batch_take_verb(struct slice *text)
+{
+    enum batch_verb verb = BATCH_VERBS;
+    return find_verb(typed_word(text), &verb) ? verb : BATCH_VERBS;
+}
+
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint)
 {

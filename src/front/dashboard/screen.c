@@ -13,6 +13,7 @@
 #include "reading.h"
 #include "screen_commands.h"
 
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/front/tui/tui.h"
 #include "p2pdi/front/widget/terminal.h"
@@ -195,6 +196,31 @@ void screen_complete_words(struct tui_config *cfg)
     cfg->arguments = from->arguments;
 }
 
+struct tui_line screen_read_line(const char *line)
+{
+    struct tui_line out = {0};
+    struct batch_text text = {.rest = slice_of(line)};
+    struct slice rest;
+
+    while (batch_text_next(&text, &rest)) {
+        enum batch_verb v = batch_take_verb(&rest);
+        out.prints |=
+            v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS;
+    }
+    rest = slice_of(line); /* with what a script takes for a comment: a filter may be "#8609" */
+    enum batch_verb verb = batch_take_verb(&rest);
+    bool is_q = typed_is(typed_trim(slice_of(line)), "q"); /* as in vi */
+    out.arguments = rest;
+    if (is_q || (verb == BATCH_QUIT && typed_trim(rest).n == 0))
+        out.kind = TUI_LINE_QUIT;
+    else if (strchr(line, ';') == NULL)
+        out.kind = verb == BATCH_PEERS       ? TUI_LINE_PEERS
+                   : verb == BATCH_INDEX     ? TUI_LINE_INDEX
+                   : verb == BATCH_TRANSFERS ? TUI_LINE_TRANSFERS
+                                             : TUI_LINE_OTHER;
+    return out;
+}
+
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
 /* Sends all lines to the screen and, if it can be opened, to the log file. */
@@ -216,6 +242,7 @@ enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *r
 
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
+    cfg->read_line = screen_read_line;
     keeper_open(&keeper, root, cfg);
     enum di_err err = tui_run(cfg, why);
     keeper_close(&keeper);

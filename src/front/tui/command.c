@@ -20,44 +20,21 @@
 #define MUCH_BYTES (UINT64_C(100) * 1000 * 1000)
 #define PEERS_LINES_SIZE 8192 /* for more peers than are known */
 
-/* Commands that print a table: most have a pane, which is shown instead. */
-static const struct {
-    const char *word;
-    enum pane pane; /* PANES: none, it is printed into the log */
-} tables[] = {
-    {"peers", PANE_1}, {"index", PANE_2}, {"ls", PANE_2}, {"transfers", PANE_3}, {"status", PANES}};
-#define TABLES (sizeof(tables) / sizeof(tables[0]))
-
-/* Shows a pane with a filter. false: the command has none. */
-static bool show_pane(struct app *a, struct slice command)
+/* Shows the pane that has the line's table, with its filter. false: there is none. */
+static bool show_pane(struct app *a, const struct tui_line *line)
 {
-    struct slice word = typed_word(&command), pattern = pattern_of_command(command);
+    struct slice pattern = pattern_of_command(line->arguments);
     char filter[sizeof(a->before)];
 
-    for (size_t i = 0; i < TABLES; i++) {
-        if (!typed_is(word, tables[i].word) || tables[i].pane == PANES ||
-            (a->cfg->kind == TUI_RS && tables[i].pane != PANE_1))
-            continue;
-        a->dash.focus = tables[i].pane;
-        snprintf(filter, sizeof(filter), "%.*s", (int)pattern.n, pattern.p);
-        grid_set_filter(dash_table(&a->dash), filter);
-        grid_set_argument(dash_table(&a->dash), 0);
-        return true;
-    }
-    return false;
-}
-
-/* Does one of the commands of the line print a table? */
-static bool prints(struct slice line)
-{
-    while (line.p != NULL && line.n > 0) {
-        struct slice command = slice_split(line, ';', &line), word = typed_word(&command);
-
-        for (size_t i = 0; i < TABLES; i++)
-            if (typed_is(word, tables[i].word))
-                return true;
-    }
-    return false;
+    if (line->kind == TUI_LINE_OTHER || (a->cfg->kind == TUI_RS && line->kind != TUI_LINE_PEERS))
+        return false;
+    a->dash.focus = line->kind == TUI_LINE_PEERS   ? PANE_1
+                    : line->kind == TUI_LINE_INDEX ? PANE_2
+                                                   : PANE_3;
+    snprintf(filter, sizeof(filter), "%.*s", (int)pattern.n, pattern.p);
+    grid_set_filter(dash_table(&a->dash), filter);
+    grid_set_argument(dash_table(&a->dash), 0);
+    return true;
 }
 
 void command_send(struct app *a, const char *lines, const char *doing)
@@ -84,19 +61,18 @@ void command_run(struct app *a, const char *line)
     line = rest.p;
     if (*line == '\0')
         return;
-    struct slice word = typed_word(&rest);
-    typed_skip(&rest, TYPED_BLANKS);
-    if (rest.n == 0 && (typed_is(word, "quit") || typed_is(word, "q") || typed_is(word, "exit"))) {
+    const struct tui_line typed = a->cfg->read_line(line);
+    if (typed.kind == TUI_LINE_QUIT) {
         a->over = true;
         return;
     }
-    if (strchr(line, ';') == NULL && show_pane(a, slice_of(line)))
+    if (show_pane(a, &typed))
         return;
     if (a->cfg->kind != TUI_PEER) {
         app_say(a, "here are only the commands peers [PATTERN] and quit");
         return;
     }
-    if (prints(slice_of(line))) { /* into the log, whose end is shown: the footer has one line */
+    if (typed.prints) { /* into the log, whose end is shown: the footer has one line */
         a->dash.focus = PANE_4;
         grid_set_filter(dash_table(&a->dash), "");
         grid_move_to(dash_table(&a->dash), SIZE_MAX);

@@ -87,6 +87,8 @@ struct batch_command {
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
 void batch_command_fini(struct batch_command *c);
+/* Takes the word of a command from the front of a text, and leaves the arguments. BATCH_VERBS: it has none. */
+enum batch_verb batch_take_verb(struct slice *text);
 
 #define BATCH_HELP_COLUMN 29 /* where explanations start */
 /* Writes a line of help for each command, or two where its arguments are long. */

@@ -56,5 +56,7 @@ void screen_serve_end(struct screen *s);
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
 /* Sets the words that a dashboard of cfg->kind completes. */
 void screen_complete_words(struct tui_config *cfg);
+/* For tui_config. screen_run sets it. */
+struct tui_line screen_read_line(const char *line);
 
 #endif

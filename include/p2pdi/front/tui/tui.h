@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
 
@@ -34,6 +35,14 @@ struct tui_fetch {
     size_t asked_count;
 };
 
+/* What a line is that the user has typed after `:`. */
+struct tui_line {
+    /* The line is this one command, which the screen may carry out itself. */
+    enum { TUI_LINE_OTHER, TUI_LINE_QUIT, TUI_LINE_PEERS, TUI_LINE_INDEX, TUI_LINE_TRANSFERS } kind;
+    struct slice arguments; /* of that command; points into the line */
+    bool prints;            /* one of the line's commands prints a table */
+};
+
 #define TUI_BELL_US INT64_C(10000000) /* a download that takes so long is a long one */
 
 /* All callbacks are called in the thread of tui_run. */
@@ -52,6 +61,8 @@ struct tui_config {
     struct snapshot *(*snapshot)(void *ctx);
     /* Is the screen to stop? It asks after each wake-up. */
     bool (*stopping)(void *ctx);
+    /* Tells what a typed line is. The demo needs none. */
+    struct tui_line (*read_line)(const char *line);
 
     /* ---- only for a peer ---- */
     /*
