@@ -1,8 +1,4 @@
-/*
- * See lines.h. Old RFCs have pages: footer, form feed and header stand in the middle of a
- * paragraph. They are removed with the empty lines around them, and one empty line is put back
- * unless the sentence goes on. Newer RFCs have a byte-order mark and no pages.
- */
+/* See lines.h. */
 #include "lines.h"
 
 #include "p2pdi/common/base/array.h"
@@ -116,67 +112,7 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
     return len;
 }
 
-/* ---- pages ----------------------------------------------------------------------------------- */
-
-/* "Kempf   Standards Track   [Page 12]" */
-static bool is_page_footer(const struct rfc_line *l)
-{
-    return l->len > 0 && l->text[l->len - 1] == ']' && strcasestr(l->text, "[Page ") != NULL;
-}
-
-/* "RFC 8609   CCNx TLV   July 2019" */
-static bool is_page_header(const struct rfc_line *l)
-{
-    const char *s = l->text;
-
-    return strncmp(s, "RFC ", 4) == 0 && text_is_digit(s[4 + strspn(s + 4, " ")]) &&
-           strstr(s, "  ") != NULL;
-}
-
-/* Does the sentence go on over the page break? */
-static bool goes_on(const struct rfc_line *before, const struct rfc_line *after)
-{
-    return strchr(".:;!?)", before->text[before->len - 1]) == NULL &&
-           before->indent == after->indent && after->indent > 0 && *line_words(after) >= 'a' &&
-           *line_words(after) <= 'z';
-}
-
-/* Until the pages are folded, a line with this part stands for a form feed. */
-#define PAGE_BREAK RFC_PART_HEAD
-
-/* Moves the lines that stay to the front, and their bytes too. */
-static void fold_pages(struct rfc_text *t)
-{
-    struct rfc_line *lines = t->lines;
-    size_t kept = 0, empty = 0;
-    bool after_break = false;
-    char *end = t->bytes;
-
-    for (size_t i = 0; i < t->count; i++) {
-        struct rfc_line l = lines[i];
-
-        after_break |= l.part == PAGE_BREAK;
-        if (l.len == 0) {
-            empty++;
-        } else if (is_page_footer(&l) || (after_break && is_page_header(&l))) {
-            after_break = true;
-            empty++;
-        } else {
-            if (kept == 0 || after_break)
-                empty = kept > 0 && !goes_on(&lines[kept - 1], &l);
-            for (size_t k = 0; k < empty && k < 2; k++) {
-                lines[kept++] = (struct rfc_line){.text = end, .source = l.source - 1};
-                *end++ = '\0';
-            }
-            l.text = memmove(end, l.text, l.len + 1U);
-            end += l.len + 1;
-            lines[kept++] = l;
-            after_break = false;
-            empty = 0;
-        }
-    }
-    t->count = kept;
-}
+/* ---- all lines ------------------------------------------------------------------------------- */
 
 static bool add_line(struct rfc_text *t, size_t *cap, struct rfc_line line)
 {
@@ -203,7 +139,7 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
         if (page_ends) {
             memmove(at + 1, at, len + 1);
             *at = '\0';
-            ok = add_line(t, &cap, (struct rfc_line){.source = source, .part = PAGE_BREAK});
+            ok = add_line(t, &cap, (struct rfc_line){.source = source, .part = LINE_PAGE_BREAK});
         }
         ok = ok &&
              add_line(t, &cap, (struct rfc_line){NULL, source, (uint16_t)len, (uint16_t)indent, 0});
@@ -217,6 +153,5 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
         return DI_NOMEM;
     for (size_t i = 0; i < t->count; at += t->lines[i++].len + 1)
         t->lines[i].text = at;
-    fold_pages(t);
     return DI_OK;
 }

@@ -15,7 +15,11 @@ struct slice lines_plain(struct slice bytes, struct buf *plain);
  * length. *page_ends: it had a form feed.
  */
 size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends);
-/* Fills lines, count and bytes. Leaves out the footers and headers of pages. DI_NOMEM. */
+
+/* Until the pages are folded, a line with this part stands for a form feed. */
+#define LINE_PAGE_BREAK RFC_PART_HEAD
+
+/* Fills lines, count and bytes. DI_NOMEM. */
 enum di_err lines_read(struct rfc_text *t, struct slice bytes) DI_MUST_CHECK;
 
 /* The words of a line, without its indentation. */

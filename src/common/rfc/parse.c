@@ -100,7 +100,7 @@ bool is_contents_row(const struct rfc_line *l)
 
     while (page > s && (text_is_digit(page[-1]) || strchr("ivx", page[-1]) != NULL))
         page--;
-    if (page == end || end - page > 4 || page - s < 4)
+    if (page == end || end - page > (text_is_digit(*page) ? 3 : 5) || page - s < 4)
         return false;
     return scan_word(page - 3, "...|.. | ..|. .| . ") > 0 ||
            (text_is_digit(*page) && scan_word(page - 3, "   |.  ") > 0);

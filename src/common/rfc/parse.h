@@ -4,6 +4,8 @@
 
 #include "lines.h"
 
+/* Removes the footers and headers of pages, and more than two empty lines in a row. */
+void pages_fold(struct rfc_text *t);
 enum di_err sections_find(struct rfc_text *t) DI_MUST_CHECK;
 /* Sets the part of each line. */
 void parts_mark(struct rfc_text *t);
@@ -33,6 +35,8 @@ size_t scan_rfc(const char *s, uint32_t *rfc);
 size_t scan_section(const char *s, char out[RFC_SECTION_SIZE]);
 /* Joins lines into one, with single blanks. What does not fit is cut off. */
 void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, size_t size);
+/* Is it the title of a list of references? */
+bool names_references(const char *title);
 /* Is it a row of a table of contents, with dots or a gap before the number of a page? */
 bool is_contents_row(const struct rfc_line *l);
 

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
-#define HEAD_LINES_MAX 60 /* if no section begins by then, the head is the first block alone */
+#define FRONT_LINES_MAX 50 /* of an abstract or a notice */
+#define PROSE_FROM 45      /* bytes of a line */
+#define HEAD_LINES_MAX 60  /* if no section begins by then, the head is the first block alone */
 
 /* "Normative References" is such a list, "Relative References" and "Reference Model" are not. */
-static bool names_references(const char *title)
+bool names_references(const char *title)
 {
     static const char kinds[] =
         "Normative|Non-normative|Informative|Informational|Non-informative|Other|Additional|"
@@ -45,6 +47,22 @@ static void mark(struct rfc_text *t, size_t line, size_t end, enum rfc_part part
         t->lines[line].part = part;
 }
 
+/* Returns where a part ends at the latest: the heading of the body behind it may be missing. */
+static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line, size_t next)
+{
+    if (part != RFC_PART_CONTENTS)
+        return line < t->count / 2 && next - line > FRONT_LINES_MAX ? line + FRONT_LINES_MAX : next;
+    for (size_t i = line, prose = 0; i < next; i++) {
+        const struct rfc_line *l = &t->lines[i];
+
+        prose =
+            l->len - l->indent > PROSE_FROM && !text_is_digit(l->text[l->len - 1]) ? prose + 1 : 0;
+        if (prose >= 2 && is_lower(*line_words(l)) && l->indent == l[-1].indent && l->indent < 8)
+            return i + 1 - prose;
+    }
+    return next;
+}
+
 void parts_mark(struct rfc_text *t)
 {
     size_t head = t->section_count > 0 ? t->sections[0].line : SIZE_MAX;
@@ -60,7 +78,8 @@ void parts_mark(struct rfc_text *t)
 
         if (t->lines[s->line].part == RFC_PART_REFERENCES)
             continue; /* a subsection of them */
-        mark(t, s->line, part == RFC_PART_REFERENCES ? s->end : next, part);
+        mark(t, s->line, part == RFC_PART_REFERENCES ? s->end : part_end(t, part, s->line, next),
+             part);
         if (part == RFC_PART_BODY)
             mark(t, s->line, s->line + s->heading_lines, RFC_PART_HEADING);
         else if (part == RFC_PART_ABSTRACT)

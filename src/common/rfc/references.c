@@ -91,7 +91,10 @@ static bool add_entry(struct rfc_text *t, size_t *cap, struct rfc_reference r)
 
     join_lines(t, r.line, r.end, text, sizeof(text));
 
-    const char *s = next_rfc(text + scan_label(text, r.label), &r.rfc);
+    const char *s = text + scan_label(text, r.label);
+
+    /* An erratum is not the RFC that it names. */
+    s = strstr(s, "RFC Errata") == NULL ? next_rfc(s, &r.rfc) : NULL;
 
     if (s == NULL && scan_rfc(r.label, &r.rfc) != strlen(r.label))
         r.rfc = 0;

@@ -1,73 +1,328 @@
-/* Finds the headings of a text. Pure. */
-#include "parse.h"
+/*
+ * Finds the sections of a text. Pure.
+ *
+ * Old RFCs indent or centre their headings, and items of lists look just like them. But the numbers
+ * of headings rise through the whole text in small steps, and those of one depth are indented
+ * alike. So the headings are the chain of numbered lines with the best sum: each line adds its
+ * score (heading.c), and each odd step costs some of it.
+ */
+#include "heading.h"
 
 #include "p2pdi/common/base/array.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define HEADING_WIDTH_MAX 76
+#define LOOK_BACK 200 /* numbered lines between two headings; the best chain so far is tried too */
+#define HEADINGS_MAX 8192 /* so that no text takes long */
+#define SCORE_MIN (-6)
+#define NONE SIZE_MAX
 
-static const char known_titles[] =
-    "Abstract|Status of|Copyright|Table of Contents|Introduction|References|Normative Ref|"
-    "Informative|Acknowledg|Author|Contributors|Security Cons|IANA Cons|Index|Full Copyright|"
-    "Editors' Addr|Editor's Addr|IESG Note|Intellectual";
+#define IMPOSSIBLE 1000
 
-static bool read_heading(const char *s, struct rfc_section *out)
+struct candidate {
+    struct heading h;
+    int sum;                                     /* of the best chain that ends here */
+    size_t before;                               /* in that chain */
+    const struct heading *usual[HEADING_LEVELS]; /* of each depth in that chain */
+    bool is_chosen;
+};
+
+struct finder {
+    struct rfc_text *t;
+    struct candidate *all;
+    size_t count, cap, section_cap;
+    bool is_indented; /* little but headings stands at the margin */
+    bool in_appendix, is_nested;
+};
+
+/* ---- the chain ------------------------------------------------------------------------------- */
+
+/* Returns what it costs that b follows a: nothing for 4.2.1, 4.3, 5 and A after 4.2. */
+static int step_cost(const struct heading *a, const struct heading *b)
 {
-    size_t word = scan_word(s, "Appendix "), n = scan_section(s + word, out->number);
-    const char *title = s + word + n;
+    int same = 0, skipped;
 
-    if (n > 0 && (word > 0 || text_is_digit(*s) || s[1] == '.')) {
-        title += *title == '.' || *title == ':';
-        if (word == 0 && *title != ' ')
-            return false;
-        out->is_appendix = !text_is_digit(*s);
-        for (const char *p = out->number; *p != '\0'; p++)
-            out->depth += *p == '.';
-    } else if (scan_word(s, known_titles) > 0) {
-        out->number[0] = '\0';
-        title = s;
-    } else {
-        return false;
+    while (same < a->levels && same < b->levels && a->level[same] == b->level[same])
+        same++;
+    if (same == b->levels || (same < a->levels && b->level[same] < a->level[same]))
+        return IMPOSSIBLE;
+    skipped = b->level[same] - (same < a->levels ? a->level[same] : 0) - 1;
+    if (same == 0 && a->level[0] < HEADING_APPENDIX && b->level[0] >= HEADING_APPENDIX)
+        skipped = b->level[0] - HEADING_APPENDIX - 1;
+    skipped = skipped < 0 ? 0 : skipped;
+    for (int i = same + 1; i < b->levels; i++)
+        skipped += b->level[i];
+    return skipped == 0 ? 0 : skipped < 4 ? 3 + skipped : skipped < 12 ? 8 : 14;
+}
+
+/* Returns what it costs that a heading looks unlike the usual one of its depth, which may be NULL. */
+static int style_cost(const struct heading *usual, const struct heading *h)
+{
+    if (usual == NULL)
+        return 0;
+    if (h->is_named && h->level[0] >= HEADING_APPENDIX)
+        return h->indent > 0 && !h->is_centred && usual->indent == 0 ? 6 : 0;
+
+    int cost =
+        h->levels == 1 && h->level[0] < HEADING_APPENDIX && h->is_roman != usual->is_roman ? 8 : 0;
+
+    if (usual->indent == h->indent || (usual->is_centred && h->is_centred))
+        return cost;
+    if (abs(usual->indent - h->indent) <= 2)
+        return cost + 2;
+    if (h->levels > 1)
+        return usual->indent == 0 ? 8 : 4;
+    return cost + (h->indent == 0 ? 5 : 12);
+}
+
+static void try_after(struct finder *f, struct candidate *c, size_t before)
+{
+    const struct candidate *a = &f->all[before];
+
+    if (a->sum + c->h.score <= c->sum || a->h.line + a->h.lines > c->h.line)
+        return;
+
+    int sum = a->sum + c->h.score - step_cost(&a->h, &c->h) -
+              style_cost(a->usual[c->h.levels - 1], &c->h);
+
+    if (sum > c->sum) {
+        c->sum = sum;
+        c->before = before;
     }
-    snprintf(out->title, sizeof(out->title), "%s", title + strspn(title, " "));
+}
+
+/* In an indented text a good heading at the margin counts, even if its number is wrong. */
+static bool is_sure(const struct finder *f, const struct heading *h)
+{
+    return f->is_indented && h->indent == 0 && h->score >= HEADING_GOOD;
+}
+
+static void choose_chain(struct finder *f)
+{
+    static const struct heading start = {.levels = 1};
+    size_t best = NONE;
+
+    for (size_t i = 0; i < f->count; i++) {
+        struct candidate *c = &f->all[i];
+        bool is_zero = c->h.levels == 1 && c->h.level[0] == 0;
+
+        c->h.score += is_sure(f, &c->h) ? HEADING_GOOD : 0;
+        c->sum = c->h.score - (is_zero ? 4 : step_cost(&start, &c->h));
+        c->before = NONE;
+        if (best != NONE)
+            try_after(f, c, best);
+        for (size_t k = i; k-- > 0 && i - k <= LOOK_BACK;)
+            try_after(f, c, k);
+        if (c->before != NONE)
+            memcpy((void *)c->usual, (const void *)f->all[c->before].usual, sizeof(c->usual));
+        /* A list that has slipped into the chain does not set the style of the chapters. */
+        if (c->h.levels > 1 || c->usual[0] == NULL || c->h.indent < c->usual[0]->indent)
+            c->usual[c->h.levels - 1] = &c->h;
+        if (c->sum > (best == NONE ? HEADING_GOOD / 2 + 1 : f->all[best].sum))
+            best = i;
+    }
+    for (; best != NONE; best = f->all[best].before)
+        f->all[best].is_chosen = true;
+}
+
+/* A heading has text or a subsection below it. A row of the contents or a short item has neither. */
+static void doubt_empty_ones(struct finder *f)
+{
+    for (size_t i = 0, k = 0; i < f->count; i++) {
+        struct heading *h = &f->all[i].h;
+        size_t next = h->line + h->lines;
+
+        while (next < f->t->count && f->t->lines[next].len == 0)
+            next++;
+        for (k = i + 1; k < f->count && f->all[k].h.line < next;)
+            k++;
+        if (k == f->count || f->all[k].h.line != next)
+            continue;
+
+        const struct heading *b = &f->all[k].h;
+
+        if (b->levels <= h->levels && (step_cost(h, b) == 0 || b->level[0] == 1) &&
+            f->t->lines[next].indent <= f->t->lines[h->line].indent)
+            h->score -= 8;
+    }
+}
+
+static enum di_err find_candidates(struct finder *f)
+{
+    size_t at_margin = 0, filled = 0;
+    bool is_unnumbered = false;
+    struct heading h;
+
+    for (size_t i = 0; i < f->t->count && f->count < HEADINGS_MAX; i++) {
+        const struct rfc_line *l = &f->t->lines[i];
+        char first = *line_words(l);
+
+        filled += l->len > 0;
+        at_margin += l->len > 0 && l->indent == 0 && is_lower(first);
+        is_unnumbered |= l->indent == 0 && first == 'I' && strcasecmp(l->text, "Introduction") == 0;
+        for (int roman = 0; roman <= 1 && (is_upper(first) || text_is_digit(first)); roman++) {
+            if (!heading_numbered(f->t, i, roman, &h) || h.score < SCORE_MIN)
+                continue;
+            if (is_unnumbered && h.levels == 1 && h.indent > 0 && !h.is_named)
+                h.score -= 5; /* where chapters have no numbers, this is rather a list */
+            if (!ARRAY_ROOM(f->all, f->count, f->cap))
+                return DI_NOMEM;
+            f->all[f->count++] = (struct candidate){.h = h};
+        }
+    }
+    f->is_indented = at_margin * 20 < filled;
+    return DI_OK;
+}
+
+/* ---- sections -------------------------------------------------------------------------------- */
+
+/* Has another section this number? From its first line on, the chain has the first right. */
+static bool is_taken(const struct finder *f, const struct candidate *c, size_t first)
+{
+    for (size_t i = 0; i < f->count && !c->is_chosen && c->h.line > first; i++)
+        if (f->all[i].is_chosen && strcmp(f->all[i].h.number, c->h.number) == 0)
+            return true;
+    return rfc_text_section(f->t, c->h.number) != NULL;
+}
+
+static bool add_section(struct finder *f, const struct heading *h, bool has_number, int depth)
+{
+    struct rfc_text *t = f->t;
+
+    if (!ARRAY_ROOM(t->sections, t->section_count, f->section_cap))
+        return false;
+
+    struct rfc_section *s = &t->sections[t->section_count++];
+    struct rfc_line *l = &t->lines[h->line];
+    uint16_t indent = l->indent;
+
+    *s = (struct rfc_section){.depth = depth, .line = h->line, .heading_lines = h->lines};
+    if (has_number) {
+        memcpy(s->number, h->number, sizeof(s->number));
+        s->is_appendix = h->level[0] >= HEADING_APPENDIX;
+        l->indent = (uint16_t)h->title_at; /* so that the title begins there */
+    }
+    join_lines(t, h->line, h->line + h->lines, s->title, sizeof(s->title));
+    l->indent = indent;
     return true;
 }
 
-/* A heading stands at the margin, after an empty line. */
+/* An appendix that begins again with 1 has numbers of its own, which name no section of the RFC. */
+static bool add_numbered(struct finder *f, const struct candidate *c, size_t first)
+{
+    const struct heading *h = &c->h;
+    bool is_appendix = h->level[0] >= HEADING_APPENDIX, taken = is_taken(f, c, first);
+
+    f->is_nested = !is_appendix && (f->is_nested || (f->in_appendix && taken && h->level[0] == 1));
+    f->in_appendix = is_appendix || f->is_nested;
+    return add_section(f, h, !taken && !f->is_nested,
+                       h->levels - 1 + (f->is_nested && h->levels < HEADING_LEVELS));
+}
+
+/*
+ * Adds a heading without a number. Between numbered ones it must be a usual one. Elsewhere it may
+ * also be underlined, or stand at the margin of an indented text.
+ */
+static bool add_plain(struct finder *f, size_t line, bool is_between)
+{
+    const struct rfc_text *t = f->t;
+    const struct rfc_section *last =
+        t->section_count > 0 ? &t->sections[t->section_count - 1] : NULL;
+    int margin = last == NULL ? INT16_MAX : t->lines[last->line].indent;
+    bool is_usual, in_numbered = last != NULL && last->number[0] != '\0';
+    struct heading h;
+
+    if (!heading_plain(t, line, &h, &is_usual))
+        return true;
+    if (is_usual
+            ? (h.indent > margin && !h.is_centred) ||
+                  (h.indent != 0 && is_between && last != NULL && last->depth > 0)
+            : is_between || !(h.score > 0 || (h.indent == 0 && f->is_indented && !in_numbered)))
+        return true;
+    return add_section(f, &h, false,
+                       last != NULL && names_references(line_words(&t->lines[line])) &&
+                           names_references(last->title));
+}
+
+static enum di_err make_sections(struct finder *f)
+{
+    size_t next = 0, first = NONE, last = 0;
+    bool ok = true;
+
+    for (size_t i = 0; i < f->count; i++) {
+        if (f->all[i].is_chosen && first == NONE)
+            first = f->all[i].h.line;
+        last = f->all[i].is_chosen ? f->all[i].h.line : last;
+    }
+    for (size_t line = 0; line < f->t->count && f->t->section_count < HEADINGS_MAX && ok;) {
+        struct candidate *c = NULL;
+
+        for (; next < f->count && f->all[next].h.line <= line; next++) {
+            const struct heading *h = &f->all[next].h;
+            bool is_title = f->t->section_count == 0 && first != NONE; /* as "X.509 Names" */
+
+            if (h->line == line &&
+                (f->all[next].is_chosen || (c == NULL && !is_title && is_sure(f, h))))
+                c = &f->all[next];
+        }
+        if (c == NULL) {
+            ok = add_plain(f, line, line > first && line < last);
+            line++;
+            continue;
+        }
+
+        ok = add_numbered(f, c, first);
+        line += c->h.lines;
+    }
+    return ok ? DI_OK : DI_NOMEM;
+}
+
+static void find_ends(struct rfc_text *t)
+{
+    size_t end[HEADING_LEVELS];
+
+    for (int depth = 0; depth < HEADING_LEVELS; depth++)
+        end[depth] = t->count;
+    for (size_t i = t->section_count; i-- > 0;) {
+        struct rfc_section *s = &t->sections[i];
+
+        s->end = end[s->depth];
+        for (int depth = s->depth; depth < HEADING_LEVELS; depth++)
+            end[depth] = s->line;
+    }
+}
+
 enum di_err sections_find(struct rfc_text *t)
 {
-    size_t cap = 0;
+    struct finder f = {.t = t};
+    enum di_err err = find_candidates(&f);
 
-    for (size_t i = 1; i < t->count; i++) {
-        const struct rfc_line *l = &t->lines[i];
-
-        if (l->len == 0 || l->indent > 0 || l->len > HEADING_WIDTH_MAX || l[-1].len > 0 ||
-            is_contents_row(l))
-            continue;
-
-        struct rfc_section s = {.line = i, .heading_lines = 1, .end = t->count};
-
-        if (!read_heading(l->text, &s))
-            continue;
-        for (size_t k = t->section_count; k-- > 0 && t->sections[k].depth >= s.depth;) {
-            if (t->sections[k].end == t->count)
-                t->sections[k].end = i;
-            if (t->sections[k].depth == s.depth)
-                break;
-        }
-        if (!ARRAY_ROOM(t->sections, t->section_count, cap))
-            return DI_NOMEM;
-        t->sections[t->section_count++] = s;
+    if (err == DI_OK) {
+        doubt_empty_ones(&f);
+        choose_chain(&f);
+        err = make_sections(&f);
+        find_ends(t);
     }
-    return DI_OK;
+    free(f.all);
+    return err;
+}
+
+/* "3" and "3.0" are the same section. */
+static struct slice without_zero(const char *number)
+{
+    size_t n = strlen(number);
+
+    return (struct slice){number, n > 2 && strcmp(number + n - 2, ".0") == 0 ? n - 2 : n};
 }
 
 const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number)
 {
-    for (size_t i = 0; i < t->section_count && *number != '\0'; i++)
-        if (strcasecmp(t->sections[i].number, number) == 0)
+    struct slice wanted = without_zero(number);
+
+    for (size_t i = 0; i < t->section_count && wanted.n > 0; i++)
+        if (text_lower(t->sections[i].number[0]) == text_lower(*number) &&
+            slice_equal_nocase(without_zero(t->sections[i].number), wanted))
             return &t->sections[i];
     return NULL;
 }

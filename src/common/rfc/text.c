@@ -14,8 +14,10 @@ enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out
 
     enum di_err err = lines_read(t, bytes);
 
-    if (err == DI_OK)
+    if (err == DI_OK) {
+        pages_fold(t);
         err = sections_find(t);
+    }
     if (err == DI_OK) {
         parts_mark(t);
         err = references_find(t);

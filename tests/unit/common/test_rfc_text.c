@@ -1,4 +1,4 @@
-/* RFC text as the reader shows it: pages, contents, references; and the panes at all sizes. */
+/* The lines of an RFC text: encodings and pages; and the panes at all sizes. */
 /* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup */
 #include "../../support/failing_alloc.h"
 #include "../../support/test.h"
@@ -16,14 +16,6 @@ static struct rfc_text *read_text(uint32_t rfc, const char *text)
 
     assert_int_equal(rfc_text_new(rfc, (struct slice){text, strlen(text)}, &d), DI_OK);
     return d;
-}
-
-static size_t links_of(const struct rfc_text *t, size_t line, const struct rfc_link **links)
-{
-    size_t count;
-
-    *links = rfc_text_links(t, line, &count);
-    return count;
 }
 
 TEST(every_encoding_and_line_end_gives_the_same_lines)
@@ -44,7 +36,6 @@ TEST(every_encoding_and_line_end_gives_the_same_lines)
         assert_int_equal(t->count, 3);
         assert_string_equal(t->lines[0].text, "T");
         assert_string_equal(t->lines[2].text, "1. \xc3\x84");
-        assert_non_null(rfc_text_section(t, "1"));
         rfc_text_free(t);
     }
 }
@@ -79,64 +70,6 @@ TEST(what_is_not_text_goes)
     rfc_text_free(d);
 }
 
-TEST(headings_make_the_contents)
-{
-    struct rfc_text *d = read_text(
-        1, "Network Working Group          A. B.\nRequest for Comments: 1\n\n"
-           "Abstract\n\n   Words.\n\nTable of Contents\n\n   1. Intro .... 3\n\n"
-           "1.  Introduction\n\n   Words.\n\n1.2.  Deeper   5\n\n1.3.  Terms\n\n   Words.\n\n"
-           "Appendix A.  More\n\n   Words.\n12. not alone\n");
-
-    assert_int_equal(d->section_count, 5);
-    assert_string_equal(d->lines[d->sections[2].line].text, "1.  Introduction");
-    assert_string_equal(d->lines[d->sections[3].line].text, "1.3.  Terms");
-    assert_int_equal(d->sections[3].depth, 1);
-    assert_string_equal(d->lines[d->sections[4].line].text, "Appendix A.  More");
-    rfc_text_free(d);
-}
-
-static bool is_heading(const char *line)
-{
-    char text[200];
-
-    snprintf(text, sizeof(text), "Top\n\n%s\n\n   Words.\n", line);
-
-    struct rfc_text *d = read_text(1, text);
-    bool is = d->section_count == 1 && d->sections[0].line == 2;
-
-    rfc_text_free(d);
-    return is;
-}
-
-TEST(what_looks_like_a_heading_is_one)
-{
-    static const char *const headings[] = {
-        "1. A",        "1 A",        "12.3.4 Title",    "A.1. More",  "B. Title",
-        "Appendix A.", "Appendix Z", "ACKNOWLEDGMENTS", "References", "Editor's Address",
-    };
-    static const char *const others[] = {
-        "1.",
-        "1. ",
-        "1234. Year",
-        "1.Title",
-        "Appendix a",
-        "A.",
-        "Some words",
-        "1. A ..... 5",
-        "1. A . . . 5",
-        "1.  A    5",
-        "H. Petrov         Informational         [Page 4]", /* a footer, wherever it stands */
-        "1. 1234567890123456789012345678901234567890123456789012345678901234567890123456",
-    };
-
-    for (size_t i = 0; i < sizeof(headings) / sizeof(headings[0]); i++)
-        if (!is_heading(headings[i]))
-            fail_msg("no heading: %s", headings[i]);
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        if (is_heading(others[i]))
-            fail_msg("a heading: %s", others[i]);
-}
-
 TEST(paragraphs_are_joined_over_pages_only_where_they_go_on)
 {
     static const struct {
@@ -168,6 +101,31 @@ TEST(paragraphs_are_joined_over_pages_only_where_they_go_on)
     }
 }
 
+TEST(headers_and_footers_of_any_form_go_if_they_repeat)
+{
+    char text[1000] = "Top\n";
+
+    for (int page = 1; page <= 4; page++)
+        snprintf(text + strlen(text), sizeof(text) - strlen(text),
+                 "\n%d.1  Procedure\n\nWords.\n\n     - %d -\n\f\n%s\nDraft\n", page, page,
+                 page % 2 == 0 ? "May 1981     Mail" : "Mail     May 1981");
+
+    struct rfc_text *d = read_text(1, text);
+
+    assert_int_equal(d->count, 1 + 4 * 4);
+    assert_string_equal(d->lines[d->count - 3].text, "4.1  Procedure");
+    assert_int_equal(d->lines[d->count - 3].source, 30);
+    rfc_text_free(d);
+}
+
+TEST(underlining_leaves_the_letters)
+{
+    struct rfc_text *d = read_text(1, "word\b\b\b\b____ _\ba b_c\n");
+
+    assert_string_equal(d->lines[0].text, "word a b_c");
+    rfc_text_free(d);
+}
+
 TEST(a_long_line_goes_on_in_the_next)
 {
     char text[3000];
@@ -184,10 +142,10 @@ TEST(a_long_line_goes_on_in_the_next)
 
 TEST(each_allocation_may_fail)
 {
-    char text[4000] = "";
+    char text[4000] = "1. References\n\n   [A] RFC 2\n\n";
 
     for (int i = 0; i < 500; i++)
-        strcat(text, i % 4 == 0 ? "1. Title\n" : "\n");
+        strcat(text, i % 4 == 0 ? "Index\n" : "\n");
     for (int n = 1;; n++) {
         struct rfc_text *d = NULL;
 
@@ -204,24 +162,6 @@ TEST(each_allocation_may_fail)
         assert_int_equal(err, DI_NOMEM);
         assert_null(d);
     }
-}
-
-TEST(references_are_found)
-{
-    struct rfc_text *d =
-        read_text(8609, "See RFC 793, [RFC2119] and RFC-1 but not RFC 8609, RFCs, RFC\n"
-                        "   791 or RFC 12345678.\n");
-    const struct rfc_link *links;
-
-    assert_int_equal(links_of(d, 0, &links), 3);
-    assert_int_equal(links[0].rfc, 793);
-    assert_int_equal(links[0].from, 4);
-    assert_int_equal(links[0].to, 11);
-    assert_int_equal(links[1].rfc, 2119);
-    assert_int_equal(links[2].rfc, 1);
-    assert_int_equal(links_of(d, 1, &links), 1);
-    assert_int_equal(links[0].rfc, 791);
-    rfc_text_free(d);
 }
 
 /* Any bytes: lines are clean, nothing is out of bounds (for the sanitizers). */
@@ -295,48 +235,4 @@ TEST(panes_never_overlap_and_the_focus_is_there)
                     check_panes(&l, rows, cols, n.focus);
                 }
             }
-}
-
-TEST(lists_of_references)
-{
-    struct rfc_text *d =
-        read_text(9293, "Obsoletes: 793, 9293, 879,\nUpdates: 5961     IETF\n"
-                        "RFCs 1011, 1122 and 3168, and RFC 1 and 2 or RFCs in 2022\n"
-                        "RFCs 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17 and 18\n");
-    const struct rfc_link *links;
-
-    assert_int_equal(links_of(d, 0, &links), 2);
-    assert_int_equal(links[0].rfc, 793);
-    assert_int_equal(links[0].from, 11);
-    assert_int_equal(links[0].to, 14);
-    assert_int_equal(links[1].rfc, 879);
-    assert_int_equal(links_of(d, 1, &links), 1);
-    assert_int_equal(links[0].rfc, 5961);
-    assert_int_equal(links_of(d, 2, &links), 4);
-    assert_int_equal(links[0].rfc, 1011);
-    assert_int_equal(links[0].from, 0);
-    assert_int_equal(links[1].rfc, 1122);
-    assert_int_equal(links[1].from, 11);
-    assert_int_equal(links[2].rfc, 3168);
-    assert_int_equal(links[3].rfc, 1);
-    assert_int_equal(links_of(d, 3, &links), 18);
-    rfc_text_free(d);
-}
-
-TEST(titles_stand_in_the_lists_of_references)
-{
-    struct rfc_text *d =
-        read_text(1, "Front\n\nMUST and \"MAY\" are used as in RFC 2119.\n\n7.  References\n\n"
-                     "   [1]  Postel, J., \"Transmission Control\n        Protocol\", STD 7,\n"
-                     "        RFC 793, September 1981.\n\n"
-                     "   [RFC2119]  Bradner, S., \"Key words for use in RFCs to Indicate Require-\n"
-                     "              ment Levels\", BCP 14, RFC 2119, March 1997.\n");
-    char title[RFC_TITLE_SIZE];
-
-    assert_true(rfc_text_reference_title(d, 793, title));
-    assert_string_equal(title, "Transmission Control Protocol");
-    assert_true(rfc_text_reference_title(d, 2119, title));
-    assert_string_equal(title, "Key words for use in RFCs to Indicate Require-ment Levels");
-    assert_false(rfc_text_reference_title(d, 8610, title));
-    rfc_text_free(d);
 }

@@ -1,0 +1,24 @@
+/* Finds the place of an erratum in the text of its RFC. Pure. */
+#ifndef P2PDI_RFC_ERRATA_PLACE_H
+#define P2PDI_RFC_ERRATA_PLACE_H
+
+#include "p2pdi/common/rfc/errata_json.h"
+#include "p2pdi/common/rfc/text.h"
+
+enum rfc_placed {
+    RFC_PLACED_AT_TOP,     /* neither its old text nor its section was found */
+    RFC_PLACED_BY_SECTION, /* line..end is the heading */
+    RFC_PLACED_BY_TEXT, /* line..end has its old text, or the longest line of it that was found */
+};
+
+struct rfc_erratum_place {
+    enum rfc_placed how;
+    size_t line, end;
+    size_t before; /* show it before this line: behind that paragraph. May be the count of lines */
+};
+
+/* Fills a place for each erratum. DI_NOMEM. */
+enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
+                             size_t count, struct rfc_erratum_place *places) DI_MUST_CHECK;
+
+#endif

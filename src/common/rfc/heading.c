@@ -1,0 +1,210 @@
+/* See heading.h. */
+#include "heading.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PAGE_WIDTH 72
+#define CENTRED_FROM 10
+#define OFF_CENTRE_MAX 12
+#define FULL_FROM 58 /* a line has no room for a word that would end behind this column */
+#define TITLE_LINES_MAX 3
+#define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define LOWER "abcdefghijklmnopqrstuvwxyz"
+
+static const struct rfc_line *line_at(const struct rfc_text *t, size_t line)
+{
+    static const struct rfc_line empty = {.text = ""};
+
+    return line < t->count ? &t->lines[line] : &empty;
+}
+
+bool heading_is_ruler(const struct rfc_line *l)
+{
+    return l->len >= l->indent + 3 && l->text[strspn(l->text, " -=_~*")] == '\0';
+}
+
+static bool is_gap(const struct rfc_line *l)
+{
+    return l->len == 0 || heading_is_ruler(l);
+}
+
+static bool is_centred(const struct rfc_line *l)
+{
+    return l->indent >= CENTRED_FROM && abs(PAGE_WIDTH - l->len - l->indent) <= OFF_CENTRE_MAX;
+}
+
+static int roman_value(const char *s)
+{
+    int sum = 0;
+
+    for (; *s != '\0' && strchr("IVX", *s) != NULL; s++)
+        sum += *s == 'X' ? 10 : *s == 'V' ? 5 : s[1] == 'V' || s[1] == 'X' ? -1 : 1;
+    return sum;
+}
+
+/* Fills the levels from the number. "12.0" is section 12. */
+static bool read_levels(struct heading *h, bool roman, bool is_appendix)
+{
+    char *s = h->number;
+
+    if (roman ? roman_value(s) <= 0 : is_upper(s[0]) && is_upper(s[1]))
+        return false;
+    if (is_upper(*s)) {
+        h->level[h->levels++] = roman ? roman_value(s) : *s - 'A' + 1;
+        is_appendix |= !roman;
+        s += strcspn(s, ".-");
+    }
+    while (*s != '\0') {
+        unsigned long n = strtoul(s + !text_is_digit(*s), &s, 10);
+
+        if (h->levels == HEADING_LEVELS || n >= HEADING_APPENDIX)
+            return false;
+        h->level[h->levels++] = (int)n;
+    }
+    h->levels -= h->levels > 1 && h->level[h->levels - 1] == 0;
+    h->level[0] += is_appendix ? HEADING_APPENDIX : 0;
+    return true;
+}
+
+/* Counts the lines of a heading whose title is wrapped, or stands below "APPENDIX A". */
+static size_t count_lines(const struct rfc_text *t, const struct heading *h)
+{
+    const struct rfc_line *l = &t->lines[h->line];
+    char number[RFC_SECTION_SIZE];
+    size_t n = 1;
+
+    if (l->text[h->title_at] == '\0') {
+        while (n < TITLE_LINES_MAX && is_gap(line_at(t, h->line + n)))
+            n++;
+        l = line_at(t, h->line + n);
+        return h->is_named && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
+                       is_upper(*line_words(l)) && strchr(".:", l->text[l->len - 1]) == NULL &&
+                       (scan_section(line_words(l), number) < 2)
+                   ? n + 1
+                   : 1;
+    }
+    for (; !is_gap(line_at(t, h->line + n)); n++)
+        if (n == TITLE_LINES_MAX ||
+            l[n - 1].len + 1 + strcspn(line_words(l + n), " ") < FULL_FROM ||
+            l[n].text[l[n].len - 1] == ':')
+            return 1;
+    return n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at ? 1 : n;
+}
+
+static int score_of(const struct rfc_text *t, const struct heading *h)
+{
+    const struct rfc_line *l = &t->lines[h->line], *last = l + h->lines - 1;
+    const struct rfc_line *before = line_at(t, h->line - 1);
+    const char *title = l->text + h->title_at;
+    bool is_simple = h->levels == 1 && !h->is_named; /* as the items of a list are */
+    bool stands_alone = is_gap(line_at(t, h->line + h->lines));
+    bool is_justified = l->len >= FULL_FROM && strstr(title, "  ") != NULL;
+    int score = HEADING_GOOD;
+
+    if (!is_gap(before))
+        score -= before->indent > l->indent || before->len < FULL_FROM - 10 ? 7 : 14;
+    if (!stands_alone)
+        score -= is_simple && l->len >= FULL_FROM ? 11 : 3;
+    if (is_simple && h->lines > 1 && l->indent > 0)
+        score -= 6;
+    if (stands_alone && strchr(".,;", last->text[last->len - 1]) != NULL && *title != '\0')
+        score -= is_simple ? 7 : 2;
+    if (!is_upper(*title) && !(h->is_named && *title == '\0'))
+        score -= is_simple ? 7 : 2;
+    if (is_lower(*title) && is_alnum(title[-2]) && (h->is_named || !stands_alone || is_justified))
+        score -= 12; /* "Appendix A has ..." */
+    if (strpbrk(title, UPPER LOWER) == NULL && *title != '\0')
+        score -= 6;
+    if (strstr(title, "    ") != NULL) /* a row of a table */
+        score -= is_simple ? 11 : 6;
+    if (is_simple && is_justified)
+        score -= 6;
+    if (is_simple && h->is_centred && stands_alone && strpbrk(title, LOWER) == NULL)
+        score += 6;
+    else if (is_simple && l->indent > 0)
+        score -= l->text[l->indent + strlen(h->number)] == ' ' ? 4 : 3;
+    return score;
+}
+
+bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out)
+{
+    const struct rfc_line *l = &t->lines[line];
+    const char *s = line_words(l);
+    size_t word = is_upper(*s) ? scan_word(s, "Appendix |Annex |Chapter |Section |Part ") : 0;
+    bool is_appendix = word > 0 && *s == 'A';
+    char number[RFC_SECTION_SIZE];
+
+    s += word + strspn(s + word, " ");
+
+    size_t n = scan_section(s, number);
+
+    if (n == 0)
+        return false;
+    *out = (struct heading){.line = line,
+                            .indent = l->indent,
+                            .is_centred = is_centred(l),
+                            .is_roman = roman,
+                            .is_named = word > 0};
+    memcpy(out->number, number, sizeof(number));
+    s += n;
+    /* "A" alone is a word, and "1" needs a blank behind it or its dot. */
+    n = *s == '.' || *s == ':';
+    if (word == 0 && (s[n] == '\0' ? strchr(number, '.') == NULL
+                      : n == 0 ? *s != ' ' || (strpbrk(number, "0123456789") == NULL && s[1] != ' ')
+                               : s[n] != ' ' && !is_alnum(s[n])))
+        return false;
+    if (word > 0 && *s != '\0' && strchr(" .:-", *s) == NULL)
+        return false;
+    s += n + strspn(s + n, " ");
+    s += scan_word(s, "-- |- |: |\xe2\x80\x94 ");
+    s += word > 0 ? strspn(s, " -") : strspn(s, " ");
+    out->title_at = (size_t)(s - l->text);
+    if (!read_levels(out, roman, is_appendix) || is_contents_row(l))
+        return false;
+    out->lines = count_lines(t, out);
+    out->score = score_of(t, out);
+    /* The number of the page stands in the last line of a wrapped row. */
+    return !is_contents_row(l + out->lines - 1) &&
+           !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_contents_row(l + 1));
+}
+
+/* Has it a few words, and nothing that only code and sentences have? */
+static bool is_title(const struct rfc_line *l)
+{
+    const char *s = line_words(l);
+
+    return is_upper(*s) && l->len - l->indent <= FULL_FROM && l->len - l->indent >= 4 &&
+           strchr(".,;", l->text[l->len - 1]) == NULL && strpbrk(s, "={}<>|;@_[") == NULL &&
+           strstr(s, "   ") == NULL;
+}
+
+bool heading_plain(const struct rfc_text *t, size_t line, struct heading *out, bool *is_usual)
+{
+    static const char usual[] =
+        "Abstract|Status of this Memo|Status of this Document|Status of Memo|Copyright Notice|"
+        "Table of Contents|Contents|Introduction|Preface|Acknowledgements|Acknowledgments|"
+        "Acknowledgement|Acknowledgment|Author's Address|Authors' Addresses|Author's Addresses|"
+        "Authors' Address|Authors Addresses|Editor's Address|Editors' Addresses|Chair's Address|"
+        "Contributors|Security Considerations|IANA Considerations|Index|Full Copyright Statement|"
+        "IESG Note|Intellectual Property Statement|Intellectual Property|Appendix|Glossary";
+    const struct rfc_line *l = &t->lines[line];
+
+    if (line == 0 || l[-1].len > 0 || (l->indent > 0 && !is_gap(line_at(t, line + 1))) ||
+        !is_title(l))
+        return false;
+
+    const struct rfc_line *next = line_at(t, line + 1);
+    const char *s = line_words(l);
+    size_t n = scan_word(s, usual);
+
+    *is_usual = (n > 0 && s[n + (s[n] == ':')] == '\0') || names_references(s);
+    *out = (struct heading){.line = line,
+                            .lines = 1,
+                            .title_at = l->indent,
+                            .indent = l->indent,
+                            .is_centred = is_centred(l)};
+    if (heading_is_ruler(next) && next->indent == l->indent && abs(next->len - l->len) <= 1)
+        out->score = HEADING_GOOD;
+    return is_gap(next) || (*is_usual && l->indent == 0);
+}

@@ -1,0 +1,86 @@
+/*
+ * Reads arbitrary bytes as an RFC, and their end as an erratum. Lines are clean, and whatever is
+ * found lies within the text and in its order.
+ */
+#include "p2pdi/common/rfc/blocks.h"
+#include "p2pdi/common/rfc/errata_place.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+#define CHECK(good) ((good) ? (void)0 : abort())
+
+static void check_clean(const char *s)
+{
+    char clean[2 * RFC_LINE_SIZE];
+
+    text_clean(clean, sizeof(clean), slice_of(s));
+    CHECK(strcmp(clean, s) == 0);
+}
+
+static void check_links(const struct rfc_text *t)
+{
+    for (size_t i = 0; i < t->link_count; i++) {
+        const struct rfc_link *l = &t->links[i];
+
+        CHECK(l->line < t->count && l->from < l->to && l->to <= t->lines[l->line].len);
+        CHECK(i == 0 || l[-1].line < l->line || (l[-1].line == l->line && l[-1].to <= l->from));
+        CHECK(l->target_line < t->count);
+    }
+}
+
+static void check_blocks(const struct rfc_text *t)
+{
+    struct rfc_block *blocks;
+    size_t count, line = 0, headings = 0;
+
+    if (rfc_blocks_find(t, &blocks, &count) != DI_OK)
+        return;
+    for (size_t i = 0; i < count; line = blocks[i++].end) {
+        CHECK(line <= blocks[i].line && blocks[i].line < blocks[i].end);
+        for (; line < blocks[i].line; line++)
+            CHECK(t->lines[line].len == 0);
+        headings += blocks[i].kind == RFC_BLOCK_HEADING;
+    }
+    CHECK(line == t->count && headings == t->section_count);
+    free(blocks);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char title[RFC_TITLE_SIZE], end[64] = "";
+    struct rfc_erratum erratum = {.section = end, .original = end};
+    size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
+    struct rfc_erratum_place place;
+    struct rfc_head head;
+    struct rfc_text *t;
+
+    if (rfc_text_new(1, (struct slice){(const char *)data, size}, &t) != DI_OK)
+        return 0;
+    for (size_t i = 0; i < t->count; i++) {
+        CHECK(strlen(t->lines[i].text) == t->lines[i].len);
+        check_clean(t->lines[i].text);
+    }
+    for (size_t i = 0; i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[i];
+
+        CHECK(s->line + s->heading_lines <= s->end && s->end <= t->count);
+        CHECK(s->number[0] == '\0' || rfc_text_section(t, s->number) == s);
+        check_clean(s->title);
+    }
+    for (size_t i = 0; i < t->reference_count && i < 8; i++)
+        if (rfc_text_reference_title(t, t->references[i].rfc, title))
+            check_clean(title);
+    check_links(t);
+    check_blocks(t);
+    rfc_text_head(t, &head);
+    check_clean(head.authors);
+    if (n > 0)
+        memcpy(end, data + size - n, n);
+    if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
+        CHECK(place.line <= place.end && place.end <= place.before && place.before <= t->count);
+    rfc_text_free(t);
+    return 0;
+}
