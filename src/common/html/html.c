@@ -101,7 +101,7 @@ void html_put(struct buf *out, const char *markup, ...)
         } else if (takes(&markup, "%%")) {
             buf_append_char(out, '%');
         } else {
-            assert(!"html_put does not know this conversion");
+            assert(false); /* html_put does not know this conversion */
             break;
         }
     }
