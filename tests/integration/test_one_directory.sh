@@ -1,6 +1,6 @@
 #!/bin/bash
-# Server, peer and get in one directory, as the demo and the README advise: get has a library of its own. With the
-# peer's library it cannot run, and is told what to do.
+# Server, peer and get in one directory, as the demo and the README advise. get works with a library of its own, and with
+# the peer's. A second peer cannot run there, and is told what to do.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -15,7 +15,8 @@ event peer registered
 
 expect 0 get get 90001 --share mine
 cmp mine/rfc90001.txt rfcs/rfc90001.txt
-expect 6 same get 90001
-has same.err 'cannot use library ./rfcs' 'another p2pdi' '  try: p2pdi get --share OTHER-DIR'
+expect 0 beside get 90001
+expect 6 same peer
+has same.err 'cannot use library ./rfcs' 'another p2pdi' '  try: p2pdi peer --share OTHER-DIR'
 kill -TERM "${pid[peer]}"
 ended peer 143

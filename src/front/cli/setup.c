@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #define RS_PORT PEER_RS_PORT
+#define BESIDE_MAX 8             /* commands that run beside a peer at one time */
 #define PREFER_US CLOCK_US_PER_S /* for a server to accept a connection at one of its addresses */
 
 /* ---- addresses ------------------------------------------------------------------------------- */
@@ -188,7 +190,7 @@ enum cli_exit setup_state(const struct options *o, const char *name, struct stat
     enum di_err err = state_dir_open(root, name, out, why);
     if (err == DI_OK)
         return CLI_EXIT_OK;
-    bool is_peer = o->command == COMMAND_PEER || o->command == COMMAND_GET;
+    bool is_peer = options_run_peer(o) || o->command == COMMAND_GET;
     if (err == DI_IN_USE && is_peer) /* server and library make the directory's name */
         problem_set(p, "", "another p2pdi shares it, with the same server",
                     "cannot use library %.150s", options_text(o, OPT_SHARE));
@@ -207,6 +209,11 @@ enum cli_exit setup_state(const struct options *o, const char *name, struct stat
 
 /* ---- start and end --------------------------------------------------------------------------- */
 
+static bool is_about_port(const char *why)
+{
+    return strncmp(why, "cannot listen", strlen("cannot listen")) == 0;
+}
+
 enum cli_exit setup_failed(const struct options *o, enum di_err err, const char *why,
                            struct problem *p)
 {
@@ -215,7 +222,7 @@ enum cli_exit setup_failed(const struct options *o, enum di_err err, const char 
     const char *dir = options_text(o, option); /* NULL: the command needs none */
 
     problem_set(p, "", *why != '\0' ? why : di_err_text(err), "%s cannot start", command);
-    if (strncmp(why, "cannot listen", strlen("cannot listen")) == 0)
+    if (is_about_port(why))
         problem_hint(p, "%sp2pdi %s --listen :0",
                      err == DI_IN_USE ? "ss -ltnp to see which process has it, or " : "", command);
     else if (err == DI_NOMEM || err == DI_LIMIT)
@@ -263,6 +270,57 @@ static enum cli_exit open_library(const struct options *o, struct setup_peer *ou
     return CLI_EXIT_OPEN;
 }
 
+/*
+ * Locks the peer's state. If another program has it, a command that ends by itself takes a state of
+ * its own and only downloads: the other one offers the library already.
+ */
+static enum cli_exit open_peer_state(const struct options *o, const char *name,
+                                     struct peer_config *cfg, struct state_dir *out,
+                                     struct problem *p)
+{
+    const char *root = options_text(o, OPT_STATE);
+    char beside[64], why[256];
+
+    if (root == NULL || options_run_peer(o))
+        return setup_state(o, name, out, p);
+    enum di_err err = state_dir_open(root, name, out, why);
+    if (err == DI_IN_USE) {
+        cfg->only_downloads = true;
+        cfg->listen = addr_ipv4(127, 0, 0, 1, 0);
+    }
+    for (unsigned i = 1; err == DI_IN_USE && i <= BESIDE_MAX; i++) {
+        snprintf(beside, sizeof(beside), "beside-%u-%s", i, name);
+        err = state_dir_open(root, beside, out, why);
+    }
+    return err == DI_OK ? CLI_EXIT_OK : setup_state(o, name, out, p); /* which says why */
+}
+
+/*
+ * Starts the peer. Two ports are only wishes, and any other will do if they are taken: the one that
+ * a peer had last time, and the one that the configuration names if the command ends by itself.
+ */
+static enum di_err start_peer(const struct options *o, struct peer_config *cfg, struct peer **out,
+                              char why[256])
+{
+    const bool lasts = options_run_peer(o);
+    const uint16_t last_port = lasts ? state_port_load(cfg->state) : 0;
+    const bool is_wish = lasts ? cfg->listen.port == 0 : o->set[OPT_LISTEN].source != SOURCE_LINE;
+
+    if (cfg->listen.port == 0)
+        cfg->listen.port = last_port;
+    enum di_err err = peer_start(cfg, out, why);
+    if (err != DI_OK && is_wish && cfg->listen.port != 0 && is_about_port(why)) {
+        if (lasts)
+            log_write(LOG_WARN, "%s; this peer takes another port than last time", why);
+        cfg->listen.port = 0;
+        err = peer_start(cfg, out, why);
+    }
+    if (err == DI_OK && lasts && peer_addr(*out)->port != last_port &&
+        state_port_save(cfg->state, peer_addr(*out)->port) != DI_OK)
+        log_write(LOG_INFO, "the port cannot be kept in %s", cfg->state->path);
+    return err;
+}
+
 enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               peer_trace_fn *trace, void *arg, struct setup_peer *out,
                               struct problem *p)
@@ -286,7 +344,7 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
     cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
     (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
     enum cli_exit code = setup_servers(o, cfg.rs, &cfg.rs_count, p);
-    if (code == CLI_EXIT_RS && o->command == COMMAND_PEER) {
+    if (code == CLI_EXIT_RS && options_run_peer(o)) {
         /* After booting, a name may resolve only later: the peer looks it up again. */
         cfg.rs_count = 0;
         code = CLI_EXIT_OK;
@@ -298,10 +356,10 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
     if (code == CLI_EXIT_OK)
         code = open_library(o, out, name, p);
     if (code == CLI_EXIT_OK)
-        code = setup_state(o, name, &out->state, p);
+        code = open_peer_state(o, name, &cfg, &out->state, p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
-        enum di_err err = peer_start(&cfg, &out->peer, why);
+        enum di_err err = start_peer(o, &cfg, &out->peer, why);
         if (err != DI_OK)
             code = setup_failed(o, err, why, p);
     }
