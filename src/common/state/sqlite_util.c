@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define PATH_SIZE 4200
+#define SHARED_WAIT_MS 10000 /* while another connection recovers the log, or ends it */
 
 enum di_err sqlite_to_err(sqlite3 *db, int rc)
 {
@@ -193,9 +194,14 @@ static bool may_only_be_read(sqlite3 *db)
  * Can the file be opened for writing? DI_NOT_FOUND: it must be made. DI_CORRUPT: it is empty, which
  * SQLite would take for a new one.
  */
-static enum di_err look_at(const char *path)
+static enum di_err look_at(const char *path, const struct sqlite_schema *schema)
 {
     struct stat st;
+    /* Closing a descriptor would take away the locks of this process's other connections. */
+    if (schema->is_shared)
+        return lstat(path, &st) != 0 || access(path, W_OK) != 0 ? di_err_from_errno(errno)
+               : st.st_size == 0                                ? DI_CORRUPT
+                                                                : DI_OK;
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return errno == ENOENT ? DI_NOT_FOUND : di_err_from_errno(errno);
@@ -213,6 +219,8 @@ static enum di_err open_with_log(const char *path, const struct sqlite_schema *s
 {
     int rc = sqlite3_open_v2(path, out, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     enum di_err err = sqlite_to_err(*out, rc);
+    if (err == DI_OK && schema->is_shared)
+        (void)sqlite3_busy_timeout(*out, SHARED_WAIT_MS);
     if (err == DI_OK && alone)
         err = sqlite_run(*out, "PRAGMA locking_mode = EXCLUSIVE");
     if (err == DI_OK)
@@ -226,7 +234,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     if (strlen(path) >= PATH_SIZE)
         return DI_LIMIT;
     bool logged = has_log(path);
-    enum di_err err = look_at(path);
+    enum di_err err = look_at(path, schema);
     if (err == DI_NOT_FOUND)
         err = make_new(path, schema);
     if (err != DI_OK)
@@ -238,7 +246,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     }
     if (err == DI_OK && may_only_be_read(db))
         err = DI_CORRUPT;
-    if (err == DI_OK && !logged)
+    if (err == DI_OK && !logged && !schema->is_shared) /* another may have begun a log */
         err = check_size(db, path);
     if (err != DI_OK) {
         (void)sqlite3_close_v2(db);
@@ -246,4 +254,14 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     }
     *out = db;
     return DI_OK;
+}
+
+void sqlite_delete(const char *path)
+{
+    static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
+    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+        char name[PATH_SIZE + 16];
+        (void)snprintf(name, sizeof name, "%s%s", path, suffixes[i]);
+        (void)unlink(name);
+    }
 }

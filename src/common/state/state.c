@@ -170,6 +170,19 @@ static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
     return DI_OK;
 }
 
+enum di_err state_library_directory(const char *root, const char *library,
+                                    char out[STATE_PATH_SIZE])
+{
+    char peer[40], name[48];
+    size_t there = 0;
+    enum di_err err = state_peer_name("", library, peer);
+    if (err != DI_OK)
+        return err;
+    (void)snprintf(name, sizeof name, "library%s", strchr(peer, '-'));
+    err = join(out, root, name);
+    return err == DI_OK && access(out, F_OK) != 0 ? make_directories(out, &there) : err;
+}
+
 /* ---- the cookies ---------------------------------------------------------------------------- */
 
 static enum di_err cookie_path(const struct state_dir *d, unsigned server, const char *end,

@@ -1,4 +1,4 @@
-/* What both SQLite files (hash cache, records) need: checks when opening, and fixed statements. */
+/* What all our SQLite files need: checks when opening, and fixed statements. */
 #ifndef P2PDI_STATE_SQLITE_UTIL_H
 #define P2PDI_STATE_SQLITE_UTIL_H
 
@@ -11,7 +11,8 @@
 struct sqlite_schema {
     int application_id;
     int version;
-    bool is_cache;      /* after a power cut it may be damaged, and is made anew */
+    bool is_cache;  /* after a power cut it may be damaged, and is made anew */
+    bool is_shared; /* other threads and processes may have it open, but none opens it meanwhile */
     const char *create; /* statements that make the tables of a new file */
 };
 
@@ -24,6 +25,8 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc);
  */
 enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
     DI_MUST_CHECK;
+/* Deletes a database with its logs. */
+void sqlite_delete(const char *path);
 /* Runs fixed statements without results. */
 enum di_err sqlite_run(sqlite3 *db, const char *sql) DI_MUST_CHECK;
 /* Runs a fixed statement whose first row has the number. DI_CORRUPT: there is no row. */

@@ -34,6 +34,12 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
 void state_dir_close(struct state_dir *d);
 /* Subdirectory name for a peer: a digest of the RS list and the library's real path. */
 enum di_err state_peer_name(const char *rs, const char *library, char out[40]) DI_MUST_CHECK;
+/*
+ * Makes the subdirectory for what is known about a library, which all processes share, and tells its
+ * path. DI_NOT_FOUND: there is no such library. Any thread.
+ */
+enum di_err state_library_directory(const char *root, const char *library,
+                                    char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
 
 /*
  * The cookie kept from earlier registrations; written through a temporary file, synced, mode 0600.

@@ -1,0 +1,311 @@
+/* Opens the cards of a library, and brings them up to date. Run by the thread that opens them. */
+#include "cards_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/common/rfc/head.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
+#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/library/store/library.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LIST_MAX ((uint64_t)64 << 20) /* of an index or errata */
+#define FEW_TEXTS 1000                /* a library with no more is listed every time */
+#define LIST_AGAIN_US (60 * CLOCK_US_PER_S)
+#define DISK_STEP_US (2 * CLOCK_US_PER_S) /* some disks tell time in such steps */
+
+static const struct sqlite_schema schema = {
+    .application_id = 0x50324443, /* "P2DC" */
+    .version = 1,
+    .is_cache = true,
+    .is_shared = true,
+    .create = DB_NOTES
+    "CREATE TABLE card (rfc INTEGER PRIMARY KEY, title, authors, year, month, day, status,"
+    " series, series_number, is_listed);"
+    "CREATE TABLE relation (obsoletes, older, newer, is_listed,"
+    " PRIMARY KEY (obsoletes, older, newer)) WITHOUT ROWID;"
+    "CREATE INDEX relation_newer ON relation (obsoletes, newer);"
+    "CREATE TABLE erratum (id INTEGER PRIMARY KEY, rfc, state, technical, section, original,"
+    " corrected, notes, submitted, submitter);"
+    "CREATE INDEX erratum_rfc ON erratum (rfc);"
+    "CREATE TABLE text (rfc INTEGER PRIMARY KEY, name, stamp);"
+    "CREATE TABLE folder (name PRIMARY KEY) WITHOUT ROWID;",
+};
+
+/* Returns 0 if there is no such file. */
+static int64_t stamp_of(const struct cards *c, const char *name)
+{
+    struct file_id id;
+    bool is_link = false;
+    if (linked_stat(c->dir_fd, name, &id, &is_link) != DI_OK)
+        return 0;
+    id.inode = 0;
+    return (int64_t)(hash_sip13((const uint64_t[2]){0}, &id, sizeof id) >> 2 | 1);
+}
+
+/* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
+
+static bool put_listed(void *ctx, const struct rfc_card *card)
+{
+    cards_put(ctx, card, true);
+    return db_goes_on(&((struct cards *)ctx)->db);
+}
+
+static bool put_erratum(void *ctx, const struct rfc_erratum *e)
+{
+    struct db *db = &((struct cards *)ctx)->db;
+    (void)db_run(db, "REPLACE INTO erratum VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", "uuuussssss",
+                 e->id, e->rfc, e->state, e->technical, e->section, e->original, e->corrected,
+                 e->notes, e->submitted, e->submitter);
+    return db_goes_on(db);
+}
+
+static const struct list {
+    enum cards_part part;
+    const char *own, *received;
+    const char *stamp, *verdict; /* notes */
+    const char *forget;
+} lists[] = {
+    {CARDS_INDEX, "rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt", NOTE_INDEX, NOTE_INDEX_VERDICT,
+     "DELETE FROM card; DELETE FROM relation"},
+    {CARDS_ERRATA, "errata.json", HIDDEN_FOLDER "/errata.json", NOTE_ERRATA, NOTE_ERRATA_VERDICT,
+     "DELETE FROM erratum"},
+};
+
+static int64_t list_stamp(const struct cards *c, const struct list *l)
+{
+    return stamp_of(c, l->own) + 2 * stamp_of(c, l->received) % INT64_C(0x3FFFFFFFFFFFFFFF);
+}
+
+/* Reads one edition, and stores what it has if that is asked for. */
+static struct rfc_list_edition read_list(struct cards *c, const struct list *l, const char *name,
+                                         bool stores)
+{
+    struct rfc_list_edition edition = {.verdict = RFC_LIST_OTHER};
+    struct file_id id;
+    int fd = -1;
+    if (beneath_open(c->dir_fd, name, &fd, &id) != DI_OK)
+        return edition;
+    size_t len = id.size_bytes < LIST_MAX ? id.size_bytes : LIST_MAX;
+    char *bytes = malloc(len + 1);
+    db_fail(&c->db, bytes == NULL ? DI_NOMEM : DI_OK);
+    if (bytes != NULL && file_read(fd, 0, bytes, len, &len) == DI_OK) {
+        struct slice text = {bytes, len};
+        edition = l->part == CARDS_INDEX
+                      ? rfc_index_txt_read(text, clock_wall_s(), stores ? put_listed : NULL, c)
+                      : rfc_errata_read(text, clock_wall_s(), stores ? put_erratum : NULL, c);
+    }
+    free(bytes);
+    (void)close(fd);
+    return edition;
+}
+
+/* Names the edition to use; NULL: there is none. */
+static const char *newest(struct cards *c, const struct list *l)
+{
+    bool has_own = stamp_of(c, l->own) != 0;
+    if (stamp_of(c, l->received) == 0)
+        return has_own ? l->own : NULL;
+    if (!has_own)
+        return l->received;
+    struct rfc_list_edition own = read_list(c, l, l->own, false);
+    struct rfc_list_edition received = read_list(c, l, l->received, false);
+    return received.verdict == RFC_LIST_WHOLE &&
+                   (own.verdict != RFC_LIST_WHOLE || received.date_s > own.date_s)
+               ? l->received
+               : l->own;
+}
+
+static void update_list(struct cards *c, const struct list *l)
+{
+    int64_t stamp = list_stamp(c, l);
+    if (stamp == db_note(&c->db, l->stamp))
+        return;
+    const char *name = newest(c, l);
+    db_script(&c->db, l->forget);
+    db_set_note(&c->db, l->verdict,
+                name == NULL ? RFC_LIST_WHOLE : read_list(c, l, name, true).verdict);
+    db_set_note(&c->db, l->stamp, stamp);
+}
+
+/* ---- texts ----------------------------------------------------------------------------------- */
+
+/* May texts have come, gone or changed since the library was listed? */
+static bool needs_listing(struct cards *c)
+{
+    int64_t listed_us = db_note(&c->db, NOTE_LISTED), now_us = clock_wall_us();
+    bool needs = listed_us > now_us || listed_us < now_us - LIST_AGAIN_US ||
+                 db_run(&c->db, "SELECT 1 FROM text LIMIT 1 OFFSET ?", "u", FEW_TEXTS) == 0;
+    sqlite3_stmt *folders = db_ask(&c->db, "SELECT name FROM folder", "");
+    while (db_next(&c->db, folders)) {
+        struct stat st;
+        needs = needs || fstatat(c->dir_fd, db_text(folders, 0), &st, 0) != 0 ||
+                st.st_ctime >= (listed_us - DISK_STEP_US) / CLOCK_US_PER_S;
+    }
+    return needs;
+}
+
+/* Forgets what was read from a text that has changed or gone. */
+static void forget_text(struct cards *c, uint32_t rfc)
+{
+    (void)db_run(&c->db, "DELETE FROM text WHERE rfc = ?", "u", rfc);
+    (void)db_run(&c->db, "DELETE FROM card WHERE rfc = ? AND NOT is_listed", "u", rfc);
+    (void)db_run(&c->db,
+                 "DELETE FROM relation WHERE obsoletes IN (0, 1) AND newer = ? AND NOT is_listed",
+                 "u", rfc);
+}
+
+struct listed {
+    struct cards *cards;
+    struct number_set found;
+    bool changed;
+};
+
+static void on_text(void *arg, uint32_t rfc, const char *name)
+{
+    struct listed *l = arg;
+    struct db *db = &l->cards->db;
+    int64_t stamp = stamp_of(l->cards, name);
+    (void)number_set_add(&l->found, rfc);
+    for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
+        (void)db_run(db, "INSERT OR IGNORE INTO folder VALUES (?)", "b",
+                     (struct slice){name, (size_t)(slash - name)});
+    if (db_run(db, "SELECT name = ? AND stamp = ? FROM text WHERE rfc = ?", "siu", name, stamp,
+               rfc) != 0)
+        return;
+    forget_text(l->cards, rfc);
+    (void)db_run(db, "INSERT INTO text VALUES (?, ?, ?)", "usi", rfc, name, stamp);
+    l->changed = true;
+}
+
+static void list_texts(struct cards *c)
+{
+    struct listed l = {.cards = c};
+    struct number_set before = {0};
+    cards_texts(c, &before);
+    db_set_note(&c->db, NOTE_LISTED, clock_wall_us());
+    db_script(&c->db, "DELETE FROM folder; INSERT INTO folder VALUES ('.')");
+    db_fail(&c->db, library_texts(c->db.place.library, on_text, &l));
+    db_fail(&c->db, l.found.failed ? DI_NOMEM : DI_OK);
+    for (size_t i = 0; i < before.count; i++)
+        if (!number_set_has(&l.found, before.at[i])) {
+            forget_text(c, before.at[i]);
+            l.changed = true;
+        }
+    if (l.changed)
+        db_set_note(&c->db, NOTE_TEXTS, (int64_t)random_cookie());
+    number_set_fini(&before);
+    number_set_fini(&l.found);
+}
+
+static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
+{
+    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
+    memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
+}
+
+static enum di_err read_first_page(struct slice page, struct rfc_card *card)
+{
+    struct rfc_text *text = NULL;
+    struct rfc_head head;
+    enum di_err err = rfc_text_new(card->rfc, page, &text);
+    if (err != DI_OK)
+        return err;
+    rfc_text_head(text, &head);
+    rfc_text_free(text);
+    (void)title_from_head(page, card->title);
+    (void)text_clean(card->authors, sizeof card->authors, slice_of(head.authors));
+    card->year = (unsigned)head.year;
+    card->month = (unsigned)head.month;
+    card->status = rfc_status_parse(slice_of(head.category));
+    set_relatives(&card->relatives[RFC_OBSOLETES], head.obsoletes, head.obsoletes_count);
+    set_relatives(&card->relatives[RFC_UPDATES], head.updates, head.updates_count);
+    return DI_OK;
+}
+
+/* Makes cards for the texts that have none. */
+static void read_first_pages(struct cards *c)
+{
+    struct number_set lacking = {0};
+    struct buf page;
+    buf_init(&page, TITLE_HEAD_BYTES);
+    db_numbers(&c->db,
+               db_ask(&c->db, "SELECT rfc FROM text WHERE rfc NOT IN (SELECT rfc FROM card)", ""),
+               &lacking);
+    for (size_t i = 0; i < lacking.count && db_goes_on(&c->db); i++) {
+        struct rfc_card card = {.rfc = lacking.at[i]};
+        buf_clear(&page);
+        if (cards_read_text(c, card.rfc, &page) != DI_OK)
+            continue;
+        db_fail(&c->db, read_first_page((struct slice){buf_bytes(&page), page.len}, &card));
+        cards_put(c, &card, false);
+    }
+    buf_fini(&page);
+    number_set_fini(&lacking);
+}
+
+/* ---- opening --------------------------------------------------------------------------------- */
+
+static void update(struct cards *c, unsigned parts)
+{
+    bool lists_texts = (parts & CARDS_TEXTS) && ((parts & CARDS_LIST_ANEW) || needs_listing(c));
+    bool is_stale = lists_texts;
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+        is_stale |=
+            (parts & lists[i].part) && list_stamp(c, &lists[i]) != db_note(&c->db, lists[i].stamp);
+    if (!is_stale)
+        return;
+    db_begin(&c->db);
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0] && c->db.err == DI_OK; i++)
+        if (parts & lists[i].part)
+            update_list(c, &lists[i]);
+    if (lists_texts && c->db.err == DI_OK)
+        list_texts(c);
+    read_first_pages(c);
+    db_end(&c->db);
+}
+
+static enum di_err open_once(const struct search_place *place, unsigned parts, struct cards **out)
+{
+    int dir_fd = open(place->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd < 0)
+        return di_err_from_errno(errno);
+    struct cards *c = calloc(1, sizeof *c);
+    if (c == NULL) {
+        (void)close(dir_fd);
+        return DI_NOMEM;
+    }
+    c->dir_fd = dir_fd;
+    db_open(&c->db, place, "cards.db", &schema);
+    update(c, parts);
+    enum di_err err = c->db.err;
+    if (err == DI_OK)
+        *out = c;
+    else
+        cards_close(c);
+    return err;
+}
+
+enum di_err cards_open(const struct search_place *place, unsigned parts, struct cards **out)
+{
+    enum di_err err = open_once(place, parts, out);
+    return err == DI_CORRUPT ? open_once(place, parts, out) : err;
+}
+
+void cards_close(struct cards *c)
+{
+    if (c == NULL)
+        return;
+    db_close(&c->db);
+    (void)close(c->dir_fd);
+    lineage_fini(&c->lineage);
+    free(c);
+}
