@@ -183,18 +183,6 @@ bool child_reap(struct child *c)
     return true;
 }
 
-char *child_line(struct child *c)
-{
-    char *line = c->from.data + c->from.start;
-    char *end = c->from.len == 0 ? NULL : memchr(line, '\n', c->from.len);
-
-    if (end == NULL)
-        return NULL;
-    *end = '\0';
-    buf_consume(&c->from, (size_t)(end - line) + 1);
-    return line;
-}
-
 void child_last_words(const struct child *c, char out[200])
 {
     FILE *f = fopen(c->log, "re");

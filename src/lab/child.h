@@ -39,8 +39,6 @@ void child_poll(const struct child *c, struct pollfd fds[2]);
 enum di_err child_handle(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
 /* Reaps it if it and its output have ended. True that once: c->status says how. Never waits. */
 bool child_reap(struct child *c);
-/* The next whole line of its output without newline, NUL-terminated, valid until the next call. */
-char *child_line(struct child *c);
 /* The last line that it wrote to its standard error, cleaned; "" if none. */
 void child_last_words(const struct child *c, char out[200]);
 

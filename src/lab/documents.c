@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DOCUMENT_BYTES_MAX (64u << 20)
 #define DIR_SHOWN 60 /* the end of a long path tells more than its start */
 
 /* Reads a whole file. The caller frees out in any case. */
@@ -188,17 +187,22 @@ static enum di_err generate(struct documents *d, const struct lab_config *cfg, c
     return err;
 }
 
+enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
+{
+    *d = (struct documents){.group_size = files / (peers - 1)};
+    d->count = d->group_size * peers;
+    snprintf(d->dir, sizeof(d->dir), "%s/source", tempdir);
+    return mkdir(d->dir, 0700) == 0 ? DI_OK : di_err_from_errno(errno);
+}
+
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
                            char why[512])
 {
-    enum di_err err;
+    enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
     char path[4200], human[TEXT_HUMAN_SIZE];
 
-    *d = (struct documents){.group_size = cfg->files / (cfg->peers - 1)};
-    d->count = d->group_size * cfg->peers;
-    snprintf(d->dir, sizeof(d->dir), "%s/source", tempdir);
-    if (mkdir(d->dir, 0700) != 0)
-        return di_err_from_errno(errno);
+    if (err != DI_OK)
+        return err;
     err = cfg->rfcs != NULL ? take_from_directory(d, cfg, why) : generate(d, cfg, why);
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
         path_of(path, d->dir, d->list[i].number);
@@ -233,6 +237,40 @@ void documents_close(struct documents *d)
     free(d->list);
     d->list = NULL;
     d->count = 0;
+}
+
+enum di_err documents_read(const struct documents *d, size_t index, struct buf *out)
+{
+    char path[4200];
+
+    path_of(path, d->dir, d->list[index].number);
+    return read_file(path, out);
+}
+
+bool documents_has(const struct documents *d, size_t index)
+{
+    char path[4200];
+
+    path_of(path, d->dir, d->list[index].number);
+    return access(path, F_OK) == 0;
+}
+
+enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
+                            char why[512])
+{
+    struct sha256 sha256;
+    char path[4200];
+
+    path_of(path, d->dir, d->list[index].number);
+    sha256_of(buf_bytes(text), text->len, &sha256);
+
+    enum di_err err = sha256_equal(&sha256, &d->list[index].sha256)
+                          ? write_file(path, buf_bytes(text), text->len)
+                          : DI_MISMATCH;
+
+    if (err != DI_OK)
+        snprintf(why, 512, "cannot store %.300s: %s", path, di_err_text(err));
+    return err;
 }
 
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,

@@ -5,6 +5,8 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/lab/lab.h"
 
+#define DOCUMENT_BYTES_MAX (64u << 20)
+
 struct lab_document {
     uint32_t number;
     uint64_t bytes;
@@ -26,7 +28,17 @@ struct documents {
  */
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
                            char why[512]) DI_MUST_CHECK;
+/* Only sets the counts, and makes the empty directory. The caller makes the list. */
+enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
+    DI_MUST_CHECK;
 void documents_close(struct documents *d);
+
+/* For bringing the document at that index to another computer. Any thread. out is initialised. */
+enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;
+bool documents_has(const struct documents *d, size_t index);
+/* DI_MISMATCH unless the text is what the list says. */
+enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
+                            char why[512]) DI_MUST_CHECK;
 
 /* Puts count documents from first on into dir as rfcN.txt: links where possible, else copies. */
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,

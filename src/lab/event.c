@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define TIME_MAX_US INT64_C(4000000000000) /* 46 days: a million of them can be added up */
+
 static const char *const names[] = {
     [LAB_EV_OTHER] = "",      [LAB_EV_LISTENING] = "listening", [LAB_EV_REGISTERED] = "registered",
     [LAB_EV_PEERS] = "peers", [LAB_EV_INDEX] = "index",         [LAB_EV_START] = "start",
@@ -37,6 +39,8 @@ static void describe_failure(json_t *tried, struct lab_event *ev)
         const char *from = "?", *why = "?";
 
         (void)json_unpack(try, "{s?s, s?s}", "from", &from, "why", &why);
+        if (i == 0)
+            (void)addr_parse(slice_of(from), &ev->addr);
         buf_printf(&b, "%s %s %s", i == 0 ? "" : ";", from, why);
     }
     if (i == 0)
@@ -53,7 +57,7 @@ static bool read_event(json_t *o, struct lab_event *ev)
     double t;
     int wrong = json_unpack(o, "{s:s, s:F}", "event", &name, "t", &t);
 
-    if (wrong != 0)
+    if (wrong != 0 || fabs(t) > TIME_MAX_US / 1e6)
         return false;
     ev->kind = kind_of(name);
     ev->t_us = llround(t * 1e6);
@@ -71,7 +75,7 @@ static bool read_event(json_t *o, struct lab_event *ev)
         wrong = json_unpack(o, "{s:I}", "files", &files);
         break;
     case LAB_EV_START:
-        wrong = json_unpack(o, "{s:I, s:s}", "rfc", &rfc, "from", &from);
+        wrong = json_unpack(o, "{s:I, s:s, s?I}", "rfc", &rfc, "from", &from, "bytes", &bytes);
         break;
     case LAB_EV_DONE:
         wrong = json_unpack(o, "{s:I, s:s, s:I, s:I, s:I, s:s}", "rfc", &rfc, "from", &from, "us",
@@ -87,8 +91,8 @@ static bool read_event(json_t *o, struct lab_event *ev)
         break;
     }
     if (wrong != 0 || port < 0 || port > UINT16_MAX || count < 0 || count > UINT32_MAX ||
-        files < 0 || rfc < 0 || rfc > UINT32_MAX || us < 0 || bytes < 0 || wire_bytes < 0 ||
-        (host != NULL && !addr_parse_host(slice_of(host), &ev->addr)) ||
+        files < 0 || rfc < 0 || rfc > UINT32_MAX || us < 0 || us > TIME_MAX_US || bytes < 0 ||
+        wire_bytes < 0 || (host != NULL && !addr_parse_host(slice_of(host), &ev->addr)) ||
         (from != NULL && !addr_parse(slice_of(from), &ev->addr)) ||
         (hex != NULL && !sha256_parse(slice_of(hex), &ev->sha256)) ||
         (tried != NULL && !json_is_array(tried)))

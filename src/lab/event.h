@@ -16,14 +16,15 @@ enum lab_event_kind {
     LAB_EV_FAILED,
     LAB_EV_COMPLETE,
     LAB_EV_ERROR,
-    LAB_EV_END, /* not a line: the child has ended as it should */
+    LAB_EV_CHECKED, /* not a line: its files are what the source holds */
+    LAB_EV_END,     /* not a line: the child has ended as it should */
     LAB_EVENT_KINDS
 };
 
 struct lab_event {
     enum lab_event_kind kind;
     int64_t t_us;     /* since the child's start */
-    struct addr addr; /* listening: its own; start, done: the holder */
+    struct addr addr; /* listening: its own; start, done, failed: the (first) holder */
     uint64_t count;   /* peers: others active; index: RFCs known; otherwise 1 */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;

@@ -1,19 +1,16 @@
 /* The experiment as a whole: checks the configuration, runs task after task, cleans up. */
 #include "p2pdi/lab/lab.h"
 
-#include "documents.h"
+#include "bound.h"
+#include "links.h"
 #include "run.h"
+#include "workplace.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"
 
-#include <errno.h> /* also program_invocation_name */
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/utsname.h>
-#include <unistd.h>
 
 #define PEERS_DEFAULT 6
 #define FILES_EACH 10 /* that one peer gets from one other */
@@ -35,25 +32,32 @@ void lab_config_init_demo(struct lab_config *cfg)
     cfg->centralised_s = DEMO_CENTRALISED_S;
 }
 
-/* The path of this program, or without /proc the name by which it was called. */
-static const char *own_program(void)
-{
-    static const char exe[] = "/proc/self/exe";
-    return access(exe, X_OK) == 0 ? exe : program_invocation_name;
-}
-
 /* Fills in defaults, and refuses impossible settings. */
 static enum di_err settle(const struct lab_config *given, struct lab_config *cfg, char why[512])
 {
     *cfg = *given;
     if (cfg->peers == 0)
-        cfg->peers = PEERS_DEFAULT;
+        cfg->peers = cfg->machines > PEERS_DEFAULT ? cfg->machines : PEERS_DEFAULT;
+    if (cfg->repeat == 0)
+        cfg->repeat = 1;
     if (cfg->timeout_s <= 0)
         cfg->timeout_s = TIMEOUT_S_DEFAULT;
     if (cfg->program == NULL)
-        cfg->program = own_program();
+        cfg->program = workplace_program();
     if ((cfg->tasks & EXPERIMENT_ALL) == 0) {
         snprintf(why, 512, "no task to run");
+        return DI_INVALID;
+    }
+    if (cfg->repeat > EXPERIMENT_REPEAT_MAX) {
+        snprintf(why, 512, "a task can be repeated at most %d times", EXPERIMENT_REPEAT_MAX);
+        return DI_INVALID;
+    }
+    if (cfg->machines > EXPERIMENT_COMPUTERS_MAX) {
+        snprintf(why, 512, "at most %d computers can join this one", EXPERIMENT_COMPUTERS_MAX - 1);
+        return DI_INVALID;
+    }
+    if (cfg->machines > cfg->peers) {
+        snprintf(why, 512, "%zu computers need at least as many peers", cfg->machines);
         return DI_INVALID;
     }
     if (cfg->peers < 2 || cfg->peers > EXPERIMENT_PEERS_MAX) {
@@ -64,9 +68,12 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
 
     size_t others = cfg->peers - 1;
 
+    /* A large class gets about as many documents as six peers, or one link would need minutes. */
+    if (cfg->files == 0 && cfg->machines > PEERS_DEFAULT)
+        cfg->files = (FILES_EACH * PEERS_DEFAULT + others) / cfg->peers * others;
     if (cfg->files == 0)
         cfg->files = FILES_EACH * others;
-    if (cfg->files % others != 0 || cfg->files > 1000000) {
+    if (cfg->files % others != 0 || cfg->files > LAB_FILES_MAX) {
         snprintf(why, 512,
                  "%zu files cannot come in equal shares from %zu other peers: take a multiple of "
                  "%zu, such as %zu",
@@ -74,55 +81,6 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
         return DI_INVALID;
     }
     return DI_OK;
-}
-
-/* Makes a directory of our own below $TMPDIR, else /tmp. */
-static enum di_err make_directory(char path[512])
-{
-    const char *base = getenv("TMPDIR");
-    int n =
-        snprintf(path, 512, "%s/p2pdi-lab-XXXXXX", base != NULL && base[0] == '/' ? base : "/tmp");
-
-    if (n >= 512)
-        return DI_INVALID;
-    return mkdtemp(path) == NULL ? di_err_from_errno(errno) : DI_OK;
-}
-
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *where)
-{
-    (void)st;
-    (void)type;
-    (void)where;
-    remove(path);
-    return 0;
-}
-
-/* Removes a directory and all below it, following no links; leaves what it cannot remove. */
-static void remove_directory(const char *path)
-{
-    nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-}
-
-/* "Linux 6.1.0 x86_64, 2 CPUs (Intel ...)" */
-static void describe_machine(char *out, size_t size)
-{
-    struct utsname u = {0};
-    FILE *f = fopen("/proc/cpuinfo", "re");
-    char line[300], model[100] = "", whole[400];
-
-    while (f != NULL && model[0] == '\0' && fgets(line, sizeof(line), f) != NULL) {
-        struct slice value;
-
-        line[strcspn(line, "\n")] = '\0';
-        if (slice_equal(slice_trim(slice_split(slice_of(line), ':', &value)), SLICE("model name")))
-            text_clean(model, sizeof(model), slice_trim(value));
-    }
-    if (f != NULL)
-        fclose(f);
-    uname(&u);
-    snprintf(whole, sizeof(whole), "%s %s %s, %ld CPUs%s%s", u.sysname, u.release, u.machine,
-             sysconf(_SC_NPROCESSORS_ONLN), model[0] == '\0' ? "" : ": ", model);
-    text_clean(out, size, slice_of(whole));
 }
 
 /* What each peer may send a second: as given, or so much that P0 serves all in the given time. */
@@ -144,69 +102,198 @@ static uint64_t up_limit(const struct lab *lab)
  */
 static int64_t links_s(const struct lab *lab)
 {
-    if (lab->up_bps == 0)
-        return 0;
-    return (int64_t)(2 * lab->docs.bytes * (lab->cfg.peers - 1) / lab->up_bps);
+    uint64_t slowest = lab->up_bps;
+
+    for (size_t c = 0; c < lab->out->computers; c++) {
+        uint64_t bps = lab->out->computer[c].up_bps;
+
+        slowest = slowest == 0 || bps < slowest ? bps : slowest;
+    }
+    return slowest == 0 ? 0 : (int64_t)(2 * lab->docs.bytes * (lab->cfg.peers - 1) / slowest);
 }
 
-static enum di_err run_all(struct lab *lab, struct experiment *out, char why[512])
+static int by_time(const void *a, const void *b)
+{
+    int64_t x = experiment_run_us(*(struct experiment_run *const *)a);
+    int64_t y = experiment_run_us(*(struct experiment_run *const *)b);
+
+    return (x > y) - (x < y);
+}
+
+/* Returns the run with the median time, and frees the others. NULL if there is none. */
+static struct experiment_run *take_median(struct experiment_run **runs, size_t count)
+{
+    if (count == 0)
+        return NULL;
+    qsort(runs, count, sizeof(struct experiment_run *), by_time);
+    for (size_t i = 0; i < count; i++) {
+        if (i != (count - 1) / 2)
+            experiment_run_free(runs[i]);
+    }
+    return runs[(count - 1) / 2];
+}
+
+/* Runs a task, and adds it to runs if it came to its end. */
+static enum di_err run_once(struct lab *lab, enum experiment_task t, struct experiment_run **runs,
+                            char why[512])
+{
+    struct experiment *e = lab->out;
+    struct experiment_run *run = calloc(1, sizeof(*run));
+
+    if (run == NULL)
+        return DI_NOMEM;
+    lab->run++;
+
+    enum di_err err = run_task(lab, t, run, why);
+
+    if (err == DI_OK) {
+        run->bound_us = bound_us(e, run, lab->docs.bytes);
+        e->repeat_us[t][e->repeats[t]] = experiment_run_us(run);
+        runs[e->repeats[t]++] = run;
+    } else if (run->interrupted_us > 0) {
+        e->interrupted = run;
+    } else {
+        experiment_run_free(run);
+    }
+    return err;
+}
+
+/* The tasks take turns, so that a busy minute of the network does not hit one of them alone. */
+static enum di_err run_all(struct lab *lab, char why[512])
+{
+    struct experiment_run *runs[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
+    enum di_err err = DI_OK;
+
+    lab->timeout_s = lab->cfg.timeout_s + links_s(lab);
+    lab->run = lab->runs = 0;
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
+        lab->runs += (lab->cfg.tasks & EXPERIMENT_BIT(t)) != 0 ? lab->cfg.repeat : 0;
+    for (size_t i = 0; i < lab->cfg.repeat; i++) {
+        for (enum experiment_task t = 0; t < EXPERIMENT_TASKS && err == DI_OK; t++) {
+            if ((lab->cfg.tasks & EXPERIMENT_BIT(t)) != 0)
+                err = run_once(lab, t, runs[t], why);
+        }
+    }
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
+        lab->out->runs[t] = take_median(runs[t], lab->out->repeats[t]);
+    return err;
+}
+
+/* Sets who takes part: this computer, and the guests that are there. */
+static void seat_computers(struct lab *lab)
+{
+    struct experiment *e = lab->out;
+    struct station *s = &lab->station;
+
+    workplace_describe(&e->computer[0]);
+    snprintf(e->machine, sizeof(e->machine), "%s", e->computer[0].machine);
+    s->own = addr_ipv4(127, 0, 0, 1, 0);
+
+    size_t guests = lab->remote == NULL ? 0 : remote_begin(lab->remote, &e->computer[1], &s->own);
+
+    s->leader = s->own;
+    s->is_spread = guests > 0;
+    e->computers = guests == 0 ? 0 : 1 + guests;
+}
+
+enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512])
 {
     enum di_err err = DI_OK;
 
-    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        lab->runs += (lab->cfg.tasks & EXPERIMENT_BIT(t)) != 0;
-    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS && err == DI_OK; t++) {
-        if ((lab->cfg.tasks & EXPERIMENT_BIT(t)) == 0)
-            continue;
-        struct experiment_run *run = calloc(1, sizeof(*run));
-        if (run == NULL)
-            return DI_NOMEM;
-        lab->run++;
-        snprintf(lab->run_dir, sizeof(lab->run_dir), "%s/%s", lab->dir, experiment_task_name(t));
-        err = run_task(lab, t, run, why);
-        remove_directory(lab->run_dir);
-        if (err == DI_OK)
-            out->runs[t] = run;
-        else if (run->interrupted_us > 0)
-            out->interrupted = run;
-        else
-            experiment_run_free(run);
+    *out = (struct experiment){.up_bps = lab->up_bps,
+                               .peers = lab->cfg.peers,
+                               .files = lab->cfg.files,
+                               .seed = lab->cfg.seed,
+                               .started_s = clock_wall_s()};
+    snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
+    snprintf(out->documents, sizeof(out->documents), "%s", lab->docs.text);
+    why[0] = '\0';
+    lab->out = out;
+    lab->culprit = 0;
+    seat_computers(lab);
+    if (out->computers > 0) {
+        struct experiment_progress measuring = {.phase = EXPERIMENT_MEASURING};
+
+        if (lab->cfg.on_progress != NULL)
+            lab->cfg.on_progress(lab->cfg.arg, &measuring);
+        err = links_measure(lab, why);
+        remote_order_all(lab->remote, &(struct lab_message){.kind = LAB_RESET});
+    }
+    if (err == DI_OK)
+        err = run_all(lab, why);
+    if (lab->culprit != 0) {
+        remote_dismiss(lab->remote, lab->culprit, why);
+        out->lost = lab->culprit;
+        snprintf(out->failure, sizeof(out->failure), "%s", why);
     }
     return err;
 }
 
-enum di_err lab_experiment(const struct lab_config *cfg, struct experiment *out, char why[512])
+enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[512])
 {
-    struct lab lab = {0};
-    enum di_err err;
+    struct lab *lab = calloc(1, sizeof(*lab));
 
-    *out = (struct experiment){0};
+    *out = NULL;
     why[0] = '\0';
-    err = settle(cfg, &lab.cfg, why);
-    if (err != DI_OK)
-        return err;
-    err = make_directory(lab.dir);
+    if (lab == NULL)
+        return DI_NOMEM;
+
+    enum di_err err = settle(cfg, &lab->cfg, why);
+
+    if (err == DI_OK)
+        err = workplace_make(lab->dir, why);
+    if (err == DI_OK)
+        err = documents_open(&lab->docs, &lab->cfg, lab->dir, why);
+    if (err == DI_OK && lab->cfg.machines > 1)
+        err = remote_open(&lab->cfg, &lab->docs, &lab->remote, why);
     if (err != DI_OK) {
-        snprintf(why, 512, "cannot make a temporary directory: %s; set TMPDIR", di_err_text(err));
+        lab_close(lab, "");
         return err;
     }
-    err = documents_open(&lab.docs, &lab.cfg, lab.dir, why);
-    if (err != DI_OK)
-        goto out;
+    lab->up_bps = up_limit(lab);
+    station_init(&lab->station);
+    lab->station.program = lab->cfg.program;
+    lab->station.dir = lab->dir;
+    lab->station.docs = &lab->docs;
+    lab->station.peers = lab->cfg.peers;
+    *out = lab;
+    return DI_OK;
+}
 
-    lab.up_bps = up_limit(&lab);
-    lab.cfg.timeout_s += links_s(&lab);
-    out->up_bps = lab.up_bps;
-    out->peers = lab.cfg.peers;
-    out->files = lab.cfg.files;
-    out->seed = lab.cfg.seed;
-    out->started_s = clock_wall_s();
-    snprintf(out->version, sizeof(out->version), "%s", p2pdi_version());
-    snprintf(out->documents, sizeof(out->documents), "%s", lab.docs.text);
-    describe_machine(out->machine, sizeof(out->machine));
-    err = run_all(&lab, out, why);
-out:
-    documents_close(&lab.docs);
-    remove_directory(lab.dir);
-    return err;
+void lab_close(struct lab *lab, const char *trouble)
+{
+    if (lab == NULL)
+        return;
+    remote_close(lab->remote, trouble);
+    documents_close(&lab->docs);
+    if (lab->dir[0] != '\0')
+        workplace_remove(lab->dir);
+    free(lab);
+}
+
+void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg)
+{
+    lab->cfg.interrupt_fd = interrupt_fd;
+    lab->cfg.on_progress = on_progress;
+    lab->cfg.arg = arg;
+}
+
+const char *lab_invitation(const struct lab *lab)
+{
+    return remote_invitation(lab->remote);
+}
+
+size_t lab_guests(struct lab *lab, struct experiment_computer *out)
+{
+    return remote_guests(lab->remote, out);
+}
+
+void lab_announce(struct lab *lab, struct slice text)
+{
+    char line[512];
+
+    while (text.p != NULL && text.n > 0) {
+        text_clean(line, sizeof(line), slice_split(text, '\n', &text));
+        remote_order_all(lab->remote, &(struct lab_message){LAB_RESULT, .text = line});
+    }
 }

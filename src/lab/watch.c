@@ -4,17 +4,35 @@
  */
 #include "watch.h"
 
-#include "p2pdi/common/base/clock.h"
-
-#include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
 
-#define TICK_MS 50
 #define PROGRESS_US (33 * CLOCK_US_PER_MS)
-#define INTERRUPT ((size_t)2 * CHILDREN) /* the descriptor behind those of the children */
+
+enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
+{
+    struct pollfd others[2] = {
+        {.fd = lab->cfg.interrupt_fd, .events = POLLIN},
+        {.fd = lab->remote == NULL ? -1 : remote_fd(lab->remote), .events = POLLIN},
+    };
+
+    if (lab->remote != NULL)
+        remote_flush(lab->remote);
+
+    enum di_err err = station_listen(&lab->station, others);
+
+    if (others[0].revents != 0)
+        return DI_CANCELLED;
+    return err == DI_OK && lab->remote != NULL ? remote_read(lab->remote, take, arg) : err;
+}
+
+enum di_err lab_blame(struct lab *lab, size_t computer, const char *what, char why[512])
+{
+    snprintf(why, 512, "%s %.380s", lab->out->computer[computer].name, what);
+    lab->culprit = computer;
+    return DI_REMOTE;
+}
 
 size_t run_peers(const struct run *r)
 {
@@ -28,9 +46,8 @@ static void show(struct run *r, bool now)
     const struct lab_config *cfg = &r->lab->cfg;
     int64_t at = clock_mono_us();
 
-    if (cfg->on_progress == NULL || (!now && (!r->changed || at - r->shown_us < PROGRESS_US)))
+    if (cfg->on_progress == NULL || (!now && at - r->shown_us < PROGRESS_US))
         return;
-    r->changed = false;
     r->shown_us = at;
     r->progress.elapsed_us = r->start_us == 0 ? 0 : at - r->start_us;
     cfg->on_progress(cfg->arg, &r->progress);
@@ -44,22 +61,44 @@ void run_enter_phase(struct run *r, enum experiment_phase phase)
 
 /* ---- what children say ----------------------------------------------------------------------- */
 
+/* The peer at that address; run_peers if there is none. */
+static size_t peer_at(const struct run *r, const struct addr *addr)
+{
+    size_t i = 0;
+
+    while (i < run_peers(r) && !addr_equal(&r->told[i].addr, addr))
+        i++;
+    return i;
+}
+
+/* Blames a holder that fails, unless it is the leader's: without the leader there is no repeat. */
+static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev)
+{
+    size_t holder = peer_at(r, &ev->addr);
+    char what[512];
+
+    if (holder == run_peers(r) || r->told[holder].computer == 0) {
+        snprintf(r->why, 512, "%s could not get %s", r->told[i].name, ev->text);
+        return DI_PROTOCOL;
+    }
+    snprintf(what, sizeof(what), "failed to serve %s with %s", r->told[i].name, ev->text);
+    return lab_blame(r->lab, r->told[holder].computer, what, r->why);
+}
+
 static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
 {
     struct experiment_peer *peer = &r->out->peer[i];
     const struct lab_document *doc = documents_find(&r->lab->docs, ev->rfc);
-    size_t holder = 0;
+    size_t holder = peer_at(r, &ev->addr);
 
-    while (holder < run_peers(r) && !addr_equal(&r->told[holder].addr, &ev->addr))
-        holder++;
     if (doc == NULL || holder == run_peers(r) || peer->count == r->lab->cfg.files) {
-        snprintf(r->why, 512, "P%zu says it has RFC %u, which it was not asked to get%s", i,
-                 ev->rfc, holder == run_peers(r) ? " or not from there" : "");
+        snprintf(r->why, 512, "%s says it has RFC %u, which it was not asked to get%s",
+                 r->told[i].name, ev->rfc, holder == run_peers(r) ? " or not from there" : "");
         return DI_PROTOCOL;
     }
     if (!sha256_equal(&ev->sha256, &doc->sha256)) {
-        snprintf(r->why, 512, "P%zu took RFC %u from P%zu with a wrong SHA-256", i, ev->rfc,
-                 holder);
+        snprintf(r->why, 512, "%s took RFC %u from P%zu with a wrong SHA-256", r->told[i].name,
+                 ev->rfc, holder);
         return DI_MISMATCH;
     }
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
@@ -79,15 +118,14 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
     return DI_OK;
 }
 
-static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev)
+static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev, int64_t clock_us)
 {
     struct told *t = &r->told[i];
     const struct lab_document *doc;
-    int64_t offset = clock_mono_us() - ev->t_us;
+    int64_t offset = clock_us - ev->t_us;
 
     if (offset < t->clock_offset_us)
         t->clock_offset_us = offset;
-    r->changed = true;
     switch (ev->kind) {
     case LAB_EV_LISTENING:
         t->addr = ev->addr;
@@ -107,8 +145,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev)
         t->last_complete_t_us = ev->t_us;
         break;
     case LAB_EV_FAILED:
-        snprintf(r->why, 512, "%s could not get %s", t->name, ev->text);
-        return DI_PROTOCOL;
+        return on_failed(r, i, ev);
     case LAB_EV_ERROR:
         snprintf(t->complaint, sizeof(t->complaint), "%s", ev->text);
         break;
@@ -119,124 +156,121 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev)
     return DI_OK;
 }
 
-static enum di_err read_lines(struct run *r, size_t i)
+static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t clock_us)
 {
-    char *line;
+    struct lab_event ev;
     char clean[200];
 
-    while ((line = child_line(&r->told[i].child)) != NULL) {
-        struct lab_event ev;
-        enum di_err err = lab_event_parse(line, &ev);
-
-        if (err != DI_OK) {
-            text_clean(clean, sizeof(clean), slice_of(line));
-            snprintf(r->why, 512, "%s wrote what is no event: %s", r->told[i].name, clean);
-            return err;
-        }
-        err = on_event(r, i, &ev);
-        if (err != DI_OK)
-            return err;
-    }
-    return DI_OK;
+    if (lab_event_parse(line, &ev) == DI_OK)
+        return on_event(r, i, &ev, clock_us);
+    text_clean(clean, sizeof(clean), slice_of(line));
+    snprintf(r->why, 512, "%s wrote what is no event: %s", r->told[i].name, clean);
+    return DI_PROTOCOL;
 }
 
 /* Fails unless the child was told to end and ended well; r->why says how it ended. */
-static enum di_err on_end(struct run *r, size_t i)
+static enum di_err on_end(struct run *r, size_t i, int status, const char *last_words)
 {
     struct told *t = &r->told[i];
     char words[200], how[48];
-    int code = WIFEXITED(t->child.status) ? WEXITSTATUS(t->child.status) : -1;
+    int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
     /* The RS is ended by SIGTERM, for which it has an exit code after closing cleanly. */
     if (t->may_end && (code == 0 || (i == RS && code == 128 + SIGTERM))) {
         t->said[LAB_EV_END] = 1;
         return DI_OK;
     }
-    child_last_words(&t->child, words);
+    text_clean(words, sizeof(words), slice_of(last_words));
     if (code >= 0)
         snprintf(how, sizeof(how), "exit code %d", code);
     else
-        snprintf(how, sizeof(how), "signal %d", WTERMSIG(t->child.status));
-    snprintf(r->why, 512, "%s ended %s(%s)%s%s", t->name, t->may_end ? "" : "too early ", how,
+        snprintf(how, sizeof(how), "signal %d", WTERMSIG(status));
+    snprintf(r->why, 512, "%s ended %s(%s)%s%.250s", t->name, t->may_end ? "" : "too early ", how,
              t->complaint[0] != '\0' || words[0] != '\0' ? ": " : "",
              t->complaint[0] != '\0' ? t->complaint : words);
     return DI_PROTOCOL;
 }
 
+static enum di_err on_child_report(struct run *r, size_t i, const struct lab_message *m)
+{
+    switch (m->kind) {
+    case LAB_EVENT:
+        return on_line(r, i, m->text, (int64_t)m->n[REPORT_VALUE]);
+    case LAB_ENDED:
+        return on_end(r, i, (int)(m->n[REPORT_VALUE] & 0xffff), m->text);
+    case LAB_CHECKED:
+        r->told[i].said[LAB_EV_CHECKED] = 1;
+        return DI_OK;
+    default:
+        return DI_OK;
+    }
+}
+
+/* The computer could not connect to that peer. */
+static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, const char *text)
+{
+    size_t target = r->told[peer].computer;
+    char clean[100], what[300];
+
+    text_clean(clean, sizeof(clean), slice_of(text));
+    snprintf(what, sizeof(what), "%s %s: %s; a firewall or the access point may be in the way",
+             target == 0 ? "cannot reach" : "cannot be reached from",
+             r->lab->out->computer[target == 0 ? 0 : computer].name, clean);
+    return lab_blame(r->lab, target == 0 ? computer : target, what, r->why);
+}
+
+enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *m)
+{
+    struct run *r = arg;
+    size_t i = (size_t)m->n[REPORT_PEER];
+    bool is_peer = m->n[REPORT_PEER] < run_peers(r);
+
+    if (m->kind == LAB_LEAVE)
+        return lab_blame(r->lab, computer, m->text, r->why);
+    if (m->kind == LAB_STARTED) {
+        r->started_us[computer] = (int64_t)m->n[REPORT_VALUE];
+        /* The signal came after we had sent it, and before this answer. */
+        if (computer != 0)
+            r->out->skew_us = clock_mono_us() - r->start_us;
+        return DI_OK;
+    }
+    if (m->kind == LAB_UNREACHED && is_peer)
+        return on_unreached(r, computer, i, m->text);
+    if (computer != 0 && (!is_peer || r->told[i].computer != computer))
+        return lab_blame(r->lab, computer, "reported on a peer that it does not run", r->why);
+
+    enum di_err err = on_child_report(r, i, m);
+
+    if (err != DI_OK && r->lab->culprit == 0)
+        r->lab->culprit = computer;
+    return err;
+}
+
 /* ---- the loop -------------------------------------------------------------------------------- */
-
-static enum di_err handle_all(struct run *r, const struct pollfd *fds)
-{
-    for (size_t i = 0; i < CHILDREN; i++) {
-        struct told *t = &r->told[i];
-        enum di_err err;
-
-        if (t->child.pid == 0)
-            continue;
-        err = child_handle(&t->child, &fds[2 * i]);
-        if (err == DI_OK)
-            err = read_lines(r, i);
-        if (err == DI_OK && child_reap(&t->child))
-            err = on_end(r, i);
-        if (err != DI_OK)
-            return err;
-    }
-    return DI_OK;
-}
-
-static bool have_said(const struct run *r, size_t first, size_t count, enum lab_event_kind kind,
-                      uint64_t least)
-{
-    for (size_t i = first; i < first + count; i++) {
-        if (r->told[i].said[kind] < least)
-            return false;
-    }
-    return true;
-}
 
 /* Waits for that many children from first on. */
 static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_event_kind kind,
                             uint64_t least, const char *what)
 {
-    struct pollfd fds[INTERRUPT + 1];
     int64_t deadline = clock_mono_us() + STEP_LIMIT_S * CLOCK_US_PER_S;
+    enum di_err err = DI_OK;
 
-    if (deadline > r->deadline_us || kind == LAB_EV_COMPLETE)
+    /* A guest fetches its documents before its peers listen. */
+    if (deadline > r->deadline_us || kind == LAB_EV_COMPLETE ||
+        (kind == LAB_EV_LISTENING && r->lab->station.is_spread))
         deadline = r->deadline_us;
-    while (!have_said(r, first, count, kind, least)) {
-        if (clock_mono_us() >= deadline) {
-            snprintf(r->why, 512, "%s took too long", what);
-            return DI_TIMEOUT;
+    for (const struct told *t = &r->told[first]; t < &r->told[first + count]; t++) {
+        while (err == DI_OK && t->said[kind] < least) {
+            if (clock_mono_us() >= deadline) {
+                snprintf(r->why, 512, "%s took too long for %s", what, t->name);
+                r->lab->culprit = t->computer;
+                return DI_TIMEOUT;
+            }
+            err = lab_listen(r->lab, run_on_report, r);
+            show(r, false);
         }
-
-        /* The end of a process makes no descriptor readable: look often while one is due. */
-        int wait_ms = TICK_MS;
-
-        for (size_t i = 0; i < CHILDREN; i++) {
-            const struct child *c = &r->told[i].child;
-
-            child_poll(c, &fds[2 * i]);
-            if (c->pid > 0 && c->out < 0)
-                wait_ms = 2;
-        }
-        fds[INTERRUPT] = (struct pollfd){.fd = r->lab->cfg.interrupt_fd, .events = POLLIN};
-
-        int n = poll(fds, INTERRUPT + 1, wait_ms);
-
-        if (n < 0 && errno != EINTR)
-            return di_err_from_errno(errno);
-        if (n > 0 && fds[INTERRUPT].revents != 0)
-            return DI_CANCELLED;
-
-        enum di_err err = n < 0 ? DI_OK : handle_all(r, fds);
-
-        if (err != DI_OK)
-            return err;
-        if (n == 0 && r->progress.phase == EXPERIMENT_RUNNING)
-            r->changed = true; /* the clock goes on */
-        show(r, false);
     }
-    return DI_OK;
+    return err;
 }
 
 enum di_err run_wait_rs(struct run *r, enum lab_event_kind kind, const char *what)

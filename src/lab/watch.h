@@ -1,47 +1,66 @@
-/* The children of a run, what they have told so far, and the loop that listens to them. */
+/* The children of a run on all computers, what they have told so far, and the loop that listens. */
 #ifndef P2PDI_LAB_WATCH_H
 #define P2PDI_LAB_WATCH_H
 
-#include "child.h"
 #include "event.h"
-#include "run.h"
+#include "remote.h"
+#include "station.h"
 
-#define RS EXPERIMENT_PEERS_MAX /* the server's place behind the peers */
-#define CHILDREN (EXPERIMENT_PEERS_MAX + 1)
-#define STEP_LIMIT_S 60 /* for starting, meeting and ending: nothing there takes long */
+#include "p2pdi/lab/lab.h"
+
+/* Where all runs of an experiment take place. */
+struct lab {
+    struct lab_config cfg; /* with nothing left at "0: default" */
+    struct documents docs;
+    char dir[512];          /* temporary */
+    uint64_t up_bps;        /* each peer's --up; 0: no limit */
+    struct station station; /* of this computer */
+    struct remote *remote;  /* NULL: nobody can join */
+    /* During lab_run: */
+    struct experiment *out;
+    int64_t timeout_s; /* of a run */
+    size_t run, runs;
+    size_t culprit; /* the computer because of which it failed; 0: no guest */
+};
+
+/* Sends queued orders, waits a moment, and gives take all reports. DI_CANCELLED: the interrupt. */
+enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg) DI_MUST_CHECK;
+/* Writes the guest's name and what into why, and makes it the culprit. Returns DI_REMOTE. */
+enum di_err lab_blame(struct lab *lab, size_t computer, const char *what, char why[512])
+    DI_MUST_CHECK;
 
 /* What a child has told us. */
 struct told {
-    struct child child;
-    char name[16]; /* "P3", "the RS" */
-    char library[640];
+    char name[160]; /* "P3", "P3 on anna (192.0.2.7)", "the RS" */
+    size_t computer;
     struct addr addr;
     /* By kind of event: how many peers or RFCs it knows; of other kinds 1 after the first event. */
     uint64_t said[LAB_EVENT_KINDS];
     int64_t last_complete_t_us;
     int64_t *start_t_us; /* of each document the last request's; 0: none seen */
-    /* Our clock - its clock: the least seen, from the line with the least delay. */
+    /* Its computer's clock - its own: the least seen, from the line with the least delay. */
     int64_t clock_offset_us;
     bool may_end; /* it was told to */
     char complaint[300];
 };
 
 struct run {
-    const struct lab *lab;
+    struct lab *lab;
     enum experiment_task task;
     struct experiment_run *out;
     char *why;
-    char rs[ADDR_TEXT_SIZE];
     int64_t deadline_us;
-    int64_t start_us; /* of the first get commands */
+    int64_t start_us;                             /* when the start signals left */
+    int64_t started_us[EXPERIMENT_COMPUTERS_MAX]; /* when each came, by that computer's clock */
     struct told told[CHILDREN];
     struct experiment_progress progress;
-    bool changed;
     int64_t shown_us;
 };
 
 size_t run_peers(const struct run *r);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
+/* Takes a report; arg is the run. */
+lab_report_fn run_on_report;
 
 /*
  * Listens to all children until the RS, or every peer, has said at least that number (struct told).

@@ -21,8 +21,8 @@ expect 0 text experiment --peers 3 --files 4 --seed 3 --out plots
 clean 'an experiment'
 has text.log 'Task 1, centralised' 'Task 2, distributed, best case' 'Task 2, distributed, worst case' \
     'Task 3, swarm' ' was faster than '
-has text.err plots
-has_not text.log '   No.    RFC'
+has text.err plots '[4/4] Task 3, swarm: checking every file'
+has_not text.log 'Cumulative'
 for svg in task1-centralised task2-best task2-worst task3-swarm totals; do
     has "plots/$svg.svg" '<svg' '</svg>'
 done
@@ -47,7 +47,7 @@ cmp 7.a 7.b
 # Into the same directory with fewer tasks: no plot of the earlier experiment stays, what is not ours does.
 touch plots/notes.svg
 expect 0 again experiment --task 1 --peers 3 --files 4 --out plots
-[[ $(LC_ALL=C ls plots) == $'files.csv\nmatrix.csv\nnotes.svg\nreport.json\nreport.txt\ntask1-centralised.svg\ntotals.svg' ]] ||
+[[ $(LC_ALL=C ls plots) == $'files.csv\nmatrix.csv\nnotes.svg\nreport.html\nreport.json\nreport.txt\nruns.csv\ntask1-centralised.svg\ntotals.svg' ]] ||
     fail "$(ls plots)"
 mkdir plots/task2-best.svg
 rm plots/report.txt
@@ -55,12 +55,16 @@ expect 6 stays experiment --task 1 --peers 3 --files 4 --out plots
 has stays.err 'cannot remove the earlier plots/task2-best.svg' '  try: '
 [[ -s plots/report.txt ]] || fail "the new report is not there"
 
+expect 0 repeated experiment --task swarm,centralised --repeat 3 --peers 2 --files 2 --out repeated
+has repeated.log Range 'Of 3 runs'
+[[ $(cut -d, -f2 repeated/runs.csv | tr '\n' ' ') == 'repeat 1 2 3 1 2 3 ' ]] || fail "$(<repeated/runs.csv)"
+
 expect 0 json experiment --task 1 --peers 3 --files 4 --json
 [[ $(wc -l <json.log) == 1 ]] || fail "not one line: $(<json.log)"
 [[ $(<json.log) == '{"v":1,"event":"experiment","t":'* ]] || fail "no event: $(head -c 200 json.log)"
 ! command -v jq >/dev/null || jq -e '.runs | length == 1' json.log >/dev/null
 expect 0 files experiment --task 1 --peers 3 --files 4 -v
-has files.log '   No.    RFC'
+has files.log 'Cumulative'
 
 # Links as they were asked for, and nothing else: what the environment holds for peers limits nobody unsaid.
 # P0 sends four documents to each of two, whose first bytes come at once.
@@ -73,7 +77,7 @@ least=$(($(number wire_bytes limited.log) * 10 * 8 / 10)) # microseconds, less a
 P2PDI_UP=2m expect 0 said experiment --task 1,2 --peers 3 --files 4
 has said.log 'Links      each peer sends at most 2.0M/s'
 has_not said.log 'No link was limited'
-has text.log 'Links      no link was limited' 'p2pdi experiment --up 1m'
+has text.log 'Links      no link was limited' '--up 1m'
 expect 2 rate experiment --up fast
 has rate.err 'is not a rate'
 

@@ -1,6 +1,7 @@
 /*
- * The laboratory: one RS and N peers as real processes of this program on loopback, driven through
- * their batch interface, measured by their events. Everything runs in the calling thread.
+ * The laboratory: one RS and N peers as real processes of this program, driven through their batch
+ * interface, measured by their events. They run on loopback, or on the computers that have joined.
+ * The computer that invites is the leader; the others are its guests. One thread at a time.
  */
 #ifndef P2PDI_LAB_LAB_H
 #define P2PDI_LAB_LAB_H
@@ -8,20 +9,26 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
 
+#define LAB_FILES_MAX 1000000
+
+/* Called when something has changed, at most 30 times a second. */
+typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);
+
 struct lab_config {
     unsigned tasks;   /* EXPERIMENT_BITs */
     const char *rfcs; /* a library; NULL: documents are generated from the seed */
-    size_t peers;     /* 2 to EXPERIMENT_PEERS_MAX; 0: 6 */
+    size_t peers;     /* 2 to EXPERIMENT_PEERS_MAX; 0: 6, or one a computer */
+    size_t machines;  /* computers, this one included; 0 or 1: nobody can join */
+    size_t repeat;    /* runs of each task; 0: 1 */
     size_t files;  /* each peer downloads, a multiple of peers - 1; 0: ten from each other peer */
     uint64_t seed; /* of documents and of their distribution over the peers */
     int64_t timeout_s; /* of a run, besides what limited links need; 0: 600 */
     uint64_t up_bps;   /* each peer sends at most so many bytes a second; 0: any amount, or: */
     /* Peers send no faster than a centralised run of so many seconds needs; 0: without limit. */
     int64_t centralised_s;
-    const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
-    int interrupt_fd;    /* readable (never read): stop and clean up; -1: none */
-    /* Called when something has changed, at most 30 times a second; may be NULL. */
-    void (*on_progress)(void *arg, const struct experiment_progress *p);
+    const char *program;          /* what to run as `PROGRAM rs ...`; NULL: this program */
+    int interrupt_fd;             /* readable (never read): stop and clean up; -1: none */
+    lab_progress_fn *on_progress; /* may be NULL */
     void *arg;
 };
 
@@ -33,16 +40,61 @@ void lab_config_init(struct lab_config *cfg);
  */
 void lab_config_init_demo(struct lab_config *cfg);
 
+struct lab;
+
 /*
- * Runs the tasks and fills *out (experiment_fini, also after a failure: then the tasks before it
- * are there, and after an interrupt what came of the last one). On failure why says what went wrong and what to do about it. No process and no
- * temporary file is left on any path. The caller ignores SIGPIPE, as a child may end early.
- * DI_INVALID: the configuration; DI_NOT_FOUND: too few documents; DI_MISMATCH: a peer published
- * something that is not the source's; DI_CANCELLED: interrupt_fd; DI_TIMEOUT; DI_PROTOCOL: a child
- * failed or said something unexpected; DI_IO and others of the system.
+ * Makes the documents ready, and lets guests join if cfg has several machines. Copies cfg. On failure
+ * why says what went wrong and what to do about it. The caller ignores SIGPIPE, as a child may end
+ * early. DI_INVALID: the configuration; DI_NOT_FOUND: too few documents; errors of the system.
  */
-enum di_err lab_experiment(const struct lab_config *cfg, struct experiment *out, char why[512])
-    DI_MUST_CHECK;
+enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[512]) DI_MUST_CHECK;
+/* Removes all temporary files. The guests get trouble, which is "" if all went well. NULL is fine. */
+void lab_close(struct lab *lab, const char *trouble);
+/* Replaces these members of the configuration. */
+void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg);
+
+/*
+ * Runs the tasks with the guests that are there, and fills *out. Call experiment_fini also after a
+ * failure: then *out has what was measured before it. No process is left on any path. If a guest
+ * caused the failure, out->lost names it, and another call runs without it.
+ * DI_MISMATCH: a peer published something that is not the source's; DI_CANCELLED: interrupt_fd;
+ * DI_TIMEOUT; DI_PROTOCOL: a child failed or said something unexpected; DI_REMOTE: a guest is gone or
+ * cannot be reached; errors of the system.
+ */
+enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512]) DI_MUST_CHECK;
+
+/* With several machines: what the guests need, "HOST:PORT/CODE". */
+const char *lab_invitation(const struct lab *lab);
+/* With several machines: copies the guests that are there, and returns how many they are. */
+size_t lab_guests(struct lab *lab, struct experiment_computer *out);
+/* Has the guests show these lines, if there are guests. */
+void lab_announce(struct lab *lab, struct slice text);
+
+/* ---- a guest --------------------------------------------------------------------------------- */
+
+struct net_waker;
+
+struct lab_join_config {
+    const char *invitation;
+    struct net_waker *cancel; /* woken: leave and clean up */
+    /* This computer will use at most so many bytes of its disk, all in dir. */
+    void (*on_joined)(void *arg, const char *dir, uint64_t bytes);
+    lab_progress_fn *on_progress; /* of its own peers; may be NULL */
+    void (*on_result)(void *arg, const char *line);
+    void *arg;
+};
+
+/* Splits "HOST:PORT/CODE". false: it has another form. */
+bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
+                          struct slice *code);
+/*
+ * Runs peers for the leader until it ends the experiment. No process and no temporary file is left
+ * on any path. DI_ACCESS: the leader refused; DI_REMOTE: its experiment failed; DI_CANCELLED; errors
+ * of the network and the system.
+ */
+enum di_err lab_join(const struct lab_join_config *cfg, char why[512]) DI_MUST_CHECK;
+
+/* ---- generated documents --------------------------------------------------------------------- */
 
 /* A number for generated documents that no RFC has: the first one. */
 #define LAB_RFC_FIRST 90001

@@ -26,8 +26,10 @@ static unsigned task_bits(struct slice word)
     if (slice_equal(word, SLICE("all")))
         return EXPERIMENT_ALL;
     for (unsigned i = 0; i < EXPERIMENT_TASKS; i++) {
-        if (slice_equal(word, slice_of(tasks[i].option)))
-            return EXPERIMENT_BIT(i);
+        for (struct slice rest = slice_of(tasks[i].option); rest.p != NULL;) {
+            if (slice_equal_nocase(word, slice_split(rest, ',', &rest)))
+                return EXPERIMENT_BIT(i);
+        }
     }
     return 0;
 }
@@ -53,6 +55,15 @@ void experiment_run_free(struct experiment_run *run)
     for (size_t i = 0; run != NULL && i < EXPERIMENT_PEERS_MAX; i++)
         free(run->peer[i].files);
     free(run);
+}
+
+int64_t experiment_run_us(const struct experiment_run *run)
+{
+    int64_t most = 0;
+
+    for (size_t i = 0; i < EXPERIMENT_PEERS_MAX; i++)
+        most = run->peer[i].elapsed_us > most ? run->peer[i].elapsed_us : most;
+    return most;
 }
 
 size_t experiment_runs(const struct experiment *e)

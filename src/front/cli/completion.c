@@ -7,7 +7,9 @@
 /* The words that an option's value may be; NULL: any text. */
 static const char *words_of(enum option_kind k)
 {
-    return k == KIND_TASK ? "1 2 2worst 3 all" : k == KIND_COMPRESS ? "auto always never" : NULL;
+    return k == KIND_TASK       ? "centralised best worst swarm all"
+           : k == KIND_COMPRESS ? "auto always never"
+                                : NULL;
 }
 
 #define GET_WORDS "all missing from serial" /* what `get` takes besides numbers */

@@ -64,9 +64,9 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
 }
 
 /* Reads what has come, or waits for it (INPUT_LINE). */
-static enum input_event read_more(struct input *in)
+static enum input_event read_more(struct input *in, int64_t deadline_us)
 {
-    enum input_event ev = wait_readable(true, INT64_MAX);
+    enum input_event ev = wait_readable(true, deadline_us);
     if (ev != INPUT_LINE)
         return ev;
     char *room = buf_reserve(&in->raw, READ_BYTES);
@@ -88,7 +88,7 @@ static enum input_event read_more(struct input *in)
     return in->ended ? INPUT_END : INPUT_LINE;
 }
 
-enum input_event input_line(struct input *in, struct slice *line)
+static enum input_event next_line(struct input *in, int64_t deadline_us, struct slice *line)
 {
     for (;;) {
         struct slice held = {buf_bytes(&in->held), in->held.len};
@@ -100,10 +100,20 @@ enum input_event input_line(struct input *in, struct slice *line)
         }
         if (in->ended)
             return INPUT_END;
-        enum input_event ev = read_more(in);
+        enum input_event ev = read_more(in, deadline_us);
         if (ev != INPUT_LINE && ev != INPUT_END)
             return ev;
     }
+}
+
+enum input_event input_line(struct input *in, struct slice *line)
+{
+    return next_line(in, INT64_MAX, line);
+}
+
+enum input_event input_line_within(struct input *in, int64_t us, struct slice *line)
+{
+    return next_line(in, clock_mono_us() + us, line);
 }
 
 static bool is_dev_null(void)
@@ -117,7 +127,7 @@ enum input_event input_wait_end(struct input *in)
     if (is_dev_null())
         return wait_readable(false, INT64_MAX);
     while (!in->ended) {
-        enum input_event ev = read_more(in);
+        enum input_event ev = read_more(in, INT64_MAX);
         if (ev == INPUT_SIGNAL || ev == INPUT_TOO_LONG)
             return ev;
     }

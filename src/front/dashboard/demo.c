@@ -32,7 +32,8 @@ struct sample {
 
 struct demo_run {
     struct top_screen screen; /* the first member: it is the context of all callbacks */
-    struct lab_config cfg;
+    struct lab *lab;
+    enum demo_kind kind;
     struct experiment *out;
     char *why;
     enum di_err err;
@@ -55,12 +56,18 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     d->screen.board.content.peer.run_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
     s->start_us = 0;
+    s->took_us[p->task] = 0; /* of its run before */
     s->task = p->task;
     s->run = p->run;
     s->runs = p->runs;
     s->peers = p->peers;
     s->files = p->files;
     s->up_limit_bps = p->up_bps;
+    for (size_t i = 0; i < p->peers && p->peer[i].computer != NULL; i++) {
+        struct slice address, name = slice_split(slice_of(p->peer[i].computer), '(', &address);
+
+        text_clean(s->peer[i].computer, sizeof(s->peer[i].computer), slice_trim(name));
+    }
 }
 
 /* Adds a point to the peer's curve for each new document. */
@@ -142,16 +149,18 @@ static void run_lab(void *arg)
     struct demo_run *d = arg;
     struct buf text;
 
-    d->err = lab_experiment(&d->cfg, d->out, d->why);
+    d->err = lab_run(d->lab, d->out, d->why);
+    bool stays = d->err == DI_OK && d->kind == DEMO_ALONE;
+
     buf_init(&text, (size_t)64 << 10);
-    if (d->err == DI_OK)
+    if (stays)
         report_demo(&text, d->out, program_invocation_name);
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
-    if (d->err == DI_OK)
+    if (stays)
         s->text = shared_text_new((struct slice){buf_bytes(&text), text.len});
     s->running = false;
-    d->screen.over = d->err != DI_OK; /* an error is printed once the screen is gone */
+    d->screen.over = !stays; /* an error or the report is printed once the screen is gone */
     snap_board_touch(&d->screen.board);
     top_screen_tell_locked(&d->screen);
     lock_release(&d->screen.lock);
@@ -170,7 +179,7 @@ static void on_signal(void *arg)
     lock_release(&d->screen.lock);
 }
 
-enum di_err demo_show(const struct lab_config *cfg, struct experiment *out, char why[512])
+enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, char why[512])
 {
     struct demo_run *d = calloc(1, sizeof(*d));
     struct tui_config tui = {.kind = TUI_DEMO};
@@ -178,14 +187,14 @@ enum di_err demo_show(const struct lab_config *cfg, struct experiment *out, char
 
     if (d == NULL)
         return DI_NOMEM;
-    d->cfg = *cfg;
+    d->lab = lab;
+    d->kind = kind;
     d->out = out;
     d->why = why;
     d->interrupt = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    d->cfg.on_progress = on_progress;
-    d->cfg.arg = d;
-    d->cfg.interrupt_fd = d->interrupt;
+    lab_observe(lab, d->interrupt, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
+    d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
     if (err == DI_OK)
         err = d->interrupt < 0 ? DI_LIMIT : thread_start(&d->thread, "lab", run_lab, d);
     if (err == DI_OK) {

@@ -184,7 +184,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_LISTEN] = "ADDR, PORT or ADDR:PORT with a port up to 65535",
         [KIND_DIR] = "the name of a directory",
         [KIND_FILE] = "the name of a file",
-        [KIND_TASK] = "1, 2, 2worst, 3 or all",
+        [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
+        [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",
         [KIND_SCRIPT] = "", /* its commands are checked before any of them runs */
     };

@@ -88,7 +88,7 @@ static void draw_header(struct rect r, const struct moment *m)
 
     if (r.h < 1)
         return;
-    parts_add(&p, 50, STYLE_TITLE, "P2P-DI demo");
+    parts_add(&p, 50, STYLE_TITLE, d->is_experiment ? "P2P-DI experiment" : "P2P-DI demo");
     if (d->text != NULL) {
         parts_add(&p, 60, STYLE_HEAD, "who was faster");
     } else {
@@ -198,18 +198,47 @@ static unsigned full_style(const void *row)
     return is_full(row) ? STYLE_BAD : STYLE_TEXT;
 }
 
+/* clang-format off */
+#define NAME_COLUMN {"", 3, .rank = 9, .format = name_format, .style = name_style}
+#define PROGRESS_COLUMNS                                                                           \
+    {"documents", 10, .most = COLUMN_ALL, .rank = 8, .draw = draw_documents},                      \
+    {"", 7, .rank = 7, .right = true, .format = files_format, .style = done_style},                \
+    {"receives", 8, .rank = 4, .right = true, FIELD(RATE, row, peer.down_bps)},                    \
+    {"sends", 8, .rank = 5, .right = true, FIELD(RATE, row, peer.up_bps), .style = full_style}
+#define TIME_COLUMN {"time", 8, .rank = 6, .right = true, .format = time_format, .style = done_style}
+/* clang-format on */
+
 static const struct column columns[] = {
-    {"", 3, .rank = 9, .format = name_format, .style = name_style},
-    {"documents", 10, .most = COLUMN_ALL, .rank = 8, .draw = draw_documents},
-    {"", 7, .rank = 7, .right = true, .format = files_format, .style = done_style},
-    {"receives", 8, .rank = 4, .right = true, FIELD(RATE, row, peer.down_bps)},
-    {"sends", 8, .rank = 5, .right = true, FIELD(RATE, row, peer.up_bps), .style = full_style},
+    NAME_COLUMN,
+    PROGRESS_COLUMNS,
     {"uplink", 10, .rank = 3, .draw = draw_uplink},
-    {"time", 8, .rank = 6, .right = true, .format = time_format, .style = done_style},
+    TIME_COLUMN,
 };
 
 static const struct table_type peers_type = {
     .columns = TABLE_COLUMNS(columns),
+    .sort = COLUMN_NONE,
+    .hint = "",
+};
+
+static void computer_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct row *r = row;
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s", r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
+}
+
+/* On several computers their names take the place of the uplink's bar. */
+static const struct column spread_columns[] = {
+    NAME_COLUMN,
+    {"computer", 10, .most = 20, .rank = 6, .format = computer_format},
+    PROGRESS_COLUMNS,
+    TIME_COLUMN,
+};
+
+static const struct table_type spread_type = {
+    .columns = TABLE_COLUMNS(spread_columns),
     .sort = COLUMN_NONE,
     .hint = "",
 };
@@ -232,7 +261,7 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
         else if (row != NULL)
             *row = (struct row){.demo = d, .number = i - 1, .peer = d->peer[i - 1]};
     }
-    grid_init(&t, &peers_type);
+    grid_init(&t, d->peer[0].computer[0] == '\0' ? &peers_type : &spread_type);
     grid_update(&t, &rows, m->now_us);
 
     text_human_bytes(d->up_limit_bps, rate);

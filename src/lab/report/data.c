@@ -49,6 +49,16 @@ void report_csv_matrix(struct buf *out, const struct experiment *e)
     }
 }
 
+void report_csv_runs(struct buf *out, const struct experiment *e)
+{
+    buf_append_str(out, "task,repeat,slowest_us\n");
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        for (size_t i = 0; i < e->repeats[t]; i++)
+            buf_printf(out, "%s,%zu,%lld\n", experiment_task_name(t), i + 1,
+                       (long long)e->repeat_us[t][i]);
+    }
+}
+
 static void put_name(struct buf *out, const char *key, size_t peer)
 {
     char name[24];
@@ -94,11 +104,31 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_u64(out, "files", totals.files);
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
+    json_i64(out, "bound_us", e->runs[task]->bound_us); /* 0: none is known */
+    json_i64(out, "skew_us", e->runs[task]->skew_us);
+    json_array_begin(out, "repeats_us");
+    for (size_t i = 0; i < e->repeats[task]; i++)
+        json_i64(out, NULL, e->repeat_us[task][i]);
+    json_array_end(out);
     json_array_begin(out, "peers");
     for (size_t i = 0; i < e->peers; i++) {
         if (e->runs[task]->peer[i].count > 0)
             put_peer(out, &e->runs[task]->peer[i], i);
     }
+    json_array_end(out);
+    json_object_end(out);
+}
+
+static void put_computer(struct buf *out, const struct experiment *e, size_t c)
+{
+    json_object_begin(out, NULL);
+    json_text(out, "name", e->computer[c].name);
+    json_text(out, "machine", e->computer[c].machine);
+    json_u64(out, "link_up_bytes_per_s", e->computer[c].up_bps);
+    json_u64(out, "link_down_bytes_per_s", e->computer[c].down_bps);
+    json_array_begin(out, "peers");
+    for (size_t i = c; i < e->peers; i += e->computers)
+        put_name(out, NULL, i);
     json_array_end(out);
     json_object_end(out);
 }
@@ -122,6 +152,12 @@ void report_json_members(struct buf *out, const struct experiment *e)
             put_run(out, e, t);
     }
     json_array_end(out);
+    json_array_begin(out, "computers");
+    for (size_t c = 0; c < e->computers; c++)
+        put_computer(out, e, c);
+    json_array_end(out);
+    if (e->lost != 0)
+        json_text(out, "incomplete", e->failure);
 }
 
 void report_json(struct buf *out, const struct experiment *e)

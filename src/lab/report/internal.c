@@ -1,6 +1,7 @@
 /* Sums, rounding and seconds for the reports. Pure. */
 #include "internal.h"
 
+#include <math.h>
 #include <stdio.h>
 
 const char *system_name(enum experiment_task task)
@@ -45,30 +46,51 @@ struct value_text seconds_text(int64_t us, unsigned decimals)
     return out;
 }
 
-struct value_text seconds_text_short(int64_t us)
+struct value_text digits_text(int64_t a, int64_t b)
 {
-    struct value_text out;
-    long long tenths_ms = (us + 50) / 100, ms = (us + 500) / 1000,
-              hundredths_s = (us + 5000) / 10000;
+    struct value_text out = {"0"};
+    double value = (double)a / (double)(b == 0 ? 1 : b);
+    long long unit = 1, zeros = 1;
+    int decimals = 0;
 
-    if (us < 1000)
-        snprintf(out.s, sizeof(out.s), "%lld us", (long long)us);
-    else if (tenths_ms < 1000)
-        snprintf(out.s, sizeof(out.s), "%lld.%lld ms", tenths_ms / 10, tenths_ms % 10);
-    else if (ms < 1000)
-        snprintf(out.s, sizeof(out.s), "%lld ms", ms);
+    if (a <= 0 || b <= 0)
+        return b <= 0 ? (struct value_text){"-"} : out;
+    for (; value * (double)unit < 99.95 && decimals < 15; decimals++)
+        unit *= 10;
+    while (value / (double)zeros >= 999.5)
+        zeros *= 10;
+
+    long long digits = llround(value * (double)unit / (double)zeros) * zeros;
+
+    if (decimals == 0)
+        snprintf(out.s, sizeof(out.s), "%lld", digits);
     else
-        snprintf(out.s, sizeof(out.s), "%lld.%02lld s", hundredths_s / 100, hundredths_s % 100);
+        snprintf(out.s, sizeof(out.s), "%lld.%0*lld", digits / unit, decimals, digits % unit);
     return out;
 }
 
-struct value_text ratio_text(int64_t a, int64_t b)
+struct value_text seconds_digits(int64_t us)
+{
+    return digits_text(us, 1000000);
+}
+
+static struct value_text with_unit(int64_t value, int64_t unit, const char *name)
 {
     struct value_text out;
-    long long hundredths = (a / b) * 100 + ((a % b) * 100 + b / 2) / b;
 
-    snprintf(out.s, sizeof(out.s), "%lld.%02lld", hundredths / 100, hundredths % 100);
+    snprintf(out.s, sizeof(out.s), "%.40s %s", digits_text(value, unit).s, name);
     return out;
+}
+
+struct value_text seconds_text_short(int64_t us)
+{
+    return us < 999500 ? with_unit(us, 1000, "ms") : with_unit(us, 1000000, "s");
+}
+
+struct value_text bytes_text(uint64_t bytes)
+{
+    return bytes < 999500 ? with_unit((int64_t)bytes, 1000, "kB")
+                          : with_unit((int64_t)bytes, 1000000, "MB");
 }
 
 struct value_text links_text(const struct experiment *e)
@@ -79,6 +101,8 @@ struct value_text links_text(const struct experiment *e)
     text_human_bytes(e->up_bps, rate);
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
+    else if (e->computers > 0)
+        snprintf(out.s, sizeof(out.s), "the network between %u computers", (unsigned)e->computers);
     return out;
 }
 
@@ -116,11 +140,19 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
         for (size_t k = 0; k < p->count; k++) {
             t.bytes += p->files[k].bytes;
             t.wire_bytes += p->files[k].wire_bytes;
+            t.sent[p->files[k].holder] += p->files[k].wire_bytes;
         }
         if (p->elapsed_us > t.slowest_us || t.downloaders == 1) {
             t.slowest = i;
             t.slowest_us = p->elapsed_us;
         }
+    }
+    t.least_us = t.most_us = t.slowest_us;
+    for (size_t i = 0; i < e->repeats[task]; i++) {
+        int64_t us = e->repeat_us[task][i];
+
+        t.least_us = us < t.least_us ? us : t.least_us;
+        t.most_us = us > t.most_us ? us : t.most_us;
     }
     return t;
 }

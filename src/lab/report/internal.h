@@ -17,11 +17,16 @@ const char *system_name(enum experiment_task task);
 int64_t seconds_round(int64_t us, unsigned decimals);
 /* Rounded, with so many decimals: "1.051502". */
 struct value_text seconds_text(int64_t us, unsigned decimals);
-/* With about three digits and the unit: "12.3 ms", "1.05 s". */
+/*
+ * a / b with three significant digits: "0.00420", "15.2", "1230". "-" if b is 0. Nothing here uses
+ * printf's %f, which follows the locale.
+ */
+struct value_text digits_text(int64_t a, int64_t b);
+/* The same for seconds, without a unit. */
+struct value_text seconds_digits(int64_t us);
+/* The same with a unit: "12.3 ms", "1.05 s"; "15.1 MB". */
 struct value_text seconds_text_short(int64_t us);
-
-/* a / b with two decimals; b > 0. Nothing here uses printf's %f, which follows the locale. */
-struct value_text ratio_text(int64_t a, int64_t b);
+struct value_text bytes_text(uint64_t bytes);
 
 /* The limit of the links, as in "each peer sends at most 4.1M/s" or "no link was limited". */
 struct value_text links_text(const struct experiment *e);
@@ -35,8 +40,10 @@ struct run_totals {
     size_t downloaders;
     size_t slowest; /* peer */
     int64_t slowest_us;
-    int64_t sum_us; /* of all files' own times */
+    int64_t least_us, most_us; /* the same of the fastest and the slowest run of the task */
+    int64_t sum_us;            /* of all files' own times */
     uint64_t bytes, wire_bytes;
+    uint64_t sent[EXPERIMENT_PEERS_MAX]; /* wire_bytes by holder */
     size_t files;
 };
 struct run_totals run_totals(const struct experiment *e, enum experiment_task task);

@@ -7,9 +7,23 @@
 
 const char *report_phase_text(enum experiment_phase phase)
 {
-    return phase == EXPERIMENT_PREPARING ? "peers are starting"
-           : phase == EXPERIMENT_RUNNING ? "downloading"
-                                         : "checking every file";
+    static const char *const texts[] = {
+        [EXPERIMENT_PREPARING] = "peers are starting",
+        [EXPERIMENT_RUNNING] = "downloading",
+        [EXPERIMENT_CHECKING] = "checking every file",
+        [EXPERIMENT_MEASURING] = "measuring the links",
+    };
+
+    return texts[phase];
+}
+
+void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p)
+{
+    if (p->phase == EXPERIMENT_MEASURING)
+        snprintf(out, REPORT_STEP_SIZE, "%s", report_phase_text(p->phase));
+    else
+        snprintf(out, REPORT_STEP_SIZE, "[%zu/%zu] %s: %s", p->run, p->runs,
+                 experiment_task_title(p->task), report_phase_text(p->phase));
 }
 
 static void put_bar(struct buf *out, size_t done, size_t all, size_t width)
@@ -25,12 +39,12 @@ static void put_bar(struct buf *out, size_t done, size_t all, size_t width)
 void report_progress(struct buf *out, const struct experiment_progress *p, size_t columns,
                      size_t rows)
 {
-    char duration[TEXT_HUMAN_SIZE] = "", line[256];
+    char duration[TEXT_HUMAN_SIZE] = "", step[REPORT_STEP_SIZE], line[256];
 
     if (p->phase == EXPERIMENT_RUNNING)
         text_human_duration_us(p->elapsed_us, duration);
-    snprintf(line, sizeof(line), "[%zu/%zu] %s: %s %s", p->run, p->runs,
-             experiment_task_title(p->task), report_phase_text(p->phase), duration);
+    report_step(step, p);
+    snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
 
     /* Name, brackets, "9999/9999", bytes: 22 columns beside the bar. */

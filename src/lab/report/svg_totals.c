@@ -40,7 +40,7 @@ static void put_panel(struct buf *out, const struct experiment *e, const struct 
         snprintf(text, sizeof(text), "%s", seconds_text_short(p->us[t]).s);
         if (t != EXPERIMENT_CENTRALISED && e->runs[EXPERIMENT_CENTRALISED] != NULL && central > 0)
             snprintf(text, sizeof(text), "%s" EN_SPACE "%s\xc3\x97", seconds_text_short(p->us[t]).s,
-                     ratio_text(p->us[t], central).s);
+                     digits_text(p->us[t], central).s);
         svg_text(out, p->left + length + 7 * PX, y + 15 * PX, SVG_START, "", text);
     }
     svg_line(out, p->left, TOP - 6 * PX, p->left, TOP + row * ROW - (ROW - BAR) + 6 * PX, "axis");

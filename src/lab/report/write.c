@@ -83,6 +83,10 @@ enum di_err report_write(const struct experiment *e, const char *dir, char why[5
     buf_init(&w.b, REPORT_BYTES_MAX);
     report_text(&w.b, e, true);
     put_file(&w, "report.txt");
+    report_html(&w.b, e);
+    put_file(&w, "report.html");
+    report_csv_runs(&w.b, e);
+    put_file(&w, "runs.csv");
     report_csv_files(&w.b, e);
     put_file(&w, "files.csv");
     report_csv_matrix(&w.b, e);

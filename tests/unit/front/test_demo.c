@@ -1,5 +1,5 @@
 /* The rates that the demo's screen shows, with a made-up experiment. */
-/* ld: -Wl,--wrap=lab_experiment,--wrap=tui_run,--wrap=clock_mono_us */
+/* ld: -Wl,--wrap=lab_run,--wrap=lab_observe,--wrap=tui_run,--wrap=clock_mono_us */
 
 #include "../../support/test.h"
 
@@ -12,12 +12,14 @@
 #define LIMIT 4000000 /* bytes a second */
 #define BATCH_US (400 * CLOCK_US_PER_MS)
 
-static const struct lab_config *lab;
+static lab_progress_fn *on_progress;
+static void *progress_arg;
 static sem_t started, watched;
 static int64_t now_us = CLOCK_US_PER_S;
 
 int64_t __wrap_clock_mono_us(void);
-enum di_err __wrap_lab_experiment(const struct lab_config *cfg, struct experiment *out, char *why);
+enum di_err __wrap_lab_run(struct lab *lab, struct experiment *out, char *why);
+void __wrap_lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *fn, void *arg);
 enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why);
 
 int64_t __wrap_clock_mono_us(void)
@@ -25,12 +27,20 @@ int64_t __wrap_clock_mono_us(void)
     return now_us;
 }
 
+void __wrap_lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *fn, void *arg)
+{
+    (void)lab;
+    (void)interrupt_fd;
+    on_progress = fn;
+    progress_arg = arg;
+}
+
 /* Only waits: the screen's thread reports the progress, too. */
-enum di_err __wrap_lab_experiment(const struct lab_config *cfg, struct experiment *out, char *why)
+enum di_err __wrap_lab_run(struct lab *lab, struct experiment *out, char *why)
 {
     (void)out;
     (void)why;
-    lab = cfg;
+    (void)lab;
     sem_post(&started);
     sem_wait(&watched);
     return DI_CANCELLED;
@@ -47,7 +57,7 @@ enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
     sem_wait(&started);
     for (; p.elapsed_us < 8 * CLOCK_US_PER_S; p.elapsed_us += 50 * CLOCK_US_PER_MS) {
         p.peer[0].sent = (uint64_t)(p.elapsed_us / BATCH_US * BATCH_US) * LIMIT / CLOCK_US_PER_S;
-        lab->on_progress(lab->arg, &p);
+        on_progress(progress_arg, &p);
 
         struct snapshot *s = cfg->snapshot(cfg->ctx);
         uint64_t rate = s->content.demo.peer[0].up_bps;
@@ -65,11 +75,10 @@ enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
 
 TEST(no_peer_seems_to_exceed_its_limit)
 {
-    struct lab_config cfg = {0};
     static struct experiment out;
     char why[512] = "";
 
     assert_int_equal(sem_init(&started, 0, 0), 0);
     assert_int_equal(sem_init(&watched, 0, 0), 0);
-    assert_int_equal(demo_show(&cfg, &out, why), DI_CANCELLED);
+    assert_int_equal(demo_show(NULL, DEMO_ALONE, &out, why), DI_CANCELLED);
 }

@@ -52,9 +52,37 @@ static int tear_down(void **state)
 
 #define TEST_HERE(f) TEST_WITH(f, set_up, tear_down)
 
+static enum di_err experiment(void)
+{
+    struct lab *lab;
+    enum di_err err = lab_open(&cfg, &lab, why);
+
+    if (err == DI_OK)
+        err = lab_run(lab, &result, why);
+    lab_close(lab, "");
+    return err;
+}
+
+TEST_HERE(of_repeated_runs_the_median_one_is_kept)
+{
+    size_t faster = 0, slower = 0;
+
+    cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
+    cfg.repeat = 5;
+    assert_int_equal(experiment(), DI_OK);
+    assert_int_equal(result.repeats[EXPERIMENT_BEST], 5);
+    for (size_t i = 0; i < 5; i++) {
+        int64_t us = result.repeat_us[EXPERIMENT_BEST][i];
+
+        faster += us < experiment_run_us(result.runs[EXPERIMENT_BEST]);
+        slower += us > experiment_run_us(result.runs[EXPERIMENT_BEST]);
+    }
+    assert_true(faster <= 2 && slower <= 2);
+}
+
 TEST_HERE(every_task_gives_every_peer_what_it_lacks)
 {
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_OK);
+    assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.peers, 4);
     assert_int_equal(result.files, 6);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -87,7 +115,7 @@ TEST_HERE(every_task_gives_every_peer_what_it_lacks)
 
 TEST_HERE(a_round_begins_when_all_peers_have_ended_the_one_before)
 {
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_OK);
+    assert_int_equal(experiment(), DI_OK);
     for (size_t round = 1; round < 3; round++) {
         for (size_t i = 0; i < 4; i++) {
             for (size_t k = 0; k < 4; k++)
@@ -102,7 +130,7 @@ static void assert_fails(const char *fault, enum di_err want, const char *word)
     enum di_err err;
 
     setenv("FAKE_FAULT", fault, 1);
-    err = lab_experiment(&cfg, &result, why);
+    err = experiment();
     if (err != want || strstr(why, word) == NULL)
         fail_msg("%s: %s (%s)", fault, di_err_text(err), why);
     experiment_fini(&result);
@@ -131,14 +159,14 @@ TEST_HERE(each_peer_is_told_what_it_may_send)
 {
     cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED);
     setenv("FAKE_UP", "0", 1);
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_OK);
+    assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.up_bps, 0);
     experiment_fini(&result);
 
     setenv("FAKE_UP", "50000", 1);
     cfg.up_bps = 50000;
     cfg.centralised_s = 1; /* what is asked for goes before what is worked out */
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_OK);
+    assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.up_bps, 50000);
 }
 
@@ -163,7 +191,7 @@ TEST_HERE(an_interrupt_ends_it_at_once)
     cfg.interrupt_fd = ends[0];
     setenv("FAKE_FAULT", "hangs", 1);
     assert_int_equal(write(ends[1], "x", 1), 1);
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_CANCELLED);
+    assert_int_equal(experiment(), DI_CANCELLED);
     assert_int_equal(experiment_runs(&result), 0);
     assert_null(result.interrupted); /* nothing was measured */
     close(ends[0]);
@@ -197,7 +225,7 @@ TEST_HERE(progress_is_reported)
     cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_WORST);
     cfg.on_progress = watch;
     cfg.arg = &seen;
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_OK);
+    assert_int_equal(experiment(), DI_OK);
     assert_int_equal(seen.last_run, 2);
     assert_int_equal(seen.most, 6); /* reported at the latest when the checking begins */
     assert_true(seen.calls >= 6);
@@ -207,27 +235,27 @@ TEST_HERE(progress_is_reported)
 TEST_HERE(impossible_settings_are_refused_with_advice)
 {
     cfg.files = 7;
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_INVALID);
+    assert_int_equal(experiment(), DI_INVALID);
     assert_non_null(strstr(why, "multiple of 3"));
     cfg.files = 0;
     cfg.peers = 1;
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_INVALID);
+    assert_int_equal(experiment(), DI_INVALID);
     cfg.peers = EXPERIMENT_PEERS_MAX + 1;
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_INVALID);
+    assert_int_equal(experiment(), DI_INVALID);
     cfg.peers = 4;
     cfg.tasks = 0;
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_INVALID);
+    assert_int_equal(experiment(), DI_INVALID);
     cfg.tasks = EXPERIMENT_ALL;
     cfg.rfcs = "/nowhere";
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_NOT_FOUND);
+    assert_int_equal(experiment(), DI_NOT_FOUND);
     assert_non_null(strstr(why, "/nowhere"));
     cfg.rfcs = NULL;
     cfg.program = "/nowhere/p2pdi";
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_PROTOCOL);
+    assert_int_equal(experiment(), DI_PROTOCOL);
     assert_non_null(strstr(why, "the RS ended too early (exit code 127)"));
     experiment_fini(&result);
     setenv("TMPDIR", "/nowhere", 1);
-    assert_int_equal(lab_experiment(&cfg, &result, why), DI_NOT_FOUND);
+    assert_int_equal(experiment(), DI_NOT_FOUND);
     assert_non_null(strstr(why, "TMPDIR"));
 }
 

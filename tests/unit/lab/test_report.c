@@ -50,6 +50,7 @@ static void make_small(void)
                                  .peers = 2,
                                  .files = 2};
     for (enum experiment_task t = 0; t <= EXPERIMENT_BEST; t++) {
+        sample.repeat_us[t][sample.repeats[t]++] = t == EXPERIMENT_CENTRALISED ? 10000 : 4200;
         sample.runs[t] = calloc(1, sizeof(*sample.runs[t]));
         assert_non_null(sample.runs[t]);
         for (size_t i = t == EXPERIMENT_CENTRALISED ? 1 : 0; i < 2; i++) {
@@ -195,72 +196,84 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     sample.interrupted->interrupted_us = 5000;
     sample.runs[EXPERIMENT_BEST] = NULL;
     report_text(&out, &sample, false);
-    assert_non_null(strstr(text(), "best case: interrupted after 5.0 ms\n"));
-    assert_non_null(strstr(buf_bytes(&out), "P1     0.004000   0.004199      2   100K\n"));
+    assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
+    assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420      2  100 kB\n"));
     assert_null(strstr(buf_bytes(&out), "faster"));
     buf_clear(&out);
     report_demo(&out, &sample, "./p2pdi");
-    assert_non_null(strstr(text(), "best case: interrupted after 5.0 ms\n"));
+    assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_null(strstr(buf_bytes(&out), "\n\n\n"));
 }
 
-TEST_HERE(the_faster_system_is_named)
+/* Fails unless the result has these words, wherever its lines are broken. */
+static void assert_result_says(const char *words)
+{
+    buf_clear(&out);
+    report_result(&out, &sample);
+    for (char *at = out.data; at < out.data + out.len; at++)
+        *at = *at == '\n' ? ' ' : *at;
+    if (strstr(text(), words) == NULL)
+        fail_msg("no '%s' in: %s", words, buf_bytes(&out));
+}
+
+TEST_HERE(the_faster_system_is_named_with_its_work)
 {
     make_small();
+    sample.repeats[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
-    report_sentences(&out, &sample);
-    assert_string_equal(
-        text(), "Centralised was faster than distributed (best case): the slowest peer took\n"
-                "  0.004000 s (P1), not 0.004200 s (P0): 1.05 times as fast, 0.000200 s less.\n");
-    buf_clear(&out);
-    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4200;
-    report_sentences(&out, &sample);
-    assert_string_equal(text(),
-                        "Distributed (best case) and centralised were equally fast: 0.004200 s.\n");
+    assert_result_says("Centralised was faster than distributed (best case): 0.00400 s against "
+                       "0.00420 s, 1.05 times as fast.");
+    assert_result_says("had 2.00 times as many bytes to deliver, in 4 files against 2");
+    assert_result_says("the centralised work would take 0.00210 s.");
+    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
+    assert_result_says("Distributed (best case) and centralised were equally fast: 0.00420 s.");
 }
 
-/* A printed number of seconds in microseconds, without going through floating point. */
-static long long printed_us(const char *word)
+TEST_HERE(a_difference_within_the_range_is_none)
 {
-    char *end;
-    long long us = strtoll(word, &end, 10) * 1000000, digit = 100000;
+    make_small();
+    sample.repeats[EXPERIMENT_BEST] = sample.repeats[EXPERIMENT_CENTRALISED] = 3;
+    memcpy(sample.repeat_us[EXPERIMENT_CENTRALISED], (int64_t[]){10000, 7000, 11000}, 24);
+    memcpy(sample.repeat_us[EXPERIMENT_BEST], (int64_t[]){4000, 6900, 4200}, 24);
+    assert_result_says("0.00420  0.00400-0.00690");
+    assert_result_says("(best case) was faster than centralised");
+    sample.repeat_us[EXPERIMENT_BEST][1] = 7100;
+    assert_result_says("(best case) and centralised showed no difference");
+}
 
-    if (*end == '.') {
-        for (end++; *end >= '0' && *end <= '9'; end++, digit /= 10)
-            us += (*end - '0') * digit;
+TEST_HERE(the_links_explain_only_a_time_near_their_bound)
+{
+    static const struct {
+        int64_t bound_us;
+        const char *words;
+    } cases[] = {
+        {9000, "allowed 0.00900 s at best, and it took 0.0100 s: the links set the pace"},
+        {2000, "0.0100 s: much of the time went to waiting"},
+        {20000, "0.0100 s: they were faster than this bound assumes"},
+    };
+
+    make_small();
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        sample.runs[EXPERIMENT_CENTRALISED]->bound_us = cases[i].bound_us;
+        assert_result_says(cases[i].words);
     }
-    return us;
 }
 
-TEST_HERE(totals_are_the_sum_of_the_cells_as_printed)
+TEST_HERE(times_have_three_significant_digits)
 {
-    for (uint64_t seed = 1; seed <= 60; seed++) {
-        size_t peers = 2 + seed % 11;
-        unsigned rows = 0;
-        char *save_line = NULL, *save_word = NULL;
+    static const struct {
+        int64_t us;
+        const char *words;
+    } cases[] = {
+        {7, "against 0.00420 s"},    {99949, "against 0.0999 s"},  {99951, "against 0.100 s"},
+        {9996000, "against 10.0 s"}, {15249999, "against 15.2 s"}, {1234000000, "against 1230 s"},
+    };
 
-        experiment_sample(&sample, seed, peers, 1 + seed % 7);
-        buf_clear(&out);
-        report_matrix(&out, &sample, EXPERIMENT_SWARM);
-        buf_append_char(&out, '\0');
-
-        char *copy = strdup(buf_bytes(&out));
-
-        assert_non_null(copy);
-        strtok_r(copy, "\n", &save_line);
-        for (char *line; (line = strtok_r(NULL, "\n", &save_line)) != NULL; rows++) {
-            long long sum = 0;
-
-            strtok_r(line, " ", &save_word);
-            for (size_t i = 0; i < peers; i++)
-                sum += printed_us(strtok_r(NULL, " ", &save_word));
-            assert_int_equal(printed_us(strtok_r(NULL, " ", &save_word)), sum);
-            assert_non_null(strtok_r(NULL, " ", &save_word)); /* elapsed */
-            assert_null(strtok_r(NULL, " ", &save_word));
-        }
-        assert_int_equal(rows, peers - 1);
-        free(copy);
-        experiment_fini(&sample);
+    make_small();
+    sample.repeats[EXPERIMENT_CENTRALISED] = 0;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = cases[i].us;
+        assert_result_says(cases[i].words);
     }
 }
 
@@ -321,6 +334,8 @@ TEST_HERE(tasks_are_read_as_the_option_writes_them)
     assert_true(experiment_parse_tasks(SLICE("1,3"), &bits));
     assert_int_equal(bits,
                      EXPERIMENT_BIT(EXPERIMENT_CENTRALISED) | EXPERIMENT_BIT(EXPERIMENT_SWARM));
+    assert_true(experiment_parse_tasks(SLICE("swarm,centralised,worst,best"), &bits));
+    assert_int_equal(bits, EXPERIMENT_ALL);
     assert_false(experiment_parse_tasks(SLICE(""), &bits));
     assert_false(experiment_parse_tasks(SLICE("4"), &bits));
     assert_false(experiment_parse_tasks(SLICE("1,"), &bits));

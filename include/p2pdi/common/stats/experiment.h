@@ -13,13 +13,15 @@
 #include <stdint.h>
 
 #define EXPERIMENT_PEERS_MAX 64
+#define EXPERIMENT_COMPUTERS_MAX 61 /* the leader and its guests */
+#define EXPERIMENT_REPEAT_MAX 99
 
-/* X(NAME, option value, file name, title): in the order in which they run. */
+/* X(NAME, values of --task, file name, title): in the order in which they run. */
 #define EXPERIMENT_TASK_MAP(X)                                                                     \
-    X(CENTRALISED, "1", "task1-centralised", "Task 1, centralised")                                \
-    X(BEST, "2", "task2-best", "Task 2, distributed, best case")                                   \
-    X(WORST, "2worst", "task2-worst", "Task 2, distributed, worst case")                           \
-    X(SWARM, "3", "task3-swarm", "Task 3, swarm")
+    X(CENTRALISED, "1,centralised,centralized", "task1-centralised", "Task 1, centralised")        \
+    X(BEST, "2,best", "task2-best", "Task 2, distributed, best case")                              \
+    X(WORST, "2worst,worst", "task2-worst", "Task 2, distributed, worst case")                     \
+    X(SWARM, "3,swarm", "task3-swarm", "Task 3, swarm")
 
 enum experiment_task {
 #define X(name, option, file, title) EXPERIMENT_##name,
@@ -37,9 +39,7 @@ const char *experiment_task_name(enum experiment_task task);
 const char *experiment_task_title(enum experiment_task task);
 /* A sentence: who holds what, and who asks whom. */
 const char *experiment_task_line(enum experiment_task task);
-/*
- * The value of --task ("1", "2", "2worst", "3", "all", or several with commas) as EXPERIMENT_BITs.
- */
+/* The value of --task (a number, a name, "all", or several with commas) as EXPERIMENT_BITs. */
 bool experiment_parse_tasks(struct slice s, unsigned *out);
 
 /* One document that a peer downloaded. */
@@ -61,7 +61,15 @@ struct experiment_peer {
 struct experiment_run {
     enum experiment_task task;
     struct experiment_peer peer[EXPERIMENT_PEERS_MAX]; /* the first experiment.peers are used */
-    int64_t interrupted_us; /* when the user ended it, since its start; 0: it ran to its end */
+    int64_t interrupted_us; /* when it was cut short, since its start; 0: it ran to its end */
+    int64_t bound_us;       /* the least time that the links allowed; 0: none is known */
+    int64_t skew_us;        /* the computers got their start signals at most so far apart */
+};
+
+struct experiment_computer {
+    char name[128]; /* "anna (192.0.2.7)" */
+    char machine[160];
+    uint64_t up_bps, down_bps; /* of its link, measured before the start */
 };
 
 struct experiment {
@@ -75,8 +83,22 @@ struct experiment {
     size_t files;                                  /* that each downloading peer gets in a run */
     struct experiment_run *runs[EXPERIMENT_TASKS]; /* by task; NULL: not run to its end; owned */
     struct experiment_run *interrupted; /* with the documents that had come; NULL: none; owned */
+    /* The times of all runs of a task, in their order. runs has the one with the median time. */
+    int64_t repeat_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
+    size_t repeats[EXPERIMENT_TASKS];
+    size_t computers; /* 0: all peers ran on this machine; otherwise the first is the leader */
+    struct experiment_computer computer[EXPERIMENT_COMPUTERS_MAX];
+    size_t lost;       /* the computer because of which it ended early; 0: none */
+    char failure[512]; /* what happened to that one */
 };
 
+/* The computer that runs a peer. They take turns, so the leader has P0. */
+static inline size_t experiment_computer_of(const struct experiment *e, size_t peer)
+{
+    return e->computers == 0 ? 0 : peer % e->computers;
+}
+/* The time of the slowest peer. */
+int64_t experiment_run_us(const struct experiment_run *run);
 /* How many tasks were run to their ends. */
 size_t experiment_runs(const struct experiment *e);
 /* NULL is fine. */
@@ -87,7 +109,8 @@ void experiment_fini(struct experiment *e);
 enum experiment_phase {
     EXPERIMENT_PREPARING, /* documents are laid out, processes start and find each other */
     EXPERIMENT_RUNNING,
-    EXPERIMENT_CHECKING /* what arrived is compared with the source */
+    EXPERIMENT_CHECKING, /* what arrived is compared with the source */
+    EXPERIMENT_MEASURING /* before the first run: the speed of the links; nothing else is set */
 };
 
 struct experiment_progress {
@@ -100,10 +123,11 @@ struct experiment_progress {
     int64_t elapsed_us; /* since the run's start */
     uint64_t up_bps;    /* what each peer may send a second; 0: any amount */
     struct {
-        size_t done;    /* of files */
-        uint64_t bytes; /* received */
-        uint64_t sent;  /* of that, by all: what came from this one */
-        bool downloads; /* false: only serves in this run */
+        size_t done;          /* of files */
+        uint64_t bytes;       /* received */
+        uint64_t sent;        /* of that, by all: what came from this one */
+        const char *computer; /* its name, valid during the call; NULL: all run on this one */
+        bool downloads;       /* false: only serves in this run */
     } peer[EXPERIMENT_PEERS_MAX];
 };
 

@@ -199,10 +199,12 @@ struct snap_demo_peer {
     size_t done;               /* documents */
     uint64_t down_bps, up_bps; /* now */
     int64_t end_us;            /* when it had all, since the run's start; 0: not yet */
+    char computer[24];         /* that runs it; "": all run on this one */
 };
 
 struct snap_demo {
-    bool running; /* documents are on their way */
+    bool is_experiment; /* not the demo */
+    bool running;       /* documents are on their way */
     enum experiment_task task;
     size_t run, runs;
     size_t peers, registered;

@@ -62,6 +62,7 @@
 #define OTHER_EVENT_MAP(X)                                                                         \
     X("check", "A line of doctor.", "name, result, what, hint")                                    \
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
+    X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")
 
 /* A file that is not offered. */

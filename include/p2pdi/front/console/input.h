@@ -30,6 +30,8 @@ void input_init(struct input *in, bool keep);
 void input_fini(struct input *in);
 /* Waits for the next line and returns it without its newline. It is valid until the next call. */
 enum input_event input_line(struct input *in, struct slice *line);
+/* The same, but at most so long. */
+enum input_event input_line_within(struct input *in, int64_t us, struct slice *line);
 /*
  * Waits for the end of the input, for /dev/null for ever. Keeps lines that come if in->keep. As long
  * as the process is in the background, its terminal counts as silent.

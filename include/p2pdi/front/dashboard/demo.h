@@ -1,16 +1,21 @@
-/* `p2pdi demo` on a terminal: shows an experiment while it runs. */
+/* Shows an experiment on a terminal while it runs. */
 #ifndef P2PDI_DASHBOARD_DEMO_H
 #define P2PDI_DASHBOARD_DEMO_H
 
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/lab/report/report.h"
 
+enum demo_kind {
+    DEMO_ALONE,   /* `p2pdi demo`: the screen shows the comparison, until the user quits */
+    DEMO_LEADING, /* `p2pdi experiment --machines`: the screen ends with the last run */
+};
+
 /*
- * Runs an experiment while the screen shows it, until the user quits. Replaces on_progress and
- * interrupt_fd of cfg. Returns what lab_experiment returns, DI_CANCELLED if the user quit before
- * the end, or DI_INVALID and why if the terminal cannot show it. Main thread.
+ * Calls lab_run while the screen shows it. Replaces what lab_observe sets. Returns what lab_run
+ * returns, DI_CANCELLED if the user quit before the end, or DI_INVALID and why if the terminal
+ * cannot show it. Main thread.
  */
-enum di_err demo_show(const struct lab_config *cfg, struct experiment *out, char why[512])
+enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, char why[512])
     DI_MUST_CHECK;
 
 #endif

@@ -35,8 +35,8 @@
       "p2pdi peers --rs rs.example.org --json")                                                    \
     X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows a peer or server without a terminal.",          \
       "p2pdi top", "p2pdi top rs.example.org:65423")                                               \
-    X(EXPERIMENT, experiment, "", 0, 0, "Compares one server with peers, on this machine.",        \
-      "p2pdi experiment", "p2pdi experiment --up 1m --rfcs ~/rfcs --out results")                  \
+    X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
+      "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")     \
     X(DEMO, demo, "", 0, 0, "Shows a server and six peers at work, here.", "p2pdi demo",           \
       "p2pdi demo --seed 7")                                                                       \
     X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
@@ -72,6 +72,7 @@ enum option_kind {
     KIND_DIR,
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_TASK,
+    KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
     KIND_SCRIPT
 };
@@ -119,7 +120,14 @@ enum option_kind {
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
       "find a server, or be found")                                                                \
-    X(TASK, 0, "task", TASK, "TASK", "all", ANYWHERE, ON(EXPERIMENT), "1, 2, 2worst, 3 or all")    \
+    X(TASK, 0, "task", TASK, "TASK", "all", ANYWHERE, ON(EXPERIMENT),                              \
+      "centralised, best, worst, swarm")                                                           \
+    X(REPEAT, 0, "repeat", COUNTED, "N", NULL, ANYWHERE, ON(EXPERIMENT),                           \
+      "runs of each task, for medians (1)")                                                        \
+    X(MACHINES, 0, "machines", COUNTED, "N", NULL, LINE, ON(EXPERIMENT),                           \
+      "lead N computers, this one included")                                                       \
+    X(JOIN, 0, "join", INVITATION, "HOST:PORT/CODE", NULL, LINE, ON(EXPERIMENT),                   \
+      "take part, as the leader has printed it")                                                   \
     X(RFCS, 0, "rfcs", DIR, "DIR", NULL, ANYWHERE, ON_LAB,                                         \
       "documents to use (generated from the seed)")                                                \
     X(PEERS, 0, "peers", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "how many peers (6)")               \
@@ -127,7 +135,7 @@ enum option_kind {
       "files that each peer gets (10 from each other)")                                            \
     X(SEED, 0, "seed", SEED, "N", "1", ANYWHERE, ON_LAB, "for generated documents and order")      \
     X(OUT, 0, "out", DIR, "DIR", NULL, ANYWHERE, ON(EXPERIMENT),                                   \
-      "write CSV, JSON and SVG plots there")                                                       \
+      "write report.html, CSV, JSON and plots there")                                              \
     X(JSON, 0, "json", FLAG, NULL, "no", ANYWHERE, ON_ALL, "one JSON object a line")               \
     X(TRACE, 0, "trace", FLAG, NULL, "no", ANYWHERE, ON_MESSAGE, "every message, on stderr")       \
     X(QUIET, 'q', "quiet", FLAG, NULL, "no", ANYWHERE, ON_ALL, "less on standard error")           \
@@ -149,6 +157,8 @@ enum option_kind {
 #define ABBREVIATION_MAP(X)                                                                        \
     X("b", BATCH, ON(PEER))                                                                        \
     X("m", MANUAL, ON(PEER))                                                                       \
+    X("j", JSON, ON(EXPERIMENT))                                                                   \
+    X("r", RFCS, ON(EXPERIMENT))                                                                   \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {

@@ -15,12 +15,8 @@
  * line for each document. */
 void report_text(struct buf *out, const struct experiment *e, bool files);
 
-/* Two of its parts. Seconds summed by (downloading peer, holder) of e->runs[task], which is not
- * NULL. Total is the sum of the cells as printed. */
-void report_matrix(struct buf *out, const struct experiment *e, enum experiment_task task);
-/* Which was faster, by the slowest peer's elapsed time, and by how much. One line for each
- * distributed run next to a centralised one; nothing if either is missing. */
-void report_sentences(struct buf *out, const struct experiment *e);
+/* Its computers and its closing part: what a guest shows. */
+void report_result(struct buf *out, const struct experiment *e);
 
 /* The end of the demo, or of what there was of it: the tasks that were seen to their ends (one at
  * least), the sentences, and what to try next with program, the name by which we were called. */
@@ -33,6 +29,10 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
 void report_csv_files(struct buf *out, const struct experiment *e);
 /* One row a downloading peer. Header: task,peer,P0..Pn,total,elapsed; microseconds */
 void report_csv_matrix(struct buf *out, const struct experiment *e);
+/* One row a run, repeats included. Header: task,repeat,slowest_us */
+void report_csv_runs(struct buf *out, const struct experiment *e);
+/* The whole report as a page that needs no other file. */
+void report_html(struct buf *out, const struct experiment *e);
 /* One object on one line with everything in it. */
 void report_json(struct buf *out, const struct experiment *e);
 /* The same without braces, "v" and "event". */
@@ -48,9 +48,9 @@ void report_svg_totals(struct buf *out, const struct experiment *e);
  */
 enum di_err report_prepare(const char *dir, bool *made, char why[512]) DI_MUST_CHECK;
 /*
- * Writes report.txt, files.csv, matrix.csv, report.json, TASK.svg for each run and totals.svg into
- * dir, which is made if it is missing. Replaces an earlier report, and removes its plots of other
- * tasks. why names the file on failure.
+ * Writes report.txt, report.html, report.json, files.csv, matrix.csv, runs.csv, TASK.svg for each
+ * task and totals.svg into dir, which is made if it is missing. Replaces an earlier report, and
+ * removes its plots of other tasks. why names the file on failure.
  */
 enum di_err report_write(const struct experiment *e, const char *dir, char why[512]) DI_MUST_CHECK;
 
@@ -62,6 +62,9 @@ enum di_err report_write(const struct experiment *e, const char *dir, char why[5
  */
 void report_progress(struct buf *out, const struct experiment_progress *p, size_t columns,
                      size_t rows);
+/* "[2/4] Task 3, swarm: downloading" */
+#define REPORT_STEP_SIZE 128
+void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p);
 /* "downloading" */
 const char *report_phase_text(enum experiment_phase phase);
 

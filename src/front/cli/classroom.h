@@ -1,0 +1,17 @@
+/* What users see of an experiment on several computers, before and after its runs. Main thread. */
+#ifndef P2PDI_CLI_CLASSROOM_H
+#define P2PDI_CLI_CLASSROOM_H
+
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/lab/lab.h"
+
+/*
+ * Prints the command for the other computers, and who comes and goes. Returns when that many
+ * machines are there, or on Enter. false: a signal came.
+ */
+bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in);
+/* Asks whether to repeat without that computer. Without an answer in time it is no. */
+bool classroom_ask_to_repeat(const char *name, struct events *e, struct input *in);
+
+#endif

@@ -1,0 +1,341 @@
+/*
+ * A computer that has joined an experiment. It passes the leader's orders to its station, and the
+ * station's reports to the leader. It leaves when the leader or its peers go beyond what was
+ * announced at the start. Main thread.
+ */
+#include "p2pdi/lab/lab.h"
+
+#include "event.h"
+#include "station.h"
+#include "tasks.h"
+#include "tie.h"
+#include "workplace.h"
+
+#include "p2pdi/common/net/surroundings.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define BLOCK_BYTES 4096                /* a file takes up to so much more than its length */
+#define STATE_BYTES (UINT64_C(1) << 20) /* a peer's state directory and log */
+#define SHOW_US (100 * CLOCK_US_PER_MS)
+
+struct visit {
+    const struct lab_join_config *cfg;
+    char *why;
+    struct tie tie;
+    char dir[512];
+    struct documents docs;
+    size_t documents; /* that the leader announced, */
+    uint64_t bytes;   /* and their size */
+    struct station station;
+    size_t started;  /* peers in this run */
+    bool is_cut_off; /* it could not reach a peer, and waits for the end of this run */
+    bool is_over;
+    struct experiment_progress progress;
+    int64_t start_us, shown_us;
+};
+
+/* The leader takes P0 and so any odd one: with one guest alone, this gets half of the peers. */
+static size_t peers_most(const struct visit *v)
+{
+    return v->station.peers / 2;
+}
+
+static void show(struct visit *v)
+{
+    v->shown_us = clock_mono_us();
+    v->progress.elapsed_us = v->shown_us - v->start_us;
+    if (v->cfg->on_progress != NULL)
+        v->cfg->on_progress(v->cfg->arg, &v->progress);
+}
+
+static void enter_phase(struct visit *v, enum experiment_phase phase)
+{
+    v->progress.phase = phase;
+    show(v);
+}
+
+/* ---- reports --------------------------------------------------------------------------------- */
+
+/* Counts what a peer has got. Fails as soon as it begins to get more than was announced. */
+static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
+{
+    struct lab_event ev;
+
+    if (lab_event_parse(line, &ev) != DI_OK || (ev.kind != LAB_EV_START && ev.kind != LAB_EV_DONE))
+        return DI_OK;
+
+    const struct lab_document *doc = documents_find(&v->docs, ev.rfc);
+
+    if (doc == NULL || doc->bytes != ev.bytes) {
+        snprintf(v->why, 512, "RFC %u is offered with another size than the leader announced",
+                 ev.rfc);
+        return DI_MISMATCH;
+    }
+    if (ev.kind == LAB_EV_DONE) {
+        v->progress.peer[peer].done++;
+        v->progress.peer[peer].bytes += ev.bytes;
+    }
+    return DI_OK;
+}
+
+static enum di_err pass_on(void *arg, size_t computer, const struct lab_message *m)
+{
+    struct visit *v = arg;
+    enum di_err err = DI_OK;
+
+    (void)computer;
+    if (m->kind == LAB_EVENT)
+        err = look_at_event(v, (size_t)m->n[REPORT_PEER], m->text);
+    v->is_cut_off = v->is_cut_off || m->kind == LAB_UNREACHED;
+    return err == DI_OK ? tie_send(&v->tie, *m) : err;
+}
+
+/* ---- orders ---------------------------------------------------------------------------------- */
+
+static enum di_err list_document(struct visit *v, const struct lab_message *m)
+{
+    struct lab_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
+
+    if (v->docs.count == v->documents || doc.bytes > v->bytes - v->docs.bytes ||
+        !sha256_parse(slice_of(m->text), &doc.sha256))
+        return DI_PROTOCOL;
+    v->docs.list[v->docs.count++] = doc;
+    v->docs.bytes += doc.bytes;
+    return DI_OK;
+}
+
+/* Gets the documents that a peer holds from the start, as far as they are not here yet. */
+static enum di_err prepare_peer(struct visit *v, uint64_t peer)
+{
+    const struct station *s = &v->station;
+    enum di_err err = DI_OK;
+
+    if (peer >= s->peers || ++v->started > peers_most(v))
+        return DI_PROTOCOL;
+
+    struct plan_share share = plan_share(s->task, (size_t)peer, s->peers, v->docs.group_size);
+
+    v->progress.peer[peer].downloads = true;
+    for (size_t i = share.first; i < share.first + share.count && err == DI_OK; i++) {
+        struct buf text;
+
+        if (documents_has(&v->docs, i))
+            continue;
+        buf_init(&text, DOCUMENT_BYTES_MAX);
+        err = tie_send(&v->tie, (struct lab_message){LAB_FETCH, .n = {0, i}});
+        if (err == DI_OK)
+            err = tie_receive(&v->tie, v->docs.list[i].bytes, &text);
+        if (err == DI_OK)
+            err = documents_write(&v->docs, i, &text, v->why);
+        buf_fini(&text);
+    }
+    return err;
+}
+
+static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
+{
+    if (push > LAB_PROBE_MAX || pull > LAB_PROBE_MAX)
+        return DI_PROTOCOL;
+
+    enum di_err err = tie_send(&v->tie, (struct lab_message){LAB_PUSH, .n = {0, push}});
+
+    if (err == DI_OK)
+        err = tie_send_filler(&v->tie, push);
+    if (err == DI_OK)
+        err = tie_send(&v->tie, (struct lab_message){LAB_PULL, .n = {0, pull}});
+    if (err == DI_OK)
+        err = tie_receive(&v->tie, pull, NULL);
+    return err == DI_OK ? tie_send(&v->tie, (struct lab_message){.kind = LAB_PROBED}) : err;
+}
+
+/* Does what a guest has to do about an order for its station, before the station gets it. */
+static enum di_err prepare(struct visit *v, const struct lab_message *m)
+{
+    if (v->docs.count < v->documents)
+        return DI_PROTOCOL;
+    switch (m->kind) {
+    case LAB_TASK:
+        if (m->n[0] >= EXPERIMENT_TASKS)
+            return DI_PROTOCOL;
+        v->progress = (struct experiment_progress){.task = (enum experiment_task)m->n[0],
+                                                   .run = (size_t)m->n[2],
+                                                   .runs = (size_t)m->n[3],
+                                                   .peers = v->station.peers,
+                                                   .files = v->progress.files};
+        enter_phase(v, EXPERIMENT_PREPARING);
+        return DI_OK;
+    case LAB_START:
+        return prepare_peer(v, m->n[0]);
+    case LAB_GO:
+        v->start_us = clock_mono_us();
+        enter_phase(v, EXPERIMENT_RUNNING);
+        return DI_OK;
+    case LAB_CHECK:
+        enter_phase(v, EXPERIMENT_CHECKING);
+        return DI_OK;
+    case LAB_RESET:
+        v->started = 0;
+        v->is_cut_off = false;
+        v->progress.phase = EXPERIMENT_PREPARING;
+        return tie_send(&v->tie, (struct lab_message){.kind = LAB_CLEAN});
+    default:
+        return DI_OK;
+    }
+}
+
+static enum di_err obey(struct visit *v, const struct lab_message *m)
+{
+    char clean[512];
+    enum di_err err;
+
+    switch (m->kind) {
+    case LAB_DOCUMENT:
+        return list_document(v, m);
+    case LAB_PROBE:
+        return probe(v, m->n[0], m->n[1]);
+    case LAB_RESULT:
+        text_clean(clean, sizeof(clean), slice_of(m->text));
+        v->cfg->on_result(v->cfg->arg, clean);
+        return DI_OK;
+    case LAB_BYE:
+        v->is_over = true;
+        return text_clean(v->why, 512, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
+    case LAB_OVER:
+        return tie_send(&v->tie, (struct lab_message){.kind = LAB_ALIVE});
+    default:
+        if (v->is_cut_off && m->kind != LAB_RESET)
+            return DI_OK;
+        err = prepare(v, m);
+        return err == DI_OK ? station_obey(&v->station, m, v->why) : err;
+    }
+}
+
+/* ---- the visit ------------------------------------------------------------------------------- */
+
+/* Takes the numbers of the welcome, and tells the user what the experiment will need. */
+static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
+{
+    struct station *s = &v->station;
+    uint64_t peers = welcome->n[1], files = welcome->n[2];
+
+    if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 || files > LAB_FILES_MAX)
+        return DI_PROTOCOL;
+    s->program = workplace_program();
+    s->dir = v->dir;
+    s->docs = &v->docs;
+    s->peers = (size_t)peers;
+    s->leader = v->tie.leader;
+    s->is_spread = true;
+    s->report = pass_on;
+    s->arg = v;
+    if (!net_source(&s->leader, &s->own))
+        return DI_UNREACHABLE;
+    s->own.port = 0;
+    v->progress.files = (size_t)files;
+    v->bytes = welcome->n[3];
+
+    enum di_err err = documents_init(&v->docs, s->peers, (size_t)files, v->dir);
+
+    v->documents = v->docs.count;
+    v->docs.count = 0;
+    v->docs.list = calloc(v->documents, sizeof(*v->docs.list));
+    if (err != DI_OK || v->docs.list == NULL)
+        return err != DI_OK ? err : DI_NOMEM;
+
+    /* Each peer may end with all documents, and so may the source. */
+    uint64_t library = v->bytes + v->documents * BLOCK_BYTES;
+
+    v->cfg->on_joined(v->cfg->arg, v->dir, library + peers_most(v) * (library + STATE_BYTES));
+    return DI_OK;
+}
+
+static enum di_err take_part(struct visit *v)
+{
+    enum di_err err = DI_OK;
+
+    while (err == DI_OK && !v->is_over) {
+        struct pollfd others[2] = {{.fd = v->tie.pipe[0], .events = POLLIN}, {.fd = -1}};
+        const char *line = lab_take_line(&v->tie.orders);
+        struct lab_message order;
+
+        if (line != NULL) {
+            err = lab_message_parse(line, &order);
+            if (err == DI_OK)
+                err = obey(v, &order);
+            continue;
+        }
+        err = station_listen(&v->station, others);
+        if (err == DI_OK && others[0].revents != 0)
+            err = tie_read_orders(&v->tie);
+        if (v->progress.phase == EXPERIMENT_RUNNING && clock_mono_us() - v->shown_us >= SHOW_US)
+            show(v);
+    }
+    return err;
+}
+
+/* A leader that is done does not wait for a slow guest. Its last words may still be on their way. */
+static enum di_err hear_last_words(struct visit *v)
+{
+    enum di_err err = DI_CLOSED;
+    struct lab_message m;
+
+    do {
+        for (const char *line; (line = lab_take_line(&v->tie.orders)) != NULL;) {
+            if (lab_message_parse(line, &m) == DI_OK && (m.kind == LAB_RESULT || m.kind == LAB_BYE))
+                err = obey(v, &m);
+        }
+    } while (v->tie.end != DI_OK && tie_read_orders(&v->tie) == DI_OK);
+    return v->is_over ? err : DI_CLOSED;
+}
+
+static const char *why_of(enum di_err err)
+{
+    switch (err) {
+    case DI_CANCELLED:
+        return "its user interrupted it";
+    case DI_CLOSED:
+        return "the leader is gone";
+    case DI_TIMEOUT:
+        return "the leader is silent: it sleeps, or the network is gone";
+    case DI_PROTOCOL:
+        return "the leader asked for what is no part of the experiment";
+    default:
+        return di_err_text(err);
+    }
+}
+
+enum di_err lab_join(const struct lab_join_config *cfg, char why[512])
+{
+    struct visit *v = calloc(1, sizeof(*v));
+    struct lab_message welcome;
+
+    why[0] = '\0';
+    if (v == NULL)
+        return DI_NOMEM;
+    v->cfg = cfg;
+    v->why = why;
+    station_init(&v->station);
+
+    enum di_err err = workplace_make(v->dir, why);
+
+    if (err != DI_OK)
+        goto out;
+    err = tie_open(&v->tie, cfg->invitation, cfg->cancel, &welcome, why);
+    if (err == DI_OK)
+        err = settle_in(v, &welcome);
+    if (err == DI_OK)
+        err = take_part(v);
+    if (err == DI_CLOSED)
+        err = hear_last_words(v);
+    if (err != DI_OK && why[0] == '\0')
+        snprintf(why, 512, "%s", why_of(err));
+    tie_close(&v->tie, v->is_over || err == DI_TIMEOUT ? NULL : why);
+    station_reset(&v->station);
+    documents_close(&v->docs);
+    workplace_remove(v->dir);
+out:
+    free(v);
+    return err;
+}

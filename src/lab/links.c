@@ -1,0 +1,115 @@
+/*
+ * Measures links by transfers between the leader and its guests: each guest alone, then all at
+ * once for the leader's own link. The leader's clock times them. The lab's thread.
+ */
+#include "links.h"
+
+#define FIRST_BYTES ((uint64_t)32 << 10)
+/* A shorter transfer shows mostly the slow start of TCP, and the burst that a shaper allows. */
+#define ENOUGH_US (250 * CLOCK_US_PER_MS)
+#define AIM_US (350 * CLOCK_US_PER_MS)
+#define GROWTH_MAX 8
+
+enum direction { TO_LEADER, FROM_LEADER };
+
+struct probe {
+    struct lab *lab;
+    char *why;
+    size_t first, count; /* computers */
+    bool is_due[EXPERIMENT_COMPUTERS_MAX];
+};
+
+static enum di_err on_report(void *arg, size_t computer, const struct lab_message *m)
+{
+    struct probe *p = arg;
+
+    if (m->kind == LAB_PROBED)
+        p->is_due[computer] = false;
+    return m->kind == LAB_LEAVE ? lab_blame(p->lab, computer, m->text, p->why) : DI_OK;
+}
+
+static enum di_err wait_for_answers(struct probe *p)
+{
+    struct lab *lab = p->lab;
+    int64_t deadline_us = clock_mono_us() + STEP_LIMIT_S * CLOCK_US_PER_S;
+    enum di_err err = DI_OK;
+
+    for (size_t c = p->first; c < p->first + p->count; c++) {
+        while (p->is_due[c] && err == DI_OK) {
+            err = clock_mono_us() < deadline_us
+                      ? lab_listen(lab, on_report, p)
+                      : lab_blame(lab, c, "took too long to measure its link", p->why);
+        }
+    }
+    return err;
+}
+
+/* Times one transfer of so many bytes with each of the computers. */
+static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t bytes, int64_t *us)
+{
+    /* It pulls a byte at least, so that every transfer has the same round trips. */
+    struct lab_message order = {LAB_PROBE,
+                                .n = {d == TO_LEADER ? bytes : 0, d == TO_LEADER ? 1 : bytes}};
+    int64_t start_us = clock_mono_us();
+
+    for (size_t c = p->first; c < p->first + p->count; c++) {
+        p->is_due[c] = true;
+        remote_order(p->lab->remote, c, &order);
+    }
+
+    enum di_err err = wait_for_answers(p);
+
+    *us = clock_mono_us() - start_us + 1;
+    return err;
+}
+
+/*
+ * Makes the transfers larger until one takes long enough. Raises *bps to its rate, which is that of
+ * all computers together.
+ */
+static enum di_err measure(struct probe *p, enum direction d, uint64_t *bps)
+{
+    uint64_t bytes = FIRST_BYTES;
+    int64_t trips_us = 0, us = 0;
+    enum di_err err = time_transfer(p, d, 1, &trips_us);
+
+    while (err == DI_OK) {
+        err = time_transfer(p, d, bytes, &us);
+        us -= trips_us < us / 2 ? trips_us : us / 2;
+
+        uint64_t rate = bytes * p->count * CLOCK_US_PER_S / (uint64_t)us;
+
+        if (us >= ENOUGH_US || bytes == LAB_PROBE_MAX) {
+            *bps = rate > *bps ? rate : *bps;
+            break;
+        }
+        bytes = us * GROWTH_MAX < AIM_US ? bytes * GROWTH_MAX : bytes * AIM_US / (uint64_t)us;
+        bytes = bytes < LAB_PROBE_MAX ? bytes : LAB_PROBE_MAX;
+    }
+    return err;
+}
+
+enum di_err links_measure(struct lab *lab, char why[512])
+{
+    struct experiment *e = lab->out;
+    struct experiment_computer *leader = &e->computer[0];
+    struct probe p = {.lab = lab, .why = why, .count = 1};
+    enum di_err err = DI_OK;
+
+    for (p.first = 1; p.first < e->computers && err == DI_OK; p.first++) {
+        struct experiment_computer *guest = &e->computer[p.first];
+
+        err = measure(&p, TO_LEADER, &guest->up_bps);
+        if (err == DI_OK)
+            err = measure(&p, FROM_LEADER, &guest->down_bps);
+        leader->down_bps = guest->up_bps > leader->down_bps ? guest->up_bps : leader->down_bps;
+        leader->up_bps = guest->down_bps > leader->up_bps ? guest->down_bps : leader->up_bps;
+    }
+    p.first = 1;
+    p.count = e->computers - 1;
+    if (err == DI_OK && p.count > 1)
+        err = measure(&p, TO_LEADER, &leader->down_bps);
+    if (err == DI_OK && p.count > 1)
+        err = measure(&p, FROM_LEADER, &leader->up_bps);
+    return err;
+}

@@ -1,0 +1,13 @@
+/* How fast the links of the computers are. */
+#ifndef P2PDI_LAB_LINKS_H
+#define P2PDI_LAB_LINKS_H
+
+#include "watch.h"
+
+/*
+ * Sets up_bps and down_bps of all computers of lab->out. It takes about a second for each. Fails as
+ * run_task does.
+ */
+enum di_err links_measure(struct lab *lab, char why[512]) DI_MUST_CHECK;
+
+#endif

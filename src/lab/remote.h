@@ -1,0 +1,48 @@
+/*
+ * The leader's side of the other computers, its guests: lets them join, brings them orders and
+ * documents, and collects their reports. The leader is computer 0. One thread at a time.
+ */
+#ifndef P2PDI_LAB_REMOTE_H
+#define P2PDI_LAB_REMOTE_H
+
+#include "documents.h"
+#include "message.h"
+
+#include "p2pdi/common/base/addr.h"
+
+struct remote;
+
+/* Listens on a free port for cfg->machines - 1 guests. cfg and docs must outlive it. */
+enum di_err remote_open(const struct lab_config *cfg, const struct documents *docs,
+                        struct remote **out, char why[512]) DI_MUST_CHECK;
+/* Dismisses all guests; trouble is "" if all went well. NULL is fine. */
+void remote_close(struct remote *r, const char *trouble);
+/* "192.0.2.7:40001/k7m2x9" */
+const char *remote_invitation(const struct remote *r);
+
+/* Copies the guests that are there, and returns how many they are. */
+size_t remote_guests(struct remote *r, struct experiment_computer *out);
+/*
+ * The same, and these become the computers 1, 2 and so on. Nobody can join any more. *own is set to
+ * the address by which they reach the leader, if there are any.
+ */
+size_t remote_begin(struct remote *r, struct experiment_computer *out, struct addr *own);
+
+/* Queues an order. After LAB_RESET, reports of the task before it are dropped. */
+void remote_order(struct remote *r, size_t computer, const struct lab_message *order);
+/* Queues an order for all guests. NULL is fine. */
+void remote_order_all(struct remote *r, const struct lab_message *order);
+/* Sends what is queued. */
+void remote_flush(struct remote *r);
+/* Tells a guest why it has to go, and forgets it. */
+void remote_dismiss(struct remote *r, size_t computer, const char *why);
+
+/* Is readable when remote_read has something. */
+int remote_fd(const struct remote *r);
+/*
+ * Calls take for each report that has come, until it fails. A guest that is gone is reported in
+ * each call, as LAB_LEAVE with a text that can follow its name.
+ */
+enum di_err remote_read(struct remote *r, lab_report_fn *take, void *arg) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,172 @@
+/* Headings, paragraphs and tables, as text of 80 columns or as HTML. Pure. */
+#include "page.h"
+
+#include "p2pdi/common/html/html.h"
+
+#define COLUMNS 79
+#define CELLS_MAX 16
+
+void page_init(struct page *p, struct buf *out, enum page_format format)
+{
+    *p = (struct page){.out = out, .format = format};
+    buf_init(&p->text, out->max);
+}
+
+void page_fini(struct page *p)
+{
+    buf_fini(&p->text);
+}
+
+void page_say(struct page *p, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    buf_vprintf(&p->text, fmt, ap);
+    va_end(ap);
+}
+
+/* Returns what was collected. It is valid until the next page_say. */
+static struct slice take_text(struct page *p)
+{
+    struct slice text = {buf_bytes(&p->text), p->text.len};
+
+    if (buf_status(p->out) == DI_OK)
+        p->out->err = buf_status(&p->text);
+    buf_clear(&p->text);
+    return text;
+}
+
+/* Counts characters, which is their width in most scripts. */
+static size_t width_of(struct slice s)
+{
+    size_t width = 0;
+
+    for (size_t i = 0; i < s.n; i++)
+        width += ((uint8_t)s.p[i] & 0xc0) != 0x80;
+    return width;
+}
+
+static void leave_a_line(struct page *p)
+{
+    if (p->out->len > 0)
+        buf_append_char(p->out, '\n');
+}
+
+static void put_wrapped(struct buf *out, const char *margin, struct slice text)
+{
+    size_t column = 0;
+
+    for (text = slice_trim(text); text.p != NULL;) {
+        struct slice word = slice_split(text, ' ', &text);
+
+        if (column > 0 && column + 1 + width_of(word) > COLUMNS) {
+            buf_append_char(out, '\n');
+            column = 0;
+        }
+
+        const char *before = column == 0 ? margin : " ";
+
+        buf_printf(out, "%s%.*s", before, (int)word.n, word.p);
+        column += width_of(slice_of(before)) + width_of(word);
+    }
+    buf_append_char(out, '\n');
+}
+
+void page_heading(struct page *p, const char *title)
+{
+    if (p->format == PAGE_HTML) {
+        html_put(p->out, "<h2>%s</h2>\n", title);
+        return;
+    }
+    leave_a_line(p);
+    buf_printf(p->out, "%s\n", title);
+    for (size_t i = width_of(slice_of(title)); i > 0; i--)
+        buf_append_char(p->out, '-');
+}
+
+void page_paragraph(struct page *p)
+{
+    struct slice text = slice_trim(take_text(p));
+
+    if (p->format == PAGE_HTML) {
+        html_put(p->out, "<p>%.*s</p>\n", (int)text.n, text.p);
+    } else {
+        leave_a_line(p);
+        put_wrapped(p->out, "", text);
+    }
+}
+
+void page_legend(struct page *p)
+{
+    struct slice text = slice_trim(take_text(p));
+
+    if (p->format == PAGE_HTML)
+        html_put(p->out, "<p class=\"legend\">%.*s</p>\n", (int)text.n, text.p);
+    else
+        put_wrapped(p->out, "  ", text);
+}
+
+/* Takes the next row from the front of *rest, and returns how many cells it has; 0: no more rows. */
+static size_t next_row(struct slice *rest, struct slice cells[CELLS_MAX])
+{
+    size_t count = 0;
+
+    if (rest->p == NULL || rest->n == 0)
+        return 0;
+    for (struct slice row = slice_split(*rest, '\n', rest); row.p != NULL && count < CELLS_MAX;)
+        cells[count++] = slice_split(row, '\t', &row);
+    return count;
+}
+
+static void put_html_table(struct buf *out, struct slice rows, size_t word_columns)
+{
+    struct slice cells[CELLS_MAX];
+
+    html_put(out, "<div class=\"table\"><table>\n<thead>");
+    for (size_t row = 0, count; (count = next_row(&rows, cells)) > 0; row++) {
+        const char *tag = row == 0 ? "th" : "td";
+
+        html_put(out, "<tr>");
+        for (size_t i = 0; i < count; i++)
+            html_put(out, "<%s class=\"%s\">%.*s</%s>", tag, i < word_columns ? "word" : "number",
+                     (int)cells[i].n, cells[i].p, tag);
+        html_put(out, "</tr>\n");
+        if (row == 0)
+            html_put(out, "</thead>\n");
+    }
+    html_put(out, "</table></div>\n");
+}
+
+static void put_text_table(struct buf *out, struct slice rows, size_t word_columns)
+{
+    struct slice cells[CELLS_MAX], rest = rows;
+    size_t widths[CELLS_MAX] = {0}, count;
+
+    while ((count = next_row(&rest, cells)) > 0) {
+        for (size_t i = 0; i < count; i++)
+            widths[i] = width_of(cells[i]) > widths[i] ? width_of(cells[i]) : widths[i];
+    }
+    while ((count = next_row(&rows, cells)) > 0) {
+        size_t blanks = 0;
+
+        for (size_t i = 0; i < count; i++) {
+            size_t room = widths[i] - width_of(cells[i]);
+
+            buf_printf(out, "%*s%.*s", (int)(i < word_columns ? blanks : blanks + room), "",
+                       (int)cells[i].n, cells[i].p);
+            blanks = i < word_columns ? 2 + room : 2;
+        }
+        buf_append_char(out, '\n');
+    }
+}
+
+void page_table(struct page *p, size_t word_columns)
+{
+    if (p->format == PAGE_HTML) {
+        put_html_table(p->out, take_text(p), word_columns);
+    } else {
+        leave_a_line(p);
+        put_text_table(p->out, take_text(p), word_columns);
+    }
+}

@@ -1,0 +1,49 @@
+/*
+ * The parts of a report, each written once for both a terminal and a browser. A part collects text
+ * with page_say, and then says what that text is. Pure.
+ */
+#ifndef P2PDI_REPORT_PAGE_H
+#define P2PDI_REPORT_PAGE_H
+
+#include "internal.h"
+
+enum page_format { PAGE_TEXT, PAGE_HTML };
+
+struct page {
+    struct buf *out;
+    enum page_format format;
+    struct buf text; /* collected; its errors stick in out */
+};
+
+void page_init(struct page *p, struct buf *out, enum page_format format);
+void page_fini(struct page *p);
+void page_say(struct page *p, const char *fmt, ...) DI_PRINTF(2, 3);
+
+void page_heading(struct page *p, const char *title);
+/* Writes the collected text as a paragraph. */
+void page_paragraph(struct page *p);
+/*
+ * Writes it as a table. Tabs stand between the cells of a row, and a newline ends it. The first row
+ * has the titles. So many columns at the left are words; the others are numbers.
+ */
+void page_table(struct page *p, size_t word_columns);
+/* Writes it as the legend of the table before it. */
+void page_legend(struct page *p);
+
+/* tables.c */
+void put_setup(struct page *p, const struct experiment *e);
+void put_computers(struct page *p, const struct experiment *e);
+/* The peers of a finished task; with files also each document. */
+void put_task(struct page *p, const struct experiment *e, enum experiment_task task, bool files);
+/* What had come of a task that was cut short, if one was. */
+void put_interrupted(struct page *p, const struct experiment *e);
+/* A row for each finished task. There is one at least. */
+void put_summary(struct page *p, const struct experiment *e);
+
+/* explain.c */
+/* Compares each task with the centralised one, if that has run. */
+void put_verdicts(struct page *p, const struct experiment *e);
+/* The same, and says why. */
+void put_explanation(struct page *p, const struct experiment *e);
+
+#endif

@@ -1,0 +1,297 @@
+/* The peers of one computer: started, told what to do, listened to. The lab's thread, or main. */
+#include "station.h"
+
+#include "tasks.h"
+#include "workplace.h"
+
+#include "p2pdi/common/net/stream.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define TICK_MS 50
+#define REACH_US (4 * CLOCK_US_PER_S) /* TCP tries again after one second and after three */
+#define PATH_SIZE 640
+
+void station_init(struct station *s)
+{
+    *s = (struct station){0};
+    for (size_t i = 0; i < CHILDREN; i++)
+        child_init(&s->child[i]);
+}
+
+void station_reset(struct station *s)
+{
+    for (size_t i = 0; i < CHILDREN; i++) {
+        child_fini(&s->child[i]);
+        child_init(&s->child[i]);
+    }
+    if (s->run_dir[0] != '\0')
+        workplace_remove(s->run_dir);
+    s->run_dir[0] = '\0';
+}
+
+static enum di_err report(const struct station *s, enum lab_kind kind, size_t peer, int64_t value,
+                          const char *text)
+{
+    return s->report(s->arg, 0, &(struct lab_message){kind, {0, peer, (uint64_t)value}, text});
+}
+
+/* ---- starting -------------------------------------------------------------------------------- */
+
+static enum di_err make_dir(const char *path, char why[512])
+{
+    if (mkdir(path, 0700) == 0)
+        return DI_OK;
+
+    enum di_err err = di_err_from_errno(errno);
+
+    snprintf(why, 512, "cannot make the directory %.300s: %s", path, di_err_text(err));
+    return err;
+}
+
+static void library_of(const struct station *s, size_t peer, char path[PATH_SIZE])
+{
+    snprintf(path, PATH_SIZE, "%s/p%zu", s->run_dir, peer);
+}
+
+static enum di_err begin_task(struct station *s, uint64_t task, uint64_t up_bps, char why[512])
+{
+    if (task >= EXPERIMENT_TASKS || s->run_dir[0] != '\0')
+        return DI_PROTOCOL;
+    s->task = (enum experiment_task)task;
+    s->up_bps = up_bps;
+    snprintf(s->run_dir, sizeof(s->run_dir), "%s/%s", s->dir, experiment_task_name(s->task));
+    return make_dir(s->run_dir, why);
+}
+
+static enum di_err start_child(struct station *s, size_t i, const char *const argv[], char why[512])
+{
+    char log[PATH_SIZE];
+
+    snprintf(log, sizeof(log), "%s/%zu.log", s->run_dir, i);
+
+    enum di_err err = child_start(&s->child[i], s->program, argv, log);
+
+    if (err != DI_OK)
+        snprintf(why, 512, "cannot start %s: %s", i == RS ? "the RS" : "a peer", di_err_text(err));
+    return err;
+}
+
+enum di_err station_start_rs(struct station *s, char why[512])
+{
+    char state[PATH_SIZE];
+    /* Programs that look for a server in this network must not find this one. */
+    const char *argv[] = {"p2pdi",   "rs",  "--listen", s->is_spread ? ":0" : "127.0.0.1:0",
+                          "--state", state, "--json",   "--discover=no",
+                          NULL};
+
+    snprintf(state, sizeof(state), "%s/rs", s->run_dir);
+    return start_child(s, RS, argv, why);
+}
+
+void station_end_rs(const struct station *s)
+{
+    if (s->child[RS].pid > 0)
+        kill(s->child[RS].pid, SIGTERM);
+}
+
+/* Makes the peer's directory with the documents that it has from the start, and its process. */
+static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port, char why[512])
+{
+    struct plan_share share = plan_share(s->task, i, s->peers, s->docs->group_size);
+    struct addr rs_addr = s->leader;
+    char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE], own[ADDR_TEXT_SIZE], up[24];
+    /*
+     * Options are given even where they are the default: a file or the environment may set others,
+     * which the report would not mention. A peer would compress for some links and not for others,
+     * and then the tasks would not move the same bytes.
+     */
+    const char *argv[] = {"p2pdi",
+                          "peer",
+                          "--batch",
+                          "--json",
+                          "--rs",
+                          rs,
+                          "--listen",
+                          own,
+                          "--share",
+                          library,
+                          "--state",
+                          state,
+                          "--up",
+                          up,
+                          "--down",
+                          "0",
+                          "--classic=no",
+                          s->is_spread ? "--compress=never" : NULL,
+                          NULL};
+
+    rs_addr.port = rs_port;
+    addr_format(&rs_addr, rs);
+    addr_format(&s->own, own);
+    snprintf(up, sizeof(up), "%" PRIu64, s->up_bps);
+    library_of(s, i, library);
+    snprintf(state, sizeof(state), "%s/state%zu", s->run_dir, i);
+
+    enum di_err err = make_dir(library, why);
+
+    if (err == DI_OK)
+        err = documents_lay_out(s->docs, share.first, share.count, library, why);
+    if (err == DI_OK)
+        err = start_child(s, i, argv, why);
+    if (err == DI_OK && share.count > 0)
+        child_send(&s->child[i], "wait rfcs %zu timeout %d", share.count, STEP_LIMIT_S);
+    return err;
+}
+
+/* ---- other orders ---------------------------------------------------------------------------- */
+
+/* A leader elsewhere has no business with the ports that this computer keeps to itself. */
+static bool parse_peer_addr(const struct station *s, const char *text, struct addr *out)
+{
+    return addr_parse(slice_of(text), out) && !addr_is_any(out) &&
+           (!addr_is_loopback(out) || addr_is_loopback(&s->leader));
+}
+
+/* Tries to connect to a peer of another computer. A peer would try for most of a minute. */
+static enum di_err reach(const struct station *s, size_t peer, const char *where)
+{
+    struct net_stream *stream = NULL;
+    struct addr to;
+    enum di_err err = DI_UNREACHABLE;
+
+    if (parse_peer_addr(s, where, &to))
+        err = net_stream_open(&to, clock_mono_us() + REACH_US, NULL, &stream);
+    net_stream_close(stream);
+    return err == DI_OK ? DI_OK : report(s, LAB_UNREACHED, peer, 0, di_err_text(err));
+}
+
+static enum di_err send_get(struct station *s, size_t i, size_t round, const char *holder)
+{
+    struct buf *to = &s->child[i].to;
+    struct plan_get get;
+    struct addr addr;
+    char from[ADDR_TEXT_SIZE];
+
+    if (round >= plan_rounds(s->task, s->peers) || !plan_get(s->task, round, i, s->peers, &get) ||
+        (get.from != PLAN_ANYONE && !parse_peer_addr(s, holder, &addr)))
+        return DI_PROTOCOL;
+    buf_append_str(to, "get");
+    for (size_t k = 0; k < s->docs->count; k++) {
+        size_t group = k / s->docs->group_size;
+
+        if (get.only_group == PLAN_ALL_BUT_OWN ? group != i : group == get.only_group)
+            buf_printf(to, " %u", s->docs->list[k].number);
+    }
+    if (get.from != PLAN_ANYONE) {
+        addr_format(&addr, from);
+        buf_printf(to, " from %s serial", from);
+    }
+    buf_append_char(to, '\n');
+    return DI_OK;
+}
+
+/* Compares what the peer had to download with the source. */
+static enum di_err check(const struct station *s, size_t i, char why[512])
+{
+    char library[PATH_SIZE];
+    enum di_err err = DI_OK;
+
+    library_of(s, i, library);
+    for (size_t k = 0; k < s->docs->count && err == DI_OK; k++) {
+        if (plan_downloads(s->task, i) && k / s->docs->group_size != i)
+            err = documents_check(&s->docs->list[k], library, why);
+    }
+    return err == DI_OK ? report(s, LAB_CHECKED, i, 0, NULL) : err;
+}
+
+static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_message *order,
+                                 char why[512])
+{
+    switch (order->kind) {
+    case LAB_START:
+        return order->n[1] > UINT16_MAX ? DI_PROTOCOL
+                                        : start_peer(s, i, (uint16_t)order->n[1], why);
+    case LAB_REACH:
+        return reach(s, i, order->text);
+    case LAB_REGISTER:
+        child_send(&s->child[i], "register");
+        return DI_OK;
+    case LAB_PQUERY:
+        child_send(&s->child[i], "pquery");
+        return DI_OK;
+    case LAB_RFCQUERY:
+        child_send(&s->child[i], "rfcquery all");
+        return DI_OK;
+    case LAB_GET:
+        return send_get(s, i, (size_t)order->n[1], order->text);
+    case LAB_CHECK:
+        return check(s, i, why);
+    case LAB_END:
+        child_close_input(&s->child[i]);
+        return DI_OK;
+    default:
+        return DI_PROTOCOL;
+    }
+}
+
+enum di_err station_obey(struct station *s, const struct lab_message *order, char why[512])
+{
+    switch (order->kind) {
+    case LAB_TASK:
+        return begin_task(s, order->n[0], order->n[1], why);
+    case LAB_GO:
+        return report(s, LAB_STARTED, 0, clock_mono_us(), NULL);
+    case LAB_RESET:
+        station_reset(s);
+        return DI_OK;
+    default:
+        if (s->run_dir[0] == '\0' || order->n[0] >= s->peers)
+            return DI_PROTOCOL;
+        return obey_for_peer(s, (size_t)order->n[0], order, why);
+    }
+}
+
+/* ---- listening ------------------------------------------------------------------------------- */
+
+static enum di_err hear(struct station *s, size_t i, const struct pollfd fds[2])
+{
+    struct child *c = &s->child[i];
+    enum di_err err = child_handle(c, fds);
+    const char *line;
+    char words[200];
+
+    while (err == DI_OK && (line = lab_take_line(&c->from)) != NULL)
+        err = report(s, LAB_EVENT, i, clock_mono_us(), line);
+    if (err != DI_OK || !child_reap(c))
+        return err;
+    child_last_words(c, words);
+    return report(s, LAB_ENDED, i, c->status, words);
+}
+
+enum di_err station_listen(struct station *s, struct pollfd others[2])
+{
+    struct pollfd fds[STATION_FDS + 2] = {[STATION_FDS] = others[0], others[1]};
+    int wait_ms = TICK_MS;
+    enum di_err err = DI_OK;
+
+    for (size_t i = 0; i < CHILDREN; i++) {
+        child_poll(&s->child[i], &fds[2 * i]);
+        /* The end of a process makes no descriptor readable: look often while one is due. */
+        if (s->child[i].pid > 0 && s->child[i].out < 0)
+            wait_ms = 2;
+    }
+    if (poll(fds, STATION_FDS + 2, wait_ms) < 0)
+        return errno == EINTR ? DI_OK : di_err_from_errno(errno);
+    memcpy(others, &fds[STATION_FDS], 2 * sizeof(*others));
+    for (size_t i = 0; i < CHILDREN && err == DI_OK; i++) {
+        if (s->child[i].pid > 0)
+            err = hear(s, i, &fds[2 * i]);
+    }
+    return err;
+}

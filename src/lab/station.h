@@ -1,0 +1,57 @@
+/*
+ * A station is one computer's part of an experiment: it runs peers as the leader orders, and reports
+ * what they say. It makes their command lines and commands itself. So an order can only choose among
+ * the steps of an experiment. One thread.
+ */
+#ifndef P2PDI_LAB_STATION_H
+#define P2PDI_LAB_STATION_H
+
+#include "child.h"
+#include "documents.h"
+#include "message.h"
+
+#include "p2pdi/common/base/addr.h"
+
+#define RS EXPERIMENT_PEERS_MAX /* the server's place behind the peers */
+#define CHILDREN (EXPERIMENT_PEERS_MAX + 1)
+#define STATION_FDS ((size_t)2 * CHILDREN)
+#define STEP_LIMIT_S 60 /* for starting, meeting and ending: nothing there takes long */
+
+struct station {
+    /* The caller sets these after station_init. */
+    const char *program;
+    const char *dir; /* temporary */
+    const struct documents *docs;
+    size_t peers;            /* of all computers */
+    struct addr own, leader; /* this computer and the one with the RS; without ports */
+    bool is_spread;          /* other computers take part */
+    lab_report_fn *report;
+    void *arg;
+
+    char run_dir[600]; /* "": no task is under way */
+    enum experiment_task task;
+    uint64_t up_bps;
+    struct child child[CHILDREN];
+};
+
+void station_init(struct station *s);
+/* Kills the children and removes their files. The station can begin another task. */
+void station_reset(struct station *s);
+
+/*
+ * Carries out an order. DI_PROTOCOL: it is none for a station, or not now. DI_MISMATCH, what the
+ * report's callback returns, and errors of the system.
+ */
+enum di_err station_obey(struct station *s, const struct lab_message *order, char why[512])
+    DI_MUST_CHECK;
+/* The leader's alone, after LAB_TASK. The RS is reported like a peer. */
+enum di_err station_start_rs(struct station *s, char why[512]) DI_MUST_CHECK;
+void station_end_rs(const struct station *s);
+
+/*
+ * Waits a moment for the children, and reports what they said. Also waits for the two descriptors
+ * of the caller (-1: none), and sets their revents.
+ */
+enum di_err station_listen(struct station *s, struct pollfd others[2]) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * A guest's tie to the leader: two connections. The thread "orders" waits for orders on one. The
+ * caller's thread sends requests and reports on the other.
+ */
+#ifndef P2PDI_LAB_TIE_H
+#define P2PDI_LAB_TIE_H
+
+#include "message.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/stream.h"
+
+struct tie {
+    struct addr leader;
+    struct net_waker *cancel;
+    struct net_stream *polls, *requests;
+    uint64_t token;
+    struct thread thread;
+    int pipe[2];              /* orders go through it; it is closed when the thread ends */
+    _Atomic(enum di_err) end; /* why the thread ended */
+    struct buf orders;        /* read from the pipe, as lines */
+};
+
+/*
+ * Joins the leader that the invitation names, and sets *welcome, but not its text. Waking cancel
+ * ends all waits; tie_close wakes it, too. Call that in any case. DI_ACCESS: the leader refused.
+ */
+enum di_err tie_open(struct tie *t, const char *invitation, struct net_waker *cancel,
+                     struct lab_message *welcome, char why[512]) DI_MUST_CHECK;
+/* Tells the leader why this computer leaves, unless that is NULL. */
+void tie_close(struct tie *t, const char *why);
+
+/* Appends to t->orders, once t->pipe[0] is readable. Fails when no more will come. */
+enum di_err tie_read_orders(struct tie *t) DI_MUST_CHECK;
+/* Sends a message with this guest's token. */
+enum di_err tie_send(struct tie *t, struct lab_message m) DI_MUST_CHECK;
+/* Sends so many bytes that mean nothing. */
+enum di_err tie_send_filler(struct tie *t, uint64_t bytes) DI_MUST_CHECK;
+/* Receives an answer of so many bytes, and appends it to out unless that is NULL. */
+enum di_err tie_receive(struct tie *t, uint64_t bytes, struct buf *out) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,16 @@
+/* What a computer brings to an experiment: its name, the program, a temporary directory. */
+#ifndef P2PDI_LAB_WORKPLACE_H
+#define P2PDI_LAB_WORKPLACE_H
+
+#include "p2pdi/common/stats/experiment.h"
+
+/* The path of this program, or without /proc the name by which it was called. */
+const char *workplace_program(void);
+/* Sets the host name and the description of this computer. */
+void workplace_describe(struct experiment_computer *out);
+/* Makes a directory of our own below $TMPDIR, else /tmp. After a failure path is "". */
+enum di_err workplace_make(char path[512], char why[512]) DI_MUST_CHECK;
+/* Removes a directory and all below it. Follows no links, and leaves what it cannot remove. */
+void workplace_remove(const char *path);
+
+#endif

@@ -1,0 +1,46 @@
+#!/bin/bash
+# What a guest does not let a leader do, and what a leader does not let strangers do.
+here=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=tests/integration/lib.sh
+source "$here/lib.sh"
+
+python3 "$here/leader.py" "$P2PDI"
+
+for wrong in 127.0.0.1 127.0.0.1:9 127.0.0.1/code :9/code; do
+    expect 2 form experiment --join "$wrong"
+    has form.err 'HOST:PORT/CODE'
+done
+expect 2 many experiment --machines 62
+has many.err 'at most 60 computers'
+expect 2 few experiment --machines 4 --peers 3
+
+start leader experiment --machines 2 --peers 2 --files 1 --task 1 --json
+event leader invitation
+invitation=$(field join)
+code=${invitation#*/} port=${invitation%/*}
+port=${port##*:}
+
+# ask LINE...: sends them in one piece, and prints the answers until the leader closes the connection.
+ask() {
+    printf '%s\n' "$@" >question
+    exec {leader}<>"/dev/tcp/127.0.0.1/$port"
+    cat question >&"$leader"
+    timeout "$patience" cat <&"$leader"
+    exec {leader}>&-
+}
+# After a wrong code, even the right one has to wait. Without a token nobody gets a document.
+[[ $(ask $'join 1 000000\ta\tb' "join 1 $code"$'\ta\tb' 'fetch 1 0') == $'refused the code is wrong\nwait' ]] ||
+    fail 'a wrong code slows nothing down'
+[[ -z $(ask 'fetch 0 0') ]] || fail 'a free place has a token'
+
+# A guest waits that time out. Capital letters make no difference.
+expect 0 guest experiment --join "127.0.0.1:$port/${code^^}"
+has guest.log Centralised
+ended leader 0
+has leader.log '"event":"experiment"' '"peers":["P1"]'
+
+start second experiment --machines 2 --json
+event second invitation
+[[ $(field join) != */$code ]] || fail 'the code is the same again'
+kill -INT "${pid[second]}"
+ended second 130

@@ -1,0 +1,61 @@
+/* The fluid bound, for cases that can be worked out by hand. */
+#include "../../support/test.h"
+
+#include "../../../src/lab/bound.h"
+#include "../../../src/lab/tasks.h"
+
+#define PEERS 4
+#define MB UINT64_C(1000000)
+
+/* Each share is one document of 1 MB. In the swarm everything happens to come from P0. */
+static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
+{
+    struct experiment_file files[PEERS][PEERS];
+    struct experiment_run run = {.task = task};
+    bool is_distributed = plan_downloads(task, 0);
+
+    for (size_t i = is_distributed ? 0 : 1; i < PEERS; i++) {
+        run.peer[i].files = files[i];
+        for (uint32_t share = 0; share < PEERS; share++) {
+            if (share != i)
+                files[i][run.peer[i].count++] = (struct experiment_file){
+                    .holder = is_distributed ? share : 0, .bytes = MB, .wire_bytes = MB};
+        }
+    }
+    return bound_us(e, &run, PEERS * MB) / 1000;
+}
+
+TEST(each_task_is_bound_by_its_busiest_links)
+{
+    static const struct {
+        const char *what;
+        uint64_t up_mb;
+        size_t computers;
+        uint64_t link_mb[PEERS][2];   /* up, down */
+        int64_t ms[EXPERIMENT_TASKS]; /* centralised, best, worst, swarm */
+    } cases[] = {
+        {"no limit", 0, 0, {{0}}, {0, 0, 0, 0}},
+        {"--up", 1, 0, {{0}}, {9000, 3000, 12000, 4000}},
+        {"equal links", 0, 4, {{1, 1}, {1, 1}, {1, 1}, {1, 1}}, {9000, 3000, 12000, 4000}},
+        {"--up below the links", 1, 4, {{9, 9}, {9, 9}, {9, 9}, {9, 9}}, {9000, 3000, 12000, 4000}},
+        {"a fast leader", 0, 4, {{100, 100}, {1, 1}, {1, 1}, {1, 1}}, {3000, 3000, 10000, 3000}},
+        {"slow uplinks", 0, 4, {{6, 50}, {1, 50}, {1, 50}, {1, 50}}, {1500, 3000, 9500, 1000}},
+        /* P0 and P2 need no link for each other, nor do P1 and P3. */
+        {"two computers", 0, 2, {{1, 1}, {1, 1}}, {6000, 4000, 8000, 4000}},
+    };
+
+    for (size_t k = 0; k < sizeof(cases) / sizeof(cases[0]); k++) {
+        struct experiment e = {
+            .peers = PEERS, .up_bps = cases[k].up_mb * MB, .computers = cases[k].computers};
+
+        for (size_t c = 0; c < e.computers; c++) {
+            e.computer[c].up_bps = cases[k].link_mb[c][0] * MB;
+            e.computer[c].down_bps = cases[k].link_mb[c][1] * MB;
+        }
+        for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+            if (bound_ms(&e, t) != cases[k].ms[t])
+                fail_msg("%s, %s: %lld ms", cases[k].what, experiment_task_name(t),
+                         (long long)bound_ms(&e, t));
+        }
+    }
+}
