@@ -193,6 +193,8 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
         err = begin_joining(p, what->has_from, &joining);
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
         err = get_documents(p, what, &get);
+    if (err == DI_OK && what->all && !get.result.cancelled)
+        travel_get(p->travel);
     wait_tell_missing(&get);
     wait_fini(&get);
     if (joining)

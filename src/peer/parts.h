@@ -3,7 +3,7 @@
  *
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
  * The exceptions, and so the order of locks: queries (a long table is decoded and merged) before
- * all others; seeker before downloads. The sink's lock comes last: it
+ * all others; seeker before downloads; travel before companions. The sink's lock comes last: it
  * is held during the callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PARTS_H
@@ -21,6 +21,7 @@
 #include "p2pdi/peer/join/rs_client.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/serve/serve.h"
+#include "p2pdi/peer/travel/travel.h"
 
 struct peer {
     struct peer_env env;
@@ -33,6 +34,7 @@ struct peer {
     struct registrar *registrar;
     struct waits *waits;
     struct downloads *downloads;
+    struct travel *travel;
     struct neighbours *neighbours;
     struct queries queries;
     struct seeker *seeker;

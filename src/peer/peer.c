@@ -171,6 +171,9 @@ static enum di_err make_discovering(struct peer *p)
     p->queries.downloads = p->downloads;
     p->queries.neighbours = p->neighbours;
     p->queries.rs = p->rs;
+    if (err == DI_OK)
+        err = travel_new(&p->env, &p->travel);
+    p->queries.travel = p->travel;
     return err == DI_OK ? seeker_new(&p->queries, &p->seeker) : err;
 }
 
@@ -253,6 +256,7 @@ void peer_cancel(struct peer *p)
     neighbours_tell_news(p->neighbours);
     seeker_wake(p->seeker);
     downloads_wake(p->downloads);
+    travel_wake(p->travel);
 }
 
 static int64_t grace_us(const struct peer *p)
@@ -272,6 +276,7 @@ void peer_stop(struct peer *p)
         peer_cancel(p);
         seeker_stop(p->seeker);
         downloads_stop(p->downloads);
+        travel_stop(p->travel);
         registrar_stop(p->registrar);
     }
     if (p->serve != NULL)
@@ -279,6 +284,7 @@ void peer_stop(struct peer *p)
     if (p->env.library != NULL)
         library_close(p->env.library);
     seeker_free(p->seeker);
+    travel_free(p->travel);
     lock_fini(&p->queries.decoding);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);

@@ -109,7 +109,7 @@ static const enum snap_request_kind kind_of[WIRE_METHOD_COUNT] = {
     [WIRE_KEEP_ALIVE] = SNAP_REQUEST_KEEPALIVE, [WIRE_PQUERY] = SNAP_REQUEST_PQUERY,
     [WIRE_HTTP_GET] = SNAP_REQUEST_HTTP,        [WIRE_HTTP_HEAD] = SNAP_REQUEST_HTTP,
     [WIRE_GET_INDEX] = SNAP_REQUEST_OTHER,      [WIRE_GET_RFC] = SNAP_REQUEST_OTHER,
-    [WIRE_PROBE] = SNAP_REQUEST_OTHER,
+    [WIRE_PROBE] = SNAP_REQUEST_OTHER,          [WIRE_GET_COMPANION] = SNAP_REQUEST_OTHER,
 };
 
 void rs_view_note(const struct service_request *q, bool understood)

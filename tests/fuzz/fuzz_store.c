@@ -1,11 +1,12 @@
 /*
- * What the library reads of files from anywhere: names, heads of documents, rfc-index.txt. The
+ * What the library reads of files from anywhere: names, heads of documents, rfc-index.txt, the field Companions. The
  * first byte says which. Titles are clean and bounded, whatever they came from.
  */
 #include "../../src/library/store/names.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
+#include "p2pdi/library/companion/kind.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -70,6 +71,17 @@ static void try_index(struct slice text)
     rfc_titles_free(t);
 }
 
+/* What was understood of the field Companions is understood the same when it is sent on. */
+static void try_field(struct slice value)
+{
+    struct companion_edition first[COMPANION_COUNT], second[COMPANION_COUNT];
+    char again[COMPANION_FIELD_SIZE];
+    companion_parse_field(value, INT32_MAX, first);
+    companion_format_field(first, again);
+    companion_parse_field(slice_of(again), INT32_MAX, second);
+    must(memcmp(first, second, sizeof first) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
@@ -82,6 +94,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     text[len] = '\0';
     if (data[0] == 'n')
         try_name(text);
+    else if (data[0] == 'c')
+        try_field((struct slice){text, len});
     else if (data[0] == 'h')
         try_head((struct slice){text, len});
     else

@@ -66,4 +66,4 @@ has_not b.err 'rfc8621.txt is offered'
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs
-has review.log 'rfc-index.txt: it is not read: it is a link' 'mirror/rfc-index.txt: titles are read from it only'
+has review.log 'rfc-index.txt: it is not read: it is a link' 'mirror/rfc-index.txt: it is read only'

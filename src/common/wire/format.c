@@ -146,6 +146,9 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
     if (r->method == WIRE_GET_RFC) {
         buf_append_u64(out, r->rfc);
         buf_append_char(out, ' ');
+    } else if (r->method == WIRE_GET_COMPANION) {
+        buf_append(out, r->target.p, r->target.n);
+        buf_append_char(out, ' ');
     }
     buf_append_str(out, "P2P-DI/1.0\r\n");
 

@@ -11,6 +11,7 @@
 #define HEAD_FIELD_MAP(X)                                                                          \
     X(ACCEPT_ENCODING, "Accept-Encoding")                                                          \
     X(ACTIVE_PEERS, "Active-Peers")                                                                \
+    X(COMPANIONS, "Companions")                                                                    \
     X(CONNECTION, "Connection")                                                                    \
     X(CONTENT_ENCODING, "Content-Encoding")                                                        \
     X(CONTENT_LENGTH, "Content-Length")                                                            \

@@ -35,6 +35,11 @@ static int parse_document(struct slice document, struct wire_request *r, struct 
         r->method = WIRE_GET_INDEX;
         return 0;
     }
+    if (slice_equal_nocase(word, SLICE("Companion")) && number.p != NULL && head_is_token(number)) {
+        r->method = WIRE_GET_COMPANION;
+        r->target = number;
+        return 0;
+    }
     if (!slice_equal_nocase(word, SLICE("RFC")) || number.p == NULL)
         return fail(fault, 400, "GET asks for neither RFC-Index nor RFC and a number");
     if (!text_parse_u32(number, WIRE_RFC_MAX, &r->rfc))

@@ -2,12 +2,12 @@
 #include "head.h"
 
 static const uint64_t known_fields =
-    HEAD_BIT(HEAD_ACTIVE_PEERS) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_CONTENT_ENCODING) |
-    HEAD_BIT(HEAD_CONTENT_LENGTH) | HEAD_BIT(HEAD_CONTENT_RANGE) | HEAD_BIT(HEAD_COOKIE) |
-    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) | HEAD_BIT(HEAD_LAST_MODIFIED) |
-    HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_PEER) |
-    HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) | HEAD_BIT(HEAD_SERVER) |
-    HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_TTL);
+    HEAD_BIT(HEAD_ACTIVE_PEERS) | HEAD_BIT(HEAD_COMPANIONS) | HEAD_BIT(HEAD_CONNECTION) |
+    HEAD_BIT(HEAD_CONTENT_ENCODING) | HEAD_BIT(HEAD_CONTENT_LENGTH) | HEAD_BIT(HEAD_CONTENT_RANGE) |
+    HEAD_BIT(HEAD_COOKIE) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) |
+    HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
+    HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
+    HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_TTL);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -41,6 +41,9 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     case HEAD_ACTIVE_PEERS:
         r->has_active_peers = text_parse_u64(line.value, UINT64_MAX, &r->active_peers);
         return r->has_active_peers;
+    case HEAD_COMPANIONS:
+        r->companions = line.value;
+        return true;
     case HEAD_CONNECTION:
         r->close |= head_list_has(line.value, "close");
         return true;

@@ -33,7 +33,7 @@ static int64_t earlier(int64_t a_us, int64_t b_us)
 
 static int64_t next_due_us(struct library *lib)
 {
-    if (lib->mounts_changed) /* during a scan */
+    if (lib->mounts_changed || atomic_load(&lib->companions_due)) /* during a scan */
         return 0;
     int64_t due_us = earlier(hash_cache_due_us(lib->cache), lib->check_us);
     return scans_again(lib) ? earlier(due_us, lib->next_scan_us) : due_us;
@@ -59,6 +59,9 @@ static void run(void *arg)
             watch_look_at_mounts(lib);
         if (atomic_exchange(&lib->found_changed, false))
             lib->incomplete = true; /* the next scan hashes the file again */
+        /* Another rfc-index.txt may confirm that other files are RFCs. */
+        if (atomic_exchange(&lib->companions_due, false) && !lib->gone && look_at_companions(lib))
+            lib->rescan = true;
         int64_t now_us = clock_mono_us();
         if (now_us >= lib->check_us)
             watch_check_directory(lib);
@@ -108,6 +111,8 @@ static void destroy(struct library *lib)
     publish_fini(&lib->publisher);
     hash_cache_close(lib->cache);
     rfc_titles_free(lib->titles);
+    rfc_titles_free(lib->received);
+    companions_free(lib->companions);
     watch_stop(lib);
     if (lib->wake_fd >= 0)
         (void)close(lib->wake_fd);
@@ -152,6 +157,8 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     else if (lib->path == NULL || lib->state_path == NULL)
         err = DI_NOMEM;
     if (err == DI_OK)
+        err = companions_new(dir_fd, cfg->state, &lib->companions);
+    if (err == DI_OK)
         err = publish_start(lib);
     if (err == DI_OK)
         err = thread_start(&lib->thread, "library", run, lib);
@@ -163,6 +170,17 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     }
     *out = lib;
     return DI_OK;
+}
+
+struct companions *library_companions(struct library *lib)
+{
+    return lib->companions;
+}
+
+void library_look_at_companions(struct library *lib)
+{
+    atomic_store(&lib->companions_due, true);
+    library_wake(lib);
 }
 
 void library_close(struct library *lib)

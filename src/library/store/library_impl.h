@@ -68,8 +68,10 @@ struct library {
 
     /* any thread */
     atomic_bool stop;
-    atomic_bool found_changed; /* a reader found a file that is not what was hashed */
-    atomic_size_t open_parts;  /* not yet published or closed */
+    atomic_bool found_changed;  /* a reader found a file that is not what was hashed */
+    atomic_size_t open_parts;   /* not yet published or closed */
+    atomic_bool companions_due; /* see library_look_at_companions */
+    struct companions *companions;
     struct doc_table table;
     struct leftovers leftovers;
     struct publisher publisher;
@@ -89,9 +91,11 @@ struct library {
     bool rivals;               /* several files claim the same number */
     uint32_t scans;            /* so far */
     size_t left_out;           /* files that the last scan did not list */
-    struct rfc_titles *titles; /* rfc-index.txt */
+    struct rfc_titles *titles; /* the user's own rfc-index.txt */
     struct file_id titles_id;  /* of it, as it was read; all 0: there is none */
-    struct hash_cache *cache;  /* NULL: could not be opened, files are hashed at each start */
+    struct rfc_titles *received; /* a newer one from a peer, or NULL; it never confirms a number */
+    struct file_id received_id;
+    struct hash_cache *cache; /* NULL: could not be opened, files are hashed at each start */
 };
 
 /* Wakes the library's thread. Any thread. */
@@ -124,10 +128,10 @@ enum look_why {
 /* Looks at that file again: it is listed, replaced or removed. */
 void look_at_file(struct library *lib, const char *name, enum look_why event);
 /*
- * Reads rfc-index.txt if it has changed, and lists documents under their new titles. Has it
- * changed?
+ * Reads the companions that have changed, and lists documents under their new titles. Has the user's
+ * own rfc-index.txt changed?
  */
-bool look_at_titles(struct library *lib);
+bool look_at_companions(struct library *lib);
 /*
  * Makes a document for doc_table_put, with the title from rfc-index.txt, else its own, else
  * "RFC n". NULL: out of memory.

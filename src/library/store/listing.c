@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 #define NAMES_MAX ((size_t)256 << 20)
-#define INDEX_FILE_MAX ((uint64_t)32 << 20)
 #define DEPTH_MAX 8
 #define UNKNOWN_FORMAT LIBRARY_FORMATS       /* rfc8609.json: it is never offered */
 #define DOCUMENTS_MAX RFC_HOLDER_ENTRIES_MAX /* other peers refuse a longer index */
@@ -244,9 +243,10 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
             buf_append(&r->l->names, e->d_name, strlen(e->d_name) + 1);
         return;
     }
-    const bool has_titles = strcmp(e->d_name, INDEX_FILE_NAME) == 0;
+    enum companion companion;
+    const bool is_companion = companion_find(slice_of(e->d_name), &companion);
     /* A disk's own directory has lost+found, which only root can read. */
-    if ((has_titles && dir[0] == '\0') || strcmp(e->d_name, "lost+found") == 0)
+    if ((is_companion && dir[0] == '\0') || strcmp(e->d_name, "lost+found") == 0)
         return;
     if (dir[0] != '\0') {
         int n = snprintf(below, sizeof below, "%s/%s", dir, e->d_name);
@@ -257,8 +257,8 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
         }
     }
     unsigned char type = type_of(r, e, path);
-    if (has_titles)
-        leave_out(r, path, "titles are read from it only in the library's own directory", false);
+    if (is_companion)
+        leave_out(r, path, "it is read only in the library's own directory", false);
     else if (type == DT_DIR)
         take_directory(r, path);
     else if (type != DT_REG && type != DT_LNK && type != DT_UNKNOWN)
@@ -441,6 +441,22 @@ void listing_free(struct listing *l)
 
 /* ---- for people ----------------------------------------------------------------------------- */
 
+/* Tells of the user's own companions, from `first` on, that a peer would not pass on. */
+static void review_companions(int dir_fd, enum companion first, const struct listing_events *events)
+{
+    struct companions *all = NULL;
+    struct companion_file f;
+    if (companions_new(dir_fd, NULL, &all) != DI_OK)
+        return;
+    companions_look(all);
+    for (enum companion c = first; c < COMPANION_COUNT; c++) {
+        companions_own(all, c, &f);
+        if (f.why != NULL)
+            events->left_out(events->arg, f.path, f.why);
+    }
+    companions_free(all);
+}
+
 /* Reads the directory as a peer would. Call listing_free also after a failure. */
 static enum di_err review(const char *dir, const struct listing_events *events, struct listing *l)
 {
@@ -451,9 +467,12 @@ static enum di_err review(const char *dir, const struct listing_events *events, 
     if (dir_fd < 0)
         return di_err_from_errno(errno);
     /* If it cannot be read, fewer files are confirmed, as in a peer. */
-    enum di_err err = listing_read_titles(dir_fd, &titles, why);
-    if (err != DI_OK && err != DI_NOT_FOUND && events->left_out != NULL)
+    enum di_err err = listing_read_titles(dir_fd, INDEX_FILE_NAME, &titles, why);
+    const bool is_unread = err != DI_OK && err != DI_NOT_FOUND;
+    if (events->left_out != NULL && is_unread)
         events->left_out(events->arg, INDEX_FILE_NAME, why);
+    if (events->left_out != NULL)
+        review_companions(dir_fd, is_unread ? COMPANION_INDEX + 1 : COMPANION_INDEX, events);
     err = listing_read(dir_fd, titles, events, l);
     rfc_titles_free(titles);
     (void)close(dir_fd);
@@ -485,30 +504,21 @@ enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc,
 
 /* ---- rfc-index.txt -------------------------------------------------------------------------- */
 
-enum di_err listing_read_titles(int dir_fd, struct rfc_titles **out, char why[LISTING_WHY_SIZE])
+enum di_err listing_read_titles(int dir_fd, const char *path, struct rfc_titles **out,
+                                char why[LISTING_WHY_SIZE])
 {
-    int fd = -1;
     struct file_id id;
     char *text = NULL;
-    size_t len = 0;
-    enum di_err err = beneath_open(dir_fd, INDEX_FILE_NAME, &fd, &id);
-    (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: %s",
-                   err == DI_INVALID ? "it is a link, or no regular file; copy the file here"
-                                     : di_err_text(err));
-    if (err != DI_OK)
-        return err;
-    if (id.size_bytes > INDEX_FILE_MAX) {
-        (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: it is larger than %u MiB",
-                       (unsigned)(INDEX_FILE_MAX >> 20));
-        (void)close(fd);
-        return DI_LIMIT;
-    }
-    text = malloc(id.size_bytes + 1);
-    err = text == NULL ? DI_NOMEM : file_read(fd, 0, text, id.size_bytes, &len);
+    enum di_err err = companion_read(dir_fd, path, COMPANION_INDEX, &text, &id);
     if (err == DI_OK)
-        err = rfc_titles_parse((struct slice){text, len}, out);
-    (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: %s", di_err_text(err));
+        err = rfc_titles_parse((struct slice){text, id.size_bytes}, out);
     free(text);
-    (void)close(fd);
+    if (err == DI_LIMIT)
+        (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: it is larger than %u MiB",
+                       (unsigned)(companion_max_bytes(COMPANION_INDEX) >> 20));
+    else
+        (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: %s",
+                       err == DI_INVALID ? "it is a link, or no regular file; copy the file here"
+                                         : di_err_text(err));
     return err;
 }

@@ -22,7 +22,7 @@ struct listing {
     size_t count;
     const char **part;
     size_t part_count;
-    size_t left_out; /* other files, without hidden ones and rfc-index.txt */
+    size_t left_out; /* other files, without hidden ones and companions */
     size_t rivals;   /* of them: those whose number and format belong to another file */
     size_t unread;   /* of them: those that could not be read for the moment */
 
@@ -65,8 +65,8 @@ enum di_err listing_admits(int dir_fd, const struct rfc_titles *titles, struct l
  */
 bool listing_is_admitted(const struct listed_file *f, const struct file_id *id);
 
-/* Reads rfc-index.txt. DI_NOT_FOUND: there is none. Other errors: why gets the reason. */
-enum di_err listing_read_titles(int dir_fd, struct rfc_titles **out, char why[LISTING_WHY_SIZE])
-    DI_MUST_CHECK;
+/* Reads an rfc-index.txt. DI_NOT_FOUND: there is none. Other errors: why gets the reason. */
+enum di_err listing_read_titles(int dir_fd, const char *path, struct rfc_titles **out,
+                                char why[LISTING_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -6,11 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The title in the newest index that has one; NULL: none has. */
+static const char *find_title(const struct library *lib, uint32_t rfc)
+{
+    const char *title = rfc_titles_find(lib->received, rfc);
+    return title != NULL ? title : rfc_titles_find(lib->titles, rfc);
+}
+
 struct doc *look_make_doc(const struct library *lib, const char *name,
                           const struct doc_name *parsed, const struct hashed *h)
 {
     char title[RFC_TITLE_SIZE];
-    const char *best = rfc_titles_find(lib->titles, parsed->rfc);
+    const char *best = find_title(lib, parsed->rfc);
     if (best == NULL && h->title[0] != '\0')
         best = h->title;
     if (best != NULL)
@@ -122,13 +129,14 @@ static void retitle(struct library *lib)
 {
     struct doc *d = NULL, *next = NULL;
     HASH_ITER (hh, lib->table.docs, d, next) { /* no lock: only this thread changes the table */
-        const char *title = rfc_titles_find(lib->titles, d->shown.rfc);
-        if (title != NULL && strcmp(title, d->shown.title) != 0)
+        const char *title = find_title(lib, d->shown.rfc);
+        if (title != NULL && !d->hidden && strcmp(title, d->shown.title) != 0)
             look_list(lib, d->name, &(struct hashed){.id = d->id, .sha256 = d->shown.sha256});
     }
 }
 
-bool look_at_titles(struct library *lib)
+/* Has it changed? */
+static bool read_own_titles(struct library *lib)
 {
     struct rfc_titles *titles = NULL;
     char why[LISTING_WHY_SIZE];
@@ -140,13 +148,39 @@ bool look_at_titles(struct library *lib)
         return false;
     lib->titles_id = id;
     file_id_settle(&id);
-    err = listing_read_titles(lib->dir_fd, &titles, why);
+    err = listing_read_titles(lib->dir_fd, INDEX_FILE_NAME, &titles, why);
     if (err != DI_OK && err != DI_NOT_FOUND) {
         log_write(LOG_WARN, "%s: %s", INDEX_FILE_NAME, why);
         return false;
     }
     rfc_titles_free(lib->titles);
     lib->titles = titles;
-    retitle(lib);
     return true;
+}
+
+/* Have they changed? They are kept only while the received index is the newest. */
+static bool read_received_titles(struct library *lib)
+{
+    struct companion_file f;
+    char why[LISTING_WHY_SIZE];
+    if (!companions_newest(lib->companions, COMPANION_INDEX, &f) || !f.is_received)
+        f.id = (struct file_id){0};
+    if (file_id_equal(&f.id, &lib->received_id))
+        return false;
+    lib->received_id = f.id;
+    rfc_titles_free(lib->received);
+    lib->received = NULL;
+    if (f.id.size_bytes > 0 &&
+        listing_read_titles(lib->dir_fd, f.path, &lib->received, why) != DI_OK)
+        log_write(LOG_WARN, "%s: %s", f.path, why);
+    return true;
+}
+
+bool look_at_companions(struct library *lib)
+{
+    companions_look(lib->companions);
+    const bool has_own_changed = read_own_titles(lib);
+    if (read_received_titles(lib) || has_own_changed)
+        retitle(lib);
+    return has_own_changed;
 }

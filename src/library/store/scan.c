@@ -216,7 +216,8 @@ void library_scan(struct library *lib)
     lib->incomplete = false;
     lib->next_scan_us = start_us + SCAN_AGAIN_US;
     if (!lib->gone) {
-        (void)look_at_titles(lib);
+        watch_directory(lib, HIDDEN_FOLDER); /* other processes receive companions, too */
+        (void)look_at_companions(lib);
         enum di_err err = read_files(&s);
         s.jobs = calloc(s.files.count < JOBS_MAX ? s.files.count + 1 : JOBS_MAX, sizeof *s.jobs);
         if (err != DI_OK || s.jobs == NULL) {

@@ -96,7 +96,7 @@ void watch_directory(struct library *lib, const char *path)
         (void)close(fd);
     }
     int wd = add_watch(lib, path);
-    if (wd < 0 && errno == ENOENT)
+    if (wd < 0 && (errno == ENOENT || errno == ENOTDIR))
         return;
     if ((wd >= 0 && note_watched(lib, wd, path)) || lib->scans_often)
         return;
@@ -242,7 +242,18 @@ static void on_entry(struct library *lib, const char *dir, const struct inotify_
     /* A deleted directory causes no event while we have it open. But its files are deleted first. */
     if ((ev->mask & (IN_DELETE | IN_MOVED_FROM)) != 0)
         lib->check_us = clock_mono_us() + CHECK_US;
-    if (n < 0 || (size_t)n >= sizeof path || ev->name[0] == '.')
+    if (n < 0 || (size_t)n >= sizeof path)
+        return;
+    if (strcmp(path, HIDDEN_FOLDER) == 0)
+        watch_directory(lib, path);
+    enum companion companion;
+    const bool is_hidden = strcmp(dir, HIDDEN_FOLDER) == 0;
+    if (strcmp(path, HIDDEN_FOLDER) == 0 ||
+        ((is_hidden || dir[0] == '\0') && companion_find(slice_of(ev->name), &companion))) {
+        atomic_store(&lib->companions_due, true);
+        return;
+    }
+    if (is_hidden || ev->name[0] == '.')
         return;
     if ((ev->mask & IN_ISDIR) != 0) {
         /* At once, to see which of its files are closed. */
@@ -250,9 +261,6 @@ static void on_entry(struct library *lib, const char *dir, const struct inotify_
             lib->watched_count <= LISTING_DIRECTORIES_MAX)
             watch_directory(lib, path);
         scan_soon(lib);
-    } else if (strcmp(path, INDEX_FILE_NAME) == 0) {
-        /* It may confirm that other files are RFCs. */
-        lib->rescan = look_at_titles(lib) || lib->rescan;
     } else if ((ev->mask & IN_CREATE) != 0) {
         on_created(lib, path);
     } else if ((ev->mask & IN_CLOSE_WRITE) != 0) {

@@ -5,6 +5,7 @@
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/travel/travel.h"
 
 #include "merge.h"
 
@@ -57,6 +58,8 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         return err;
     char now[CHANGES_VERSION_SIZE];
     changes_copy_version(now, reply.head.index_version);
+    if (reply.head.companions.p != NULL)
+        travel_on_heard(q->travel, from, reply.head.companions);
     if (kept == NULL) /* the downloads will ask for the documents that are merged below */
         downloads_keep(q->downloads, reply_release(&reply));
     net_limit_spend(q->env->down, reply.head.content_length);

@@ -11,6 +11,7 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/travel/travel.h"
 
 #include "polls.h"
 #include "rounds.h"
@@ -144,6 +145,7 @@ void seeker_watch(struct seeker *s, bool on)
 
 void seeker_sync(struct seeker *s, bool on)
 {
+    travel_sync(s->with->travel, on);
     lock_acquire(&s->lock);
     downloads_want_all(s->with->downloads, on);
     s->ending = !on;

@@ -57,6 +57,7 @@ static struct service_body make_answer(const struct service *s, const struct ind
         return body; /* the pickle alone */
     wire_head_begin(head, WIRE_FRAMED, body.page != NULL ? 200 : 304);
     wire_head_field(head, "Index-Version", about->version);
+    serve_tell_companions(s->owner, head);
     if (!catalog_is_scanned(((const struct serve *)s->owner)->catalog))
         wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S); /* more will be found */
     if (body.page != NULL) {

@@ -5,6 +5,7 @@
  *   http.c      browsers and scripts
  *   index.c     GET RFC-Index and its long polls
  *   document.c  GET RFC
+ *   companion.c GET Companion
  *   clients.c   counts what each client takes, while a screen shows it
  *   coded.c     decides what is sent compressed
  *   index_text.c     the catalog as text
@@ -93,6 +94,11 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out);
 
+/* ---- companion.c ----------------------------------------------------------------------------- */
+
+/* Appends the field Companions, if the library has any. */
+void serve_tell_companions(const struct serve *s, struct buf *head);
+
 /* ---- clients.c ------------------------------------------------------------------------------- */
 
 /* The answer to q brings that document, or a part of it. */
@@ -117,6 +123,7 @@ bool serve_answer_document(struct service *s, struct net_token token, const void
 /* ---- handlers -------------------------------------------------------------------------------- */
 
 void serve_document(struct service_request *q, uint32_t rfc, enum library_format format);
+void serve_companion(struct service_request *q);
 void serve_index(struct service_request *q);
 void serve_http(struct service_request *q);
 

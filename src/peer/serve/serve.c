@@ -44,6 +44,7 @@ static const struct service_role role = {
     .name = "peer",
     .handler = {[WIRE_GET_INDEX] = serve_index,
                 [WIRE_GET_RFC] = serve_rfc,
+                [WIRE_GET_COMPANION] = serve_companion,
                 [WIRE_PROBE] = serve_probe,
                 [WIRE_HTTP_GET] = serve_http,
                 [WIRE_HTTP_HEAD] = serve_http},

@@ -34,6 +34,7 @@ enum wire_form { WIRE_FRAMED, WIRE_HTTP, WIRE_LINE };
     X(PQUERY, "PQUERY")                                                                            \
     X(GET_INDEX, "GET RFC-Index")                                                                  \
     X(GET_RFC, "GET RFC")                                                                          \
+    X(GET_COMPANION, "GET Companion")                                                              \
     X(PROBE, "PROBE")                                                                              \
     X(HTTP_GET, "GET")                                                                             \
     X(HTTP_HEAD, "HEAD")
@@ -134,11 +135,12 @@ enum wire_encoding { WIRE_IDENTITY = 0, WIRE_ZSTD = 1, WIRE_GZIP = 2 };
 struct wire_request {
     enum wire_form form;
     enum wire_method method;
-    unsigned http_minor;   /* WIRE_HTTP: 0 or 1 */
-    bool close;            /* the connection ends after the answer, or the client says so */
-    bool keep_alive;       /* Connection: keep-alive; HTTP/1.0 closes without it */
-    uint32_t rfc;          /* WIRE_GET_RFC */
-    struct slice target;   /* WIRE_HTTP: path as sent, begins with '/' , query cut off */
+    unsigned http_minor; /* WIRE_HTTP: 0 or 1 */
+    bool close;          /* the connection ends after the answer, or the client says so */
+    bool keep_alive;     /* Connection: keep-alive; HTTP/1.0 closes without it */
+    uint32_t rfc;        /* WIRE_GET_RFC */
+    struct slice
+        target; /* WIRE_HTTP: path as sent, begins with '/' , query cut off. WIRE_GET_COMPANION: name */
     struct slice host, os; /* empty: not sent. Not cleaned yet: text_clean before showing */
     struct slice agent;    /* User-Agent, as sent: wire_version */
     bool has_port;
@@ -188,6 +190,7 @@ struct wire_response {
     bool has_active_peers;
     uint64_t active_peers;
     struct slice index_version;
+    struct slice companions;
     bool delta;
     bool has_sha256;
     struct sha256 sha256;

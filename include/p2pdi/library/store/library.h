@@ -11,6 +11,7 @@
 #define P2PDI_STORE_LIBRARY_H
 
 #include "p2pdi/common/rfc/rfc_facts.h"
+#include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/beneath.h"
 
 #define LIBRARY_DOCUMENT_MAX BENEATH_FILE_MAX
@@ -92,6 +93,14 @@ enum di_err library_file_text(struct library_file *f, const void **text, void **
     DI_MUST_CHECK;
 /* Takes void * so that it serves as a release callback of net. */
 void library_file_release(void *file);
+
+/*
+ * The library's rfc-index.txt and errata.json; valid until it is closed. The library looks at them
+ * before its first scan, and again whenever one changes. Any thread.
+ */
+struct companions *library_companions(struct library *lib);
+/* Has it look at them soon, though inotify may not tell of a change. Any thread. */
+void library_look_at_companions(struct library *lib);
 
 /*
  * Tells which files of a directory a peer would not offer, each with the reason for people, and in

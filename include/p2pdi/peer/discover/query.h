@@ -21,6 +21,7 @@ struct queries {
     struct downloads *downloads;
     struct neighbours *neighbours;
     struct rs_client *rs;
+    struct travel *travel;
     /*
      * Held while a long table is decoded and merged: a few bytes may become one, so there is one at
      * a time. Taken before all other locks.

@@ -1,0 +1,58 @@
+/*
+ * The companions of one library. Each may be there twice: the user's own in the library's directory,
+ * and a received one in the hidden folder. The newer of the two counts. No running peer is needed.
+ * Any thread.
+ */
+#ifndef P2PDI_COMPANION_COMPANIONS_H
+#define P2PDI_COMPANION_COMPANIONS_H
+
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/library/companion/kind.h"
+#include "p2pdi/library/folder/beneath.h"
+
+struct companions;
+
+/* One of the files, as it was when it was read. */
+struct companion_file {
+    char path[32]; /* below the library: "errata.json", ".p2pdi/errata.json" */
+    bool is_received;
+    const char *why; /* it does not count, for people; NULL: it counts, or is not there */
+    struct companion_edition edition; /* all 0 unless it counts */
+    struct sha256 sha256;
+    struct file_id id;
+};
+
+/*
+ * dir_fd: the library's directory; it outlives the result. state: a directory in which to remember the
+ * editions, so that the next run need not read the files again; may be NULL. Knows no file before
+ * companions_look. DI_NOMEM.
+ */
+enum di_err companions_new(int dir_fd, const char *state, struct companions **out) DI_MUST_CHECK;
+void companions_free(struct companions *all);
+
+/* Reads the files that have changed since the last call. One thread at a time. */
+void companions_look(struct companions *all);
+/* How often one of the files has changed. */
+uint64_t companions_changes(struct companions *all);
+
+/* Tells the newest edition that counts. False: there is none, and out->edition is all 0. */
+bool companions_newest(struct companions *all, enum companion c, struct companion_file *out);
+/* Tells the user's own file, whether it counts or not. */
+void companions_own(struct companions *all, enum companion c, struct companion_file *out);
+/* Opens a file that one of these has told, for reading. DI_IN_USE: it has changed since. */
+enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
+    DI_MUST_CHECK;
+
+/*
+ * Stores an edition that came from a peer, in place of the last received one. DI_INVALID: it does not
+ * count, and *why says why. DI_EXISTS: it is not newer than the one that is here. DI_NO_SPACE,
+ * DI_ACCESS, DI_IO. One thread at a time.
+ */
+enum di_err companions_receive(struct companions *all, enum companion c, struct slice bytes,
+                               const char **why) DI_MUST_CHECK;
+
+/* Reads a whole file that may be that companion; free *bytes. A link is not followed. DI_LIMIT: too large. */
+enum di_err companion_read(int dir_fd, const char *path, enum companion c, char **bytes,
+                           struct file_id *id) DI_MUST_CHECK;
+
+#endif

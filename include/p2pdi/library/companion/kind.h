@@ -1,0 +1,47 @@
+/*
+ * Companions are the files that belong to a library and are no RFCs. They travel from peer to peer, and
+ * the newest edition wins. This file has their table and the rules for editions. Pure.
+ */
+#ifndef P2PDI_COMPANION_KIND_H
+#define P2PDI_COMPANION_KIND_H
+
+#include "p2pdi/common/base/text.h"
+
+/* X(enumerator, name of the file, its largest size in MiB, the function that reads it) */
+#define COMPANION_MAP(X)                                                                           \
+    X(INDEX, "rfc-index.txt", 32, read_index)                                                      \
+    X(ERRATA, "errata.json", 64, read_errata)
+
+enum companion {
+#define X(name, file, max_mib, read) COMPANION_##name,
+    COMPANION_MAP(X)
+#undef X
+        COMPANION_COUNT
+};
+
+const char *companion_name(enum companion c);
+uint64_t companion_max_bytes(enum companion c);
+/* Is it the name of a companion? *out: of which. */
+bool companion_find(struct slice name, enum companion *out);
+
+/* All 0: there is none. */
+struct companion_edition {
+    int64_t date_s; /* since 1970, UTC */
+    uint64_t count; /* of entries */
+};
+
+/* Is a newer than b? The date decides, and on the same date the number of entries. */
+bool companion_is_newer(struct companion_edition a, struct companion_edition b);
+/* Tells the edition of a file's bytes. Returns why they do not count, for people; NULL: they do. */
+const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
+                            struct companion_edition *out);
+
+/* The value of the field Companions (PROTOCOL.md, "Companions"). "": there is no edition. */
+#define COMPANION_FIELD_SIZE (COMPANION_COUNT * 64)
+void companion_format_field(const struct companion_edition editions[COMPANION_COUNT],
+                            char out[COMPANION_FIELD_SIZE]);
+/* Skips what it does not understand, and editions from the future. */
+void companion_parse_field(struct slice value, int64_t now_s,
+                           struct companion_edition out[COMPANION_COUNT]);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * Brings the newest companions (companion/kind.h) from other peers. Neighbours name their editions in
+ * each answer with their index, so nobody has to ask for them. The thread "companions" downloads; any
+ * thread may call.
+ */
+#ifndef P2PDI_TRAVEL_TRAVEL_H
+#define P2PDI_TRAVEL_TRAVEL_H
+
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/peer/env/env.h"
+
+struct travel;
+
+/* DI_NOMEM. */
+enum di_err travel_new(struct peer_env *env, struct travel **out) DI_MUST_CHECK;
+/* Call it once a stop was requested, and before the library is closed. */
+void travel_stop(struct travel *t);
+void travel_free(struct travel *t);
+/* Wakes all that wait, once a stop was requested. */
+void travel_wake(struct travel *t);
+
+/* That neighbour has sent the field Companions. */
+void travel_on_heard(struct travel *t, const struct addr *holder, struct slice value);
+/* While this is on, every newer edition is downloaded as soon as it is heard of. */
+void travel_sync(struct travel *t, bool on);
+/* Downloads the newer editions that were heard of, and waits for that. A failure is logged. */
+void travel_get(struct travel *t);
+
+#endif

@@ -1,0 +1,278 @@
+/*
+ * The companions of one library. Any thread.
+ *
+ * Reading errata.json takes longer than a whole `get all` with nothing new. So the file "companions" in
+ * the state directory remembers the editions (docs/FILES.md).
+ */
+#include "p2pdi/library/companion/companions.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/folder/hidden.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FILES (2 * COMPANION_COUNT) /* of each the own one, then the received one */
+#define KEY_SIZE 112
+#define MEMO_SIZE (FILES * 256)
+
+struct companions {
+    int dir_fd;
+    char *memo_path;      /* NULL: nothing is remembered */
+    char memo[MEMO_SIZE]; /* what that file had at the start */
+
+    struct lock lock;
+    /* guarded by lock */
+    struct companion_file files[FILES];
+    uint64_t changes;
+};
+
+/* ---- what earlier runs found ----------------------------------------------------------------- */
+
+/* A line of the memo begins with this key, and goes on with date, count and SHA-256. */
+static void format_key(const struct companion_file *f, char out[KEY_SIZE])
+{
+    (void)snprintf(out, KEY_SIZE, "\n%.31s %" PRIu64 " %" PRId64 " %" PRId64 " ", f->path,
+                   f->id.size_bytes, f->id.mtime_ns, f->id.ctime_ns);
+}
+
+static bool recall(const struct companions *all, struct companion_file *f)
+{
+    char key[KEY_SIZE];
+    uint64_t date_s = 0, count = 0;
+    format_key(f, key);
+    const char *line = strstr(all->memo, key);
+    if (line == NULL)
+        return false;
+    struct slice rest, words = slice_split(slice_of(line + strlen(key)), '\n', &rest);
+    if (!text_parse_u64(slice_split(words, ' ', &words), INT64_MAX, &date_s) || words.p == NULL ||
+        !text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) || words.p == NULL ||
+        !sha256_parse(words, &f->sha256))
+        return false;
+    f->edition = (struct companion_edition){(int64_t)date_s, count};
+    return true;
+}
+
+/* A memo that is lost or cut off costs only time. */
+static void remember(struct companions *all)
+{
+    struct companion_file files[FILES];
+    FILE *memo = all->memo_path != NULL ? fopen(all->memo_path, "we") : NULL;
+    if (memo == NULL)
+        return;
+    lock_acquire(&all->lock);
+    memcpy(files, all->files, sizeof files);
+    lock_release(&all->lock);
+    (void)fputs("1", memo);
+    for (const struct companion_file *f = files; f < files + FILES; f++) {
+        char key[KEY_SIZE], hex[SHA256_HEX_SIZE];
+        format_key(f, key);
+        sha256_format(&f->sha256, hex);
+        if (f->edition.count > 0)
+            (void)fprintf(memo, "%s%" PRId64 " %" PRIu64 " %s", key, f->edition.date_s,
+                          f->edition.count, hex);
+    }
+    (void)fputs("\n", memo);
+    (void)fclose(memo);
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+enum di_err companions_new(int dir_fd, const char *state, struct companions **out)
+{
+    struct companions *all = calloc(1, sizeof *all);
+    if (all == NULL || (state != NULL && asprintf(&all->memo_path, "%s/companions", state) < 0)) {
+        free(all);
+        return DI_NOMEM;
+    }
+    all->dir_fd = dir_fd;
+    lock_init(&all->lock);
+    for (size_t i = 0; i < FILES; i++) {
+        struct companion_file *f = &all->files[i];
+        f->is_received = i % 2 == 1;
+        (void)snprintf(f->path, sizeof f->path, "%s%s", f->is_received ? HIDDEN_FOLDER "/" : "",
+                       companion_name((enum companion)(i / 2)));
+    }
+    const int fd = state != NULL ? open(all->memo_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+    if (fd >= 0) {
+        if (read(fd, all->memo, sizeof all->memo - 1) < 2 || memcmp(all->memo, "1\n", 2) != 0)
+            all->memo[0] = '\0';
+        (void)close(fd);
+    }
+    *out = all;
+    return DI_OK;
+}
+
+void companions_free(struct companions *all)
+{
+    if (all == NULL)
+        return;
+    lock_fini(&all->lock);
+    free(all->memo_path);
+    free(all);
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+static struct companion_file get_file(struct companions *all, enum companion c, bool is_received)
+{
+    lock_acquire(&all->lock);
+    const struct companion_file f = all->files[2 * c + is_received];
+    lock_release(&all->lock);
+    return f;
+}
+
+static void set_file(struct companions *all, enum companion c, const struct companion_file *f)
+{
+    lock_acquire(&all->lock);
+    all->files[2 * c + f->is_received] = *f;
+    all->changes++;
+    lock_release(&all->lock);
+}
+
+enum di_err companion_read(int dir_fd, const char *path, enum companion c, char **bytes,
+                           struct file_id *id)
+{
+    int fd = -1;
+    size_t len = 0;
+    enum di_err err = beneath_open(dir_fd, path, &fd, id);
+    *bytes = NULL;
+    if (err != DI_OK)
+        return err;
+    file_id_settle(id);
+    if (id->size_bytes > companion_max_bytes(c))
+        err = DI_LIMIT;
+    else if ((*bytes = calloc(1, id->size_bytes + 1)) == NULL)
+        err = DI_NOMEM;
+    else
+        err = file_read(fd, 0, *bytes, id->size_bytes, &len);
+    (void)close(fd);
+    return err;
+}
+
+static void judge(enum companion c, struct slice bytes, struct companion_file *f)
+{
+    f->why = companion_judge(c, bytes, clock_wall_s(), &f->edition);
+    if (f->why == NULL)
+        sha256_of(bytes.p, bytes.n, &f->sha256);
+}
+
+/* Has the file been read anew, and does it count? */
+static bool look_at(struct companions *all, enum companion c, bool is_received)
+{
+    struct companion_file f = get_file(all, c, is_received);
+    struct file_id id = {0};
+    char *bytes = NULL;
+    enum di_err err = beneath_stat(all->dir_fd, f.path, &id);
+    if (err != DI_OK && err != DI_NOT_FOUND)
+        id.mtime_ns = err; /* a state of its own */
+    if (file_id_equal(&id, &f.id))
+        return false;
+    f.id = id;
+    f.why = NULL;
+    f.edition = (struct companion_edition){0};
+    const bool reads = err == DI_OK && !recall(all, &f);
+    if (reads && (err = companion_read(all->dir_fd, f.path, c, &bytes, &f.id)) == DI_OK)
+        judge(c, (struct slice){bytes, f.id.size_bytes}, &f);
+    else if (err != DI_OK && err != DI_NOT_FOUND)
+        f.why = err == DI_LIMIT     ? "it is too large"
+                : err == DI_INVALID ? "it is a link, or no regular file"
+                                    : di_err_text(err);
+    free(bytes);
+    set_file(all, c, &f);
+    return reads && f.edition.count > 0;
+}
+
+void companions_look(struct companions *all)
+{
+    bool has_read = false;
+    for (size_t i = 0; i < FILES; i++)
+        has_read = look_at(all, (enum companion)(i / 2), i % 2 == 1) || has_read;
+    if (has_read)
+        remember(all);
+}
+
+uint64_t companions_changes(struct companions *all)
+{
+    lock_acquire(&all->lock);
+    const uint64_t changes = all->changes;
+    lock_release(&all->lock);
+    return changes;
+}
+
+bool companions_newest(struct companions *all, enum companion c, struct companion_file *out)
+{
+    const struct companion_file own = get_file(all, c, false), received = get_file(all, c, true);
+    *out = companion_is_newer(received.edition, own.edition) ? received : own;
+    return out->edition.count > 0;
+}
+
+void companions_own(struct companions *all, enum companion c, struct companion_file *out)
+{
+    *out = get_file(all, c, false);
+}
+
+enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
+{
+    struct file_id id;
+    const enum di_err err = beneath_open(all->dir_fd, f->path, out_fd, &id);
+    if (err != DI_OK || file_id_equal(&id, &f->id))
+        return err;
+    (void)close(*out_fd);
+    return DI_IN_USE;
+}
+
+/* ---- receiving ------------------------------------------------------------------------------- */
+
+/* The lock on the unfinished file keeps other processes away. After a kill the next one reuses it. */
+static enum di_err store(int hidden_fd, const char *name, struct slice bytes, struct file_id *id)
+{
+    char unfinished[48];
+    int fd = -1;
+    (void)snprintf(unfinished, sizeof unfinished, "%s.%u.part", name, (unsigned)geteuid());
+    enum di_err err = beneath_open_write(hidden_fd, unfinished, &fd, id);
+    if (err != DI_OK)
+        return err;
+    err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
+    if (err == DI_OK)
+        err = disk_sync(fd, fdatasync, NULL);
+    if (err == DI_OK && renameat(hidden_fd, unfinished, hidden_fd, name) != 0)
+        err = di_err_from_errno(errno);
+    if (err != DI_OK)
+        (void)unlinkat(hidden_fd, unfinished, 0);
+    else if ((err = disk_sync(hidden_fd, fsync, NULL)) == DI_OK)
+        err = beneath_stat(hidden_fd, name, id);
+    (void)close(fd);
+    return err;
+}
+
+enum di_err companions_receive(struct companions *all, enum companion c, struct slice bytes,
+                               const char **why)
+{
+    struct companion_file newest, f = get_file(all, c, true);
+    int hidden_fd = -1;
+    judge(c, bytes, &f);
+    *why = f.why;
+    if (f.why != NULL)
+        return DI_INVALID;
+    (void)companions_newest(all, c, &newest);
+    if (!companion_is_newer(f.edition, newest.edition))
+        return DI_EXISTS;
+    enum di_err err = hidden_open(all->dir_fd, &hidden_fd);
+    if (err != DI_OK)
+        return err;
+    err = store(hidden_fd, companion_name(c), bytes, &f.id);
+    (void)close(hidden_fd);
+    if (err == DI_OK) {
+        set_file(all, c, &f);
+        remember(all);
+    }
+    return err;
+}

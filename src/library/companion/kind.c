@@ -1,0 +1,123 @@
+/* The table of companions, and the rules for their editions. Pure. */
+#include "p2pdi/library/companion/kind.h"
+
+#include "p2pdi/common/rfc/errata_json.h"
+#include "p2pdi/common/rfc/rfc_index_txt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define YEAR_S INT64_C(31556952)
+#define REAL_INDEX_MIN 1000 /* entries; a shorter index may be a selection of old RFCs */
+
+static bool note_year(void *ctx, const struct rfc_card *card)
+{
+    unsigned *latest = ctx;
+    if (card->year > *latest)
+        *latest = card->year;
+    return true;
+}
+
+/* An index that was cut between two entries lacks the RFCs of its own year and of the year before. */
+static struct rfc_list_edition read_index(struct slice bytes, int64_t now_s)
+{
+    unsigned latest = 0;
+    struct rfc_list_edition e = rfc_index_txt_read(bytes, now_s, note_year, &latest);
+    if (e.verdict == RFC_LIST_WHOLE && e.count >= REAL_INDEX_MIN &&
+        latest + 1 < 1970 + e.date_s / YEAR_S)
+        e.verdict = RFC_LIST_CUT_OFF;
+    return e;
+}
+
+static struct rfc_list_edition read_errata(struct slice bytes, int64_t now_s)
+{
+    return rfc_errata_read(bytes, now_s, NULL, NULL);
+}
+
+static const struct {
+    const char *name;
+    uint64_t max_bytes;
+    struct rfc_list_edition (*read)(struct slice bytes, int64_t now_s);
+} kinds[COMPANION_COUNT] = {
+#define X(name, file, max_mib, read) [COMPANION_##name] = {file, (uint64_t)(max_mib) << 20, read},
+    COMPANION_MAP(X)
+#undef X
+};
+
+const char *companion_name(enum companion c)
+{
+    return kinds[c].name;
+}
+
+uint64_t companion_max_bytes(enum companion c)
+{
+    return kinds[c].max_bytes;
+}
+
+bool companion_find(struct slice name, enum companion *out)
+{
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (slice_equal(name, slice_of(kinds[c].name))) {
+            *out = c;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool companion_is_newer(struct companion_edition a, struct companion_edition b)
+{
+    return a.date_s != b.date_s ? a.date_s > b.date_s : a.count > b.count;
+}
+
+const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
+                            struct companion_edition *out)
+{
+    static const char other[] = "it is not the RFC Editor's file of that name";
+    const struct rfc_list_edition e = kinds[c].read(bytes, now_s);
+    *out = (struct companion_edition){0};
+    switch (e.verdict) {
+    case RFC_LIST_OTHER:
+        return other;
+    case RFC_LIST_CUT_OFF:
+        return "it is cut off or damaged";
+    case RFC_LIST_FUTURE:
+        return "it is dated in the future";
+    case RFC_LIST_WHOLE:
+        break;
+    }
+    if (e.count == 0)
+        return other;
+    *out = (struct companion_edition){e.date_s > 0 ? e.date_s : 0, e.count};
+    return NULL;
+}
+
+void companion_format_field(const struct companion_edition editions[COMPANION_COUNT],
+                            char out[COMPANION_FIELD_SIZE])
+{
+    size_t len = 0;
+    out[0] = '\0';
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (editions[c].count > 0)
+            len += (size_t)snprintf(out + len, COMPANION_FIELD_SIZE - len,
+                                    "%s%s %" PRId64 " %" PRIu64, len > 0 ? ", " : "", kinds[c].name,
+                                    editions[c].date_s, editions[c].count);
+}
+
+void companion_parse_field(struct slice value, int64_t now_s,
+                           struct companion_edition out[COMPANION_COUNT])
+{
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        out[c] = (struct companion_edition){0};
+    while (value.p != NULL) {
+        struct slice words = slice_trim(slice_split(value, ',', &value));
+        enum companion c = COMPANION_INDEX;
+        uint64_t date_s = 0, count = 0;
+        if (companion_find(slice_split(words, ' ', &words), &c) && words.p != NULL &&
+            text_parse_u64(slice_split(words, ' ', &words), (uint64_t)now_s + RFC_LIST_AHEAD_S,
+                           &date_s) &&
+            words.p != NULL &&
+            text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) && count > 0)
+            out[c] = (struct companion_edition){(int64_t)date_s, count};
+    }
+}

@@ -1,0 +1,82 @@
+/* GET Companion, and the field that tells which companions are here. Worker threads and the listener. */
+#include "internal.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define HEAD_MAX ((size_t)2048)
+
+/* A file that is being sent. */
+struct sending {
+    int fd;
+    struct file_id id; /* in which it was judged */
+};
+
+/* Sends only the bytes that were judged: checked after reading, since a write changes the times first. */
+static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
+{
+    const struct sending *s = arg;
+    struct stat st;
+    struct file_id now;
+    size_t got = 0;
+    if (file_read(s->fd, offset, out, len, &got) != DI_OK || got != len || fstat(s->fd, &st) != 0)
+        return false;
+    file_id_from_stat(&st, &now);
+    return file_id_equal(&now, &s->id);
+}
+
+static void close_file(void *arg)
+{
+    struct sending *s = arg;
+    (void)close(s->fd);
+    free(s);
+}
+
+void serve_companion(struct service_request *q)
+{
+    struct library *lib = serve_of(q)->env->library;
+    enum companion c = COMPANION_INDEX;
+    struct companion_file f;
+    char hex[SHA256_HEX_SIZE];
+    struct buf head;
+    if (lib == NULL || !companion_find(q->wire->target, &c) ||
+        !companions_newest(library_companions(lib), c, &f)) {
+        service_send_error(q, 404, "that companion is not held here");
+        return;
+    }
+    struct sending *s = calloc(1, sizeof *s);
+    const enum di_err err =
+        s == NULL ? DI_NOMEM : companions_open(library_companions(lib), &f, &s->fd);
+    if (err != DI_OK) {
+        free(s);
+        library_look_at_companions(lib);
+        service_send_error(q, 503, "the file cannot be read just now: try again in a second");
+        return;
+    }
+    s->id = f.id;
+    sha256_format(&f.sha256, hex);
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, 200);
+    wire_head_field(&head, "SHA-256", hex);
+    wire_head_field_u64(&head, "Content-Length", f.id.size_bytes);
+    wire_head_end(&head);
+    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
+                  NULL, 0);
+    net_conn_send_buf(q->conn, &head);
+    net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+    service_close_if_asked(q->conn, q->wire);
+}
+
+void serve_tell_companions(const struct serve *s, struct buf *head)
+{
+    struct library *lib = s->env->library;
+    struct companion_edition editions[COMPANION_COUNT] = {0};
+    struct companion_file f;
+    char value[COMPANION_FIELD_SIZE];
+    for (enum companion c = 0; lib != NULL && c < COMPANION_COUNT; c++)
+        if (companions_newest(library_companions(lib), c, &f))
+            editions[c] = f.edition;
+    companion_format_field(editions, value);
+    if (value[0] != '\0')
+        wire_head_field(head, "Companions", value);
+}

@@ -1,0 +1,263 @@
+/* Downloads companions (PROTOCOL.md, "Companions"). The thread "companions" starts when one is due. */
+#include "p2pdi/peer/travel/travel.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/library/store/library.h"
+
+#include <stdlib.h>
+
+#define OFFERS_MAX 16 /* of each companion; the newest are kept */
+/* A holder that has failed is asked again after so long, then after twice as long, and so on. */
+#define AGAIN_US (15 * CLOCK_US_PER_S)
+#define DOUBLINGS_MAX 10
+
+struct offer {
+    struct addr holder;
+    struct companion_edition edition; /* all 0: the place is free, or the holder has failed */
+    unsigned failures;
+    int64_t again_us; /* what it says counts from then on */
+};
+
+struct travel {
+    struct peer_env *env;
+
+    struct lock lock;
+    /* guarded by lock */
+    struct cond changed;
+    struct thread thread;
+    struct offer offers[COMPANION_COUNT][OFFERS_MAX];
+    bool syncs;
+    size_t gets; /* calls of travel_get that wait */
+    bool is_busy;
+};
+
+enum di_err travel_new(struct peer_env *env, struct travel **out)
+{
+    struct travel *t = calloc(1, sizeof *t);
+    if (t == NULL)
+        return DI_NOMEM;
+    t->env = env;
+    lock_init(&t->lock);
+    cond_init(&t->changed);
+    *out = t;
+    return DI_OK;
+}
+
+void travel_wake(struct travel *t)
+{
+    lock_acquire(&t->lock);
+    cond_broadcast(&t->changed);
+    lock_release(&t->lock);
+}
+
+void travel_stop(struct travel *t)
+{
+    travel_wake(t); /* no thread is started after this */
+    thread_join(&t->thread);
+}
+
+void travel_free(struct travel *t)
+{
+    if (t == NULL)
+        return;
+    cond_fini(&t->changed);
+    lock_fini(&t->lock);
+    free(t);
+}
+
+/* ---- one download ---------------------------------------------------------------------------- */
+
+static enum di_err receive_body(struct client *client, uint64_t size_bytes, struct buf *out)
+{
+    struct pace pace = pace_begin(0);
+    while (out->len < size_bytes && buf_status(out) == DI_OK) {
+        const char *bytes = NULL;
+        size_t len = 0;
+        const enum di_err err =
+            client_bytes(client, size_bytes - out->len, &bytes, &len, pace.deadline_us);
+        if (err != DI_OK)
+            return err;
+        buf_append(out, bytes, len);
+        pace_on_bytes(&pace, len);
+    }
+    return buf_status(out);
+}
+
+static enum di_err request(struct client *client, enum companion c, int64_t deadline_us)
+{
+    char host[ADDR_HOST_SIZE];
+    struct buf message;
+    addr_format_host(client_remote(client), host);
+    buf_init(&message, WIRE_HEAD_MAX);
+    wire_request_format(&message, &(struct wire_request){.method = WIRE_GET_COMPANION,
+                                                         .target = slice_of(companion_name(c)),
+                                                         .host = slice_of(host),
+                                                         .close = true});
+    enum di_err err = buf_status(&message);
+    if (err == DI_OK)
+        err = client_send(client, &message, deadline_us);
+    buf_fini(&message);
+    return err;
+}
+
+static enum di_err download(struct peer_env *env, const struct addr *holder, enum companion c,
+                            struct buf *out)
+{
+    const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
+    struct client *client = NULL;
+    struct wire_response head;
+    struct sha256 digest;
+    enum di_err err =
+        client_open(&env->sink, holder, CLIENT_BUFFER, env->stop.waker, deadline_us, &client);
+    if (err != DI_OK)
+        return err;
+    client_limit(client, env->down);
+    err = request(client, c, deadline_us);
+    if (err == DI_OK)
+        err = client_head(client, &head, deadline_us);
+    if (err == DI_OK && head.status != 200)
+        err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;
+    else if (err == DI_OK && (!head.has_sha256 || head.content_length == 0 ||
+                              head.content_length > companion_max_bytes(c)))
+        err = DI_PROTOCOL;
+    if (err == DI_OK)
+        err = receive_body(client, head.content_length, out);
+    client_close(client);
+    if (err != DI_OK)
+        return err;
+    sha256_of(buf_bytes(out), out->len, &digest);
+    return sha256_equal(&digest, &head.sha256) ? DI_OK : DI_MISMATCH;
+}
+
+static void bring(struct peer_env *env, const struct addr *holder, enum companion c)
+{
+    struct companions *all = library_companions(env->library);
+    char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
+    struct companion_file f;
+    struct buf bytes;
+    const char *why = NULL;
+    addr_format(holder, from);
+    buf_init(&bytes, companion_max_bytes(c));
+    enum di_err err = download(env, holder, c, &bytes);
+    if (err == DI_OK)
+        err = companions_receive(all, c, (struct slice){buf_bytes(&bytes), bytes.len}, &why);
+    buf_fini(&bytes);
+    if (err == DI_OK && companions_newest(all, c, &f)) {
+        library_look_at_companions(env->library);
+        text_format_rfc3339(f.edition.date_s, date);
+        log_write(LOG_INFO, "%s of %.10s from %s", companion_name(c), date, from);
+    } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
+        log_write(LOG_WARN, "%s from %s is not taken: %s", companion_name(c), from,
+                  why != NULL ? why : di_err_text(err));
+    }
+}
+
+/* ---- which one ------------------------------------------------------------------------------- */
+
+/* The best offer that is newer than what is here, if one is wanted; *c: of which companion. */
+static struct offer *find_due_locked(struct travel *t, enum companion *c)
+{
+    lock_assert_held(&t->lock);
+    if ((!t->syncs && t->gets == 0) || stop_is_requested(&t->env->stop))
+        return NULL;
+    for (*c = 0; *c < COMPANION_COUNT; ++*c) {
+        struct companion_file here;
+        struct offer *best = t->offers[*c];
+        for (struct offer *o = best; o < t->offers[*c] + OFFERS_MAX; o++)
+            if (companion_is_newer(o->edition, best->edition))
+                best = o;
+        (void)companions_newest(library_companions(t->env->library), *c, &here);
+        if (companion_is_newer(best->edition, here.edition))
+            return best;
+    }
+    return NULL;
+}
+
+static void run(void *arg)
+{
+    struct travel *t = arg;
+    enum companion c = COMPANION_INDEX;
+    lock_acquire(&t->lock);
+    while (!stop_is_requested(&t->env->stop)) {
+        struct offer *o = find_due_locked(t, &c);
+        if (o == NULL) {
+            cond_wait(&t->changed, &t->lock);
+            continue;
+        }
+        /* It counts as failed until the edition that it named is here. */
+        const struct offer taken = *o;
+        o->edition = (struct companion_edition){0};
+        o->again_us = INT64_MAX;
+        t->is_busy = true;
+        lock_release(&t->lock);
+        struct companion_file here;
+        bring(t->env, &taken.holder, c);
+        (void)companions_newest(library_companions(t->env->library), c, &here);
+        lock_acquire(&t->lock);
+        const bool has_failed = companion_is_newer(taken.edition, here.edition);
+        o->again_us = has_failed ? clock_mono_us() + (AGAIN_US << taken.failures) : 0;
+        o->failures = has_failed ? taken.failures + (taken.failures < DOUBLINGS_MAX) : 0;
+        t->is_busy = false;
+        cond_broadcast(&t->changed);
+    }
+    lock_release(&t->lock);
+}
+
+/* Wakes the thread, or starts it. Is it going to download something? */
+static bool stir_locked(struct travel *t)
+{
+    enum companion c = COMPANION_INDEX;
+    if (find_due_locked(t, &c) == NULL)
+        return false;
+    cond_broadcast(&t->changed);
+    return t->thread.started || thread_start(&t->thread, "companions", run, t) == DI_OK;
+}
+
+static void note_offer(struct offer offers[OFFERS_MAX], const struct addr *holder,
+                       struct companion_edition edition)
+{
+    const int64_t now_us = clock_mono_us();
+    struct offer *worst = NULL;
+    for (struct offer *o = offers; o < offers + OFFERS_MAX; o++) {
+        if (addr_equal(&o->holder, holder)) {
+            if (now_us >= o->again_us)
+                o->edition = edition;
+            return;
+        }
+        if (now_us >= o->again_us &&
+            (worst == NULL || companion_is_newer(worst->edition, o->edition)))
+            worst = o;
+    }
+    if (worst != NULL && companion_is_newer(edition, worst->edition))
+        *worst = (struct offer){.holder = *holder, .edition = edition};
+}
+
+void travel_on_heard(struct travel *t, const struct addr *holder, struct slice value)
+{
+    struct companion_edition editions[COMPANION_COUNT];
+    companion_parse_field(value, clock_wall_s(), editions);
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        note_offer(t->offers[c], holder, editions[c]);
+    (void)stir_locked(t);
+    lock_release(&t->lock);
+}
+
+void travel_sync(struct travel *t, bool on)
+{
+    lock_acquire(&t->lock);
+    t->syncs = on;
+    (void)stir_locked(t);
+    lock_release(&t->lock);
+}
+
+void travel_get(struct travel *t)
+{
+    lock_acquire(&t->lock);
+    t->gets++;
+    while (!stop_is_requested(&t->env->stop) && (t->is_busy || stir_locked(t)))
+        cond_wait(&t->changed, &t->lock);
+    t->gets--;
+    lock_release(&t->lock);
+}
