@@ -14,6 +14,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 /* Where the commands come from. */
 struct source {
@@ -89,6 +91,13 @@ static enum cli_exit run_script(struct batch_session *s, const struct source *so
     return code;
 }
 
+/* Does a file or pipe wait to be read? */
+static bool has_input(void)
+{
+    int bytes = 0;
+    return isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
 static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
                          struct screen *screen)
 {
@@ -118,6 +127,8 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
         code = screen_run_peer(screen, own.peer, own.state.path,
                                options_flag(o, OPT_MANUAL) ? NULL : "register; pquery; rfcquery");
     else {
+        if (!mirrors && has_input())
+            events_say(e, "standard input is not read: `p2pdi peer --batch` runs its commands");
         s.input = NULL;
         code = batch_run(&s, &hold);
     }

@@ -8,6 +8,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"
+#include "p2pdi/front/console/event_format.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -113,6 +114,21 @@ static void print_version(struct buf *out)
     buf_printf(out, "p2pdi %s\n", p2pdi_version());
 }
 
+/* A file gets the values as they are. A terminal gets no control characters. */
+static void print_settings(struct buf *out, const struct options *o)
+{
+    struct buf raw;
+
+    if (isatty(STDOUT_FILENO) != 1) {
+        help_settings(out, o);
+        return;
+    }
+    buf_init(&raw, EVENTS_RESULT_MAX);
+    help_settings(&raw, o);
+    event_append_lines(out, "", (struct slice){buf_bytes(&raw), raw.len});
+    buf_fini(&raw);
+}
+
 static enum cli_exit run_command(struct events *e, enum command c, int argc, char **argv,
                                  struct buf *text)
 {
@@ -133,7 +149,7 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
     } else if (options_flag(&o, OPT_VERSION)) {
         print_version(text);
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
-        help_settings(text, &o);
+        print_settings(text, &o);
     } else {
         events_configure(e, options_flag(&o, OPT_JSON),
                          options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET

@@ -53,6 +53,17 @@ static bool hint_at_word(const struct options *o, char *name, char *const *behin
     return true;
 }
 
+/* Is it what other programs call the option for the directory to download to? */
+static bool means_share(const char *name)
+{
+    static const char *const names[] = {"o", "O", "P", "out", "output", "dir", "directory", "to"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return false;
+}
+
 void option_hint_unknown(const struct options *o, char *const *word, struct problem *p)
 {
     struct slice rest = slice_of(*word);
@@ -69,7 +80,9 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
                      command_info(o->command)->name);
     if (hint_at_word(o, name, word + 1, p))
         return;
-    if (strlen(name) > 1)
+    if (means_share(name) && option_applies(OPT_SHARE, o->command))
+        nearest = "share DIR";
+    else if (strlen(name) > 1)
         nearest = nearest_option(o, name, false);
     problem_hint(p, "p2pdi %s --%s", command_info(o->command)->name,
                  nearest != NULL ? nearest : "help");
