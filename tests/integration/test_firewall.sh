@@ -1,52 +1,56 @@
 #!/bin/bash
-# The firewall of the other machine closes its ports. The doctor there says so, and shows a command that helps as it
-# stands.
+# The doctor says of a firewall only what a connection from another machine shows, and its commands help as they stand.
 # shellcheck source=tests/integration/cable.sh
 source "$(dirname "$0")/cable.sh"
 export PATH=$PATH:/usr/sbin
-"${other[@]}" nft list ruleset >/dev/null 2>&1 || { echo "no nftables here"; exit 77; }
+unset P2PDI_DISCOVER
+nft list ruleset >/dev/null 2>&1 || { echo "no nftables here"; exit 77; }
+if [[ -e /run/firewalld ]] || grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then
+    echo "the doctor's commands would change this machine's firewall"
+    exit 77
+fi
 printf '#!/bin/sh\nexec "$@"\n' >sudo
-cp p2pdi.there p2pdi
 chmod +x sudo
 PATH=$work:$PATH
 
 start rs rs --listen :0 --state "$work/rs.state" --json
 event rs listening
-export P2PDI_RS P2PDI_SHARE=$work/rfcs P2PDI_STATE=$work/state
-P2PDI_RS=10.9.0.1:$(field port)
+rs=10.9.0.1:$(field port)
+export P2PDI_SHARE=$work/rfcs P2PDI_STATE=$work/state
 mkdir rfcs
 
-# close_ports RULE: but for what that rule accepts.
-close_ports() {
-    "${other[@]}" nft -f - <<END
-flush ruleset
+cat >closed.nft <<END
 table inet filter {
-    chain INPUT {
+    chain input {
         type filter hook input priority filter; policy drop
         ct state established accept
-        $1 accept
+        iif lo accept
     }
 }
 END
+
+# advice CHECK: the command that the doctor shows for it.
+advice() {
+    sed -n "/^[a-z]* *$1 /{n;s/.*try: //p}" doctor.log
 }
 
-# type_command [OPTION...]: what the doctor shows, on the other machine.
-type_command() {
-    local command
-    command=$(sed -n '/failed  reachable/{n;s/.*try: //p}' doctor.log)
-    "${other[@]}" bash -c "$command $*" >typed.log 2>&1 || fail "'$command' fails: $(<typed.log)"
-}
+# 1. The peer is behind the firewall: the server's attempt shows it.
+"${other[@]}" nft -f closed.nft
+P2PDI=./p2pdi.there expect 3 doctor doctor --rs "$rs"
+has doctor.log firewall 'peer --listen :40001' --announce
+"${other[@]}" bash -c "$(advice reachable)"
+P2PDI=./p2pdi.there expect 0 doctor doctor --rs "$rs" --listen :40001
+has doctor.log 'the server reaches port 40001'
 
-for rule in 'iifname "lo"' 'ip saddr 10.8.0.0/16'; do
-    close_ports "$rule"
-    P2PDI=./p2pdi.there expect 3 doctor doctor --listen :40001
-    has doctor.log "this machine's firewall"
-    type_command
-    P2PDI=./p2pdi.there expect 0 doctor doctor --listen :40001
-done
+# Its own firewall drops the answers to a search.
+P2PDI=./p2pdi.there expect 3 search peers
+has search.err firewall --rs
+"${other[@]}" nft flush ruleset
 
-# Without --listen, the command starts a peer at the port that it opens.
-close_ports 'iifname "lo"'
-P2PDI=./p2pdi.there expect 3 doctor doctor
-type_command -c register --json
-has typed.log '"port":40001' '"reachable":"yes"'
+# 2. The server is behind it: that cannot be seen from its machine.
+nft -f closed.nft
+expect 0 doctor doctor --rs "$rs"
+has doctor.log 'cannot be judged from here' "p2pdi ls --rs $rs"
+bash -c "$(advice ports)"
+P2PDI=./p2pdi.there expect 0 search peers
+has search.err "$rs"

@@ -26,5 +26,4 @@
 -Wl,-u,__wrap_write -Wl,-u,__wrap_uname -Wl,-u,__wrap_library_part_verify
 -Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source
 -Wl,--wrap=net_surroundings_watch -Wl,--wrap=net_surroundings_free -Wl,--wrap=tethers_find_other
--Wl,--wrap=firewall_look
 -Wl,-u,__wrap_net_source

@@ -15,7 +15,6 @@
 
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/peer/join/firewall.h"
 #include "p2pdi/peer/peer.h"
 
 #include <pthread.h>
@@ -59,7 +58,6 @@ bool __wrap_net_source(const struct addr *to, struct addr *out);
 enum di_err __wrap_net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
                                size_t *count);
 int __wrap_pthread_detach(pthread_t id);
-enum firewall_state __wrap_firewall_look(uint16_t port, struct firewall_command *opens);
 int __real_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                               const struct addr *at);
 int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
@@ -114,13 +112,6 @@ int __wrap_pthread_detach(pthread_t id)
 {
     task_detach((struct task *)id);
     return 0;
-}
-
-/* It would run real programs. */
-enum firewall_state __wrap_firewall_look(uint16_t port, struct firewall_command *opens)
-{
-    *opens = firewall_command(port);
-    return FIREWALL_UNKNOWN;
 }
 
 int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,

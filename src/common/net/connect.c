@@ -13,11 +13,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/*
- * RFC 8305 recommends 250 ms, and allows 100 ms to 2 s. With this one, a command whose server has a
- * dead address takes at most 300 ms more.
- */
-#define STAGGER_US (200 * CLOCK_US_PER_MS)
+static struct addr own_address; /* see net_connect_from; "any": the system chooses */
 
 enum di_err socket_error(int errnum)
 {
@@ -70,8 +66,21 @@ static void notice_silence(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
 }
 
-/* *is_open: it is connected already. After an error there is no descriptor. */
-static enum di_err begin(const struct addr *to, int *fd, bool *is_open)
+/* If the address is gone, the system chooses another one. */
+static void bind_own(int fd)
+{
+    struct sockaddr_storage sa;
+    socklen_t len = sockaddr_from_addr(&own_address, &sa);
+    const int on = 1;
+
+    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
+    (void)!bind(fd, (struct sockaddr *)&sa, len);
+}
+
+/*
+ * *is_open: it is connected already. After an error there is no descriptor. 
+ */
+static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is_open)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(to, &sa);
@@ -81,6 +90,8 @@ static enum di_err begin(const struct addr *to, int *fd, bool *is_open)
     if (*fd < 0)
         return errno == EAFNOSUPPORT ? DI_UNREACHABLE : di_err_from_errno(errno);
     notice_silence(*fd);
+    if (from_own)
+        bind_own(*fd);
     *is_open = setsockopt(*fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) == 0 &&
                connect(*fd, (struct sockaddr *)&sa, len) == 0;
     /* After a signal it goes on connecting, too. */
@@ -147,9 +158,10 @@ static enum di_err step(struct race *r, const struct addr *to, int64_t deadline_
     if (is_more && (r->open == 0 || clock_mono_us() >= r->next_us)) {
         size_t i = r->begun++;
         bool is_open = false;
-        enum di_err err = begin(&to[i], &r->fds[i].fd, &is_open);
+        bool from_own = i + 1 < r->count && addr_equal(&to[i], &to[i + 1]); /* see connect_one */
+        enum di_err err = begin(&to[i], from_own, &r->fds[i].fd, &is_open);
 
-        r->next_us = clock_mono_us() + STAGGER_US;
+        r->next_us = clock_mono_us() + NET_STAGGER_US;
         r->open += err == DI_OK;
         if (err != DI_OK)
             on_failure(r, err);
@@ -239,12 +251,25 @@ size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX])
     return count;
 }
 
+void net_connect_from(const struct addr *own)
+{
+    if (addr_is_loopback(own))
+        return;
+    own_address = *own;
+    own_address.port = 0;
+}
+
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
                         int *fd)
 {
     struct addr all[CONNECT_MAX];
-    size_t won = 0;
-    enum di_err err = connect_first(all, on_each_link(to, all), deadline_us, cancel, fd, &won);
+    size_t won = 0, count = on_each_link(to, all);
+
+    /* First from the own address, then from any: the other side may have no route back to it. */
+    if (count == 1 && !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to))
+        all[count++] = all[0];
+
+    enum di_err err = connect_first(all, count, deadline_us, cancel, fd, &won);
 
     if (err == DI_OK && addr_is_link_local(to))
         atomic_store(&last_link, addr_zone(&all[won]));

@@ -7,7 +7,7 @@
 
 #include <poll.h>
 
-#define CONNECT_MAX 16 /* addresses at once */
+#define CONNECT_MAX 32 /* addresses at once */
 
 /*
  * Connects to the first of the addresses that accepts (RFC 8305): begins with the first one, and

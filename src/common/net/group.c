@@ -5,6 +5,7 @@
 #include "sockaddr.h"
 #include "waker.h"
 
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/surroundings.h"
 
 #include <errno.h>
@@ -17,18 +18,30 @@
 
 /*
  * 239.255.80.50 is of the smallest scope that needs no assignment (RFC 2365, section 6.1; those of
- * 224.0.0.0/24 do, RFC 5771, section 4). A time to live of 1 keeps it on the link. ff12::d032:5044
- * has the scope of a link, and a number for groups that nobody assigned (RFC 3307, section 4.3).
+ * 224.0.0.0/24 do, RFC 5771, section 4). A time to live of 1 keeps it on the link. ff12::fd32:5044
+ * has the scope of a link, and a number for private use (RFC 10028). Releases up to 0.3 know only
+ * ff12::d032:5044.
  */
 static const struct addr group4 = {{[10] = 255, 255, 239, 255, 80, 50}, 0};
-static const struct addr group6 = {{0xff, 0x12, [12] = 0xd0, 0x32, 0x50, 0x44}, 0};
+static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x44}, 0},
+                                      {{0xff, 0x12, [12] = 0xd0, 0x32, 0x50, 0x44}, 0}};
+#define GROUPS6 (sizeof(groups6) / sizeof(groups6[0]))
 
-#define LINKS_MAX 32
+#define LINKS_MAX 256
+#define LINKS_EACH 16 /* Linux lets one socket join 20 times (igmp_max_memberships) */
+
+/* Sockets that only hold memberships. Linux gives the messages to every socket with the port. */
+struct members {
+    int fds[2 * LINKS_MAX / LINKS_EACH];
+    size_t count;
+};
 
 struct net_group {
     struct addr own;
     bool listens;
     int fd4, fd6; /* -1: not of this kind */
+    struct lock lock;
+    struct members members; /* guarded by lock */
 };
 
 /* ---- links ----------------------------------------------------------------------------------- */
@@ -158,8 +171,15 @@ enum di_err net_group_open(const struct addr *own, uint16_t port, struct net_gro
         free(g);
         return err;
     }
+    lock_init(&g->lock);
     *out = g;
     return DI_OK;
+}
+
+static void close_members(const struct members *m)
+{
+    for (size_t i = 0; i < m->count; i++)
+        close_if_open(m->fds[i]);
 }
 
 void net_group_close(struct net_group *g)
@@ -168,24 +188,47 @@ void net_group_close(struct net_group *g)
         return;
     close_if_open(g->fd4);
     close_if_open(g->fd6);
+    close_members(&g->members);
+    lock_fini(&g->lock);
     free(g);
 }
 
-void net_group_join(struct net_group *g)
+static void join_link(int fd, bool ipv4, unsigned link)
+{
+    struct ip_mreqn at4 = {.imr_ifindex = (int)link};
+    struct ipv6_mreq at6 = {.ipv6mr_interface = link};
+
+    memcpy(&at4.imr_multiaddr, group4.ip + 12, 4);
+    if (ipv4)
+        (void)setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &at4, sizeof(at4));
+    for (size_t i = 0; i < GROUPS6 && !ipv4; i++) {
+        memcpy(&at6.ipv6mr_multiaddr, groups6[i].ip, 16);
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &at6, sizeof(at6));
+    }
+}
+
+static void join_links(const struct net_group *g, bool ipv4, struct members *m)
 {
     unsigned links[LINKS_MAX];
+    const size_t count = (ipv4 ? g->fd4 : g->fd6) < 0 ? 0 : find_links(g, ipv4, links);
 
-    /* It fails where the group was joined before. */
-    for (size_t i = g->fd4 < 0 ? 0 : find_links(g, true, links); i-- > 0;) {
-        struct ip_mreqn at = {.imr_ifindex = (int)links[i]};
-        memcpy(&at.imr_multiaddr, group4.ip + 12, 4);
-        (void)setsockopt(g->fd4, IPPROTO_IP, IP_ADD_MEMBERSHIP, &at, sizeof(at));
+    for (size_t i = 0; i < count; i++) {
+        if (i % LINKS_EACH == 0)
+            m->fds[m->count++] = socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        join_link(m->fds[m->count - 1], ipv4, links[i]);
     }
-    for (size_t i = g->fd6 < 0 ? 0 : find_links(g, false, links); i-- > 0;) {
-        struct ipv6_mreq at = {.ipv6mr_interface = links[i]};
-        memcpy(&at.ipv6mr_multiaddr, group6.ip, 16);
-        (void)setsockopt(g->fd6, IPPROTO_IPV6, IPV6_JOIN_GROUP, &at, sizeof(at));
-    }
+}
+
+/* Takes new sockets each time, because a socket keeps its memberships on links that are gone. */
+void net_group_join(struct net_group *g)
+{
+    lock_acquire(&g->lock);
+    const struct members old = g->members;
+    g->members.count = 0;
+    join_links(g, true, &g->members);
+    join_links(g, false, &g->members);
+    lock_release(&g->lock);
+    close_members(&old);
 }
 
 bool net_group_send(struct net_group *g, uint16_t port, const void *bytes, size_t len)
@@ -196,7 +239,6 @@ bool net_group_send(struct net_group *g, uint16_t port, const void *bytes, size_
     bool sent = false;
 
     memcpy(&to4.sin_addr, group4.ip + 12, 4);
-    memcpy(&to6.sin6_addr, group6.ip, 16);
     for (size_t i = g->fd4 < 0 ? 0 : find_links(g, true, links); i-- > 0;) {
         struct ip_mreqn at = {.imr_ifindex = (int)links[i]};
         if (setsockopt(g->fd4, IPPROTO_IP, IP_MULTICAST_IF, &at, sizeof(at)) == 0)
@@ -204,7 +246,10 @@ bool net_group_send(struct net_group *g, uint16_t port, const void *bytes, size_
     }
     for (size_t i = g->fd6 < 0 ? 0 : find_links(g, false, links); i-- > 0;) {
         to6.sin6_scope_id = links[i];
-        sent |= sendto(g->fd6, bytes, len, 0, (struct sockaddr *)&to6, sizeof(to6)) >= 0;
+        for (size_t k = 0; k < GROUPS6; k++) {
+            memcpy(&to6.sin6_addr, groups6[k].ip, 16);
+            sent |= sendto(g->fd6, bytes, len, 0, (struct sockaddr *)&to6, sizeof(to6)) >= 0;
+        }
     }
     return sent;
 }
@@ -289,7 +334,9 @@ static bool is_for_group(struct msghdr *m)
     }
     if (c != NULL && c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
         memcpy(&to6, CMSG_DATA(c), sizeof(to6));
-        return memcmp(&to6.ipi6_addr, group6.ip, 16) == 0;
+        for (size_t i = 0; i < GROUPS6; i++)
+            if (memcmp(&to6.ipi6_addr, groups6[i].ip, 16) == 0)
+                return true;
     }
     return false;
 }

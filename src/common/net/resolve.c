@@ -1,6 +1,8 @@
 /* Turns names into addresses. */
+#include "connect.h"
 #include "sockaddr.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <errno.h>
@@ -46,7 +48,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *found;
-    struct addr a = {.port = port};
+    struct addr a = {.port = port}, all[CONNECT_MAX];
 
     *count = 0;
     if (max == 0)
@@ -65,7 +67,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
     }
     if (rc != 0)
         return error_of(rc);
-    for (const struct addrinfo *i = found; i != NULL && *count < max; i = i->ai_next) {
+    for (const struct addrinfo *i = found; i != NULL && *count < CONNECT_MAX; i = i->ai_next) {
         struct sockaddr_storage sa = {0};
 
         if (i->ai_addrlen > sizeof(sa))
@@ -75,10 +77,15 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
             continue;
         a.port = port;
         addr_set_zone(&a, sockaddr_zone(&sa));
-        if (!addr_is_among(out, *count, &a))
-            out[(*count)++] = a;
+        if (!addr_is_among(all, *count, &a))
+            all[(*count)++] = a;
     }
     freeaddrinfo(found);
-    take_turns(out, *count);
+    take_turns(all, *count);
+    if (*count > max) {
+        (void)net_prefer(all, *count, clock_mono_us() + (int64_t)(*count + 1) * NET_STAGGER_US);
+        *count = max;
+    }
+    memcpy(out, all, *count * sizeof(all[0]));
     return *count > 0 ? DI_OK : DI_NOT_FOUND;
 }

@@ -14,6 +14,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/net/group.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"
@@ -39,7 +40,8 @@
 #define LIBRARY_FREE_LEAST (UINT64_C(100) << 20)
 #define FREE_FULL (UINT64_C(1) << 20) /* not even a few documents fit */
 #define CLOCK_MOST_S 60
-#define USUAL_PORT 40001 /* that the documents name for a peer behind a firewall */
+#define SEARCH_PORT PEER_RS_PORT /* UDP, whatever TCP port the server has */
+#define USUAL_PORT 40001         /* that the documents name for a peer behind a firewall */
 
 /* The result of a check is an exit code, or a note: good to know, but it prevents nothing. */
 #define NOTE (-1)
@@ -86,9 +88,12 @@ static void report(struct doctor *d, int result, const char *name, const char *h
         json_text(&out, "hint", hint);
         event_json_end(&out);
     } else {
-        buf_printf(&out, "%-7s %-10s %s\n", word, name, what);
+        buf_printf(&out, "%-7s %-10s ", word, name);
+        event_append_clean(&out, slice_of(what));
         if (*hint != '\0')
-            buf_printf(&out, "%18s try: %s\n", "", hint);
+            buf_printf(&out, "\n%18s try: ", "");
+        event_append_clean(&out, slice_of(hint));
+        buf_append_char(&out, '\n');
     }
     events_result(d->events, &out);
     buf_fini(&out);
@@ -240,6 +245,7 @@ static void check_listen(struct doctor *d)
     struct peer_config cfg = {.library = d->state.path,
                               .state = &d->state,
                               .classic = options_flag(d->options, OPT_CLASSIC),
+                              .announced_port = (uint16_t)options_number(d->options, OPT_ANNOUNCE),
                               .workers = 1,
                               .downloads = 1,
                               .trace = options_flag(d->options, OPT_TRACE) ? events_trace : NULL,
@@ -256,6 +262,7 @@ static void check_listen(struct doctor *d)
     cfg.rs_names = options_text(d->options, OPT_RS);
     enum cli_exit code = setup_listen(d->options, &cfg.listen, &p);
     if (code == CLI_EXIT_OK) {
+        net_connect_from(&cfg.listen);
         enum di_err err = peer_start(&cfg, &d->peer, why);
         if (err != DI_OK)
             code = setup_failed(d->options, err, why, &p);
@@ -345,74 +352,77 @@ static void check_servers(struct doctor *d)
 
 /* ---- who reaches whom ------------------------------------------------------------------------ */
 
-/*
- * Reports that others do not reach the peer's port, and how they would. Without --listen each start of
- * a peer takes another port, so one has to be chosen first.
- */
-static void fail_reachable(struct doctor *d, enum firewall_state state,
-                           const struct firewall_command *opens)
+/* The port that the user has chosen for peers. 0: each start takes another one. */
+static uint16_t chosen_port(const struct doctor *d)
 {
-    const unsigned port = peer_addr(d->peer)->port;
-    struct firewall_command usual;
     struct addr listen = {0};
     struct problem p;
 
-    if (state == FIREWALL_OPEN)
-        problem_hint(&p, "forward a port to this machine, then p2pdi peer --listen :PORT");
-    else if (setup_listen(d->options, &listen, &p) == CLI_EXIT_OK && listen.port != 0)
-        problem_hint(&p, "%s", opens->text);
-    else if (firewall_look(USUAL_PORT, &usual) == FIREWALL_OPEN)
-        problem_hint(&p, "p2pdi peer --listen :%u", USUAL_PORT);
-    else
-        problem_hint(&p, "%s && p2pdi peer --listen :%u", usual.text, USUAL_PORT);
-    report(d, CLI_EXIT_RS, "reachable", p.hint, "others do not reach port %u here: %s", port,
-           firewall_suspect(state));
+    return setup_listen(d->options, &listen, &p) == CLI_EXIT_OK ? listen.port : 0;
+}
+
+/* The server could not connect to the peer. From here the reason cannot be seen. */
+static void fail_reachable(struct doctor *d, unsigned announced)
+{
+    const struct firewall_port port = {chosen_port(d) != 0 ? chosen_port(d) : USUAL_PORT, "tcp"};
+    struct problem p;
+
+    report(d, CLI_EXIT_RS, "reachable", firewall_command(&port, 1).text,
+           "the server does not reach port %u here: a firewall or a NAT router is in the way",
+           announced);
+    problem_hint(&p, "p2pdi peer --listen :%u", port.number);
+    if (chosen_port(d) == 0)
+        report(d, NOTE, "port", p.hint, "without --listen, each start takes another port");
+    problem_hint(&p, "p2pdi peer --listen :%u --announce OUTER-PORT", port.number);
+    report(d, NOTE, "router", p.hint, "a router or container has to forward a port to %u",
+           port.number);
 }
 
 /* A server on this machine says nothing about the way from others to this machine. */
 static void check_reachable(struct doctor *d, const struct peer_server *rs)
 {
     const struct addr *own = peer_addr(d->peer);
-    bool is_local = net_is_here(&rs->addr), is_reached = rs->reachable == WIRE_REACHABLE_YES;
-    enum firewall_state firewall = FIREWALL_UNKNOWN;
-    struct firewall_command opens;
+    const unsigned announced = (unsigned)options_number(d->options, OPT_ANNOUNCE);
+    const unsigned port = announced != 0 ? announced : own->port;
     char name[ADDR_TEXT_SIZE];
 
     addr_format(own, name);
-    if (!addr_is_loopback(own) && (is_local || !is_reached))
-        firewall = firewall_look(own->port, &opens);
     if (addr_is_loopback(own))
         report(d, NOTE, "reachable", "p2pdi peer --listen :PORT",
                "%s: only for peers on this machine", name);
-    else if (firewall == FIREWALL_CLOSED || (!is_local && rs->reachable == WIRE_REACHABLE_NO))
-        fail_reachable(d, firewall, &opens);
-    else if (is_local)
-        report(d, CLI_EXIT_OK, "reachable", "", "port %u is open, as far as this machine can tell",
-               own->port);
-    else if (is_reached)
-        report(d, CLI_EXIT_OK, "reachable", "", "the server reaches port %u here", own->port);
+    else if (net_is_here(&rs->addr))
+        report(d, NOTE, "reachable", "",
+               "not known: the server runs on this machine, so no firewall lies between");
+    else if (rs->reachable == WIRE_REACHABLE_NO)
+        fail_reachable(d, port);
+    else if (rs->reachable == WIRE_REACHABLE_YES)
+        report(d, CLI_EXIT_OK, "reachable", "", "the server reaches port %u here", port);
     else
         report(d, NOTE, "reachable",
                "curl http://THIS-HOST:PORT/ of a running peer, from elsewhere",
                "the server does not say whether it reaches us");
 }
 
-/* Can other machines ask a server that runs here, for all of them? */
-static void check_rs_firewall(struct doctor *d, const struct addr *rs)
+/* If the server runs here for other machines too: says how to try that, and what to open for it. */
+static void advise_on_firewall(struct doctor *d, const struct addr *rs)
 {
-    const struct addr elsewhere = addr_ipv4(192, 0, 2, 1, 9); /* RFC 5737; nothing is sent there */
-    struct firewall_command opens;
-    struct addr self;
+    const struct firewall_port ports[] = {
+        {rs->port, "tcp"}, {SEARCH_PORT, "udp"}, {chosen_port(d), "tcp"}};
+    char name[ADDR_TEXT_SIZE];
+    struct addr self = *rs;
+    struct problem p;
 
-    if (!net_is_here(rs) || !net_source(&elsewhere, &self) ||
-        firewall_look(rs->port, &opens) != FIREWALL_CLOSED)
+    if (!net_is_here(rs) || (addr_is_loopback(rs) && !net_own_address(&self)))
         return;
     self.port = rs->port;
-    if (net_prefer(&self, 1,
-                   clock_mono_us() + CLOCK_US_PER_S)) /* else it is for this machine alone */
-        report(d, CLI_EXIT_RS, "firewall", opens.text,
-               "other machines do not reach the server here: the firewall closes port %u",
-               rs->port);
+    if (!net_prefer(&self, 1, clock_mono_us() + CLOCK_US_PER_S))
+        return;
+    addr_format(&self, name);
+    problem_hint(&p, "p2pdi ls --rs %s", name);
+    report(d, NOTE, "firewall", p.hint, "cannot be judged from here; ask from another machine");
+    report(d, NOTE, "ports", firewall_command(ports, ports[2].number != 0 ? 3 : 2).text,
+           "if that fails, open TCP port %u, and UDP port %u for the search%s", rs->port,
+           SEARCH_PORT, ports[2].number != 0 ? "" : "; peers need a port by --listen");
 }
 
 /*
@@ -460,17 +470,12 @@ static void check_registered(struct doctor *d, const struct peer_status *status)
 /* Registering would tell everybody who uses that server of this machine. */
 static void spare_stranger(struct doctor *d)
 {
-    const uint16_t port = peer_addr(d->peer)->port;
-    struct firewall_command opens;
     struct problem p;
     char name[ADDR_TEXT_SIZE];
 
     addr_format(d->answered, name);
     problem_hint(&p, "p2pdi doctor --rs %s", name);
-    if (firewall_look(port, &opens) == FIREWALL_CLOSED)
-        fail_reachable(d, FIREWALL_CLOSED, &opens);
-    else
-        report(d, NOTE, "reachable", p.hint, "not tried: that registers with the server");
+    report(d, NOTE, "reachable", p.hint, "not tried: that registers with the server");
 }
 
 static void check_as_peer(struct doctor *d)
@@ -551,10 +556,12 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     check_servers(&d);
     if (d.peer != NULL && d.answered != NULL && d.is_stranger)
         spare_stranger(&d);
+    else if (d.answered != NULL && options_flag(o, OPT_CLASSIC))
+        report(&d, NOTE, "reachable", "", "not tried: the original's server does not connect back");
     else if (d.peer != NULL && d.answered != NULL)
         check_as_peer(&d);
     if (d.answered != NULL)
-        check_rs_firewall(&d, d.answered);
+        advise_on_firewall(&d, d.answered);
     check_terminal(&d);
 
     signals_notify(NULL, NULL);

@@ -107,8 +107,10 @@ const struct options *nearby_server(const struct options *o, struct events *e, s
     addr_format(&found.at[0], n->rs);
     if (found.count == 0) {
         if (signals_exit_code() == 0)
-            events_say(e, "no registration server runs here, and none in this network answers: "
-                          "`p2pdi rs` starts one, --rs names one elsewhere");
+            events_say(e,
+                       "no registration server runs here, and none in this network answers: "
+                       "`p2pdi rs` starts one, --rs names one elsewhere.\n"
+                       "If one runs, a firewall here or there may drop the search: use --rs then");
         if (!is_peer || !wanted)
             return o;
     } else if (is_peer && !wanted) {

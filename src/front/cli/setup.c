@@ -84,7 +84,8 @@ enum cli_exit setup_servers(const struct options *o, struct addr out[PEER_RS_MAX
         return CLI_EXIT_RS;
     /* One that is down costs no time. The original would take such a connection for a request. */
     if (*count > 1 && !options_flag(o, OPT_CLASSIC))
-        (void)net_prefer(out, *count, clock_mono_us() + PREFER_US);
+        (void)net_prefer(out, *count,
+                         clock_mono_us() + PREFER_US + (int64_t)*count * NET_STAGGER_US);
     return CLI_EXIT_OK;
 }
 
@@ -332,6 +333,7 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
                               .up_rate = options_number(o, OPT_UP),
                               .down_rate = options_number(o, OPT_DOWN),
+                              .announced_port = (uint16_t)options_number(o, OPT_ANNOUNCE),
                               .classic = options_flag(o, OPT_CLASSIC),
                               .rs_names = options_text(o, OPT_RS),
                               .on_event = on_event,
@@ -359,6 +361,7 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
         code = open_peer_state(o, name, &cfg, &out->state, p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
+        net_connect_from(&cfg.listen);
         enum di_err err = start_peer(o, &cfg, &out->peer, why);
         if (err != DI_OK)
             code = setup_failed(o, err, why, p);

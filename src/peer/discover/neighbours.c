@@ -74,7 +74,7 @@ void neighbours_release_locked(struct neighbours *n, struct neighbour *e)
 bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a)
 {
     lock_assert_held(&n->lock);
-    if (a->port != n->env->addr.port)
+    if (a->port != env_port(n->env))
         return false;
     if (addr_is_loopback(a) || addr_same_host(a, &n->env->addr))
         return true;

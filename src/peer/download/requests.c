@@ -24,7 +24,7 @@ static void add_request(struct session *s, struct transfer *t, struct buf *out)
         .has_if_match = true,
         .if_match = {etag, SHA256_HEX_SIZE + 1},
         .has_port = !s->owner->env->cfg.only_downloads,
-        .port = s->owner->env->addr.port,
+        .port = env_port(s->owner->env),
     };
     /* Ranges are not compressed: a compressed document has to be decoded from its first byte. */
     if (t->is_range || t->have > 0) {

@@ -5,7 +5,6 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/peer/join/firewall.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #define LINGER_US (CLOCK_US_PER_S / 2)
@@ -89,7 +88,6 @@ static enum wire_reachable reachable_of(struct slice word)
 static void tell_unreachable(const struct registrar *r)
 {
     const struct addr *at = &r->env->addr;
-    struct firewall_command opens;
     char text[ADDR_TEXT_SIZE];
     addr_format(at, text);
     if (addr_is_loopback(at)) {
@@ -99,12 +97,10 @@ static void tell_unreachable(const struct registrar *r)
                   text, at->port);
         return;
     }
-    enum firewall_state state = firewall_look(at->port, &opens);
-    log_write(
-        LOG_WARN,
-        "other machines cannot connect to port %u here: %s. Downloads work. To be reached: %s",
-        at->port, firewall_suspect(state),
-        state == FIREWALL_OPEN ? "forward the port to this machine" : opens.text);
+    log_write(LOG_WARN,
+              "other machines cannot connect to port %u here: a firewall or a NAT router is in the "
+              "way. Downloads work. `p2pdi doctor` says how to be reached",
+              env_port(r->env));
 }
 
 /* Writes the cookie to the disk before anyone relies on it. */

@@ -216,7 +216,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     request->os = slice_of(c->os);
     request->agent = slice_of(c->agent);
     request->has_port = true;
-    request->port = c->env->addr.port;
+    request->port = env_port(c->env);
     for (;;) {
         c->events.sign(c->events.arg, server, request);
         enum di_err err = try_all(c, server, request, patience, out);
@@ -300,7 +300,8 @@ static enum di_err report(struct rs_client *c, size_t first, size_t last, const 
     name_servers_locked(c, first, last, names, sizeof(names));
     lock_release(&c->lock);
     if (!is_found && strcmp(c->links[first].is.host, FIND_ANY) == 0) {
-        emit_error(c->env, what, "none answers in this network", "p2pdi rs to start one");
+        emit_error(c->env, what, "none answers in this network",
+                   "p2pdi rs to start one; --rs if this machine's firewall drops the answers");
         return err;
     }
     if (is_found)

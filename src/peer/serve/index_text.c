@@ -159,6 +159,6 @@ const struct list_source peer_lists = {.look = look, .write = write_list};
 struct addr serve_address(const struct serve *s, const struct addr *local)
 {
     struct addr a = *local;
-    a.port = s->env->addr.port;
+    a.port = env_port(s->env);
     return a;
 }

@@ -21,7 +21,8 @@ void net_waker_reset(struct net_waker *w);
 
 /*
  * Host (name or number) into at most max addresses with that port, in the order in which to try
- * them: IPv6 and IPv4 take turns. Blocks: only at the start.
+ * them: IPv6 and IPv4 take turns. If there are more than max, one that accepts a connection comes
+ * first. Blocks: only at the start.
  * DI_NOT_FOUND; DI_UNREACHABLE (no name server answers). "localhost" needs no resolver.
  */
 enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
@@ -32,6 +33,17 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
  * be dead (RFC 8305). false: none did by the deadline, and the order is as before.
  */
 bool net_prefer(struct addr *list, size_t count, int64_t deadline_us);
+/*
+ * Each address is tried that long after the one before. RFC 8305 recommends 250 ms, and allows 100 ms
+ * to 2 s.
+ */
+#define NET_STAGGER_US INT64_C(200000)
+
+/*
+ * Makes the streams of this process come from that address where they can: servers list a peer at
+ * the address that it comes from. "Any" and loopback change nothing. Only before streams are opened.
+ */
+void net_connect_from(const struct addr *own);
 
 /*
  * How much may be received in a second, by all streams that share the limit. Any thread. Each

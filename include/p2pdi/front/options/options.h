@@ -26,8 +26,9 @@
       "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
     X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
       "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
-    X(GET, get, "N... | A-B | all", 1, INT_MAX, "Joins, downloads and checks RFCs, then leaves.",  \
-      "p2pdi get 8609 8620-8650", "p2pdi get all --rs rs.example.org --share ~/rfcs")              \
+    X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
+      "Joins, downloads and checks RFCs, then leaves.", "p2pdi get 8609 8620-8650",                \
+      "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
@@ -69,6 +70,7 @@ enum option_kind {
     KIND_RATE,    /* bytes a second, as text_parse_size takes them; 0: no limit */
     KIND_SERVERS, /* addresses as addr_split takes them, between commas */
     KIND_LISTEN,  /* one of them */
+    KIND_PORT,    /* that a registration server accepts: 1024 .. 65535 */
     KIND_DIR,
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_TASK,
@@ -98,6 +100,8 @@ enum option_kind {
       "registration server(s)")                                                                    \
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
+    X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
+      "outer port of a container or router")                                                       \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LIBRARY) | ON(DOCTOR), "directory of the documents")                 \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP),                            \

@@ -38,6 +38,7 @@ struct peer_config {
     const char *rs_names;
     bool classic; /* these are the original's, and speak only its one-line form */
     struct addr listen;
+    uint16_t announced_port;       /* at which others reach it; 0: the one on which it listens */
     const char *library;           /* directory */
     bool may_only_serve;           /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;           /* never registers, and tells nobody where it listens */
@@ -71,6 +72,12 @@ struct peer_env {
 /* Initialises all but addr, down and library, with copies of what cfg points to, except for cfg->state. */
 enum di_err env_init(struct peer_env *env, const struct peer_config *cfg) DI_MUST_CHECK;
 void env_fini(struct peer_env *env);
+
+/* The port that this peer tells others. */
+static inline uint16_t env_port(const struct peer_env *env)
+{
+    return env->cfg.announced_port != 0 ? env->cfg.announced_port : env->addr.port;
+}
 
 /*
  * Each of these reports an event. Any thread, without a lock: one event is reported at a time, and the receiver must

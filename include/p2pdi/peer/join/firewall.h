@@ -1,21 +1,24 @@
-/* This system's firewall: does it keep other machines from a port, and which command opens it. */
+/*
+ * How to open ports in this system's firewall. Whether they are closed, only a connection from
+ * another machine shows. Any thread.
+ */
 #ifndef P2PDI_JOIN_FIREWALL_H
 #define P2PDI_JOIN_FIREWALL_H
 
-#include "p2pdi/peer/join/rules.h"
+#include <stddef.h>
+#include <stdint.h>
 
-/* As a user types it. */
-struct firewall_command {
-    char text[200];
+struct firewall_port {
+    uint16_t number;
+    const char *protocol; /* "tcp" or "udp" */
 };
-/* Opens the port by the tool that is installed here. Any thread. */
-struct firewall_command firewall_command(uint16_t port);
-/*
- * Reads the firewall's rules by its own tools. *opens is the command that lets other machines connect
- * to that port. Any thread; waits for other programs.
- */
-enum firewall_state firewall_look(uint16_t port, struct firewall_command *opens);
-/* What keeps others from a port if the RS cannot connect to it. */
-const char *firewall_suspect(enum firewall_state state);
+
+/* One line for a shell. */
+struct firewall_command {
+    char text[400];
+};
+
+/* Opens up to three ports by the tool that is in use here, also for the next boot. */
+struct firewall_command firewall_command(const struct firewall_port *ports, size_t count);
 
 #endif
