@@ -5,6 +5,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/stats/snapshot.h"
 
 #include <stdatomic.h>
@@ -214,6 +215,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     s->refused = STATS_GET(&rs->stats, connections_refused_total);
     s->connections = STATS_GET(&rs->stats, connections_open);
     s->addr = *net_server_addr(rs->service.server);
+    net_keys_newest(s->key);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;

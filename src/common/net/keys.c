@@ -242,6 +242,14 @@ size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE])
     return count;
 }
 
+void net_keys_newest(char out[KEY_NAME_SIZE])
+{
+    char names[KEYS_MAX][KEY_NAME_SIZE] = {""};
+
+    (void)net_keys_names(names);
+    memcpy(out, names[0], KEY_NAME_SIZE);
+}
+
 bool net_keys_have(struct slice name)
 {
     struct key k;
@@ -265,14 +273,15 @@ void net_keys_format_prometheus(struct buf *out, const char *role)
 const char *net_keys_hint(enum di_err err)
 {
     static _Thread_local char hint[96];
-    char names[KEYS_MAX][KEY_NAME_SIZE];
+    char name[KEY_NAME_SIZE];
 
     if (err == DI_KEY_NEEDED)
         return "p2pdi key add, with the key that a member of this network gives you";
     if (err == DI_KEY_NONE)
         return "--key none to use an open network, or give it your key and start it again";
-    if (err != DI_KEY_UNKNOWN || net_keys_names(names) == 0)
+    if (err != DI_KEY_UNKNOWN)
         return NULL;
-    snprintf(hint, sizeof(hint), "p2pdi key there, to compare: your key is %s", names[0]);
+    net_keys_newest(name);
+    snprintf(hint, sizeof(hint), "p2pdi key there, to compare: your key is %s", name);
     return hint;
 }

@@ -4,6 +4,7 @@
  * often it comes. Main thread; threads "ask N" ask several servers at once.
  */
 #include "commands.h"
+#include "membership.h"
 #include "nearby.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
@@ -103,6 +104,14 @@ static void fail_problem(struct doctor *d, enum cli_exit code, const char *name,
                          const struct problem *p)
 {
     report(d, (int)code, name, p->hint, "%s: %s", p->what, p->why);
+}
+
+static void check_key(struct doctor *d)
+{
+    char text[MEMBERSHIP_TEXT_SIZE];
+
+    if (membership_describe(text))
+        report(d, CLI_EXIT_OK, "key", "", "%s", text);
 }
 
 /* ---- directories ----------------------------------------------------------------------------- */
@@ -544,10 +553,11 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     }
     if (e->level == EVENTS_NORMAL)
         log_set_level(LOG_ERROR); /* the results tell the same */
+    check_key(&d);
     check_state(&d);
     check_library(&d);
     d.options = nearby_server(o, e, &nearby);
-    d.is_stranger = d.options != o && !options_flag(o, OPT_DISCOVER);
+    d.is_stranger = d.options != o && !nearby_is_wanted(o);
     enum cli_exit resolved = setup_servers(d.options, d.servers, &d.server_count, &p);
     if (resolved != CLI_EXIT_OK)
         fail_problem(&d, resolved, "server", &p);

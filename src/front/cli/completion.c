@@ -7,11 +7,19 @@
 /* The words that an option's value may be; NULL: any text. */
 static const char *words_of(enum option_kind k)
 {
+    if (k == KIND_WEB)
+        return "local all off";
     return k == KIND_TASK       ? "centralised best worst swarm all"
            : k == KIND_COMPRESS ? "auto always never"
                                 : NULL;
 }
 
+static bool is_file(enum option_kind k)
+{
+    return k == KIND_FILE || k == KIND_KEY;
+}
+
+#define KEY_WORDS "new add show drop"
 #define GET_WORDS "all missing from serial" /* what `get` takes besides numbers */
 
 /*
@@ -42,7 +50,7 @@ static void complete_bash(struct buf *out)
                        o->name, words_of(o->kind));
         else if (o->value != NULL)
             buf_printf(out, "    --%s) %sreturn ;;\n", o->name,
-                       o->kind == KIND_FILE ? "compopt -o default; " : "");
+                       is_file(o->kind) ? "compopt -o default; " : "");
     }
     buf_append_str(out, "    esac\n    case ${COMP_WORDS[1]} in\n");
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
@@ -52,6 +60,8 @@ static void complete_bash(struct buf *out)
                 buf_printf(out, "--%s ", option_info(i)->name);
         if (c == COMMAND_GET)
             buf_append_str(out, GET_WORDS);
+        if (c == COMMAND_KEY)
+            buf_append_str(out, KEY_WORDS);
         buf_append_str(out, c == COMMAND_PEER ? "'; compopt -o default ;;\n" : "' ;;\n");
     }
     buf_append_str(out, "    esac\n    COMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n}\n"
@@ -87,14 +97,16 @@ static void complete_zsh(struct buf *out)
                 if (words_of(o->kind) != NULL)
                     buf_printf(out, ":(%s)", words_of(o->kind));
                 else
-                    buf_append_str(out, o->kind == KIND_DIR    ? ":_files -/"
-                                        : o->kind == KIND_FILE ? ":_files"
-                                                               : ":");
+                    buf_append_str(out, o->kind == KIND_DIR ? ":_files -/"
+                                        : is_file(o->kind)  ? ":_files"
+                                                            : ":");
             }
             buf_append_char(out, '\'');
         }
         if (c == COMMAND_GET)
             buf_append_str(out, " \\\n  '*:word:(" GET_WORDS ")'");
+        else if (c == COMMAND_KEY)
+            buf_append_str(out, " \\\n  '1:what:(" KEY_WORDS ")'");
         else if (c == COMMAND_PEER)
             buf_append_str(out, " \\\n  '1:file:_files'");
         buf_append_str(out, " ;;\n");
@@ -124,7 +136,7 @@ static void complete_fish(struct buf *out)
             buf_printf(out, " -s %c", o->letter);
         if (o->kind == KIND_DIR)
             buf_append_str(out, " -x -a '(__fish_complete_directories)'");
-        else if (o->kind == KIND_FILE)
+        else if (is_file(o->kind))
             buf_append_str(out, " -r -F");
         else if (words_of(o->kind) != NULL)
             buf_printf(out, " -x -a '%s'", words_of(o->kind));
@@ -136,6 +148,7 @@ static void complete_fish(struct buf *out)
     }
     buf_append_str(out,
                    "complete -c p2pdi -n '__fish_seen_subcommand_from get' -a '" GET_WORDS "'\n"
+                   "complete -c p2pdi -n '__fish_seen_subcommand_from key' -a '" KEY_WORDS "'\n"
                    "complete -c p2pdi -n '__fish_seen_subcommand_from peer' -F\n");
 }
 

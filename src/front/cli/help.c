@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define COLUMN BATCH_HELP_COLUMN /* where explanations start */
 #define HALF 39                  /* of a line */
@@ -66,7 +67,13 @@ static void explain_option(struct buf *out, enum option_id id)
     explain(out, left, right);
 }
 
-/* Two flags or rates share a line if they are short, so that the help fits a screen. */
+static bool may_share_line(enum option_kind kind)
+{
+    return kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS || kind == KIND_KEY ||
+           kind == KIND_WEB;
+}
+
+/* Two options share a line if they are short, so that the help fits a screen. */
 static void explain_options(struct buf *out, enum command c)
 {
     enum option_id waits = OPTION_COUNT; /* a short one, for another */
@@ -77,8 +84,7 @@ static void explain_options(struct buf *out, enum command c)
         if (!option_applies(i, c))
             continue;
         format_option(option_info(i), left, right);
-        if ((kind != KIND_FLAG && kind != KIND_RATE) ||
-            snprintf(second, HALF, "%s  %s", left, right) >= HALF) {
+        if (!may_share_line(kind) || snprintf(second, HALF, "%s  %s", left, right) >= HALF) {
             explain_option(out, waits);
             explain(out, left, right);
             waits = OPTION_COUNT;
@@ -97,7 +103,7 @@ void help_command(struct buf *out, enum command c)
 {
     const struct command_info *info = command_info(c);
 
-    buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n\n", info->name,
+    buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n", info->name,
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
     explain_options(out, c);
     buf_printf(out, "\nExamples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
@@ -110,6 +116,9 @@ void help_settings(struct buf *out, const struct options *o)
         char environment[OPTION_ENVIRONMENT_SIZE];
 
         if (!option_info(i)->anywhere || s->value == NULL)
+            continue;
+        /* As a setting, a file that is not there would be an error. */
+        if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
         buf_printf(out, "%s = ", option_info(i)->name);
         config_append_value(out, s->value);

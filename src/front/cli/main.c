@@ -1,6 +1,7 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "commands.h"
 #include "help.h"
+#include "membership.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
@@ -8,6 +9,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/front/console/event_format.h"
 
 #include <errno.h>
@@ -155,7 +157,10 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
-        code = run[c](&o, e);
+        code = membership_begin(&o, e);
+        if (code == CLI_EXIT_OK)
+            code = run[c](&o, e);
+        net_keys_close();
     }
     options_fini(&o);
     return code;

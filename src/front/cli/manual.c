@@ -213,10 +213,29 @@ static const struct {
      "A peer that listens on one address connects from there, so the server lists that address. "
      "If a container or router forwards another port to it, `--announce` names that outer port.\n"
      "`get -` reads numbers and ranges from standard input. There `#` starts a comment.\n"
+     "`--workers` and `--downloads` are two for each core and at least 4; `--downloads` is at most "
+     "16.\n"
      "`--classic` is needed if the registration server is a program of the original experiment.\n"
      "Without `--rs`, and if no server runs on this machine, `get`, `ls` and `peers` use one that "
      "answers in this network. A peer offers its documents there only if its user says yes, or "
      "with `--discover`. `--discover=no` turns the search off.",
+     NULL, NULL},
+    {"A NETWORK WITH A KEY",
+     "Without a key anybody can join, and nothing is encrypted. `p2pdi key new` makes a key, and "
+     "`p2pdi key add` asks for it on each other machine, the server's too. From then on all "
+     "connections are TLS 1.3 with that key, and programs without it are refused. `p2pdi key` "
+     "prints the names of the keys, which are no secret. `p2pdi key show` prints the keys.\n"
+     "The keys are in `$XDG_CONFIG_HOME/p2pdi/key`, or in the systemd credential `p2pdi.key`. "
+     "`--key` names another file, and `--key none` uses no key. A program does not start if that "
+     "file is damaged, or if every user can read it. `experiment` and `demo` use no key.\n"
+     "To change the key, make a new one and add it everywhere. Then run `p2pdi key drop NAME` "
+     "everywhere with the name of the old one. Running programs follow the file within a second. "
+     "It holds at most four keys.\n"
+     "Browsers cannot use a key. So with a key, pages and `/metrics` open only on their own "
+     "machine, as `localhost` or by a loopback address: that is `--web local`. A proxy on that "
+     "machine makes all its visitors local. With `--web all`, the default without a key, anybody "
+     "can read pages, lists and documents. With `--web off` nobody can.\n"
+     "A program with a key uses a server of its network that has the key, without asking its user.",
      NULL, NULL},
     {"BATCH LANGUAGE",
      "Commands stand one a line, or several with `;` between them. `#` starts a comment. A command "

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/find.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 
@@ -89,10 +90,16 @@ static bool one_runs_here(void)
     return net_prefer(&here, 1, clock_mono_us() + CLOCK_US_PER_S);
 }
 
+bool nearby_is_wanted(const struct options *o)
+{
+    return options_text(o, OPT_DISCOVER) != NULL ? options_flag(o, OPT_DISCOVER)
+                                                 : net_keys_are_used();
+}
+
 const struct options *nearby_server(const struct options *o, struct events *e, struct nearby *n)
 {
     struct found found = {0};
-    const bool wanted = options_flag(o, OPT_DISCOVER);
+    const bool wanted = nearby_is_wanted(o);
     const bool is_peer = options_run_peer(o);
     bool offers = wanted;
 

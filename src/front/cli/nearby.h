@@ -13,9 +13,11 @@ struct nearby {
     char rs[ADDR_TEXT_SIZE];
 };
 
+/* May documents be offered to a server that is found? Yes with --discover, and if it has our key. */
+bool nearby_is_wanted(const struct options *o);
 /*
  * Returns o if the user named a server, if one runs on this machine, or if none answers; else the
- * options in n, which are valid as long as o is. Documents are offered there only with --discover, or
+ * options in n, which are valid as long as o is. Documents are offered there only if that is wanted, or
  * if the user of a peer says yes. Otherwise the program only downloads.
  */
 const struct options *nearby_server(const struct options *o, struct events *e, struct nearby *n);

@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/find.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/join/rs_client.h"
 
@@ -105,6 +106,10 @@ const char *setup_server_hint(enum di_err err)
         return RS_STRANGE_HINT;
     case DI_TIMEOUT:
         return RS_SILENT_HINT;
+    case DI_KEY_NEEDED:
+    case DI_KEY_NONE:
+    case DI_KEY_UNKNOWN:
+        return net_keys_hint(err);
     case DI_BUSY:
         return "ask again in a while";
     case DI_REMOTE:

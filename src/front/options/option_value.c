@@ -90,12 +90,12 @@ static void tidy_servers(char *text)
 
 enum di_err option_value_copy(enum option_kind kind, const char *text, char **out)
 {
-    if (kind == KIND_DIR || kind == KIND_FILE)
+    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY)
         return expand_home(text, out);
     *out = strdup(text);
     if (*out == NULL)
         return DI_NOMEM;
-    tidy(*out, kind == KIND_FLAG || kind == KIND_TASK || kind == KIND_COMPRESS);
+    tidy(*out, kind == KIND_FLAG || kind == KIND_WEB || kind == KIND_TASK || kind == KIND_COMPRESS);
     if (kind == KIND_SERVERS)
         tidy_servers(*out);
     return DI_OK;
@@ -145,6 +145,17 @@ bool options_parse_compress(const char *text, enum peer_compress *out)
     return found;
 }
 
+bool options_parse_web(const char *text, enum gate_web *out)
+{
+    static const char *const words[] = {
+        [GATE_WEB_ALL] = "all", [GATE_WEB_LOCAL] = "local", [GATE_WEB_OFF] = "off", NULL};
+    size_t at = 0;
+    bool found = find_word(text, words, &at);
+
+    *out = found ? (enum gate_web)at : GATE_WEB_OFF;
+    return found;
+}
+
 static bool is_number(const char *text, uint64_t least, uint64_t most)
 {
     uint64_t n = 0;
@@ -185,6 +196,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_PORT] = "a port from 1024 to 65535",
         [KIND_DIR] = "the name of a directory",
         [KIND_FILE] = "the name of a file",
+        [KIND_KEY] = "the name of a file, or none",
+        [KIND_WEB] = "local, all or off",
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
         [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",
@@ -192,6 +205,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     };
     struct slice host = {0};
     enum peer_compress compress;
+    enum gate_web web;
     unsigned tasks = 0;
     uint16_t port = 0;
     bool yes;
@@ -214,6 +228,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return are_servers(text);
     case KIND_LISTEN:
         return *text != '\0' && addr_split(slice_of(text), &host, &port);
+    case KIND_WEB:
+        return options_parse_web(text, &web);
     case KIND_TASK:
         return experiment_parse_tasks(slice_of(text), &tasks);
     case KIND_COMPRESS:

@@ -326,14 +326,33 @@ static enum di_err load_file(struct options *o, enum setting_source source, cons
 
 /* ---- defaults -------------------------------------------------------------------------------- */
 
+/* Finds the credential that systemd gives a service, else the file beside the user's configuration. */
+static const char *default_key(const char *user_file, char out[STATE_PATH_SIZE])
+{
+    const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+    const char *slash = user_file != NULL ? strrchr(user_file, '/') : NULL;
+
+    if (credentials != NULL) {
+        snprintf(out, STATE_PATH_SIZE, "%s/p2pdi.key", credentials);
+        if (access(out, F_OK) == 0)
+            return out;
+    }
+    if (slash == NULL)
+        return NULL;
+    snprintf(out, STATE_PATH_SIZE, "%.*s/key", (int)(slash - user_file), user_file);
+    return out;
+}
+
 /* Nothing where there is no default. */
-static enum di_err set_default(struct options *o, enum option_id id)
+static enum di_err set_default(struct options *o, enum option_id id, const char *user_file)
 {
     const char *value = option_info(id)->deflt;
     char text[STATE_PATH_SIZE];
 
     if (id == OPT_LISTEN) {
         value = o->command == COMMAND_RS ? ":65423" : ":0";
+    } else if (id == OPT_KEY) {
+        value = default_key(user_file, text);
     } else if (id == OPT_STATE) {
         value = state_default_root(text) == DI_OK ? text : NULL;
     } else if (id == OPT_WORKERS || id == OPT_DOWNLOADS) {
@@ -364,7 +383,7 @@ enum di_err options_load(struct options *o, enum command c, int argc, char **arg
         err = load_file(o, SOURCE_SYSTEM, system_file, p);
     for (enum option_id i = 0; i < OPTION_COUNT && err == DI_OK; i++)
         if (option_applies(i, c) && o->set[i].source == SOURCE_NONE)
-            err = set_default(o, i);
+            err = set_default(o, i, user_file);
     return err;
 }
 

@@ -10,6 +10,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/peer/peer.h"
 
@@ -351,9 +352,10 @@ static enum cli_exit fail(struct events *e, const char *name, enum di_err err, b
     const char *why = !resolved            ? "its name does not resolve"
                       : err == DI_PROTOCOL ? "what answers there is neither a peer nor a server"
                                            : di_err_text(err);
-    const char *hint = !resolved            ? "check the name, or use the address"
-                       : err == DI_BUSY     ? "the same command again, later"
-                       : err == DI_REFUSED  ? "check the port, and that it runs there"
+    const char *hint = net_keys_hint(err) != NULL ? net_keys_hint(err)
+                       : !resolved                ? "check the name, or use the address"
+                       : err == DI_BUSY           ? "the same command again, later"
+                       : err == DI_REFUSED        ? "check the port, and that it runs there"
                        : err == DI_PROTOCOL ? "check the port: p2pdi peers lists those of all peers"
                                             : "check the network, and the firewall there";
 

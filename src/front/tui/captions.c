@@ -137,6 +137,12 @@ static void format_own(char out[FORMAT_SIZE], const struct addr *a)
         addr_format(a, out);
 }
 
+static void add_key(struct parts *p, const char name[KEY_NAME_SIZE])
+{
+    if (name[0] != '\0')
+        parts_add(p, 72, STYLE_GOOD, "key %.*s", KEY_NAME_SIZE - 1, name);
+}
+
 void header_draw_peer(struct rect r, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
@@ -175,6 +181,7 @@ void header_draw_peer(struct rect r, const struct moment *m)
     } else {
         parts_add(&p, 85, STYLE_BUSY, "not registered");
     }
+    add_key(&p, s->key);
     if (s->syncing)
         parts_add(&p, 65, STYLE_TEXT, "sync");
     if (s->rs_silent)
@@ -200,6 +207,7 @@ void header_draw_rs(struct rect r, const struct moment *m)
         parts_add(&p, 70, STYLE_TEXT, "%zu known", s->known);
         parts_add(&p, 50, STYLE_TEXT, "up %s", text);
     }
+    add_key(&p, s->key);
     parts_add(&p, PART_RIGHT + 30, STYLE_DIM, "? help  q quit");
     parts_draw(&p, r, 2);
 }

@@ -14,6 +14,7 @@
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/net/keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -220,10 +221,11 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     for (;;) {
         c->events.sign(c->events.arg, server, request);
         enum di_err err = try_all(c, server, request, patience, out);
-        if (err != DI_OK || reply_fault(out) != DI_BUSY)
+        /* With a key, a busy server may refuse the handshake: then there is no reply. */
+        if (err == DI_OK ? reply_fault(out) != DI_BUSY : err != DI_BUSY)
             return err;
         /* Never at once, whatever the RS says. */
-        bool later = out->head.has_retry_after && out->head.retry_after_s > 1;
+        bool later = err == DI_OK && out->head.has_retry_after && out->head.retry_after_s > 1;
         int64_t again_us =
             clock_mono_us() + CLOCK_US_PER_S * (later ? (int64_t)out->head.retry_after_s : 1);
         reply_fini(out);
@@ -256,6 +258,10 @@ static const char *hint_for(enum di_err err)
         return "start that server again: it never removes a record";
     case DI_NOT_FOUND:
         return "register first";
+    case DI_KEY_NEEDED:
+    case DI_KEY_NONE:
+    case DI_KEY_UNKNOWN:
+        return net_keys_hint(err);
     case DI_BUSY:
         return "it has too many requests to answer: try again in a while";
     case DI_REMOTE:

@@ -1,9 +1,11 @@
 /* Collects events and log lines for a peer's screen, and builds snapshots. Locking: view_impl.h. */
 #include "view_impl.h"
 
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static void tell(struct peer_view *v)
 {
@@ -108,13 +110,17 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
 {
     struct snap_peer_status *s = &v->board.content.peer;
     int64_t expires_us = now_us + (int64_t)is->ttl_s * CLOCK_US_PER_S;
+    char key[KEY_NAME_SIZE];
     lock_assert_held(&v->lock);
-    if (s->registrations != is->registered_count || s->rs_silent != is->rs_silent ||
-        s->peer != is->peer_id || s->known != is->documents || s->held != is->held ||
-        s->syncing != is->syncing || s->reachable != (enum snap_reachable)is->reachable)
+    net_keys_newest(key);
+    if (strcmp(s->key, key) != 0 || s->registrations != is->registered_count ||
+        s->rs_silent != is->rs_silent || s->peer != is->peer_id || s->known != is->documents ||
+        s->held != is->held || s->syncing != is->syncing ||
+        s->reachable != (enum snap_reachable)is->reachable)
         snap_board_touch(&v->board);
     s->peer = is->peer_id;
     s->addr = *peer_addr(p);
+    memcpy(s->key, key, sizeof(key));
     s->rs = is->rs;
     s->registered = is->registered;
     s->servers = is->server_count;

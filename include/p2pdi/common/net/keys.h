@@ -22,6 +22,8 @@ void net_keys_close(void);
 bool net_keys_are_used(void);
 /* Copies the names of the keys, the newest first. Returns how many there are. */
 size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE]);
+/* Copies the name of the newest key; it is empty if there is none. */
+void net_keys_newest(char out[KEY_NAME_SIZE]);
 /* Is that the name of one of the keys? */
 bool net_keys_have(struct slice name);
 /* Appends to the text of /metrics how many connections came with each key. */

@@ -8,6 +8,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/common/stats/rows.h"
@@ -156,6 +157,7 @@ void snap_history_push(struct snap_history *h, int64_t value);
 struct snap_peer_status {
     uint32_t peer;
     struct addr addr, rs;
+    char key[KEY_NAME_SIZE];       /* the name of the newest key; empty: none */
     size_t servers, registrations; /* that the user named; that have this peer */
     bool registered;
     bool rs_silent; /* the RS did not answer when it was asked last */
@@ -180,6 +182,7 @@ struct snap_peer_status {
 
 struct snap_rs_status {
     struct addr addr;
+    char key[KEY_NAME_SIZE]; /* as in snap_peer_status */
     int64_t start_us;
     size_t active, known;
     int64_t requests[SNAP_REQUEST_KINDS]; /* since the start */

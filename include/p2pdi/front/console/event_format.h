@@ -61,6 +61,7 @@
 /* X(name, more, members): the same, but their commands write the members. */
 #define OTHER_EVENT_MAP(X)                                                                         \
     X("check", "A line of doctor.", "name, result, what, hint")                                    \
+    X("key", "A line of key. Only new and show tell the key itself.", "name, key")                 \
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
     X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")

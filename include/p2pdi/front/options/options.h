@@ -8,6 +8,7 @@
 #include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/service/gate.h"
 #include "p2pdi/peer/peer.h"
 
 #include <limits.h>
@@ -42,6 +43,8 @@
       "p2pdi demo --seed 7")                                                                       \
     X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
       "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
+    X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
+      "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
     X(DOCTOR, doctor, "", 0, 0, "Finds common problems and says how to fix them.", "p2pdi doctor", \
       "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")
 
@@ -73,11 +76,15 @@ enum option_kind {
     KIND_PORT,    /* that a registration server accepts: 1024 .. 65535 */
     KIND_DIR,
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
+    KIND_KEY,  /* a file, or OPTION_NO_KEY */
+    KIND_WEB,
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
     KIND_SCRIPT
 };
+
+#define OPTION_NO_KEY "none"
 
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
@@ -85,6 +92,8 @@ enum option_kind {
 #define ON_ASK (ON(PEER) | ON(GET) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
+/* Named by exceptions, so that a new command has the user's key. */
+#define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY)))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -106,15 +115,16 @@ enum option_kind {
       ON(PEER) | ON(GET) | ON(LIBRARY) | ON(DOCTOR), "directory of the documents")                 \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP),                            \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
-    X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN,                                 \
-      "threads that serve (2 per core, at least 4)")                                               \
+    X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
-      "threads that download (2 per core, 4 to 16)")                                               \
+      "threads that download")                                                                     \
     X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE, ON(PEER) | ON(GET),             \
       "between peers: auto, always or never")                                                      \
     X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(EXPERIMENT),              \
       "most bytes/s a peer sends")                                                                 \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET), "most bytes/s received")  \
+    X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED, "network's key, or none")              \
+    X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(BATCH, 0, "batch", FILE, "[FILE]", NULL, LINE, ON(PEER),                                     \
       "run commands from FILE or standard input")                                                  \
     X(COMMAND, 'c', "command", SCRIPT, "'CMD; CMD'", NULL, LINE, ON(PEER),                         \
@@ -163,6 +173,7 @@ enum option_kind {
     X("m", MANUAL, ON(PEER))                                                                       \
     X("j", JSON, ON(EXPERIMENT))                                                                   \
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
+    X("w", WORKERS, ON_RUN)                                                                        \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {
@@ -269,5 +280,7 @@ bool options_parse_flag(const char *text, bool *out);
 bool options_parse_typed_flag(struct slice word, bool *out);
 /* "auto", "always" or "never". */
 bool options_parse_compress(const char *text, enum peer_compress *out);
+/* "local", "all" or "off". */
+bool options_parse_web(const char *text, enum gate_web *out);
 
 #endif

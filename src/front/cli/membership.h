@@ -1,0 +1,20 @@
+/* Gives the process the user's keys, before any command runs. Main thread. */
+#ifndef P2PDI_CLI_MEMBERSHIP_H
+#define P2PDI_CLI_MEMBERSHIP_H
+
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/options/options.h"
+
+/*
+ * Does what --key and --web say, or reports why it cannot. A command without --key has no key, and
+ * neither have the programs that it starts. Call net_keys_close after the command.
+ */
+enum cli_exit membership_begin(const struct options *o, struct events *e) DI_MUST_CHECK;
+/* Reports an error of key_list_load. */
+enum cli_exit membership_fail(struct events *e, const char *path, enum di_err err, const char *why);
+
+#define MEMBERSHIP_TEXT_SIZE 160
+/* Says which keys are in use, and who can read the pages. false: there is no key. */
+bool membership_describe(char out[MEMBERSHIP_TEXT_SIZE]);
+
+#endif
