@@ -242,10 +242,10 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
 }
 
 /* Most peers answer at once. The others get the time that is left. */
-static enum di_err ask_everyone(struct peer *p, const struct patience *patience)
+static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
+                                const struct patience *patience)
 {
-    struct query query = {
-        .whom = {.others = SIZE_MAX}, .scope = RFC_SCOPE_ALL, .patience = *patience};
+    struct query query = {.whom = {.others = SIZE_MAX}, .scope = scope, .patience = *patience};
     query.patience.first_us = clock_mono_us() + PEER_PROMPT_US;
     enum di_err err = query_many(&p->queries, &query);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
@@ -270,7 +270,7 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
                  stop_sleep(&p->env.stop, clock_mono_us() + IN_USE_US) == DI_OK);
         seeker_pause_polls(p->seeker, false);
     } else {
-        err = ask_everyone(p, &patience);
+        err = ask_everyone(p, RFC_SCOPE_ALL, &patience);
     }
     downloads_close_unused(p->downloads);
     if (err == DI_OK) {
@@ -284,11 +284,17 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     return err;
 }
 
-void peer_mirror(struct peer *p, uint32_t last)
+enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
 {
-    downloads_limit_sync(p->downloads, last);
-    if (catalog_wait_scanned(p->catalog) == DI_OK)
-        seeker_sync(p->seeker, true);
+    enum di_err err = catalog_wait_scanned(p->catalog);
+    const struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+                                      .waker = p->env.stop.waker};
+    if (err == DI_OK)
+        err = ask_everyone(p, RFC_SCOPE_OWN, &patience);
+    if (err == DI_CANCELLED || err == DI_NOMEM) /* peer_silent tells of other errors */
+        return err;
+    return copies_check(p->copies, &(struct peer_get){.all = true},
+                        repair ? COPIES_REPLACE_ALL : COPIES_REPLACE_NONE, out);
 }
 
 /* ---- documents ------------------------------------------------------------------------------- */

@@ -7,8 +7,10 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
+#define ASKED_ABOUT_HELD 48          /* neighbours, besides the partners */
 #define JOIN_US (2 * CLOCK_US_PER_S) /* the RS tries for a second to connect to this peer */
 
 /* ---- joining --------------------------------------------------------------------------------- */
@@ -181,6 +183,44 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
     return err;
 }
 
+/* Asks which editions others have of these documents, which are here. Those that fail are left out. */
+static void ask_about_held(struct peer *p, const struct numbers *held)
+{
+    int64_t now_us = clock_mono_us();
+    const struct query query = {.whom = {.others = ASKED_ABOUT_HELD},
+                                .few = held->count <= LOOKUP_MAX ? held : NULL,
+                                .scope = RFC_SCOPE_OWN,
+                                .patience = {.deadline_us = now_us + PEER_CALL_US,
+                                             .first_us = now_us + PEER_PROMPT_US,
+                                             .waker = p->env.stop.waker}};
+    (void)query_many(&p->queries, &query);
+    downloads_close_unused(p->downloads);
+}
+
+/*
+ * Downloads what is missing, then checks all copies that the get means: a holder may have answered
+ * only after a download was over.
+ */
+static enum di_err get_and_check(struct peer *p, const struct peer_get *what, struct wait *get)
+{
+    struct numbers held = {0};
+    struct copies_result checked = {0};
+    if (!what->all) /* otherwise it gets the indexes anyway */
+        select_held(p->catalog, what, &held);
+    enum di_err err = get_documents(p, what, get);
+    if (err == DI_OK && !what->has_from && !get->result.cancelled) {
+        if (held.count > 0)
+            ask_about_held(p, &held);
+        err = copies_check(p->copies, what, COPIES_REPLACE_FLAWED, &checked);
+        if (err != DI_OK && err != DI_CANCELLED)
+            emit_trouble(&p->env, "the copies here were not checked", err);
+    }
+    get->result.differing = checked.differing;
+    get->result.replaced = checked.replaced;
+    numbers_fini(&held);
+    return err;
+}
+
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
 {
     int64_t start_us = clock_mono_us();
@@ -192,7 +232,7 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     if (err == DI_OK)
         err = begin_joining(p, what->has_from, &joining);
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
-        err = get_documents(p, what, &get);
+        err = get_and_check(p, what, &get);
     if (err == DI_OK && what->all && !get.result.cancelled)
         travel_get(p->travel);
     wait_tell_missing(&get);
@@ -208,7 +248,10 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
                                       .files = get.result.done,
                                       .what = p->env.cfg.library,
                                       .bytes = get.result.bytes,
-                                      .us = get.result.us});
+                                      .us = get.result.us,
+                                      .voted = get.result.voted,
+                                      .differing = get.result.differing,
+                                      .replaced = get.result.replaced});
     *result = get.result;
     return err;
 }
@@ -220,19 +263,32 @@ size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max)
 
 /* ---- peer_sync ------------------------------------------------------------------------------- */
 
+static void begin_sync(struct peer *p)
+{
+    seeker_sync(p->seeker, true);
+    copies_on_change(p->copies);
+}
+
 enum di_err peer_sync(struct peer *p)
 {
     bool joining = false;
     enum di_err err = catalog_wait_scanned(p->catalog);
     if (err == DI_OK)
         err = begin_joining(p, true, &joining);
-    if (err == DI_TIMEOUT || err == DI_UNREACHABLE)
+    if (err != DI_CANCELLED) {
         err = DI_OK; /* the seeker goes on asking */
-    if (err == DI_OK)
-        seeker_sync(p->seeker, true);
+        begin_sync(p);
+    }
     if (joining)
         end_joining(p);
     return err;
+}
+
+void peer_mirror(struct peer *p, uint32_t last)
+{
+    downloads_limit_sync(p->downloads, last);
+    if (catalog_wait_scanned(p->catalog) == DI_OK)
+        begin_sync(p);
 }
 
 void peer_sync_end(struct peer *p)

@@ -2,15 +2,16 @@
  * The peer's parts; only this directory knows them all. peer.c builds and connects them.
  *
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
- * The exceptions, and so the order of locks: queries (a long table is decoded and merged) before
- * all others; seeker before downloads; travel before companions. The sink's lock comes last: it
- * is held during the callback, which must not call the peer.
+ * The exceptions, and so the order of locks: queries (a long table is decoded and merged) and
+ * copies (a check is running) before all others; seeker before downloads; travel before companions.
+ * The sink's lock comes last: it is held during the callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/discover/query.h"
 #include "p2pdi/peer/discover/seek.h"
@@ -38,6 +39,7 @@ struct peer {
     struct neighbours *neighbours;
     struct queries queries;
     struct seeker *seeker;
+    struct copies *copies;
 
     _Atomic(unsigned) library_told; /* see tell_library */
     size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */

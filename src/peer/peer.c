@@ -70,6 +70,7 @@ static void on_catalog_changed(void *arg)
 {
     struct peer *p = arg;
     serve_on_change(p->serve);
+    copies_on_change(p->copies);
 }
 
 static void on_numbered(void *arg)
@@ -184,7 +185,11 @@ static enum di_err make_parts(struct peer *p)
         err = make_joining(p);
     if (err == DI_OK)
         err = make_downloading(p);
-    return err == DI_OK ? make_discovering(p) : err;
+    if (err == DI_OK)
+        err = make_discovering(p);
+    const struct copies_parts known = {
+        .catalog = p->catalog, .downloads = p->downloads, .neighbours = p->neighbours};
+    return err == DI_OK ? copies_new(&p->env, &known, &p->copies) : err;
 }
 
 static enum di_err open_library(struct peer *p, char why[256])
@@ -193,6 +198,7 @@ static enum di_err open_library(struct peer *p, char why[256])
         .dir = p->env.cfg.library,
         .state = p->env.cfg.state->path,
         .write = true,
+        .hash_anew = p->env.cfg.hashes_anew,
     };
     struct library *lib = NULL;
     enum di_err err = library_open(&cfg, &library_events, p, &lib, why);
@@ -200,7 +206,8 @@ static enum di_err open_library(struct peer *p, char why[256])
         char ignored[256];
         cfg.write = false;
         if (library_open(&cfg, &library_events, p, &lib, ignored) == DI_OK) {
-            log_write(LOG_WARN, "%s: it is served, but nothing can be downloaded into it", why);
+            log_write(cfg.hash_anew ? LOG_INFO : LOG_WARN,
+                      "%s: it is served, but nothing can be downloaded into it", why);
             err = DI_OK;
         }
     }
@@ -275,6 +282,7 @@ void peer_stop(struct peer *p)
     if (p->seeker != NULL) {
         peer_cancel(p);
         seeker_stop(p->seeker);
+        copies_stop(p->copies);
         downloads_stop(p->downloads);
         travel_stop(p->travel);
         registrar_stop(p->registrar);
@@ -283,6 +291,7 @@ void peer_stop(struct peer *p)
         serve_stop(p->serve, grace_us(p));
     if (p->env.library != NULL)
         library_close(p->env.library);
+    copies_free(p->copies);
     seeker_free(p->seeker);
     travel_free(p->travel);
     lock_fini(&p->queries.decoding);

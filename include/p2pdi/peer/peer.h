@@ -16,6 +16,7 @@
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
@@ -83,6 +84,11 @@ enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out) DI
  */
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
     DI_MUST_CHECK;
+/*
+ * Asks all known peers for their indexes, and compares the own copies with them. repair: replaces those
+ * that lose. DI_NOMEM, DI_CANCELLED.
+ */
+enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out) DI_MUST_CHECK;
 /* Neighbours that do not answer. Copies the first max, and returns how many there are. */
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
 /*

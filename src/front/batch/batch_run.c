@@ -168,7 +168,8 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
         !select_is_final(peer_modules(s->peer).catalog, &get)) { /* single numbers have failed */
         report_silent(s, &result);
         s->incomplete = s->incomplete || !c->may_fail;
-    } else if (result.done == 0 && !result.cancelled && signals_exit_code() == 0) {
+    } else if (result.done + result.replaced == 0 && !result.cancelled &&
+               signals_exit_code() == 0) {
         say_why_nothing(s, c);
     }
     return CLI_EXIT_OK;

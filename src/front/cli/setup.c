@@ -291,6 +291,7 @@ static enum cli_exit open_peer_state(const struct options *o, const char *name,
         return setup_state(o, name, out, p);
     enum di_err err = state_dir_open(root, name, out, why);
     if (err == DI_IN_USE) {
+        cfg->twin_port = state_port_load(out);
         cfg->only_downloads = true;
         cfg->listen = addr_ipv4(127, 0, 0, 1, 0);
     }
@@ -331,9 +332,12 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               peer_trace_fn *trace, void *arg, struct setup_peer *out,
                               struct problem *p)
 {
+    const bool verifies = o->command == COMMAND_VERIFY;
     struct peer_config cfg = {.library = options_text(o, OPT_SHARE),
-                              .may_only_serve = o->command == COMMAND_PEER,
-                              .only_downloads = o->set[OPT_RS].source == SOURCE_FOUND,
+                              .may_only_serve = o->command == COMMAND_PEER ||
+                                                (verifies && !options_flag(o, OPT_REPAIR)),
+                              .hashes_anew = verifies,
+                              .only_downloads = verifies || o->set[OPT_RS].source == SOURCE_FOUND,
                               .workers = (unsigned)options_number(o, OPT_WORKERS),
                               .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
                               .up_rate = options_number(o, OPT_UP),
@@ -356,9 +360,9 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
         cfg.rs_count = 0;
         code = CLI_EXIT_OK;
     }
-    if (code == CLI_EXIT_OK)
+    if (code == CLI_EXIT_OK && !verifies)
         code = setup_listen(o, &cfg.listen, p);
-    if (cfg.only_downloads && o->set[OPT_LISTEN].source == SOURCE_DEFAULT)
+    if (verifies || (cfg.only_downloads && o->set[OPT_LISTEN].source == SOURCE_DEFAULT))
         cfg.listen = addr_ipv4(127, 0, 0, 1, 0); /* the user offers nothing to this network */
     if (code == CLI_EXIT_OK)
         code = open_library(o, out, name, p);

@@ -49,7 +49,7 @@ static void json_any_text(struct buf *out, const char *key, const char *text)
 
 static void json_known_text(struct buf *out, const char *key, const char *text)
 {
-    if (*text != '\0')
+    if (*or_empty(text) != '\0')
         json_text(out, key, text);
 }
 
@@ -114,6 +114,25 @@ static void json_tried(struct buf *out, const char *key, const struct peer_event
         json_object_begin(out, NULL);
         json_addr(out, "from", &ev->tried[i].holder);
         json_text(out, "why", sched_why_text(ev->tried[i].why));
+        json_object_end(out);
+    }
+    json_array_end(out);
+}
+
+static void json_candidates(struct buf *out, const char *key, const struct peer_event *ev)
+{
+    json_array_begin(out, key);
+    for (size_t i = 0; i < ev->count; i++) {
+        const struct candidate *c = &ev->candidates[i];
+        json_object_begin(out, NULL);
+        json_u64(out, "bytes", c->size_bytes);
+        json_hash(out, "sha256", &c->sha256);
+        json_u64(out, "holders", c->holders);
+        json_array_begin(out, "from");
+        for (size_t k = 0; k < c->holders && k < CANDIDATE_NAMED_MAX; k++)
+            json_addr(out, NULL, &c->named[k]);
+        json_array_end(out);
+        json_known_text(out, "flaw", flaw_word(c->evidence.flaw));
         json_object_end(out);
     }
     json_array_end(out);
@@ -215,6 +234,59 @@ static void text_failed(struct buf *out, const struct peer_event *ev)
     buf_append_char(out, '\n');
 }
 
+/* Ends the line with "1000 bytes here and at A; 2000 bytes at B, C". */
+static void text_candidates(struct buf *out, const struct peer_event *ev)
+{
+    char name[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0; i < ev->count; i++) {
+        const struct candidate *c = &ev->candidates[i];
+        bool is_here = i == 0 && ev->kind == PEER_EV_DIFFERS;
+        if (!is_here && c->holders == 0)
+            continue;
+        buf_printf(out, "%s%" PRIu64 " bytes%s", i == 0 ? ": " : "; ", c->size_bytes,
+                   is_here ? " here" : "");
+        for (size_t k = 0; k < c->holders && k < CANDIDATE_NAMED_MAX; k++) {
+            addr_format(&c->named[k], name);
+            buf_printf(out, "%s%s", k > 0 ? ", " : is_here ? " and at " : " at ", name);
+        }
+        if (c->holders > CANDIDATE_NAMED_MAX)
+            buf_printf(out, " and %u more", c->holders - CANDIDATE_NAMED_MAX);
+    }
+    buf_append_char(out, '\n');
+}
+
+static void text_differs(struct buf *out, const struct peer_event *ev)
+{
+    buf_printf(out, "RFC %" PRIu32 " here differs from what others have", ev->rfc);
+    if (ev->flaw != FLAW_NONE)
+        buf_printf(out, ", and %s", flaw_text(ev->flaw));
+    if (ev->why != NULL)
+        buf_printf(out, " (it cannot be replaced: %s)", ev->why);
+    text_candidates(out, ev);
+}
+
+static void text_replaced(struct buf *out, const struct peer_event *ev, const char *holder)
+{
+    buf_printf(out, "RFC %" PRIu32 " replaced by the version of %s; the old file", ev->rfc, holder);
+    if (ev->flaw != FLAW_NONE)
+        buf_printf(out, " %s, and", flaw_text(ev->flaw));
+    buf_append_str(out, ev->what != NULL ? " is kept as " : " stays under its own name");
+    event_append_clean(out, slice_of(or_empty(ev->what)));
+    buf_append_char(out, '\n');
+}
+
+static void text_disputes(struct buf *out, const struct peer_event *ev)
+{
+    if (ev->voted > 0)
+        buf_printf(out, "; %zu chosen only by vote", ev->voted);
+    if (ev->replaced > 0)
+        buf_printf(out, "; %zu replaced", ev->replaced);
+    if (ev->differing > 0)
+        buf_printf(out, "; %zu here %s: see p2pdi verify", ev->differing,
+                   plural(ev->differing, "differs", "differ"));
+}
+
 static void text_problem(struct buf *out, const struct peer_event *ev)
 {
     event_append_clean(out, slice_of(or_empty(ev->what)));
@@ -292,6 +364,19 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
     case PEER_EV_DROPPED:
         buf_printf(out, "RFC %" PRIu32 " cancelled\n", ev->rfc);
         break;
+    case PEER_EV_VOTED:
+        buf_printf(out,
+                   "holders of RFC %" PRIu32
+                   " differ, and only the vote speaks for the first version",
+                   ev->rfc);
+        text_candidates(out, ev);
+        break;
+    case PEER_EV_DIFFERS:
+        text_differs(out, ev);
+        break;
+    case PEER_EV_REPLACED:
+        text_replaced(out, ev, at);
+        break;
     case PEER_EV_COMPLETE:
         buf_printf(out, "%zu %s, %s, in %s", ev->files, plural(ev->files, "file", "files"), size,
                    time);
@@ -299,6 +384,7 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
             buf_append_str(out, ", into ");
             event_append_clean(out, slice_of(ev->what));
         }
+        text_disputes(out, ev);
         buf_append_char(out, '\n');
         break;
     case PEER_EV_ERROR:

@@ -224,8 +224,15 @@ void events_forget_numbers(struct events *e)
     lock_release(&e->lock);
 }
 
+static bool is_warning(const struct peer_event *ev)
+{
+    return ev->kind == PEER_EV_VOTED || ev->kind == PEER_EV_DIFFERS || ev->kind == PEER_EV_REPLACED;
+}
+
 static bool is_printed_locked(struct events *e, const struct peer_event *ev)
 {
+    if (is_warning(ev))
+        return e->level != EVENTS_QUIET;
     if (e->json) /* errors are for people, too, even if a program reads the events */
         return ev->kind == PEER_EV_ERROR;
     switch (ev->kind) {
@@ -264,7 +271,10 @@ void events_peer(void *arg, const struct peer_event *ev)
     }
     if (is_printed_locked(e, ev)) {
         event_format_text(&text, ev);
-        put_err_locked(e, failed ? LOG_ERROR : LOG_INFO, failed ? PROGRAM : "", &text);
+        if (is_warning(ev))
+            put_err_locked(e, LOG_WARN, PROGRAM "warning: ", &text);
+        else
+            put_err_locked(e, failed ? LOG_ERROR : LOG_INFO, failed ? PROGRAM : "", &text);
     }
     lock_release(&e->lock);
     buf_fini(&text);

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define FILE_NAME "hashes.db"
 #define PATH_SIZE 4200
 #define SELECT "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title FROM hash"
 #define CHECKED "CREATE TABLE checked (unused)"
@@ -80,16 +81,28 @@ static enum di_err open_db(struct hash_cache *hc)
     return err;
 }
 
-static enum di_err make_anew(struct hash_cache *hc)
+static void delete_files(const char *path)
 {
     static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
-    log_write(LOG_WARN, "the hash cache %s is damaged or of another version: made anew", hc->path);
-    close_db(hc);
     for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
         char name[PATH_SIZE + 16];
-        (void)snprintf(name, sizeof name, "%s%s", hc->path, suffixes[i]);
+        (void)snprintf(name, sizeof name, "%s%s", path, suffixes[i]);
         (void)unlink(name);
     }
+}
+
+void hash_cache_delete(const char *state_dir)
+{
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/" FILE_NAME, state_dir);
+    delete_files(path);
+}
+
+static enum di_err make_anew(struct hash_cache *hc)
+{
+    log_write(LOG_WARN, "the hash cache %s is damaged or of another version: made anew", hc->path);
+    close_db(hc);
+    delete_files(hc->path);
     return open_db(hc);
 }
 
@@ -234,7 +247,7 @@ enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
     struct hash_cache *hc = calloc(1, sizeof *hc);
     if (hc == NULL)
         return DI_NOMEM;
-    int n = snprintf(hc->path, sizeof hc->path, "%s/hashes.db", state_dir);
+    int n = snprintf(hc->path, sizeof hc->path, "%s/" FILE_NAME, state_dir);
     enum di_err err = n < 0 || (size_t)n >= sizeof hc->path ? DI_LIMIT : open_db(hc);
     if (err == DI_CORRUPT)
         err = make_anew(hc);

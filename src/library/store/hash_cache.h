@@ -14,6 +14,8 @@ struct hash_cache;
 enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out) DI_MUST_CHECK;
 /* Rows that were not saved are lost. */
 void hash_cache_close(struct hash_cache *hc);
+/* Deletes a cache that is not open. Any thread. */
+void hash_cache_delete(const char *state_dir);
 /*
  * Shows the names of all rows. visit may call hash_cache_forget. If the file turns out to be
  * damaged, it is made anew, and the rows that were shown are gone.

@@ -144,6 +144,8 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     lib->mounts_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
     lib->check_us = INT64_MAX;
     lib->write = cfg->write;
+    if (cfg->hash_anew)
+        hash_cache_delete(cfg->state);
     lib->events = *events;
     lib->arg = arg;
     doc_table_init(&lib->table);

@@ -167,6 +167,13 @@ const char *library_part_why_no_text(const struct library_part *p)
     return no_text_why(&p->seen);
 }
 
+enum di_err library_part_read(const struct library_part *p, void *out)
+{
+    size_t got = 0;
+    enum di_err err = file_read(p->fd, 0, out, (size_t)p->size_bytes, &got);
+    return err == DI_OK && got != p->size_bytes ? DI_IO : err;
+}
+
 void library_part_set_date(struct library_part *p, int64_t date_s)
 {
     p->date_s = date_s;

@@ -92,6 +92,32 @@ enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const
     return out->err;
 }
 
+bool select_means(const struct peer_get *what, uint32_t rfc)
+{
+    for (size_t i = 0; i < what->count; i++)
+        if (rfc >= what->ranges[i].first && rfc <= what->ranges[i].last)
+            return true;
+    return what->all;
+}
+
+struct held {
+    const struct peer_get *what;
+    struct numbers *numbers;
+};
+
+static bool hold_row(void *arg, const struct rfc_entry *e)
+{
+    const struct held *h = arg;
+    if (e->format == 0 && select_means(h->what, e->rfc))
+        numbers_add(h->numbers, e->rfc);
+    return true;
+}
+
+void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out)
+{
+    catalog_walk(c, RFC_SCOPE_OWN, NULL, hold_row, &(struct held){what, out});
+}
+
 bool select_is_final(struct catalog *c, const struct peer_get *what)
 {
     for (size_t i = 0; i < what->count && !what->all; i++) {

@@ -35,7 +35,7 @@ static void choose_partners_locked(struct neighbours *n)
     }
 }
 
-struct candidate {
+struct askable {
     struct addr addr;
     int64_t asked_us; /* ALWAYS: it is asked each time */
 };
@@ -43,7 +43,7 @@ struct candidate {
 
 static int by_time_asked(const void *a, const void *b)
 {
-    const struct candidate *x = a, *y = b;
+    const struct askable *x = a, *y = b;
     return (x->asked_us > y->asked_us) - (x->asked_us < y->asked_us);
 }
 
@@ -69,14 +69,14 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
     size_t found = 0, others = whom->others;
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
-    struct candidate *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
+    struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     if (all != NULL)
         choose_partners_locked(n);
     HASH_ITER (hh, n->table, e, next) {
         bool always = e->partner || e->named;
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
             all[found++] =
-                (struct candidate){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
+                (struct askable){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
     }
     lock_release(&n->lock);
     struct addr *addresses = malloc((found + 1) * sizeof(*addresses));

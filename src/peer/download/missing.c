@@ -100,12 +100,17 @@ void downloads_limit_sync(struct downloads *d, uint32_t last)
     d->sync_last = last;
 }
 
+uint32_t downloads_sync_last(const struct downloads *d)
+{
+    return d->sync_last != 0 ? d->sync_last : UINT32_MAX;
+}
+
 void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs)
 {
     size_t kept = 0;
-    uint32_t last = d->sync_last;
+    uint32_t last = downloads_sync_last(d);
     for (size_t i = 0; i < rfcs->count; i++)
-        if (last == 0 || rfcs->n[i] <= last)
+        if (rfcs->n[i] <= last)
             rfcs->n[kept++] = rfcs->n[i];
     rfcs->count = kept;
     lock_acquire(&d->lock);

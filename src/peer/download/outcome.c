@@ -64,7 +64,6 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
 /* Runs in the library's thread: the document is durable and visible, or it could not be stored. */
 static void on_published(void *arg, enum di_err err, const char *kept)
 {
-    (void)kept;
     struct publishing *p = arg;
     struct downloads *d = p->owner;
     /*
@@ -91,6 +90,10 @@ static void on_published(void *arg, enum di_err err, const char *kept)
                                          .wire_bytes = p->wire_bytes,
                                          .us = p->us,
                                          .sha256 = p->sha256});
+        if (kept != NULL) /* a file that the library did not offer */
+            emit(d->env,
+                 (struct peer_event){
+                     .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->holder, .what = kept});
         downloads_drop(d, p->rfc);
         waits_on_done(d->with.waits, p->rfc, p->bytes);
     } else {

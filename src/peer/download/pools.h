@@ -10,6 +10,7 @@
  *     outcome     publishes a document, or gives it up
  *     session     tells the scheduler how one connection to a holder goes
  *     body        stores the body of an answer
+ *     dispute     gets the verdict if the holders of a complete document differ
  *     verify      checks a complete document
  *     requests    asks the holder for documents
  *     answers     receives them

@@ -1,8 +1,6 @@
 /* What a session's thread tells its pool's scheduler, and learns from it. */
 #include "session.h"
 
-#include "p2pdi/common/base/log.h"
-
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -162,27 +160,6 @@ void session_restart(struct session *s, struct transfer *t)
     t->state = TRANSFER_RUNS;
     sched_on_progress(s->pool->sched, s->link, t->request.id, 0, clock_mono_us());
     lock_release(&s->owner->lock);
-}
-
-static struct sched_votes count_votes(struct session *s, const struct transfer *t)
-{
-    lock_acquire(&s->owner->lock);
-    struct sched_votes votes = sched_votes(s->pool->sched, s->link, t->request.id);
-    lock_release(&s->owner->lock);
-    return votes;
-}
-
-bool session_is_outvoted(struct session *s, const struct transfer *t)
-{
-    struct sched_votes votes = count_votes(s, t);
-    if (!votes.open)
-        return false;
-    s->owner->events.hear_others(s->owner->events.arg, t->start_us);
-    votes = count_votes(s, t);
-    if (votes.other > 0 && votes.other <= votes.own)
-        log_write(LOG_WARN, "holders of RFC %u differ: %u have the version that came, %u another",
-                  t->request.rfc, votes.own, votes.other);
-    return votes.other > votes.own;
 }
 
 /* ---- the end of a transfer ------------------------------------------------------------------- */

@@ -85,11 +85,6 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes);
 void session_check(struct session *s, struct transfer *t);
 /* What was stored is deleted. */
 void session_restart(struct session *s, struct transfer *t);
-/*
- * Do more holders have another edition than the one that came? Holders that are being asked for the
- * first time get a moment to answer.
- */
-bool session_is_outvoted(struct session *s, const struct transfer *t);
 
 /* ---- the end of a transfer: each takes t, and closes its part; the part's file stays ---- */
 

@@ -5,6 +5,7 @@
 #include "verify.h"
 
 #include "body.h"
+#include "dispute.h"
 #include "outcome.h"
 
 #include "p2pdi/common/base/log.h"
@@ -51,7 +52,7 @@ bool verify_document(struct session *s, struct transfer *t)
         session_fail_here(s, t, err);
     } else if (library_part_why_no_text(t->part) != NULL) {
         refuse_text(s, t);
-    } else if (session_is_outvoted(s, t)) {
+    } else if (!dispute_is_won(s, t)) {
         session_abandon(s, t); /* its part stays, in case the other edition cannot be had */
     } else {
         body_keep_compressed(s->body);

@@ -89,6 +89,14 @@ void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
     lock_release(&s->lock);
 }
 
+void waits_on_voted(struct waits *s, uint32_t rfc)
+{
+    lock_acquire(&s->lock);
+    for (struct wait *w = s->list; w != NULL; w = w->next)
+        w->result.voted += open_locked(s, w, rfc) != NULL;
+    lock_release(&s->lock);
+}
+
 void waits_skip(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);

@@ -95,11 +95,16 @@ static void unlist(struct sched *s, struct wanted_doc *d)
     s->listed--;
 }
 
-/* The edition that most holders offer; among equals one of which bytes are here. */
+/*
+ * The edition to ask for. Without a verdict that is a guess: the one that most holders offer, and among
+ * equals one of which bytes are here.
+ */
 static struct edition *best_edition(const struct wanted_doc *d)
 {
     struct edition *best = d->current;
 
+    if (d->chosen != NULL && d->chosen->live > 0)
+        return d->chosen;
     for (struct edition *ed = d->editions; ed != NULL; ed = ed->next)
         if (best == NULL || ed->live > best->live ||
             (ed->live == best->live && ed->have > 0 && best->have == 0))

@@ -22,6 +22,8 @@
  *     late       requests that take too long
  *     choose     which holder to connect to, which document to ask it for
  *     outcome    what came of a request or a link
+ *     verdict    which edition is wanted if holders differ
+ *     editions   lists them for the verdict, and keeps its result
  *     sched      everything else that callers tell or ask
  */
 #ifndef P2PDI_SCHED_PLAN_H
@@ -30,6 +32,7 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/peer/sched/sched.h"
+#include "p2pdi/peer/sched/verdict.h"
 
 #include "ready.h"
 
@@ -51,6 +54,7 @@ struct edition {
     struct addr kept_holder;
     bool is_suspect; /* bytes of several holders did not match: from then on each starts at 0 */
     unsigned live;   /* offers that did not fail */
+    struct evidence evidence;
     struct help_map help;
     struct edition *next;
 };
@@ -82,6 +86,7 @@ struct wanted_doc {
     struct addr only;
     struct edition *editions;
     struct edition *current; /* the one that is asked for; NULL before the first offer */
+    struct edition *chosen;  /* by the last verdict; NULL: there was none */
     struct offer *offers;
     struct request *request;
     unsigned rank;                  /* so many neighbours should take it first; at most RANK_MAX */

@@ -35,8 +35,21 @@
     X(FAILED, "failed", "The peers that were asked, each with from and why.",                      \
       M(u64, "rfc", ev->rfc), M(tried, "tried", ev))                                               \
     X(DROPPED, "dropped", "A download was cancelled.", M(u64, "rfc", ev->rfc))                     \
+    X(VOTED, "voted",                                                                              \
+      "Holders differ, and only the vote decides. The first version is taken. Each has bytes, "    \
+      "sha256, holders (how many), from (up to four of them) and perhaps a flaw.",                 \
+      M(u64, "rfc", ev->rfc), M(candidates, "versions", ev))                                       \
+    X(DIFFERS, "differs",                                                                          \
+      "The copy here, which is the first version, loses. A flaw is cut, crlf or no_text; without " \
+      "one it only loses the vote.",                                                               \
+      M(u64, "rfc", ev->rfc), M(known_text, "flaw", flaw_word(ev->flaw)),                          \
+      M(candidates, "versions", ev))                                                               \
+    X(REPLACED, "replaced", "kept is where the old file has moved.", M(u64, "rfc", ev->rfc),       \
+      M(addr, "from", &ev->addr), M(known_text, "flaw", flaw_word(ev->flaw)),                      \
+      M(known_text, "kept", ev->what))                                                             \
     X(COMPLETE, "complete", "", M(u64, "files", ev->files), M(u64, "bytes", ev->bytes),            \
-      M(i64, "us", ev->us))                                                                        \
+      M(i64, "us", ev->us), M(u64, "voted", ev->voted), M(u64, "differing", ev->differing),        \
+      M(u64, "replaced", ev->replaced))                                                            \
     X(ERROR, "error", "", M(any_text, "what", ev->what), M(any_text, "why", ev->why),              \
       M(any_text, "hint", ev->hint))
 #define TRANSFER_MEMBERS                                                                           \
@@ -57,6 +70,12 @@
       M(reachable, "reachable", o->reachable), M(u64, "peers", o->peers),                          \
       M(u64, "rfcs", o->documents), M(u64, "held", o->held), M(u64, "pending", o->pending),        \
       M(bool, "scanned", o->scanned), M(servers, "servers", o))                                    \
+    X(missing, rfc_range, "A line of verify: others have these RFCs.", M(u64, "first", o->first),  \
+      M(u64, "last", o->last))                                                                     \
+    X(verified, verified, "The totals of verify.", M(u64, "held", o->held),                        \
+      M(u64, "compared", o->copies.compared), M(u64, "differing", o->copies.differing),            \
+      M(u64, "replaced", o->copies.replaced), M(u64, "undecided", o->copies.undecided),            \
+      M(u64, "missing", o->missing))                                                               \
     X(left_out, left_out, "A line of library.", M(text, "file", o->file), M(text, "why", o->why))
 /* X(name, more, members): the same, but their commands write the members. */
 #define OTHER_EVENT_MAP(X)                                                                         \
@@ -69,6 +88,11 @@
 /* A file that is not offered. */
 struct left_out {
     const char *file, *why;
+};
+
+struct verified {
+    size_t held, missing;
+    struct copies_result copies;
 };
 
 /* Begins {"v":1,"event":NAME,"t":SECONDS; its members and event_json_end follow. */

@@ -28,7 +28,7 @@
     X(USAGE, 2, "wrong usage or configuration")                                                    \
     X(RS, 3, "the registration server cannot be reached")                                          \
     X(NOBODY, 4, "no peer has the documents")                                                      \
-    X(MISMATCH, 5, "a document did not match its SHA-256")                                         \
+    X(MISMATCH, 5, "a document did not match its SHA-256, or verify found a difference")           \
     X(OPEN, 6, "a port, file or directory could not be opened")                                    \
     X(INTERRUPTED, 130, "interrupted by SIGINT, after leaving and closing cleanly")                \
     X(TERMINATED, 143, "ended by SIGTERM or SIGHUP, after leaving and closing cleanly")

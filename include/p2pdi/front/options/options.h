@@ -30,6 +30,8 @@
     X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
       "Joins, downloads and checks RFCs, then leaves.", "p2pdi get 8609 8620-8650",                \
       "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
+    X(VERIFY, verify, "", 0, 0, "Compares the library with what others have.", "p2pdi verify",     \
+      "p2pdi verify --repair --share ~/rfcs")                                                      \
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
@@ -89,7 +91,7 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_ASK (ON(PEER) | ON(GET) | ON(LS) | ON(PEERS) | ON(DOCTOR))
+#define ON_ASK (ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
@@ -112,17 +114,18 @@ enum option_kind {
     X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
       "outer port of a container or router")                                                       \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
-      ON(PEER) | ON(GET) | ON(LIBRARY) | ON(DOCTOR), "directory of the documents")                 \
-    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP),                            \
+      ON(PEER) | ON(GET) | ON(VERIFY) | ON(LIBRARY) | ON(DOCTOR), "directory of the documents")    \
+    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP) | ON(VERIFY),               \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
       "threads that download")                                                                     \
-    X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE, ON(PEER) | ON(GET),             \
-      "between peers: auto, always or never")                                                      \
+    X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE,                                 \
+      ON(PEER) | ON(GET) | ON(VERIFY), "between peers: auto, always or never")                     \
     X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(EXPERIMENT),              \
       "most bytes/s a peer sends")                                                                 \
-    X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET), "most bytes/s received")  \
+    X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \
+      "most bytes/s received")                                                                     \
     X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED, "network's key, or none")              \
     X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(BATCH, 0, "batch", FILE, "[FILE]", NULL, LINE, ON(PEER),                                     \
@@ -134,6 +137,8 @@ enum option_kind {
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
       "find a server, or be found")                                                                \
+    X(REPAIR, 0, "repair", FLAG, NULL, "no", LINE, ON(VERIFY),                                     \
+      "replace what differs; the old files are kept")                                              \
     X(TASK, 0, "task", TASK, "TASK", "all", ANYWHERE, ON(EXPERIMENT),                              \
       "centralised, best, worst, swarm")                                                           \
     X(REPEAT, 0, "repeat", COUNTED, "N", NULL, ANYWHERE, ON(EXPERIMENT),                           \

@@ -40,6 +40,8 @@ struct library_config {
     const char *dir;   /* made if missing */
     const char *state; /* directory for hashes.db (hash cache); exists */
     bool write;        /* documents will be published: dir must be writable */
+    bool
+        hash_anew; /* forgets the hash cache: a disk may change a file without changing its times */
 };
 
 /* Called from the library's thread, one at a time, under no lock; must not block. */
@@ -153,6 +155,8 @@ enum di_err library_part_append(struct library_part *p, const void *bytes, size_
 enum di_err library_part_verify(struct library_part *p) DI_MUST_CHECK;
 /* All bytes are there: why are they plainly no RFC text? NULL: they may be one. */
 const char *library_part_why_no_text(const struct library_part *p);
+/* All bytes are there: copies them. DI_IO. */
+enum di_err library_part_read(const struct library_part *p, void *out) DI_MUST_CHECK;
 /* The published file gets that date (wall clock), unless it is in the future. */
 void library_part_set_date(struct library_part *p, int64_t date_s);
 /* Deletes the bytes and starts at 0 (after a mismatch). */

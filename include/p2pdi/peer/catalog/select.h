@@ -47,6 +47,10 @@ enum di_err numbers_sorted(const struct numbers *s, struct numbers *out) DI_MUST
  */
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
                          struct numbers *out);
+/* Does the request name that document? */
+bool select_means(const struct peer_get *what, uint32_t rfc);
+/* Adds the documents that the request names and this peer holds. */
+void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* Does the request mean the same documents whatever rows may still come? */
 bool select_is_final(struct catalog *c, const struct peer_get *what);
 /*

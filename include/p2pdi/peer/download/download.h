@@ -103,6 +103,7 @@ enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs) DI_M
 void downloads_want_all(struct downloads *d, bool on);
 /* From now on sync leaves out the numbers above last. */
 void downloads_limit_sync(struct downloads *d, uint32_t last);
+uint32_t downloads_sync_last(const struct downloads *d);
 bool downloads_wants_all(const struct downloads *d);
 void downloads_drop(struct downloads *d, uint32_t rfc);
 /* Drops documents that the user does not want. sync leaves them out until a get wants them. */

@@ -17,9 +17,11 @@ struct waits;
 
 struct peer_result {
     size_t done, failed;
-    size_t nobody;   /* of the failed: no known peer had them */
-    size_t mismatch; /* of the failed: a holder sent wrong content */
-    size_t local;    /* of the failed: could not be written here */
+    size_t nobody;              /* of the failed: no known peer had them */
+    size_t mismatch;            /* of the failed: a holder sent wrong content */
+    size_t local;               /* of the failed: could not be written here */
+    size_t voted;               /* holders differed, and only the vote decided */
+    size_t differing, replaced; /* of the copies that were here: see struct copies_result */
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
     struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them, and why */
@@ -66,6 +68,8 @@ bool waits_any_growing(struct waits *s);
 enum di_err waits_await(struct waits *s, struct wait *w) DI_MUST_CHECK;
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes);
+/* Only the vote has decided which edition of it is taken. */
+void waits_on_voted(struct waits *s, uint32_t rfc);
 /* Why a document did not come. */
 struct failure {
     bool nobody;   /* it had no holder */

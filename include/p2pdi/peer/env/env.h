@@ -38,10 +38,12 @@ struct peer_config {
     const char *rs_names;
     bool classic; /* these are the original's, and speak only its one-line form */
     struct addr listen;
-    uint16_t announced_port;       /* at which others reach it; 0: the one on which it listens */
-    const char *library;           /* directory */
-    bool may_only_serve;           /* if it cannot be written to; otherwise that is an error */
-    bool only_downloads;           /* never registers, and tells nobody where it listens */
+    uint16_t announced_port; /* at which others reach it; 0: the one on which it listens */
+    const char *library;     /* directory */
+    bool may_only_serve;     /* if it cannot be written to; otherwise that is an error */
+    bool only_downloads;     /* never registers, and tells nobody where it listens */
+    bool hashes_anew;        /* reads all files, whatever the cache of hashes says */
+    uint16_t twin_port;      /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
     unsigned workers, downloads;
     enum peer_compress compress;

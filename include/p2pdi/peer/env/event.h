@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/sched/sched.h"
+#include "p2pdi/peer/sched/verdict.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,8 +27,12 @@ enum peer_event_kind {
     PEER_EV_FAILED,    /* rfc; tried, count: which holders failed, and how; why: documents cannot be
                        * stored on this machine, NULL if they can */
     PEER_EV_DROPPED,   /* rfc: by peer_drop; count: of documents that were cancelled with it */
-    PEER_EV_COMPLETE,  /* files, bytes, us: once for each get */
-    PEER_EV_ERROR      /* what, why, hint */
+    PEER_EV_VOTED,     /* rfc; candidates, count: the first one is taken, and only by the vote */
+    PEER_EV_DIFFERS,   /* rfc, flaw; candidates, count: the first one is the own copy, which loses;
+                      * why: it could not be replaced, NULL if that was not tried */
+    PEER_EV_REPLACED, /* rfc, addr = holder, flaw of the old file; what: where that is kept, or NULL */
+    PEER_EV_COMPLETE, /* files, bytes, us, voted, differing, replaced: once for each get */
+    PEER_EV_ERROR     /* what, why, hint */
 };
 
 /* Pointers are valid during the call. Times are monotonic, in microseconds. */
@@ -43,7 +48,10 @@ struct peer_event {
     enum wire_reachable reachable;
     const struct wire_peer_row *rows;
     const struct sched_tried *tried;
+    const struct candidate *candidates;
     size_t count;
+    enum flaw flaw;
+    size_t voted, differing, replaced;
     size_t documents, entries, files;
     const char *what, *why, *hint;
 };

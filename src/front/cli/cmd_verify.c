@@ -1,0 +1,177 @@
+/*
+ * `p2pdi verify`: hashes the library anew, and compares it with what the other peers hold. Main
+ * thread; events come from the peer's threads.
+ */
+#include "commands.h"
+#include "nearby.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+#include "setup.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/pace.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+/* What differs and what was replaced is the command's result. Errors are told as always. */
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct events *e = arg;
+    struct buf text;
+
+    if (!e->json && (ev->kind == PEER_EV_DIFFERS || ev->kind == PEER_EV_REPLACED)) {
+        buf_init(&text, EVENTS_RESULT_MAX);
+        event_format_text(&text, ev);
+        events_result(e, &text);
+        buf_fini(&text);
+    } else if (e->json || e->level == EVENTS_VERBOSE || ev->kind == PEER_EV_ERROR ||
+               ev->kind == PEER_EV_FAILED || ev->kind == PEER_EV_RECEIVING) {
+        events_peer(e, ev);
+    }
+}
+
+/*
+ * The library does not offer a file that is plainly no RFC, so that RFC seems to be missing. But the
+ * user has a file under its name, which differs from what the others have.
+ */
+static bool has_other_file(const struct options *o, uint32_t rfc)
+{
+    char path[STATE_PATH_SIZE];
+    struct stat st;
+
+    snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", options_text(o, OPT_SHARE), rfc);
+    return lstat(path, &st) == 0;
+}
+
+static void check_other_file(const struct options *o, struct events *e, struct peer *peer,
+                             uint32_t rfc, struct verified *v)
+{
+    const struct peer_get get = {.ranges = &(struct rfc_range){rfc, rfc}, .count = 1};
+    struct peer_result result;
+
+    if (options_flag(o, OPT_REPAIR) && peer_get(peer, &get, &result) == DI_OK && result.done == 1) {
+        v->copies.replaced++;
+    } else {
+        v->copies.differing++;
+        on_event(e, &(struct peer_event){.kind = PEER_EV_DIFFERS,
+                                         .at_us = clock_mono_us(),
+                                         .rfc = rfc,
+                                         .flaw = FLAW_NO_TEXT});
+    }
+    v->held++;
+    v->copies.compared++;
+}
+
+static void print_missing(struct events *e, const struct numbers *missing, struct buf *out)
+{
+    for (size_t i = 0; i < missing->count; i++) {
+        struct rfc_range r = {missing->n[i], missing->n[i]};
+        for (; i + 1 < missing->count && missing->n[i + 1] == r.last + 1; i++)
+            r.last++;
+        if (e->json)
+            event_format_missing(out, &r, events_since_start_us(e));
+        else if (r.first == r.last)
+            buf_printf(out, "RFC %" PRIu32 " is missing\n", r.first);
+        else
+            buf_printf(out, "RFCs %" PRIu32 "-%" PRIu32 " are missing\n", r.first, r.last);
+    }
+}
+
+/* Goes through what others have and the library does not offer, and prints the totals. */
+static enum cli_exit print_rest(const struct options *o, struct events *e, struct peer *peer,
+                                struct verified *v)
+{
+    struct numbers lacking = {0}, missing = {0};
+    struct buf out;
+
+    (void)select_known(peer_modules(peer).catalog, 1, WIRE_RFC_MAX, NULL, &lacking);
+    for (size_t i = 0; i < lacking.count; i++) {
+        if (has_other_file(o, lacking.n[i]))
+            check_other_file(o, e, peer, lacking.n[i], v);
+        else
+            numbers_add(&missing, lacking.n[i]);
+    }
+    v->missing = missing.count;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    print_missing(e, &missing, &out);
+    if (e->json)
+        event_format_verified(&out, v, events_since_start_us(e));
+    enum cli_exit code = events_table(e, &out, lacking.err == DI_OK && missing.err == DI_OK);
+    if (!e->json)
+        events_say(e, "%zu of %zu RFCs here compared: %zu different, %zu replaced; %zu missing",
+                   v->copies.compared, v->held, v->copies.differing, v->copies.replaced,
+                   v->missing);
+    buf_fini(&out);
+    numbers_fini(&missing);
+    numbers_fini(&lacking);
+    return code;
+}
+
+static enum cli_exit conclude(const struct options *o, struct events *e, struct peer *peer,
+                              const struct verified *v)
+{
+    struct sched_tried silent;
+    char name[ADDR_TEXT_SIZE];
+
+    if (v->copies.differing > 0)
+        return events_fail(e, CLI_EXIT_MISMATCH,
+                           options_flag(o, OPT_REPAIR)
+                               ? "p2pdi doctor, with the same options"
+                               : "p2pdi verify --repair, with the same options",
+                           "", "the library differs from what the others have");
+    if (v->copies.undecided > 0)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+                           "another version is offered, but could not be had",
+                           "%zu of the RFCs could not be compared", v->copies.undecided);
+    if (peer_silent(peer, &silent, 1) > 0) {
+        addr_format(&silent.holder, name);
+        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+                           sched_why_text(silent.why), "nothing was compared with %s", name);
+    }
+    if (v->copies.compared == 0 && v->held > 0)
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers", "no other peer has any of these RFCs",
+                           "nothing was compared");
+    return CLI_EXIT_OK;
+}
+
+static enum cli_exit verify(const struct options *o, struct events *e, struct peer *peer)
+{
+    struct peer_status status;
+    struct verified v = {0};
+
+    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+        return CLI_EXIT_RS;
+    enum di_err err = peer_verify(peer, options_flag(o, OPT_REPAIR), &v.copies);
+    if (err == DI_CANCELLED)
+        return CLI_EXIT_INCOMPLETE;
+    if (err != DI_OK)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, setup_server_hint(err), di_err_text(err),
+                           "verify");
+    peer_status(peer, &status);
+    v.held = status.held;
+    enum cli_exit code = print_rest(o, e, peer, &v);
+    return code == CLI_EXIT_OK ? conclude(o, e, peer, &v) : code;
+}
+
+enum cli_exit cmd_verify(const struct options *o, struct events *e)
+{
+    struct setup_peer own;
+    struct nearby nearby;
+    struct problem p;
+
+    o = nearby_server(o, e, &nearby);
+    enum cli_exit code = setup_peer_open(o, on_event, events_trace, e, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(e, &p);
+        return code;
+    }
+    if (own.made != NULL)
+        code = events_fail(e, CLI_EXIT_OPEN, "p2pdi verify --share OTHER-DIR",
+                           di_err_text(DI_NOT_FOUND), "cannot open library %.150s", own.made);
+    else
+        code = verify(o, e, own.peer);
+    setup_peer_close(&own);
+    return signals_exit_or(code);
+}

@@ -1,0 +1,303 @@
+/*
+ * Finds the own copies that differ from another peer's, has them judged, and remembers the outcome.
+ * The caller's thread, and during sync the thread "copies".
+ */
+#include "p2pdi/peer/copies/copies.h"
+
+#include "trial.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/download/download.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The catalog changes with each download. The thread pauses so long, or longer if a check does. */
+#define PAUSE_US CLOCK_US_PER_S
+#define PAUSE_SHARE 10
+#define PAUSE_MAX_US (30 * CLOCK_US_PER_S)
+/* What failed is tried again after that time, which doubles while that is in vain. */
+#define AGAIN_FIRST_US (2 * CLOCK_US_PER_S)
+#define AGAIN_LAST_US (600 * CLOCK_US_PER_S)
+
+/* What came of the last trial of a copy. */
+struct outcome {
+    uint32_t rfc;      /* key */
+    uint64_t question; /* see question_of */
+    uint64_t told;     /* marks the two editions of the last report */
+    bool differs, is_undecided;
+    int64_t again_us, again_pause_us; /* 0: nothing failed */
+    UT_hash_handle hh;
+};
+
+struct copies {
+    struct peer_env *env;
+    struct copies_parts with;
+
+    struct lock checking;     /* held for a whole check, and so during I/O */
+    struct outcome *outcomes; /* guarded by checking, as again_us */
+    int64_t again_us;         /* the earliest of the copies that the last check met */
+
+    struct lock lock;
+    struct cond changed;
+    struct thread thread; /* guarded by lock, as is_due */
+    bool is_due;
+};
+
+enum di_err copies_new(struct peer_env *env, const struct copies_parts *parts, struct copies **out)
+{
+    struct copies *c = calloc(1, sizeof(*c));
+    if (c == NULL)
+        return DI_NOMEM;
+    c->env = env;
+    c->with = *parts;
+    lock_init(&c->checking);
+    lock_init(&c->lock);
+    cond_init(&c->changed);
+    *out = c;
+    return DI_OK;
+}
+
+void copies_free(struct copies *c)
+{
+    if (c == NULL)
+        return;
+    struct outcome *o = c->outcomes;
+    HASH_CLEAR(hh, c->outcomes);
+    for (struct outcome *next = NULL; o != NULL; o = next) {
+        next = o->hh.next;
+        free(o);
+    }
+    cond_fini(&c->changed);
+    lock_fini(&c->lock);
+    lock_fini(&c->checking);
+    free(c);
+}
+
+/* ---- which copies differ --------------------------------------------------------------------- */
+
+struct walk {
+    const struct peer_env *env;
+    const struct peer_get *what;
+    struct numbers differing;
+    size_t compared;
+    /* The last own row, which comes before the other rows of its document. */
+    uint32_t rfc;
+    struct sha256 sha256;
+    bool has_twin, is_compared, differs;
+};
+
+static bool compare_row(void *arg, const struct rfc_entry *e)
+{
+    struct walk *w = arg;
+    if (e->own && select_means(w->what, e->rfc)) {
+        w->rfc = e->rfc;
+        w->sha256 = e->sha256;
+        w->has_twin = w->is_compared = w->differs = false;
+    }
+    if (e->own || e->rfc != w->rfc || w->differs)
+        return true;
+    const struct holding h = holding_of(e);
+    if (trial_is_twin(w->env, &h, &w->sha256, &w->has_twin))
+        return true;
+    w->compared += !w->is_compared;
+    w->is_compared = true;
+    w->differs = !sha256_equal(&e->sha256, &w->sha256);
+    if (w->differs)
+        numbers_add(&w->differing, e->rfc);
+    return true;
+}
+
+/* ---- one copy -------------------------------------------------------------------------------- */
+
+static uint64_t mark_of(const struct candidate *c)
+{
+    uint64_t mark = 0;
+    memcpy(&mark, &c->sha256, sizeof(mark));
+    return mark;
+}
+
+/*
+ * Marks what a trial has to decide: the editions, and which of them is here and which leads the vote.
+ * While that stays the same, peers may come and go without a new trial.
+ */
+static uint64_t question_of(const struct trial *t)
+{
+    uint64_t mark =
+        2 * mark_of(&t->all[0]) + 4 * mark_of(&t->all[verdict_choose(t->all, t->count)]);
+    for (size_t i = 0; i < t->count; i++)
+        mark += mark_of(&t->all[i]);
+    return mark;
+}
+
+/* NULL: no memory. */
+static struct outcome *outcome_of_locked(struct copies *c, uint32_t rfc)
+{
+    struct outcome *o = NULL;
+    lock_assert_held(&c->checking);
+    HASH_FIND(hh, c->outcomes, &rfc, sizeof(rfc), o);
+    if (o != NULL || (o = calloc(1, sizeof(*o))) == NULL)
+        return o;
+    o->rfc = rfc;
+    HASH_ADD(hh, c->outcomes, rfc, sizeof(o->rfc), o);
+    if (hash_was_added(o))
+        return o;
+    free(o);
+    return NULL;
+}
+
+static void try_later(struct outcome *o)
+{
+    int64_t pause_us = o->again_pause_us == 0 ? AGAIN_FIRST_US : 2 * o->again_pause_us;
+    o->again_pause_us = pause_us < AGAIN_LAST_US ? pause_us : AGAIN_LAST_US;
+    o->again_us = clock_mono_us() + o->again_pause_us;
+}
+
+/* why: it was to be replaced, and that failed; otherwise NULL. */
+static void tell_once(struct copies *c, const struct trial *t, const char *why, struct outcome *o)
+{
+    uint64_t pair = mark_of(&t->all[0]) + 2 * mark_of(&t->all[t->winner]);
+    if (o->told != pair)
+        emit(c->env, (struct peer_event){.kind = PEER_EV_DIFFERS,
+                                         .rfc = t->rfc,
+                                         .flaw = t->all[0].evidence.flaw,
+                                         .candidates = t->all,
+                                         .count = t->count,
+                                         .why = why});
+    o->told = pair;
+}
+
+/* Returns whether the copy was replaced. */
+static bool judge(struct copies *c, struct trial *t, enum copies_replace replace, struct outcome *o)
+{
+    o->question = question_of(t);
+    trial_run(t, c->env, &c->with);
+    o->differs = t->winner != 0;
+    o->is_undecided = t->is_undecided && !o->differs;
+    o->again_us = 0;
+    /* A vote that an absent edition might have won replaces nothing. */
+    bool has_lost = t->all[0].evidence.flaw != FLAW_NONE
+                        ? replace != COPIES_REPLACE_NONE
+                        : replace == COPIES_REPLACE_ALL && !t->is_undecided;
+    enum di_err err = o->differs && has_lost ? trial_replace(t, c->env, &c->with) : DI_OK;
+    if (o->differs && has_lost && err == DI_OK) {
+        o->question = o->told = 0;
+        o->differs = false;
+        return true;
+    }
+    if (t->is_undecided || err != DI_OK)
+        try_later(o);
+    if (o->differs && err != DI_IN_USE)
+        tell_once(c, t, err != DI_OK ? di_err_text(err) : NULL, o);
+    return false;
+}
+
+static enum di_err check_one_locked(struct copies *c, uint32_t rfc, enum copies_replace replace,
+                                    struct copies_result *out)
+{
+    struct outcome *o = outcome_of_locked(c, rfc);
+    struct trial t;
+    if (o == NULL)
+        return DI_NOMEM;
+    enum di_err err = trial_init(&t, c->env, &c->with, rfc);
+    if (err == DI_OK && t.count > 1) {
+        if (o->question != question_of(&t) || replace == COPIES_REPLACE_ALL ||
+            (o->again_us != 0 && clock_mono_us() >= o->again_us))
+            out->replaced += judge(c, &t, replace, o);
+        out->differing += o->differs;
+        out->undecided += o->is_undecided;
+        if (o->again_us != 0 && o->again_us < c->again_us)
+            c->again_us = o->again_us;
+    }
+    trial_fini(&t);
+    return err;
+}
+
+static enum di_err check_locked(struct copies *c, const struct peer_get *what,
+                                enum copies_replace replace, struct copies_result *out)
+{
+    struct walk w = {.env = c->env, .what = what};
+    catalog_walk(c->with.catalog, RFC_SCOPE_ALL, NULL, compare_row, &w);
+    *out = (struct copies_result){.compared = w.compared};
+    c->again_us = INT64_MAX;
+    enum di_err err = w.differing.err;
+    for (size_t i = 0; i < w.differing.count && err == DI_OK; i++)
+        err = stop_is_requested(&c->env->stop)
+                  ? DI_CANCELLED
+                  : check_one_locked(c, w.differing.n[i], replace, out);
+    if (w.differing.count > 0)
+        downloads_close_unused(c->with.downloads);
+    numbers_fini(&w.differing);
+    return err;
+}
+
+enum di_err copies_check(struct copies *c, const struct peer_get *what, enum copies_replace replace,
+                         struct copies_result *out)
+{
+    lock_acquire(&c->checking);
+    enum di_err err = check_locked(c, what, replace, out);
+    lock_release(&c->checking);
+    return err;
+}
+
+/* ---- during sync ----------------------------------------------------------------------------- */
+
+/* Checks all that sync wants. Returns when to do that again if nothing changes. */
+static int64_t check_synced(struct copies *c)
+{
+    const struct rfc_range synced = {1, downloads_sync_last(c->with.downloads)};
+    struct copies_result result;
+    lock_acquire(&c->checking);
+    enum di_err err = check_locked(c, &(struct peer_get){.ranges = &synced, .count = 1},
+                                   COPIES_REPLACE_FLAWED, &result);
+    int64_t again_us = err == DI_OK ? c->again_us : clock_mono_us() + AGAIN_FIRST_US;
+    lock_release(&c->checking);
+    return again_us;
+}
+
+static void run(void *arg)
+{
+    struct copies *c = arg;
+    struct stop *stop = &c->env->stop;
+    /* The first pause lets all neighbours answer before the first vote. */
+    int64_t again_us = INT64_MAX, pause_us = PAUSE_US;
+
+    while (stop_sleep(stop, clock_mono_us() + pause_us) == DI_OK) {
+        lock_acquire(&c->lock);
+        while (!c->is_due && !stop_is_requested(stop) &&
+               cond_wait_until(&c->changed, &c->lock, again_us))
+            continue;
+        c->is_due = false;
+        lock_release(&c->lock);
+        int64_t start_us = clock_mono_us();
+        again_us = downloads_wants_all(c->with.downloads) ? check_synced(c) : INT64_MAX;
+        pause_us = PAUSE_US + PAUSE_SHARE * (clock_mono_us() - start_us);
+        pause_us = pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US;
+    }
+}
+
+void copies_on_change(struct copies *c)
+{
+    if (!downloads_wants_all(c->with.downloads))
+        return;
+    lock_acquire(&c->lock);
+    c->is_due = true;
+    cond_signal(&c->changed);
+    /* If it cannot start, the next change tries again. */
+    if (!stop_is_requested(&c->env->stop) && !c->thread.started)
+        (void)!thread_start(&c->thread, "copies", run, c);
+    lock_release(&c->lock);
+}
+
+void copies_stop(struct copies *c)
+{
+    if (c == NULL)
+        return;
+    lock_acquire(&c->lock);
+    cond_signal(&c->changed);
+    lock_release(&c->lock);
+    thread_join(&c->thread);
+}

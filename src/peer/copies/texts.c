@@ -1,0 +1,115 @@
+/* Gets the texts of a document's editions into memory. The caller's thread. */
+#include "texts.h"
+
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/download/download.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate *all, size_t count)
+{
+    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    struct library_file *file = NULL;
+    const void *text = NULL;
+    void *owned = NULL;
+
+    enum di_err err = doc != NULL && sha256_equal(&doc->sha256, &all[0].sha256)
+                          ? library_file_open(env->library, doc, &file)
+                          : DI_IN_USE;
+    if (err == DI_OK)
+        err = library_file_text(file, &text, &owned);
+    if (err == DI_OK)
+        verdict_read(all, count, 0, (struct slice){text, (size_t)doc->size_bytes});
+    free(owned);
+    library_file_release(file);
+    library_doc_unref(doc);
+    return err;
+}
+
+/* Asks without Port, so that the holder names no other one. */
+static enum di_err ask(struct client *link, uint32_t rfc)
+{
+    char host[ADDR_HOST_SIZE];
+    struct buf out;
+
+    addr_format_host(client_remote(link), host);
+    buf_init(&out, WIRE_HEAD_MAX);
+    wire_request_format(
+        &out, &(struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc, .host = slice_of(host)});
+    enum di_err err = client_send(link, &out, clock_mono_us() + PEER_CALL_US);
+    buf_fini(&out);
+    return err;
+}
+
+static enum di_err receive(struct client *link, const struct candidate *c, struct fetched *out)
+{
+    struct pace pace = pace_begin(0);
+    struct wire_response head;
+    struct sha256 digest;
+    const size_t len = (size_t)c->size_bytes;
+
+    enum di_err err = client_head(link, &head, pace.deadline_us);
+    if (err != DI_OK)
+        return err;
+    if (head.status != 200 || head.content_length != len)
+        return DI_PROTOCOL;
+    out->date_s = head.modified_s;
+    for (size_t here = 0, got = 0; here < len; here += got) {
+        const char *bytes = NULL;
+        err = client_bytes(link, len - here, &bytes, &got, pace.deadline_us);
+        if (err != DI_OK)
+            return err;
+        memcpy(out->bytes + here, bytes, got);
+        pace_on_bytes(&pace, got);
+    }
+    sha256_of(out->bytes, len, &digest);
+    return sha256_equal(&digest, &c->sha256) ? DI_OK : DI_MISMATCH;
+}
+
+static enum di_err fetch_from(struct peer_env *env, struct downloads *d, uint32_t rfc,
+                              const struct candidate *c, struct fetched *out)
+{
+    struct client *link = downloads_borrow(d, &out->from);
+    enum di_err err = DI_OK;
+
+    if (link == NULL || !client_is_idle_alive(link)) {
+        client_close(link);
+        link = NULL;
+        err = client_open(&env->sink, &out->from, CLIENT_BUFFER, env->stop.waker,
+                          clock_mono_us() + PEER_CALL_US, &link);
+    }
+    if (err == DI_OK) {
+        client_limit(link, env->down);
+        err = ask(link, rfc);
+    }
+    if (err == DI_OK)
+        err = receive(link, c, out);
+    if (err == DI_OK)
+        downloads_keep(d, link);
+    else
+        client_close(link);
+    return err;
+}
+
+enum di_err texts_fetch(struct peer_env *env, struct downloads *d, uint32_t rfc,
+                        const struct candidate *c, struct fetched *out)
+{
+    enum di_err err = DI_NOT_FOUND;
+
+    if (c->size_bytes > VERDICT_TEXT_MAX)
+        return DI_LIMIT;
+    out->bytes = malloc((size_t)c->size_bytes + 1);
+    if (out->bytes == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < c->holders && i < CANDIDATE_NAMED_MAX && err != DI_OK; i++) {
+        out->from = c->named[i];
+        err = stop_is_requested(&env->stop) ? DI_CANCELLED : fetch_from(env, d, rfc, c, out);
+    }
+    if (err != DI_OK) {
+        free(out->bytes);
+        out->bytes = NULL;
+    }
+    return err;
+}

@@ -1,0 +1,177 @@
+/* Judges one own copy, and replaces it. The caller's thread. */
+#include "trial.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/discover/neighbours.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the candidates -------------------------------------------------------------------------- */
+
+/* Peers of other machines may have that port, too. It does not matter which of them is left out. */
+bool trial_is_twin(const struct peer_env *env, const struct holding *h, const struct sha256 *own,
+                   bool *seen)
+{
+    if (*seen || h->holder.port != env->cfg.twin_port || !sha256_equal(&h->sha256, own))
+        return false;
+    *seen = true;
+    return true;
+}
+
+static int by_edition(const void *a, const void *b)
+{
+    const struct holding *x = a, *y = b;
+    int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
+    return order != 0 ? order : (x->size_bytes > y->size_bytes) - (x->size_bytes < y->size_bytes);
+}
+
+static void add_offers(struct trial *t, const struct peer_env *env, struct holding *offers,
+                       size_t count)
+{
+    struct candidate *own = &t->all[0], other = {0};
+    bool has_twin = false;
+
+    if (count > 0)
+        qsort(offers, count, sizeof(*offers), by_edition);
+    for (const struct holding *h = offers; h < offers + count; h++) {
+        if (sha256_equal(&h->sha256, &own->sha256)) {
+            if (!trial_is_twin(env, h, &own->sha256, &has_twin))
+                candidate_add_holder(own, &h->holder);
+            continue;
+        }
+        other.size_bytes = h->size_bytes;
+        other.sha256 = h->sha256;
+        candidate_add_holder(&other, &h->holder);
+        if (h + 1 == offers + count || by_edition(h, h + 1) != 0) {
+            t->count = candidates_add(t->all, t->count, &other);
+            other = (struct candidate){0};
+        }
+    }
+}
+
+enum di_err trial_init(struct trial *t, struct peer_env *env, const struct copies_parts *with,
+                       uint32_t rfc)
+{
+    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    struct holding *offers = NULL;
+    size_t count = 0;
+
+    *t = (struct trial){.rfc = rfc};
+    if (doc == NULL)
+        return DI_OK;
+    t->all[t->count++] = (struct candidate){.size_bytes = doc->size_bytes, .sha256 = doc->sha256};
+    library_doc_unref(doc);
+    enum di_err err =
+        select_offers(with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
+    if (err == DI_OK)
+        add_offers(t, env, offers, neighbours_filter(with->neighbours, offers, count));
+    free(offers);
+    return err;
+}
+
+void trial_fini(struct trial *t)
+{
+    for (size_t i = 0; i < t->count; i++)
+        free(t->texts[i].bytes);
+}
+
+/* ---- the verdict ----------------------------------------------------------------------------- */
+
+void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts *with)
+{
+    if (t->all[0].size_bytes <= VERDICT_TEXT_MAX &&
+        texts_read_own(env, t->rfc, t->all, t->count) != DI_OK) {
+        t->is_undecided = true;
+        return;
+    }
+    while ((t->winner = verdict_choose(t->all, t->count)) != 0) {
+        struct candidate *c = &t->all[t->winner];
+        struct fetched *text = &t->texts[t->winner];
+        if (text->bytes != NULL)
+            return;
+        if (texts_fetch(env, with->downloads, t->rfc, c, text) == DI_OK) {
+            verdict_read(t->all, t->count, t->winner,
+                         (struct slice){text->bytes, (size_t)c->size_bytes});
+        } else {
+            c->holders = 0;
+            t->is_undecided = true;
+        }
+    }
+}
+
+/* ---- replacing ------------------------------------------------------------------------------- */
+
+/* The caller waits here for the library's thread. */
+struct replacing {
+    const struct trial *trial;
+    struct peer_env *env;
+
+    struct lock lock;
+    struct cond ended;
+    bool has_ended; /* guarded by lock, as err */
+    enum di_err err;
+};
+
+static void on_published(void *arg, enum di_err err, const char *kept)
+{
+    struct replacing *r = arg;
+    const struct trial *t = r->trial;
+
+    if (err == DI_OK)
+        emit(r->env, (struct peer_event){.kind = PEER_EV_REPLACED,
+                                         .rfc = t->rfc,
+                                         .addr = t->texts[t->winner].from,
+                                         .flaw = t->all[0].evidence.flaw,
+                                         .what = kept});
+    lock_acquire(&r->lock);
+    r->err = err;
+    r->has_ended = true;
+    cond_signal(&r->ended);
+    lock_release(&r->lock);
+}
+
+static enum di_err write_part(const struct trial *t, struct library *lib, struct library_part **out)
+{
+    const struct candidate *c = &t->all[t->winner];
+    uint64_t have = 0;
+
+    enum di_err err = library_part_open(lib, t->rfc, &c->sha256, c->size_bytes, out, &have);
+    if (err != DI_OK)
+        return err;
+    if (have > 0)
+        err = library_part_reset(*out);
+    if (err == DI_OK)
+        err = library_part_append(*out, t->texts[t->winner].bytes, (size_t)c->size_bytes);
+    if (err == DI_OK)
+        err = library_part_verify(*out);
+    library_part_set_date(*out, t->texts[t->winner].date_s);
+    if (err != DI_OK)
+        library_part_discard(*out);
+    return err;
+}
+
+enum di_err trial_replace(const struct trial *t, struct peer_env *env,
+                          const struct copies_parts *with)
+{
+    struct replacing r = {.trial = t, .env = env};
+    struct library_part *part = NULL;
+    char title[RFC_TITLE_SIZE];
+
+    enum di_err err = write_part(t, env->library, &part);
+    if (err != DI_OK)
+        return err;
+    catalog_title(with->catalog, t->rfc, title);
+    lock_init(&r.lock);
+    cond_init(&r.ended);
+    library_publish(env->library, part, title, on_published, &r);
+    lock_acquire(&r.lock);
+    while (!r.has_ended)
+        cond_wait(&r.ended, &r.lock);
+    lock_release(&r.lock);
+    cond_fini(&r.ended);
+    lock_fini(&r.lock);
+    return r.err;
+}

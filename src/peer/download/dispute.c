@@ -1,0 +1,54 @@
+/* Gets the verdict on a document that has come. Runs on a session's thread. */
+#include "dispute.h"
+
+#include "p2pdi/peer/sched/verdict.h"
+
+#include <stdlib.h>
+
+/* Has the user named the one holder that it may come from? */
+static bool has_named_holder(struct session *s, const struct transfer *t)
+{
+    lock_acquire(&s->owner->lock);
+    bool is_named = !sched_votes(s->pool->sched, s->link, t->request.id).open;
+    lock_release(&s->owner->lock);
+    return is_named;
+}
+
+/* A text that cannot be read proves nothing, and is not asked for again as evidence. */
+static void read_part(const struct transfer *t, struct candidate *all, size_t count)
+{
+    size_t len = (size_t)t->request.size_bytes;
+    char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
+
+    all[0].evidence.text = TEXT_ENDS_PROPERLY;
+    if (text != NULL && library_part_read(t->part, text) == DI_OK)
+        verdict_read(all, count, 0, (struct slice){text, len});
+    free(text);
+}
+
+bool dispute_is_won(struct session *s, const struct transfer *t)
+{
+    struct downloads *d = s->owner;
+    struct candidate all[VERDICT_CANDIDATES_MAX];
+
+    if (has_named_holder(s, t))
+        return true;
+    d->events.hear_others(d->events.arg, t->start_us);
+    lock_acquire(&d->lock);
+    size_t count = sched_candidates(s->pool->sched, s->link, t->request.id, all);
+    lock_release(&d->lock);
+    if (count < 2)
+        return true;
+    read_part(t, all, count);
+    size_t chosen = verdict_choose(all, count);
+    lock_acquire(&d->lock);
+    sched_on_verdict(s->pool->sched, s->link, t->request.id, all, count, chosen);
+    lock_release(&d->lock);
+    if (chosen == 0 && verdict_is_by_vote(all, count, chosen)) {
+        waits_on_voted(d->with.waits, t->request.rfc);
+        emit(d->env,
+             (struct peer_event){
+                 .kind = PEER_EV_VOTED, .rfc = t->request.rfc, .candidates = all, .count = count});
+    }
+    return chosen == 0;
+}

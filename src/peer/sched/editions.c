@@ -1,0 +1,50 @@
+/* Lists a document's editions for the verdict, and keeps its result. Pure, under the caller's lock. */
+#include "p2pdi/peer/sched/verdict.h"
+
+#include "link.h"
+
+#include <utlist.h>
+
+static struct candidate candidate_of(const struct wanted_doc *d, const struct edition *ed)
+{
+    struct candidate c = {
+        .size_bytes = ed->size_bytes, .sha256 = ed->sha256, .evidence = ed->evidence};
+    const struct offer *o;
+
+    DL_FOREACH2 (d->offers, o, doc_next)
+        if (o->is_live && o->edition == ed)
+            candidate_add_holder(&c, &o->holder->addr);
+    return c;
+}
+
+size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
+                        struct candidate out[VERDICT_CANDIDATES_MAX])
+{
+    const struct request *r = link_request(link_find(s, link), id);
+    size_t count = 0;
+
+    if (r == NULL)
+        return 0;
+    out[count++] = candidate_of(r->doc, r->edition);
+    for (const struct edition *ed = r->doc->editions; ed != NULL; ed = ed->next) {
+        if (ed == r->edition || ed->live == 0 || ed->evidence.flaw != FLAW_NONE)
+            continue;
+        struct candidate c = candidate_of(r->doc, ed);
+        count = candidates_add(out, count, &c);
+    }
+    return count;
+}
+
+void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct candidate *all,
+                      size_t count, size_t chosen)
+{
+    const struct request *r = link_request(link_find(s, link), id);
+
+    for (size_t i = 0; r != NULL && i < count; i++) {
+        struct edition *ed = plan_find_edition(r->doc, all[i].size_bytes, &all[i].sha256);
+        if (ed != NULL)
+            ed->evidence = all[i].evidence;
+        if (i == chosen)
+            r->doc->chosen = ed;
+    }
+}

@@ -1,0 +1,45 @@
+#!/bin/bash
+# `verify --repair` is killed before each call that changes the disk. The old version stays under one of its two names,
+# the RFC's name always has one whole version, and the next run ends the repair.
+# shellcheck source=tests/integration/lib.sh
+source "$(dirname "$0")/lib.sh"
+if [[ ${VARIANT-release} != release ]] || ! strace -f -o /dev/null true 2>/dev/null; then
+    echo "this needs strace, and a program without sanitizers"
+    exit 77
+fi
+
+offering b 8609
+document old 8609 150
+repair=(verify --repair --rs "$rs" --share mine --state "$work/state")
+old_is_here() {
+    local file
+    for file in mine/rfc8609.txt mine/.p2pdi/replaced/*; do
+        cmp -s old/rfc8609.txt "$file" && return
+    done
+    return 1
+}
+
+kills=0 between=0
+for call in ftruncate pwrite64 fdatasync fsync mkdirat linkat renameat renameat2 unlinkat; do
+    for ((nth = 1; ; nth++)); do
+        rm -rf mine
+        cp -r old mine
+        rc=0
+        (strace -f -o /dev/null -e "trace=?$call" -e "inject=?$call:signal=KILL:when=$nth" \
+            "$P2PDI" "${repair[@]}" || exit) >killed.log 2>&1 || rc=$?
+        ((rc != 0)) || break
+        ((rc == 137)) || fail "$call $nth: status $rc"
+        ((++kills))
+        old_is_here || fail "$call $nth: the old version is lost"
+        if cmp -s old/rfc8609.txt mine/rfc8609.txt; then
+            ! compgen -G 'mine/.p2pdi/replaced/*' >/dev/null || ((++between))
+        else
+            cmp b.rfcs/rfc8609.txt mine/rfc8609.txt || fail "$call $nth: the name has neither version"
+        fi
+        expect 0 again "${repair[@]}"
+        cmp b.rfcs/rfc8609.txt mine/rfc8609.txt
+        old_is_here || fail "$call $nth: the next run lost the old version"
+    done
+done
+((between > 0)) || fail "none of $kills kills came between keeping the old file and renaming the new one"
+echo "$kills kills"
