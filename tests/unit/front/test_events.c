@@ -84,7 +84,9 @@ TEST(events_have_their_fields_and_a_sentence)
                  "\"ab00000000000000000000000000000000000000000000000000000000000000\"",
                  "RFC 8609 from 127.0.0.1:40000: 100B in 1.2ms\n");
     assert_event((struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4},
-                 "complete", ",\"files\":2,\"bytes\":3,\"us\":4", "2 files, 3B, in 4us\n");
+                 "complete",
+                 ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0",
+                 "2 files, 3B, in 4us\n");
     assert_event((struct peer_event){.kind = PEER_EV_DROPPED, .rfc = 5}, "dropped", ",\"rfc\":5",
                  "RFC 5 cancelled\n");
     assert_event((struct peer_event){.kind = PEER_EV_ERROR, .what = "a\"b", .why = "c"}, "error",
