@@ -4,10 +4,11 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N]
+#                  [--nice N] [--key yes]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
+# --key yes gives our programs a key, so that they use TLS. The others stay as they are.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
 # The clock runs from the launch of the receivers (task 2: of all) to the last `complete`: registering, peer list
@@ -37,6 +38,7 @@ while [[ $# -gt 0 ]]; do
     --with) rivals=${2//,/ } ;;
     --rows) rows=$2 ;;
     --keep) keep=$2 ;;
+    --key) [[ $2 != yes ]] || { P2PDI_KEY=$work/key && "$P2PDI" key new -q >/dev/null; } ;;
     --nice) precede "$2" ;;
     *) usage ;;
     esac

@@ -4,7 +4,7 @@
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 P2PDI=${P2PDI:-$here/../../p2pdi}
-export P2PDI_DISCOVER=no
+export P2PDI_DISCOVER=no P2PDI_KEY=none
 work=$(mktemp -d "${BENCH_DIR:-$here/../..}/bench.XXXXXX")
 pids=()
 docs=$work/docs

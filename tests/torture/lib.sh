@@ -58,3 +58,9 @@ register() {
     # shellcheck disable=SC2034 # for who sources this
     cookie=$(sed -nE 's/^Cookie: ([0-9]+).*/\1/p' <<<"$head")
 }
+
+# A row whose name ends in _key is a link to another one. It does the same in a network with a key.
+if [[ $0 == *_key.sh ]]; then
+    export P2PDI_KEY=$work/key
+    expect 0 key key new
+fi

@@ -45,9 +45,11 @@ median() { sort -n -k "$1,$1" "$2" | awk -v f="$1" '{ v[NR] = $f } END { print v
 for name in alone b; do probe "$at" warm; done
 before=$(memory VmRSS)
 crowd hold "$idle" "$slow" "$slow" /rfc/8610.txt
-crowd count
-read -r open _ <<<"$answer"
-((open == idle + 2 * slow)) || fail "only $open of $((idle + 2 * slow)) are connected"
+until_s=$((SECONDS + patience))
+until crowd count && ((${answer% *} == idle + 2 * slow)); do # handshakes take a while
+    ((SECONDS < until_s)) || fail "only ${answer% *} of $((idle + 2 * slow)) are connected"
+    sleep 0.1
+done
 
 # In full the slow ones get the time in which deadlines fall: slow heads are cut off after 10 s.
 until_s=$((SECONDS + $(full 0 45)))
@@ -67,8 +69,11 @@ figures+=" memory from $before to $after KiB"
 if [[ -n ${FULL-} ]]; then
     ((p99 <= 2 * p99_alone || p99 <= 5000)) || fail "$figures"
 fi
-# What one costs: its slot and a buffer; nothing of the document it reads.
-((after - before < 16384 + (idle + 2 * slow) * 8)) || fail "$figures"
+# What one costs, in KiB: its slot and a buffer; nothing of the document it reads. With a key also a handshake,
+# since all come at once, and for a slow one two records.
+each=8 each_slow=0
+[[ -z ${P2PDI_KEY-} ]] || each=48 each_slow=64
+((after - before < 16384 + (idle + 2 * slow) * each + 2 * slow * each_slow)) || fail "$figures"
 row "$figures"
 for name in alone b; do
     say "$name" quit

@@ -5,6 +5,9 @@
  *
  *   tool_crowd PORT
  *
+ * If P2PDI_KEY names a file, the clients use TLS with that key. Then the slow senders stop within the
+ * handshake: half of them within their first message, the others behind it.
+ *
  * Commands on standard input, each answered by one line that begins with its word:
  *   hold IDLE READERS SENDERS PATH   keeps that many of each connected to 127.0.0.1:PORT; readers
  *                                    ask for PATH
@@ -17,6 +20,9 @@
  *   count                            "count open sent_away": how many are connected, and how often
  *                                    the server disconnected one
  */
+#include "../../src/common/net/key_use.h"
+#include "../../src/common/net/link.h"
+
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
@@ -25,6 +31,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +62,8 @@ struct member {
     int64_t back_us;
 };
 
+static struct key_list keys;
+static struct net_link links[MEMBERS_MAX + 100]; /* by descriptor */
 static uint16_t server_port;
 static int epoll_fd;
 static struct thread keeper;
@@ -74,12 +83,19 @@ static void die(const char *what)
 
 /* ---- one connection -------------------------------------------------------------------------- */
 
+static void hang_up(int fd)
+{
+    struct net_link link = links[fd]; /* another thread may get the descriptor at once */
+
+    net_link_let_go(&link);
+}
+
 static int dial(uint16_t port, int receive_buffer)
 {
     struct sockaddr_in to = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
+    if (fd < 0 || (size_t)fd >= sizeof(links) / sizeof(links[0]))
         die("socket");
     if (receive_buffer > 0 &&
         setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_buffer, sizeof(receive_buffer)) != 0)
@@ -88,66 +104,123 @@ static int dial(uint16_t port, int receive_buffer)
         (void)close(fd);
         return -1;
     }
+    if (fcntl(fd, F_SETFL, O_NONBLOCK) != 0 ||
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)) != 0)
+        die("fcntl");
+    links[fd] = (struct net_link){.fd = fd};
     return fd;
+}
+
+/* Begins the handshake or goes on with it, if there is a key. */
+static enum net_io shake(int fd)
+{
+    if (keys.count == 0 || links[fd].state == LINK_SECURE)
+        return NET_IO_DONE;
+    if (links[fd].state == LINK_PLAIN && !net_link_offer(&links[fd], &keys.key[0]))
+        die("TLS");
+    return net_link_shake(&links[fd]);
+}
+
+/* Has something come, if that is what the result asks for? */
+static bool await(int fd, enum net_io result)
+{
+    return result == NET_IO_WANTS_READ &&
+           poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, PATIENCE_MS) > 0;
 }
 
 static bool send_text(int fd, const char *text, size_t len)
 {
-    return send(fd, text, len, MSG_NOSIGNAL) == (ssize_t)len;
+    struct iovec v = net_link_vector(text, len);
+
+    return net_link_send(&links[fd], &v, 1, false, &len) == NET_IO_DONE;
+}
+
+/* Sends a request, after the handshake if that is still to be done. */
+static bool send_request(int fd, const char *text)
+{
+    enum net_io result;
+
+    while (await(fd, result = shake(fd)))
+        ;
+    return result == NET_IO_DONE && send_text(fd, text, strlen(text));
 }
 
 /* ---- clients that stay ----------------------------------------------------------------------- */
 
-static void join_locked(struct member *m)
-{
-    struct epoll_event ev = {.events = EPOLLRDHUP | (m->kind == SENDER ? EPOLLIN : 0),
-                             .data.u64 = (uint64_t)(m - members)};
-    m->fd = dial(server_port, m->kind == READER ? READER_BUFFER : 0);
-    m->sent = 0;
-    m->back_us = clock_mono_us() + COME_BACK_US;
-    if (m->fd < 0)
-        return;
-    if (m->kind == READER)
-        (void)send_text(m->fd, reader_request, strlen(reader_request));
-    if (fcntl(m->fd, F_SETFL, O_NONBLOCK) != 0 ||
-        epoll_ctl(epoll_fd, EPOLL_CTL_ADD, m->fd, &ev) != 0)
-        die("epoll");
-}
-
 static void leave_locked(struct member *m)
 {
-    (void)close(m->fd);
+    hang_up(m->fd);
     m->fd = -1;
     m->back_us = clock_mono_us() + COME_BACK_US;
     sent_away++;
 }
 
+/* Goes on with the beginning of a client that is not a sender. */
+static void begin_locked(struct member *m)
+{
+    enum net_io result = shake(m->fd);
+
+    if (result == NET_IO_DONE && m->kind == READER)
+        (void)send_text(m->fd, reader_request, strlen(reader_request));
+    else if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
+        leave_locked(m);
+}
+
+static bool is_beginning(const struct member *m)
+{
+    return m->kind != SENDER && links[m->fd].state == LINK_SHAKING;
+}
+
+static void join_locked(struct member *m)
+{
+    const size_t place = (size_t)(m - members);
+    struct epoll_event ev = {.events =
+                                 EPOLLRDHUP | (m->kind == SENDER && keys.count == 0 ? EPOLLIN : 0),
+                             .data.u64 = place};
+    m->fd = dial(server_port, m->kind == READER ? READER_BUFFER : 0);
+    m->sent = 0;
+    m->back_us = clock_mono_us() + COME_BACK_US;
+    if (m->fd < 0)
+        return;
+    if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, m->fd, &ev) != 0)
+        die("epoll");
+    if (m->kind != SENDER)
+        begin_locked(m);
+    else if (place % 2 == 0)
+        (void)shake(m->fd);
+}
+
 static void act_locked(struct member *m)
 {
-    static const char head[] = "PQUERY P2P-DI/1.0\r\nHost: somebody-who-takes-the-time-it-takes";
+    const struct slice head =
+        keys.count == 0 ? SLICE("PQUERY P2P-DI/1.0\r\nHost: somebody-who-takes-the-time-it-takes")
+                        : SLICE("\26\3\1\1\0 is the head of a record of 256 bytes");
     char bytes[READ_A_TICK];
+    size_t got;
 
     if (m->fd < 0) {
         if (clock_mono_us() >= m->back_us)
             join_locked(m);
+    } else if (is_beginning(m)) {
+        begin_locked(m);
     } else if (m->kind == READER) {
-        ssize_t n = recv(m->fd, bytes, sizeof(bytes), 0);
-        if (n == 0 || (n < 0 && errno != EAGAIN))
+        enum net_io result = net_link_receive(&links[m->fd], bytes, sizeof(bytes), &got);
+        if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
             leave_locked(m);
-    } else if (m->kind == SENDER && m->sent < sizeof(head) - 1) {
-        if (send_text(m->fd, head + m->sent, 1))
+    } else if (m->kind == SENDER && m->sent < head.n && links[m->fd].state == LINK_PLAIN) {
+        if (send_text(m->fd, head.p + m->sent, 1))
             m->sent++;
         else if (errno != EAGAIN)
             leave_locked(m);
     }
 }
 
-/* Readers and disconnected clients act at each tick, senders once a second. */
+/* Readers, and clients that are not connected yet, act at each tick, senders once a second. */
 static void tick(unsigned count)
 {
     lock_acquire(&lock);
     for (size_t i = 0; i < member_count; i++)
-        if (members[i].fd < 0 || members[i].kind == READER ||
+        if (members[i].fd < 0 || members[i].kind == READER || is_beginning(&members[i]) ||
             (members[i].kind == SENDER && (i + count) % 10 == 0))
             act_locked(&members[i]);
     lock_release(&lock);
@@ -186,7 +259,7 @@ static void hold(const size_t wanted[3], const char *path)
                    path);
     for (size_t i = 0; i < member_count; i++)
         if (members[i].fd >= 0)
-            (void)close(members[i].fd);
+            hang_up(members[i].fd);
     member_count = 0;
     for (enum kind k = IDLE; k <= SENDER; k++)
         for (size_t i = 0; i < wanted[k] && member_count < MEMBERS_MAX; i++)
@@ -203,7 +276,7 @@ static void count_members(void)
     size_t open = 0;
     lock_acquire(&lock);
     for (size_t i = 0; i < member_count; i++)
-        open += members[i].fd >= 0;
+        open += members[i].fd >= 0 && !is_beginning(&members[i]);
     (void)printf("count %zu %zu\n", open, sent_away);
     lock_release(&lock);
 }
@@ -219,15 +292,15 @@ static int take_answer(int fd)
     const char *end = NULL;
 
     while (whole == 0 || len < whole) {
-        struct pollfd ready = {.fd = fd, .events = POLLIN};
-        if (poll(&ready, 1, PATIENCE_MS) <= 0)
-            return 0;
         /* Keeps only the head: the body overwrites itself. */
-        size_t at = whole == 0 ? len : 0;
-        ssize_t n = recv(fd, bytes + at, sizeof(bytes) - 1 - at, 0);
-        if (n <= 0)
+        size_t at = whole == 0 ? len : 0, n;
+        enum net_io result;
+        while (await(fd,
+                     result = net_link_receive(&links[fd], bytes + at, sizeof(bytes) - 1 - at, &n)))
+            ;
+        if (result != NET_IO_DONE)
             return 0;
-        len += (size_t)n;
+        len += n;
         if (whole != 0)
             continue;
         bytes[len] = '\0';
@@ -247,8 +320,8 @@ static int take_answer(int fd)
 static bool get(int fd, const char *path)
 {
     char request[PATH_MAX_LEN + 40];
-    int len = snprintf(request, sizeof(request), "GET %s HTTP/1.1\r\nHost: a\r\n\r\n", path);
-    return send_text(fd, request, (size_t)len) && take_answer(fd) == 200;
+    (void)snprintf(request, sizeof(request), "GET %s HTTP/1.1\r\nHost: a\r\n\r\n", path);
+    return send_request(fd, request) && take_answer(fd) == 200;
 }
 
 static int by_size(const void *a, const void *b)
@@ -269,7 +342,7 @@ static void probe(uint16_t port, size_t count, const char *path)
         failed += fd < 0 || !get(fd, path);
         took[i] = clock_mono_us() - start_us;
         if (fd >= 0)
-            (void)close(fd);
+            hang_up(fd);
     }
     qsort(took, count, sizeof(*took), by_size);
     (void)printf("probe %lld %lld %lld %zu\n", (long long)took[count / 2],
@@ -336,19 +409,19 @@ static void run_client(void *arg)
         int status = 0;
         if (fd < 0)
             fd = dial(c->port, 0);
-        if (fd >= 0 && send_text(fd, request, strlen(request)))
+        if (fd >= 0 && send_request(fd, request))
             status = take_answer(fd);
         if (status == 0 || status >= 500)
             c->failed++;
         else
             c->answered++;
         if (fd >= 0 && (status == 0 || status >= 400 || i % A_CONNECTION == 0)) {
-            (void)close(fd);
+            hang_up(fd);
             fd = -1;
         }
     }
     if (fd >= 0)
-        (void)close(fd);
+        hang_up(fd);
 }
 
 static void ask_much(uint16_t port, size_t count, const char *path)
@@ -385,6 +458,11 @@ int main(int argc, char **argv)
         die("tool_crowd PORT");
     limit.rlim_cur = limit.rlim_max;
     (void)setrlimit(RLIMIT_NOFILE, &limit);
+    const char *key = getenv("P2PDI_KEY");
+    char why[KEY_WHY_SIZE];
+    if (key != NULL && net_keys_open(key, why) != DI_OK)
+        die(why);
+    net_keys_to_try(&keys);
     server_port = (uint16_t)strtoul(argv[1], NULL, 10);
     epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_fd < 0 || thread_start(&keeper, "crowd", keep, NULL) != DI_OK)

@@ -1,0 +1,1 @@
+test_slow_clients.sh
