@@ -85,16 +85,16 @@ wait "${pid[framed]}" || status=$?
 unset "pid[framed]"
 ((status == 3)) || fail "a peer without --classic ends with $status"
 has framed.err --classic
-python3 "$tool" records "$original_rs" | sort >records
-printf '%s\n' "$port 1" "${at#*:} 0" | sort | diff - records
+python3 "$tool" records "$original_rs" | sort >records.log
+printf '%s\n' "$port 1" "${at#*:} 0" | sort | diff - records.log
 
 # A peer that comes back at another port does not revive its old record.
-for i in 1 2; do
-    expect 0 "back$i" peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs \
-        --state back.state --batch=register.batch
-done
-python3 "$tool" records "$original_rs" >records
-has records "$(sed -n 's/^listening .*://p' back2.log back2.err) 0"
+expect 0 back1 peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs --state back.state \
+    --announce 40001 --batch=register.batch
+expect 0 back2 peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs --state back.state \
+    --announce 40002 --batch=register.batch
+python3 "$tool" records "$original_rs" >records.log
+has records.log '40001 0' '40002 0'
 expect 0 doctor doctor --classic --rs "$rs" --listen 127.0.0.1:0 --share got2.rfcs --state doctor.state
 
 # Its peers read 4,096 bytes of the list.

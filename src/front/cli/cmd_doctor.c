@@ -361,7 +361,7 @@ static void check_servers(struct doctor *d)
 
 /* ---- who reaches whom ------------------------------------------------------------------------ */
 
-/* The port that the user has chosen for peers. 0: each start takes another one. */
+/* The port that the user has chosen for peers. 0: the system chooses. */
 static uint16_t chosen_port(const struct doctor *d)
 {
     struct addr listen = {0};
@@ -381,7 +381,7 @@ static void fail_reachable(struct doctor *d, unsigned announced)
            announced);
     problem_hint(&p, "p2pdi peer --listen :%u", port.number);
     if (chosen_port(d) == 0)
-        report(d, NOTE, "port", p.hint, "without --listen, each start takes another port");
+        report(d, NOTE, "port", p.hint, "the peer has to listen on the port that is opened");
     problem_hint(&p, "p2pdi peer --listen :%u --announce OUTER-PORT", port.number);
     report(d, NOTE, "router", p.hint, "a router or container has to forward a port to %u",
            port.number);
