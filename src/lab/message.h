@@ -44,6 +44,7 @@
     X(OVER, "over", 0)                                                                             \
     /* Requests of a guest. The first number of all that follow join is its token. */              \
     X(JOIN, "join", 1) /* LAB_VERSION; code, name and machine between tabs */                      \
+    X(STAY, "stay", 1)                                                                             \
     X(NEXT, "next", 1)                                                                             \
     X(FETCH, "fetch", 2) /* index of a document */                                                 \
     X(PUSH, "push", 2)   /* bytes that follow */                                                   \

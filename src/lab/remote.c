@@ -1,7 +1,7 @@
 /*
- * The leader's server. A guest gets its orders by long polls on one connection, and sends all else
- * on a second one. The server's threads answer what needs no decision, and keep the heartbeat. So
- * the guests stay while the lab's thread hashes files or waits for the user.
+ * The leader's server; tie.h has the connections of a guest. The server's threads answer what needs
+ * no decision, and keep the heartbeat. So the guests stay while the lab's thread hashes files or
+ * waits for the user.
  */
 #include "remote.h"
 
@@ -36,6 +36,8 @@ struct guest {
     struct buf orders, reports;
     bool is_parked; /* its long poll waits */
     struct net_token poll;
+    bool is_staying; /* it has a request that is never answered */
+    struct net_token stay;
     int64_t heard_us, parked_us;
     unsigned resets; /* that it has not confirmed */
     char gone[300];  /* how it went; "": it is there */
@@ -160,6 +162,9 @@ static bool hear_locked(struct remote *r, struct net_conn *c, const struct lab_m
         g->poll = net_conn_park(c);
         g->is_parked = true;
         g->parked_us = g->heard_us;
+    } else if (m->kind == LAB_STAY) {
+        g->stay = net_conn_park(c);
+        g->is_staying = true;
     } else if (m->kind == LAB_LEAVE) {
         snprintf(how, sizeof(how), "has left: %s", m->text);
         lose_locked(r, g, how);
@@ -264,8 +269,8 @@ static void dropped(void *ctx, struct net_token token)
 
     lock_acquire(&r->lock);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (g->token != 0 && memcmp(&g->poll, &token, sizeof(token)) == 0)
-            lose_locked(r, g, "has left: its program ended");
+        if (g->is_staying && memcmp(&g->stay, &token, sizeof(token)) == 0)
+            lose_locked(r, g, "has left: its program was killed, or lost the connection");
     }
     lock_release(&r->lock);
 }

@@ -86,9 +86,9 @@ enum di_err station_start_rs(struct station *s, char why[512])
 {
     char state[PATH_SIZE];
     /* Programs that look for a server in this network must not find this one. */
-    const char *argv[] = {"p2pdi",   "rs",  "--listen", s->is_spread ? ":0" : "127.0.0.1:0",
-                          "--state", state, "--json",   "--discover=no",
-                          NULL};
+    const char *argv[] = {"p2pdi",      "rs",  "--listen", s->is_spread ? ":0" : "127.0.0.1:0",
+                          "--state",    state, "--json",   "--discover=no",
+                          "--key=none", NULL};
 
     snprintf(state, sizeof(state), "%s/rs", s->run_dir);
     return start_child(s, RS, argv, why);
@@ -111,25 +111,12 @@ static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port, cha
      * which the report would not mention. A peer would compress for some links and not for others,
      * and then the tasks would not move the same bytes.
      */
-    const char *argv[] = {"p2pdi",
-                          "peer",
-                          "--batch",
-                          "--json",
-                          "--rs",
-                          rs,
-                          "--listen",
-                          own,
-                          "--share",
-                          library,
-                          "--state",
-                          state,
-                          "--up",
-                          up,
-                          "--down",
-                          "0",
-                          "--classic=no",
-                          s->is_spread ? "--compress=never" : NULL,
-                          NULL};
+    /* clang-format off */
+    const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--rs", rs, "--listen", own,
+                          "--share", library, "--state", state, "--up", up, "--down", "0",
+                          "--classic=no", "--mirror=no", "--key=none",
+                          s->is_spread ? "--compress=never" : NULL, NULL};
+    /* clang-format on */
 
     rs_addr.port = rs_port;
     addr_format(&rs_addr, rs);
@@ -161,13 +148,11 @@ static bool parse_peer_addr(const struct station *s, const char *text, struct ad
 /* Tries to connect to a peer of another computer. A peer would try for most of a minute. */
 static enum di_err reach(const struct station *s, size_t peer, const char *where)
 {
-    struct net_stream *stream = NULL;
     struct addr to;
     enum di_err err = DI_UNREACHABLE;
 
     if (parse_peer_addr(s, where, &to))
-        err = net_stream_open(&to, clock_mono_us() + REACH_US, NULL, &stream);
-    net_stream_close(stream);
+        err = net_knock(&to, clock_mono_us() + REACH_US, NULL);
     return err == DI_OK ? DI_OK : report(s, LAB_UNREACHED, peer, 0, di_err_text(err));
 }
 

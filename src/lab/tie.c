@@ -156,6 +156,10 @@ enum di_err tie_open(struct tie *t, const char *invitation, struct net_waker *ca
         err = ask_to_join(t, code, welcome, why);
     if (err == DI_OK)
         err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->requests);
+    if (err == DI_OK)
+        err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->stay);
+    if (err == DI_OK)
+        err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, 512, "no leader answers there: %s", di_err_text(err));
     if (err != DI_OK)
@@ -180,6 +184,7 @@ void tie_close(struct tie *t, const char *why)
     if (t->pipe[0] >= 0)
         close(t->pipe[0]);
     thread_join(&t->thread);
+    net_stream_close(t->stay);
     net_stream_close(t->requests);
     net_stream_close(t->polls);
     buf_fini(&t->orders);

@@ -1,6 +1,7 @@
 /*
- * A guest's tie to the leader: two connections. The thread "orders" waits for orders on one. The
- * caller's thread sends requests and reports on the other.
+ * A guest's tie to the leader: three connections. The thread "orders" waits for orders on one. The
+ * caller's thread sends requests and reports on the second. The third only stays open, so that the
+ * leader notices when this program is killed.
  */
 #ifndef P2PDI_LAB_TIE_H
 #define P2PDI_LAB_TIE_H
@@ -13,7 +14,7 @@
 struct tie {
     struct addr leader;
     struct net_waker *cancel;
-    struct net_stream *polls, *requests;
+    struct net_stream *polls, *requests, *stay;
     uint64_t token;
     struct thread thread;
     int pipe[2];              /* orders go through it; it is closed when the thread ends */

@@ -21,11 +21,10 @@ CASES = {
     "a task before the list is whole": (TASK[1:], NO_PART),
     "a task that does not exist": (LIST + ["task 4 0 1 1"], NO_PART),
     "a second task beside the first": (TASK + ["task 2 0 1 1"], NO_PART),
-    "more peers than its half": (TASK + ["start 1 9", "start 0 9"], NO_PART),
+    "more peers than its half": (TASK + ["start 1 PORT", "start 0 PORT"], NO_PART),
     "a peer that does not exist": (TASK + ["register 2"], NO_PART),
-    "commands behind a holder": (TASK + ["start 1 9", "get 1 0 127.0.0.1:9; sync"], NO_PART),
-    "another text than listed": ([line.replace(line[-8:], "0" * 8) for line in LIST] + TASK[2:] + ["start 1 9"],
-                                 "did not match its SHA-256"),
+    "commands behind a holder": (TASK + ["start 1 PORT", "get 1 0 127.0.0.1:PORT; sync"], NO_PART),
+    "another text than listed": ([LIST[0], "document 2 10 " + "0" * 64, TASK[2], "start 1 PORT"], "SHA-256"),
     "control characters": (["result a\x1b[2Jb", "bye c\x1b[2Jd"], "a [2Jb"),
 }
 
@@ -39,10 +38,9 @@ def run(orders, temp):
         with server.accept()[0] as polls:
             assert polls.recv(1000).startswith(b"join 1 code\t")
             polls.sendall(b"welcome 7 2 1 20\n")
-            with server.accept()[0] as requests:
+            with server.accept()[0] as requests, server.accept()[0]:
                 requests.sendall(TEXT * 2)
-                polls.sendall("".join(line.replace(" 9", f" {port}", 1) + "\n" if line.startswith("start")
-                                      else line + "\n" for line in orders).encode())
+                polls.sendall("".join(line.replace("PORT", str(port)) + "\n" for line in orders).encode())
                 return guest.communicate(timeout=60)[0], guest.returncode
 
 

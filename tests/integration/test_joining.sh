@@ -39,8 +39,22 @@ has guest.log Centralised
 ended leader 0
 has leader.log '"event":"experiment"' '"peers":["P1"]'
 
-start second experiment --machines 2 --json
+start second experiment --machines 2 --task best --up 2m --json
 event second invitation
 [[ $(field join) != */$code ]] || fail 'the code is the same again'
-kill -INT "${pid[second]}"
-ended second 130
+
+# A guest that is alone with the leader has most to store. It stays within what it has shown.
+invitation=$(field join) most=0
+mkdir tmp
+TMPDIR=$work/tmp start guest experiment --join "127.0.0.1:${invitation##*:}"
+says guest.err 'uses at most'
+while [[ -n $(ls -A tmp) ]]; do
+    used=$({ du -s -B1 tmp 2>/dev/null || true; } | cut -f1)
+    ((used < most)) || most=$used
+    sleep 0.05
+done
+ended guest 0
+ended second 0
+shown=$(grep -o 'uses at most [0-9.]*[KM]' guest.err | cut -d' ' -f4 | numfmt --from=si)
+echo "shown $shown, used $most"
+((most > 1000000 && most <= shown)) || fail "the guest has shown $shown bytes, and used $most"

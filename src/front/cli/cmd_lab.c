@@ -230,8 +230,9 @@ static void tell_guests(struct session *s, const struct experiment *x)
     buf_init(&text, EVENTS_RESULT_MAX);
     if (x->lost != 0)
         buf_printf(&text, "The experiment is incomplete: %s.\n", x->failure);
-    else
-        report_result(&text, x);
+    report_result(&text, x);
+    if (x->lost != 0)
+        buf_append_str(&text, "\nWaiting for the leader, who may repeat it. Ctrl-C leaves.\n");
     lab_announce(s->lab, (struct slice){buf_bytes(&text), text.len});
     buf_fini(&text);
 }
@@ -292,8 +293,8 @@ static void on_joined(void *arg, const char *dir, uint64_t bytes)
     s->has_joined = true;
     text_human_bytes(bytes, size);
     events_say(s->e,
-               "Joined. This computer will use at most %s of its disk, all in\n%s, and remove it "
-               "afterwards. It offers no file of yours.\nWaiting for the start. Ctrl-C leaves.",
+               "Joined. This computer offers no file of yours. It uses at most %s of its disk,\n"
+               "and removes that afterwards: %s\nWaiting for the start. Ctrl-C leaves.",
                size, dir);
 }
 
@@ -344,7 +345,7 @@ static enum cli_exit join(struct session *s)
         return signals_exit_or(CLI_EXIT_OK);
     if (!s->has_joined && strstr(s->why, "TMPDIR") == NULL)
         return events_fail(s->e, err == DI_ACCESS ? CLI_EXIT_USAGE : CLI_EXIT_INCOMPLETE,
-                           err == DI_ACCESS ? "the command that the leader shows"
+                           err == DI_ACCESS ? "ask the leader for the command"
                                             : "check the address, and the leader's firewall",
                            s->why, "cannot join %.*s", shown(host), host.p);
     return fail(s, code_of(err) == CLI_EXIT_INCOMPLETE ? DI_REMOTE : err);

@@ -24,10 +24,7 @@ static const char style[] =
     "@media (prefers-color-scheme:dark){body{color:#e4e4e4;background:#16181c}}\n"
     "@page{size:A4;margin:16mm 18mm}\n"
     "@media print{body{font-size:9.5pt;line-height:1.35;max-width:none;margin:0;padding:0}"
-    ".table{overflow:visible}h2{margin-top:1em}.task svg{width:auto;max-width:100%;max-height:72mm}"
-    ".task.tall svg{max-height:200mm}}\n";
-
-#define LOW_PLOT_PEERS 20 /* with more, a plot grows in height */
+    ".table{overflow:visible}svg{max-height:200mm}}\n";
 
 /* Writes the plot in svg without its first line, the XML declaration, and empties svg. */
 static void embed(struct buf *out, struct buf *svg)
@@ -68,7 +65,7 @@ void report_html(struct buf *out, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
-        html_put(out, "<section class=\"%s\">\n", e->peers > LOW_PLOT_PEERS ? "task tall" : "task");
+        html_put(out, "<section>\n");
         put_task(&p, e, t, false);
         report_svg_run(&svg, e, t);
         embed(out, &svg);

@@ -206,7 +206,8 @@ void put_summary(struct page *p, const struct experiment *e)
     if (has_bound)
         page_say(p, "Bound: the least time that the links allowed (the fluid bound). Ratio: Time "
                     "divided by Bound. ");
-    page_say(p, "Moved: bytes that all peers sent. Sum: the seconds of all files added up, as the "
-                "original report did.");
+    page_say(p,
+             "Moved: bytes that all peers received. Sum: the seconds of all files added up, as the "
+             "original report did.");
     page_legend(p);
 }

@@ -1,0 +1,48 @@
+#!/bin/bash
+# An experiment on several hosts ends, and says why, when one cannot be reached, leaves or is killed.
+# shellcheck source=tests/integration/classroom.sh
+source "$(dirname "$0")/classroom.sh"
+
+echo 'a host that the others cannot reach is named; without an answer there is no repeat'
+on 3 ip route add prohibit 10.9.0.5
+lead --machines 3 --peers 3 --files 2
+close_input leader
+come 3 5
+ended leader 1
+gone 1 3 5
+clean 1 3 5
+has leader.err 'pc5 (10.9.0.5) cannot be reached from pc3 (10.9.0.3)'
+has guest5.err 'pc5 (10.9.0.5) cannot be reached from pc3'
+
+echo 'a user leaves before the start and during a run'
+lead --machines 3 --peers 3 --up 10k
+come 6
+kill -INT "${pid[guest6]}"
+gone 130 6
+says leader.err 'pc6 (10.9.0.6) has left: 1 of 3'
+come 3 2
+says guest3.err downloading
+kill -INT "${pid[guest3]}"
+gone 130 3
+ended leader 1
+gone 1 2
+clean 1 2 3 6
+has leader.err 'pc3 (10.9.0.3) has left: its user interrupted it'
+
+echo 'a guest is killed'
+lead --machines 2 --up 10k
+come 4
+says guest4.err downloading
+kill -KILL "${pid[guest4]}"
+ended leader 1
+clean 1
+has leader.err 'pc4 (10.9.0.4) has left: its program was killed'
+
+echo 'the leader is killed'
+lead --machines 2 --up 10k
+come 6
+says guest6.err downloading
+kill -KILL "${pid[leader]}"
+gone 1 6
+clean 6
+has guest6.err 'the leader is gone'
