@@ -264,6 +264,18 @@ static const struct {
      "ignored. This needs a terminal with bracketed paste.\n"
      "The keys are:",
      NULL, keys_format_mdoc},
+    {"THE EXPERIMENT",
+     "`p2pdi experiment` times four ways to bring documents to all peers. `--task` chooses among "
+     "them, with commas: `centralised` (1), `best` (2), `worst` (2worst) and `swarm` (3). The "
+     "report "
+     "compares each time with the least that the links allowed. `--repeat` gives medians and "
+     "ranges.\n"
+     "With `--machines` this computer leads. It prints a command with `--join` for the others, and "
+     "starts when all are there, or on Enter. A computer that joins works in a temporary "
+     "directory, "
+     "offers none of its own files, and ignores all other options of the experiment. If one leaves "
+     "or cannot be reached, the leader keeps what was measured and offers to repeat without it.",
+     NULL, NULL},
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
      "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "
