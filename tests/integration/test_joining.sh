@@ -46,15 +46,26 @@ event second invitation
 # A guest that is alone with the leader has most to store. It stays within what it has shown.
 invitation=$(field join) most=0
 mkdir tmp
-TMPDIR=$work/tmp start guest experiment --join "127.0.0.1:${invitation##*:}"
-says guest.err 'uses at most'
+TMPDIR=$work/tmp start alone experiment --join "127.0.0.1:${invitation##*:}"
+says alone.err 'uses at most'
 while [[ -n $(ls -A tmp) ]]; do
     used=$({ du -s -B1 tmp 2>/dev/null || true; } | cut -f1)
     ((used < most)) || most=$used
     sleep 0.05
 done
-ended guest 0
+ended alone 0
 ended second 0
-shown=$(grep -o 'uses at most [0-9.]*[KM]' guest.err | cut -d' ' -f4 | numfmt --from=si)
+shown=$(grep -o 'uses at most [0-9.]*[KM]' alone.err | cut -d' ' -f4 | numfmt --from=si)
 echo "shown $shown, used $most"
 ((most > 1000000 && most <= shown)) || fail "the guest has shown $shown bytes, and used $most"
+
+# The leader's documents grow after it has announced them.
+TMPDIR=$work/tmp start third experiment --machines 2 --peers 2 --files 1 --task 1 --json
+event third invitation
+invitation=$(field join)
+for file in tmp/*/source/*; do echo 'One more line.' >>"$file"; done
+close_input third
+expect 5 cheated experiment --join "127.0.0.1:${invitation##*:}"
+has cheated.err 'another size than the leader announced'
+ended third 1
+has third.log 'has left: RFC 9000'
