@@ -46,7 +46,8 @@ static struct rfc_text *read_rfc(uint32_t rfc)
 
 static void print_sections(const struct rfc_text *t)
 {
-    for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++)
+    for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
+         s++)
         printf("%u\t%s\t%u\t%d\t%s\n", t->rfc, s->number, t->lines[s->line].source,
                rfc_text_section(t, s->number) == s, s->title);
 }
@@ -60,7 +61,7 @@ static void print_references(const struct rfc_text *t)
 
 static void print_links(const struct rfc_text *t)
 {
-    for (const struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
+    for (const struct rfc_link *l = t->links; l != NULL && l < t->links + t->link_count; l++)
         printf("%u\t%c\t%u\t%s\t%u\t%.*s\n", t->rfc, "cs"[l->kind], l -> rfc, l -> section,
                t -> lines[l->line].source, l->to - l->from, t->lines[l->line].text + l->from);
 }
@@ -73,7 +74,7 @@ static void print_blocks(const struct rfc_text *t)
 
     if (rfc_blocks_find(t, &blocks, &count) != DI_OK)
         abort();
-    for (const struct rfc_block *b = blocks; b < blocks + count; b++)
+    for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++)
         for (size_t i = b->line; i < b->end; i++)
             printf("%u\t%c%c\t%s\n", t->rfc, (i == b->line ? "SPH" : "sph")[b->kind],
                    "bhatxcr"[t->lines[i].part], t -> lines[i].text);

@@ -1,9 +1,11 @@
 /*
- * Reads arbitrary bytes as an RFC, and their end as an erratum. Lines are clean, and whatever is
+ * Reads arbitrary bytes as an RFC, and their end as an erratum and an anchor. Lines are clean, and whatever is
  * found lies within the text and in its order.
  */
+#include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/blocks.h"
 #include "p2pdi/common/rfc/errata_place.h"
+#include "p2pdi/common/rfc/notes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +20,14 @@ static void check_clean(const char *s)
 
     text_clean(clean, sizeof(clean), slice_of(s));
     CHECK(strcmp(clean, s) == 0);
+}
+
+static void check_lines(const struct rfc_text *t)
+{
+    for (size_t i = 0; i < t->count; i++) {
+        CHECK(strlen(t->lines[i].text) == t->lines[i].len);
+        check_clean(t->lines[i].text);
+    }
 }
 
 static void check_links(const struct rfc_text *t)
@@ -51,7 +61,8 @@ static void check_blocks(const struct rfc_text *t)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char title[RFC_TITLE_SIZE], end[64] = "";
-    struct rfc_erratum erratum = {.section = end, .original = end};
+    struct rfc_erratum erratum = {.section = end, .original = end, .corrected = end, .notes = end};
+    struct rfc_notes notes = {.errata = &erratum, .errata_count = 1};
     size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
     struct rfc_erratum_place place;
     struct rfc_head head;
@@ -59,10 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (rfc_text_new(1, (struct slice){(const char *)data, size}, &t) != DI_OK)
         return 0;
-    for (size_t i = 0; i < t->count; i++) {
-        CHECK(strlen(t->lines[i].text) == t->lines[i].len);
-        check_clean(t->lines[i].text);
-    }
+    check_lines(t);
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
 
@@ -81,6 +89,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(end, data + size - n, n);
     if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
         CHECK(place.line <= place.end && place.end <= place.before && place.before <= t->count);
+    (void)rfc_anchor_find(t, end);
+    if (rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK) {
+        check_lines(t);
+        check_links(t);
+    }
     rfc_text_free(t);
     return 0;
 }

@@ -412,6 +412,8 @@ static size_t child_cancel(void *ctx, const struct rfc_range *ranges, size_t cou
     return under_way;
 }
 
+#define WITH_NOTES 8626
+
 static const char document[] =
     "Internet Engineering Task Force (IETF)                         M. Mosko\n"
     "Request for Comments: %u                                    PARC, Inc.\n"
@@ -460,9 +462,26 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
     if (*bytes == NULL)
         return DI_NOMEM;
     *len = (size_t)snprintf(*bytes, size, document, rfc, rfc);
+    if (rfc == WITH_NOTES)
+        *len += (size_t)snprintf(*bytes + *len, size - *len,
+                                 "   Section 1.1, Section 2 of RFC 8610, Section 9 of RFC 8611.\n");
     for (int i = 0; i < 60; i++)
         *len += (size_t)snprintf(*bytes + *len, size - *len, "   More text, line %d.\n", i);
     return DI_OK;
+}
+
+static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out)
+{
+    static const struct rfc_erratum errata[] = {
+        {7, WITH_NOTES, RFC_ERRATUM_VERIFIED, true, "", "A needle", "A pin", "", "", ""},
+        {8, WITH_NOTES, RFC_ERRATUM_HELD, false, "1", "", "Last words", "", "", ""},
+    };
+
+    (void)library;
+    if (rfc != WITH_NOTES)
+        return;
+    *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
+    (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));
 }
 
 static void child_fetch(void *ctx, uint32_t rfc)
@@ -547,6 +566,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .cancel = child_cancel,
         .choose = child_choose,
         .open = child_open,
+        .notes = child_notes,
         .fetch = child_fetch,
         .fetched = child_fetched,
         .keeper = &child,

@@ -228,6 +228,35 @@ static const struct vt_step the_reader_follows_references_and_comes_back[] = {
     {0},
 };
 
+static const struct vt_step links_lead_to_sections[] = {
+    {0, "/8626" ENTER ENTER "/Section 1.1" ENTER "\t\t", SELECTS, "Section 1.1"},
+    {0, ENTER, SHOWS, "Historic  1.1.  Terms"},
+    {0, BACKSPACE "\t" ENTER, SHOWS, "RFC 8610  2019  Experimental  2.  Security"},
+    {0, BACKSPACE "\t\t" ENTER, SHOWS, "RFC 8611 has no section 9"},
+    {0, "t/term", SELECTS, "1.1.  "},
+    {0, ESC, SELECTS, "Abstract"},
+    {0, "/2" ENTER ENTER, SHOWS, "Experimental  2.  Security"},
+    {0},
+};
+
+static const struct vt_step the_reader_shows_successors_and_errata[] = {
+    {0, "/8626" ENTER ENTER, SHOWS, "RFC 8626  2020  Historic"},
+    {0, "G", SHOWS, "OBSOLETE: replaced by RFC 8600"},
+    {KEY_DO_ERRATUM_NEXT, "E", SHOWS, "!! Erratum 7: Verified, technical"},
+    {0, "/Last words" ENTER, SHOWS, "not found"},
+    {KEY_DO_ERRATA, "egE", SHOWS, "!! Erratum 8: Held"},
+    {0, "e", HIDES, "Erratum 8"},
+    {0, "g\t" ENTER, SHOWS, "Request for Comments: 8600"},
+    {0, "E", SHOWS, "no errata are shown"},
+    {0},
+};
+
+static const struct vt_step a_typed_number_selects_that_rfc[] = {
+    {0, "/rfc8609" ENTER, SELECTS, "8609"},
+    {0, NULL, SHOWS, "/rfc8609: 1 of 1"},
+    {0},
+};
+
 static const struct vt_step the_help_is_read_like_a_document[] = {
     {KEY_DO_HELP, "?", SHOWS, "P2P-DI: help"},
     {0, NULL, SHOWS, "●          it is here"},
@@ -288,7 +317,7 @@ static const struct vt_step the_mouse_selects_opens_follows_and_scrolls[] = {
     {0, WHEEL_UP, SHOWS, "Request for Comments"},
     {0, CLICK(28, 11), SHOWS, "Request for Comments: 8610"},
     {0, "t", SHOWS, "[Enter]go there"},
-    {0, CLICK(5, 5), SHOWS, "RFC 8610  1.1.  Terms"},
+    {0, CLICK(5, 5), SHOWS, "Experimental  1.1.  Terms"},
     {0, "?" WHEEL_DOWN, HIDES, "Moving"},
     {0, "qqm", SHOWS, "mouse off"},
     {0},
@@ -447,6 +476,9 @@ static const struct vt_play plays[] = {
     PLAY(commands_that_print_a_table_show_its_pane, SCENE_IDLE, 24, 80),
     PLAY(enter_on_a_peer_shows_what_it_holds, SCENE_IDLE, 24, 103),
     PLAY(the_reader_follows_references_and_comes_back, SCENE_PEER, 24, 80),
+    PLAY(links_lead_to_sections, SCENE_PEER, 24, 80),
+    PLAY(the_reader_shows_successors_and_errata, SCENE_PEER, 24, 80),
+    PLAY(a_typed_number_selects_that_rfc, SCENE_PEER, 24, 80),
     PLAY(the_help_is_read_like_a_document, SCENE_PEER, 24, 80),
     PLAY(the_help_explains_the_pane_that_it_is_opened_in, SCENE_PEER, 24, 80),
     PLAY(the_help_explains_the_server_too, SCENE_RS, 24, 80),

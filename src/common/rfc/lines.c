@@ -141,8 +141,10 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
             *at = '\0';
             ok = add_line(t, &cap, (struct rfc_line){.source = source, .part = LINE_PAGE_BREAK});
         }
-        ok = ok &&
-             add_line(t, &cap, (struct rfc_line){NULL, source, (uint16_t)len, (uint16_t)indent, 0});
+        ok =
+            ok && add_line(t, &cap,
+                           (struct rfc_line){
+                               .source = source, .len = (uint16_t)len, .indent = (uint16_t)indent});
         buf_commit(&all, len + 1 + page_ends);
         source += rest.p[-1] == '\n';
     }

@@ -15,8 +15,9 @@ size_t scan_word(const char *s, const char *words)
         if (words[n] == '|' || words[n] == '\0')
             return n;
         words = strchr(words + n, '|');
-        if (words++ == NULL)
+        if (words == NULL)
             return 0;
+        words++;
     }
 }
 

@@ -134,6 +134,30 @@ static struct slice file_name(struct slice path)
     return is_in_rfc || skip_rfc(&after) ? name : (struct slice){0};
 }
 
+/*
+ * Reads a word that is a file's name, or a link as a browser shows it. A "#..." at its end may have
+ * commas, so it is taken from rest up to the next blank.
+ */
+static bool take_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
+{
+    struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
+    struct slice name =
+        anchor.p != NULL && text_is_digit(peek(path)) && memchr(path.p, '/', path.n) == NULL
+            ? path
+            : file_name(path);
+    uint32_t other = 0;
+
+    if (name.n > 5 && typed_is((struct slice){name.p + name.n - 5, 5}, ".html"))
+        name.n -= 5;
+    /* In "8609#8610" the second number is hardly a section. */
+    if (name.n == 0 || !take_range(&name, max, out) || name.n > 0 ||
+        (anchor.p != NULL && text_parse_u32(anchor, UINT32_MAX, &other) && other > 99))
+        return false;
+    while (anchor.p != NULL && rest->n > 0 && *rest->p != ' ')
+        *rest = (struct slice){rest->p + 1, rest->n - 1};
+    return true;
+}
+
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
                                struct slice *word)
 {
@@ -162,8 +186,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
         } else {
             s = *rest;
             *word = typed_word(&s);
-            struct slice name = file_name(*word);
-            found = name.n > 0 && take_range(&name, max, out) && name.n == 0;
+            found = take_link(*word, &s, max, out);
         }
         *rest = s;
         if (!found || out->last == 0 || long_end(out) > 0)

@@ -40,5 +40,6 @@ void rfc_text_free(struct rfc_text *t)
     free(t->sections);
     free(t->lines);
     free(t->bytes);
+    free(t->note_bytes);
     free(t);
 }

@@ -33,11 +33,27 @@ enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styl
     return err;
 }
 
+enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata)
+{
+    struct rfc_head head;
+
+    d->notes = *notes;
+    if (d->notes.year == 0) {
+        rfc_text_head(d->text, &head);
+        d->notes.year = (unsigned)head.year;
+        d->notes.status = rfc_status_parse(slice_of(head.category));
+    }
+    return rfc_notes_insert(d->text, &d->notes,
+                            RFC_NOTES_SUCCESSORS | RFC_NOTES_VERIFIED |
+                                (all_errata ? RFC_NOTES_UNVERIFIED : 0));
+}
+
 void document_free(struct document *d)
 {
     if (d == NULL)
         return;
     rfc_text_free(d->text);
+    rfc_notes_fini(&d->notes);
     free(d->styles);
     free(d);
 }

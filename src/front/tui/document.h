@@ -3,12 +3,13 @@
 #define P2PDI_TUI_DOCUMENT_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/common/rfc/notes.h"
 
 struct document {
     uint32_t rfc; /* 0: it is the help */
     bool waiting; /* it only tells how the download of that RFC goes */
     struct rfc_text *text;
+    struct rfc_notes notes;
     char *styles; /* an enum style for each line; NULL: plain text */
 };
 
@@ -18,6 +19,12 @@ enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct doc
 /* The same for lines of our own. styles: a byte for each line. Empties both buffers. */
 enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
                                 struct document **out) DI_MUST_CHECK;
+/*
+ * Takes the notes, and puts them into the text: all errata, or only the verified ones. What they do
+ * not tell comes from the first page. DI_NOMEM.
+ */
+enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata)
+    DI_MUST_CHECK;
 void document_free(struct document *d);
 
 #endif

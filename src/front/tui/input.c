@@ -77,7 +77,7 @@ static void open_prompt(struct app *a, enum prompt_kind kind)
         app_say(a, "this pane has no rows: 1 goes to the peers");
         return;
     }
-    a->place_before = document != NULL ? document->at.top : t != NULL ? t->cursor : 0;
+    a->place_before = document != NULL ? *reader_position(document) : t != NULL ? t->cursor : 0;
     if (kind == PROMPT_FILTER && t != NULL)
         snprintf(a->before, sizeof(a->before), "%s", t->by.filter);
     else if (kind == PROMPT_SEARCH)
@@ -109,7 +109,7 @@ static void give_up(struct app *a, enum prompt_kind kind)
 
     set_word(a, kind, a->before);
     if (kind == PROMPT_SEARCH && document != NULL)
-        document->at.top = a->place_before;
+        *reader_position(document) = a->place_before;
     else if (kind == PROMPT_SEARCH)
         grid_move_to(dash_table(&a->dash), a->place_before);
 }
@@ -153,16 +153,19 @@ static void paste(struct app *a, int key, uint32_t ch)
 
 static void document_key(struct app *a, struct reader *r, enum key_action action)
 {
-    uint32_t rfc;
-
     if (open_key(a, action) || reader_key(r, action))
         return;
     switch (action) {
     case KEY_DO_FOLLOW:
-        if (reader_link(r, &rfc))
-            open_rfc(a, rfc);
-        else
+        if (!open_link(a))
             app_say(a, "Tab chooses a reference first");
+        break;
+    case KEY_DO_ERRATA:
+        open_errata(a);
+        break;
+    case KEY_DO_ERRATUM_NEXT:
+        if (!reader_next_erratum(r))
+            app_say(a, "no errata are shown");
         break;
     case KEY_DO_RETURN:
         if (!open_last(a))

@@ -65,11 +65,8 @@ static bool is_double_click(struct app *a, const MEVENT *ev)
 
 static void click_in_document(struct app *a, const MEVENT *ev)
 {
-    uint32_t rfc;
-
-    if (a->help.document == NULL && reader_click(&a->reader, ev->y, ev->x) &&
-        reader_link(&a->reader, &rfc))
-        open_rfc(a, rfc);
+    if (a->help.document == NULL && reader_click(&a->reader, ev->y, ev->x))
+        open_link(a);
 }
 
 void mouse_event(struct app *a)

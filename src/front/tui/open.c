@@ -16,8 +16,10 @@
 #define BRIEF_US (200 * CLOCK_US_PER_MS)
 
 /* DI_NOT_FOUND: it is not here. Other errors: it cannot be read. */
-static enum di_err read_document(struct app *a, uint32_t rfc, struct document **out)
+static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
+                                 struct document **out)
 {
+    struct rfc_notes notes = {0};
     char *bytes = NULL;
     size_t len = 0;
     enum di_err err = a->cfg->open(a->cfg->ctx, rfc, &bytes, &len);
@@ -25,7 +27,23 @@ static enum di_err read_document(struct app *a, uint32_t rfc, struct document **
     if (err == DI_OK)
         err = document_new(rfc, bytes, len, out);
     free(bytes);
+    if (err != DI_OK)
+        return err;
+    if (a->cfg->notes != NULL)
+        a->cfg->notes(a->cfg->library, rfc, &notes);
+    err = document_annotate(*out, &notes, at->all_errata);
+    if (err != DI_OK) {
+        document_free(*out);
+        *out = NULL;
+    }
     return err;
+}
+
+/* Takes the document, and shows it in place of the one that is open. */
+static void show(struct app *a, struct document *d, const struct reader_place *at)
+{
+    if (!reader_show_again(&a->reader, d, at) && !d->waiting)
+        app_say(a, "RFC %u has no section %s", d->rfc, at->section);
 }
 
 /* ---- a document that is not here ------------------------------------------------------------- */
@@ -100,7 +118,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc, const struct
 static struct document *get_document(struct app *a, uint32_t rfc, const struct reader_place *at)
 {
     struct document *d = NULL;
-    enum di_err err = read_document(a, rfc, &d);
+    enum di_err err = read_document(a, rfc, at, &d);
 
     /* DI_IN_USE: somebody writes to the file, and it will be looked at again. */
     if (err == DI_NOT_FOUND || err == DI_IN_USE)
@@ -110,12 +128,52 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     return d;
 }
 
-void open_rfc(struct app *a, uint32_t rfc)
+void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
-    struct document *d = get_document(a, rfc, &(struct reader_place){0});
+    struct reader_place at = {0};
 
-    if (d != NULL)
-        reader_show(&a->reader, d);
+    snprintf(at.section, sizeof(at.section), "%s", section);
+
+    struct document *d = get_document(a, rfc, &at);
+
+    if (d == NULL)
+        return;
+    reader_remember(&a->reader);
+    show(a, d, &at);
+}
+
+bool open_link(struct app *a)
+{
+    const struct rfc_link *link = reader_link(&a->reader);
+
+    if (link != NULL && link->rfc != 0) {
+        open_rfc(a, link->rfc, link->section);
+    } else if (link != NULL) {
+        reader_remember(&a->reader);
+        reader_jump(&a->reader, link->target_line);
+    }
+    return link != NULL;
+}
+
+void open_errata(struct app *a)
+{
+    const struct document *old = a->reader.document;
+    struct reader_place at = {.all_errata = !a->reader.at.all_errata};
+    size_t count = rfc_notes_unverified(&old->notes);
+    struct document *d = NULL;
+
+    if (count == 0) {
+        app_say(a, "no errata are known that are not verified");
+    } else if (read_document(a, old->rfc, &at, &d) != DI_OK) {
+        app_say(a, "RFC %u could not be read again", old->rfc);
+    } else {
+        while (at.top + 1 < d->text->count && old->text->count > 0 &&
+               d->text->lines[at.top].source < old->text->lines[a->reader.at.top].source)
+            at.top++;
+        show(a, d, &at);
+        app_say(a, "errata that are not verified: %zu %s", count,
+                at.all_errata ? "shown; E goes to the next erratum" : "hidden");
+    }
 }
 
 bool open_last(struct app *a)
@@ -124,11 +182,16 @@ bool open_last(struct app *a)
 
     if (!reader_back(&a->reader, &place))
         return false;
+    if (!has_page(a) && place.rfc == a->reader.document->rfc &&
+        place.all_errata == a->reader.at.all_errata) {
+        a->reader.at = place;
+        return true;
+    }
 
     struct document *d = get_document(a, place.rfc, &place);
 
     if (d != NULL)
-        reader_show_again(&a->reader, d, &place);
+        show(a, d, &place);
     return true;
 }
 
@@ -176,7 +239,7 @@ bool open_update(struct app *a)
 
     a->cfg->fetched(a->cfg->ctx, rfc, &f); /* first, or its end could fall between the two */
 
-    enum di_err err = read_document(a, rfc, &d);
+    enum di_err err = read_document(a, rfc, &at, &d);
 
     if (err != DI_OK) {
         if (!f.over && clock_mono_us() - a->wanted.since_us < BRIEF_US)
@@ -185,7 +248,7 @@ bool open_update(struct app *a)
         err = renew_page(a, &f, err, &d);
     }
     if (err == DI_OK)
-        reader_show_again(&a->reader, d, &at);
+        show(a, d, &at);
     return true;
 }
 
@@ -289,8 +352,8 @@ void open_row(struct app *a)
     } else if (a->dash.focus == PANE_1) {
         open_peer(a, ((const struct snap_peer *)row)->peer);
     } else if (a->dash.focus == PANE_2) {
-        open_rfc(a, ((const struct snap_rfc *)row)->rfc);
+        open_rfc(a, ((const struct snap_rfc *)row)->rfc, "");
     } else {
-        open_rfc(a, ((const struct snap_transfer *)row)->rfc);
+        open_rfc(a, ((const struct snap_transfer *)row)->rfc, "");
     }
 }

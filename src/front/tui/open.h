@@ -7,9 +7,14 @@
 /* Opens the row in focus. */
 void open_row(struct app *a);
 /*
- * Reads an RFC. One that is not here is downloaded first: meanwhile the reader shows how far it is.
+ * Reads an RFC from a section on; "": from the top. One that is not here is downloaded first:
+ * meanwhile the reader shows how far it is.
  */
-void open_rfc(struct app *a, uint32_t rfc);
+void open_rfc(struct app *a, uint32_t rfc, const char *section);
+/* Follows the link that is chosen in the reader. false: none is. */
+bool open_link(struct app *a);
+/* Shows the errata that are not verified, or hides them again. */
+void open_errata(struct app *a);
 /* Carries out a key while the reader waits for a document. false: it does not, or ignores the key. */
 bool open_key(struct app *a, enum key_action action);
 /*
@@ -19,7 +24,7 @@ bool open_key(struct app *a, enum key_action action);
 bool open_update(struct app *a);
 /* Does the reader wait for a document that is on its way? */
 bool open_is_waiting(const struct app *a);
-/* Goes back to the document before; if it cannot be read, this one stays. false: there is none. */
+/* Goes back to the place before; if it cannot be read, this one stays. false: there is none. */
 bool open_last(struct app *a);
 void open_help(struct app *a);
 /* Shows the open document in $PAGER. */

@@ -7,23 +7,31 @@
 #include <string.h>
 
 #define SHIFT 8
+#define WIDE 72 /* cells of a header that has room for the status in words */
 
 void reader_init(struct reader *r)
 {
     *r = (struct reader){.page = 20}; /* a guess for keys that come before the first drawing */
 }
 
-void reader_show_again(struct reader *r, struct document *d, const struct reader_place *at)
+bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at)
 {
+    const struct rfc_section *s = rfc_anchor_find(d->text, at->section);
+    bool lacks_section = s == NULL && at->section[0] != '\0';
+
     document_free(r->document);
     r->document = d;
     r->at = *at;
     r->shift = 0;
     r->has_found = false;
     r->contents = false;
+    r->at.section[0] = '\0';
+    if (s != NULL)
+        reader_jump(r, s->line);
+    return !lacks_section;
 }
 
-void reader_show(struct reader *r, struct document *d)
+void reader_remember(struct reader *r)
 {
     if (r->document != NULL) {
         if (r->depth == READER_STACK)
@@ -31,6 +39,11 @@ void reader_show(struct reader *r, struct document *d)
         r->stack[r->depth] = r->at;
         r->stack[r->depth++].rfc = r->document->rfc;
     }
+}
+
+void reader_show(struct reader *r, struct document *d)
+{
+    reader_remember(r);
     reader_show_again(r, d, &(struct reader_place){0});
 }
 
@@ -54,7 +67,20 @@ void reader_close(struct reader *r)
 
 static size_t last_top(const struct reader *r)
 {
-    return r->document->text->count > r->page ? r->document->text->count - r->page : 0;
+    size_t count = r->document->text->count, last = count > r->page ? count - r->page : 0;
+
+    return r->at.reach > last && r->at.reach < count ? r->at.reach : last;
+}
+
+void reader_jump(struct reader *r, size_t line)
+{
+    r->at.top = r->at.reach = line;
+    r->at.has_link = false;
+}
+
+size_t *reader_position(struct reader *r)
+{
+    return r->contents ? &r->contents_at : &r->at.top;
 }
 
 static void go_to(struct reader *r, size_t top)
@@ -74,7 +100,7 @@ static void show_line(struct reader *r, size_t line)
         go_to(r, line > r->page / 4 ? line - r->page / 4 : 0);
 }
 
-/* Goes to the next reference, or the one before, around the end. */
+/* Goes to the next link, or the one before, around the end. */
 static void choose_link(struct reader *r, bool forward)
 {
     size_t count = r->document->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
@@ -104,39 +130,92 @@ static void choose_link(struct reader *r, bool forward)
     }
 }
 
-bool reader_link(const struct reader *r, uint32_t *rfc)
+const struct rfc_link *reader_link(const struct reader *r)
 {
     size_t n;
     const struct rfc_link *links = rfc_text_links(r->document->text, r->at.link_line, &n);
 
-    if (!r->at.has_link || !is_visible(r, r->at.link_line) || n <= r->at.link_index ||
-        links[r->at.link_index].rfc == 0)
-        return false;
-    *rfc = links[r->at.link_index].rfc;
-    return true;
+    return r->at.has_link && is_visible(r, r->at.link_line) && r->at.link_index < n
+               ? &links[r->at.link_index]
+               : NULL;
 }
 
-static bool has_search(const struct reader *r, size_t line)
+bool reader_next_erratum(struct reader *r)
 {
-    return strcasestr(r->document->text->lines[line].text, r->search) != NULL;
+    const struct rfc_text *t = r->document->text;
+    size_t above = r->page / 4; /* lines of what it corrects */
+    size_t start = r->has_found && is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
+
+    for (size_t i = 0; i < t->count; i++) {
+        size_t line = (start + i) % t->count;
+        const struct rfc_line *l = &t->lines[line];
+
+        if (l->note != RFC_NOTE_NONE && l->note != RFC_NOTE_SUCCESSORS && l->len > 0 &&
+            (line == 0 || l[-1].len == 0)) {
+            r->has_found = true;
+            r->found_line = line;
+            go_to(r, line > above ? line - above : 0);
+            return true;
+        }
+    }
+    return false;
+}
+
+#define ROW_SIZE (RFC_TITLE_SIZE + RFC_SECTION_SIZE + 16)
+/* Writes the row of the contents for a section, and returns it. */
+static const char *row_of(const struct rfc_section *s, char out[ROW_SIZE])
+{
+    snprintf(out, ROW_SIZE, "%s%s%s%s", s->is_appendix && s->depth == 0 ? "Appendix " : "",
+             s->number, s->number[0] != '\0' ? ".  " : "", s->title);
+    return out;
+}
+
+/* Counts what a search looks at: the lines, or the rows of the contents. */
+static size_t search_count(const struct reader *r)
+{
+    return r->contents ? r->document->text->section_count : r->document->text->count;
+}
+
+static bool has_search(const struct reader *r, size_t i)
+{
+    const struct rfc_text *t = r->document->text;
+    char row[ROW_SIZE];
+
+    return strcasestr(r->contents ? row_of(&t->sections[i], row) : t->lines[i].text, r->search) !=
+           NULL;
+}
+
+static size_t search_start(const struct reader *r, bool from_here)
+{
+    const struct rfc_text *t = r->document->text;
+    const struct rfc_section *named = rfc_text_section(t, r->search); /* "4.2", and not "14.2" */
+
+    if (r->contents)
+        return from_here && named != NULL && r->search[strcspn(r->search, "0123456789")] != '\0'
+                   ? (size_t)(named - t->sections)
+                   : r->contents_at;
+    return r->has_found && is_visible(r, r->found_line) ? r->found_line : r->at.top;
 }
 
 bool reader_search(struct reader *r, bool forward, bool from_here)
 {
-    size_t count = r->document->text->count;
-    size_t start = r->has_found && is_visible(r, r->found_line) ? r->found_line : r->at.top;
+    size_t count = search_count(r), start = search_start(r, from_here);
 
     if (r->search[0] == '\0' || count == 0)
         return false;
     for (size_t i = from_here ? 0 : 1; i <= count; i++) {
-        size_t line = (forward ? start + i : start + count - i % count) % count;
+        size_t at = (forward ? start + i : start + count - i % count) % count;
 
-        if (has_search(r, line)) {
+        if (!has_search(r, at))
+            continue;
+        if (r->contents) {
+            r->contents_at = at;
+        } else {
             r->has_found = true;
-            r->found_line = line;
-            show_line(r, line);
-            return true;
+            r->found_line = at;
+            show_line(r, at);
         }
+        return true;
     }
     return false;
 }
@@ -144,11 +223,11 @@ bool reader_search(struct reader *r, bool forward, bool from_here)
 void reader_matches(const struct reader *r, size_t *at, size_t *of)
 {
     *at = *of = 0;
-    for (size_t i = 0; i < r->document->text->count; i++) {
+    for (size_t i = 0; i < search_count(r); i++) {
         if (!has_search(r, i))
             continue;
         ++*of;
-        if (i <= r->found_line)
+        if (i <= (r->contents ? r->contents_at : r->found_line))
             *at = *of;
     }
 }
@@ -156,12 +235,9 @@ void reader_matches(const struct reader *r, size_t *at, size_t *of)
 /* The heading that the first visible line belongs to. */
 static size_t heading_here(const struct reader *r)
 {
-    size_t at = 0;
+    const struct rfc_section *s = rfc_text_section_at(r->document->text, r->at.top);
 
-    for (size_t i = 0; i < r->document->text->section_count; i++)
-        if (r->document->text->sections[i].line <= r->at.top)
-            at = i;
-    return at;
+    return s == NULL ? 0 : (size_t)(s - r->document->text->sections);
 }
 
 /* A page down leaves one line of the page before. */
@@ -174,7 +250,7 @@ static bool contents_key(struct reader *r, enum key_action action)
 {
     switch (action) {
     case KEY_DO_FOLLOW:
-        go_to(r, r->document->text->sections[r->contents_at].line);
+        reader_jump(r, r->document->text->sections[r->contents_at].line);
         r->contents = false;
         return true;
     case KEY_DO_CONTENTS:
@@ -216,7 +292,7 @@ bool reader_key(struct reader *r, enum key_action action)
 
 /* ---- drawing --------------------------------------------------------------------------------- */
 
-/* The cell of the body in which a reference begins. */
+/* The cell of the body in which a link begins. */
 static int link_cell(const struct reader *r, const char *text, const struct rfc_link *link)
 {
     char before[1024];
@@ -257,7 +333,7 @@ bool reader_click(struct reader *r, int y, int x)
     return false;
 }
 
-/* Draws the references of a line again, in their own style. */
+/* Draws the links of a line again, in their own style. */
 static void draw_links(const struct reader *r, size_t line, int y, struct rect body)
 {
     const char *text = r->document->text->lines[line].text;
@@ -279,12 +355,18 @@ static void draw_links(const struct reader *r, size_t line, int y, struct rect b
     }
 }
 
-static unsigned style_of(const struct reader *r, size_t line, bool is_heading)
+static unsigned style_of(const struct reader *r, size_t line)
 {
+    static const unsigned of_note[] = {[RFC_NOTE_NONE] = STYLE_TEXT,
+                                       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
+                                       [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
+                                       [RFC_NOTE_SUCCESSORS] = STYLE_BUSY};
     const struct document *d = r->document;
-    unsigned style = d->styles != NULL ? (unsigned)d->styles[line] : STYLE_TEXT;
+    const struct rfc_section *s = rfc_text_section_at(d->text, line);
+    unsigned style =
+        d->styles != NULL ? (unsigned)d->styles[line] : of_note[d->text->lines[line].note];
 
-    if (is_heading)
+    if (s != NULL && line < s->line + s->heading_lines)
         style |= STYLE_BOLD;
     if (r->search[0] != '\0' && r->has_found && r->found_line == line)
         style |= STYLE_BOLD | STYLE_UNDERLINE;
@@ -293,43 +375,37 @@ static unsigned style_of(const struct reader *r, size_t line, bool is_heading)
 
 static void draw_document(const struct reader *r, struct rect body)
 {
-    const struct document *d = r->document;
-    size_t heading = heading_here(r);
+    const struct rfc_text *t = r->document->text;
 
-    for (size_t i = 0; i < (size_t)body.h && r->at.top + i < d->text->count; i++) {
+    for (size_t i = 0; i < (size_t)body.h && r->at.top + i < t->count; i++) {
         size_t line = r->at.top + i;
         int y = body.y + (int)i;
 
-        while (heading < d->text->section_count && d->text->sections[heading].line < line)
-            heading++;
-
-        bool is_heading =
-            heading < d->text->section_count && d->text->sections[heading].line == line;
-
-        draw_text_from(y, body.x, body.w, style_of(r, line, is_heading), d->text->lines[line].text,
-                       r->shift, r->search);
+        draw_text_from(y, body.x, body.w, style_of(r, line), t->lines[line].text, r->shift,
+                       r->search);
         draw_links(r, line, y, body);
     }
 }
 
 static void draw_contents(struct reader *r, struct rect body)
 {
-    const struct document *d = r->document;
+    const struct rfc_text *t = r->document->text;
     size_t page = (size_t)body.h;
+    char row[ROW_SIZE];
 
     if (r->contents_at < r->contents_top)
         r->contents_top = r->contents_at;
     if (r->contents_at >= r->contents_top + page)
         r->contents_top = r->contents_at - page + 1;
-    for (size_t i = 0; i < page && r->contents_top + i < d->text->section_count; i++) {
-        const struct rfc_section *h = &d->text->sections[r->contents_top + i];
+    for (size_t i = 0; i < page && r->contents_top + i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[r->contents_top + i];
         bool chosen = r->contents_top + i == r->contents_at;
         unsigned style = STYLE_TEXT | (chosen ? STYLE_REVERSE : 0);
-        int indent = 1 + 2 * h->depth;
+        int indent = 1 + 2 * s->depth;
 
         draw_blank(body.y + (int)i, body.x, body.w, style);
-        draw_text(body.y + (int)i, body.x + indent, body.w - indent, style,
-                  d->text->lines[h->line].text);
+        draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style, row_of(s, row), 0,
+                       r->search);
     }
 }
 
@@ -337,7 +413,7 @@ static void draw_header(const struct reader *r, struct rect header)
 {
     const struct document *d = r->document;
     unsigned style = STYLE_HEAD | STYLE_REVERSE;
-    char text[160];
+    char text[ROW_SIZE], year[16] = "";
 
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
@@ -345,13 +421,22 @@ static void draw_header(const struct reader *r, struct rect header)
                   " P2P-DI: help        (Esc or q closes, / searches)");
         return;
     }
-    snprintf(text, sizeof(text), " RFC %u%s", d->rfc, r->contents ? "  contents" : "");
+    if (d->notes.year != 0)
+        snprintf(year, sizeof(year), "  %u", d->notes.year);
+
+    const char *status = d->notes.status == RFC_STATUS_UNKNOWN ? ""
+                         : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
+                                                               : rfc_status_text(d->notes.status);
+
+    snprintf(text, sizeof(text), " RFC %u%s%s%s%s", d->rfc, year, *status != '\0' ? "  " : "",
+             status, r->contents ? "  contents" : "");
 
     int n = draw_text(header.y, header.x, header.w, style, text);
+    const struct rfc_section *s = rfc_text_section_at(d->text, r->at.top);
 
-    if (d->text->section_count > 0 && !r->contents)
+    if (s != NULL && !r->contents)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
-                       d->text->lines[d->text->sections[heading_here(r)].line].text);
+                       row_of(s, text));
     if (d->waiting)
         return;
     snprintf(text, sizeof(text), " %3zu%% ", last_top(r) > 0 ? r->at.top * 100 / last_top(r) : 100);
@@ -359,21 +444,52 @@ static void draw_header(const struct reader *r, struct rect header)
         draw_text(header.y, header.x + header.w - 6, 6, style, text);
 }
 
+/* This line stays while the text scrolls. */
+static void draw_obsolete(const struct rfc_notes *notes, struct rect line)
+{
+    unsigned style = STYLE_BAD | STYLE_REVERSE | STYLE_BOLD;
+    struct buf text;
+
+    buf_init(&text, 4096);
+    buf_append_str(&text, " OBSOLETE: replaced by ");
+    rfc_notes_list(&text, &notes->current);
+    buf_append_char(&text, '\0');
+    draw_blank(line.y, line.x, line.w, style);
+    draw_text(line.y, line.x, line.w, style,
+              buf_status(&text) == DI_OK ? buf_bytes(&text) : " OBSOLETE");
+    buf_fini(&text);
+}
+
+static unsigned hints_of(const struct reader *r)
+{
+    const struct rfc_notes *notes = &r->document->notes;
+    size_t unverified = rfc_notes_unverified(notes);
+
+    if (r->contents)
+        return HINTS_CONTENTS;
+    return HINTS_READER | (unverified > 0 ? HINTS_UNVERIFIED : 0) |
+           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? HINTS_ERRATA : 0);
+}
+
 void reader_draw(struct reader *r, struct rect all)
 {
-    bool has_keys = r->document->rfc != 0 && !r->document->waiting; /* else the text names them */
+    const struct document *d = r->document;
+    bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
+    bool has_notice = all.h >= 5 && d->notes.current.count > 0;
+    int above = has_header + has_notice;
 
-    r->body = (struct rect){all.y + has_header, all.x, all.h - has_header - has_footer, all.w};
+    r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
     r->page = r->body.h > 0 ? (size_t)r->body.h : 1;
     go_to(r, r->at.top);
     if (has_header)
         draw_header(r, (struct rect){all.y, all.x, 1, all.w});
+    if (has_notice)
+        draw_obsolete(&d->notes, (struct rect){all.y + 1, all.x, 1, all.w});
     if (r->contents)
         draw_contents(r, r->body);
     else
         draw_document(r, r->body);
     if (has_footer)
-        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
-                   r->contents ? HINTS_CONTENTS : HINTS_READER, NULL);
+        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w}, hints_of(r), NULL);
 }

@@ -3,6 +3,7 @@
 #define P2PDI_TUI_READER_H
 
 #include "document.h"
+#include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
 
@@ -12,8 +13,11 @@
 
 struct reader_place {
     uint32_t rfc;
-    size_t top;    /* the first visible line */
-    bool has_link; /* a reference is chosen: */
+    size_t top;   /* the first visible line */
+    size_t reach; /* top may go this far even if the text ends on that page: a jump led there */
+    char section[RFC_ANCHOR_SIZE]; /* where the document is to open, in place of top */
+    bool all_errata;               /* also those that are not verified */
+    bool has_link;                 /* a link is chosen: */
     size_t link_line, link_index;
 };
 
@@ -27,7 +31,7 @@ struct reader {
     bool contents; /* the table of contents is open */
     size_t contents_at, contents_top;
     char search[128];
-    struct reader_place stack[READER_STACK]; /* documents read before */
+    struct reader_place stack[READER_STACK]; /* the way back */
     size_t depth;
     struct rect body; /* of the last drawing */
 };
@@ -35,20 +39,31 @@ struct reader {
 void reader_init(struct reader *r);
 /* Shows a document and remembers the place in the one before. Takes the document. */
 void reader_show(struct reader *r, struct document *d);
-/* Shows a document in place of the one that is open. Takes the document. */
-void reader_show_again(struct reader *r, struct document *d, const struct reader_place *at);
+/* Shows a document in place of the one that is open. Takes it. false: it lacks at->section. */
+bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at);
+/* Puts this place on the way back. */
+void reader_remember(struct reader *r);
+/* Makes a line the first visible one. */
+void reader_jump(struct reader *r, size_t line);
+/* What a search moves: the first visible line, or the chosen row of the contents. */
+size_t *reader_position(struct reader *r);
+/* Goes to the next erratum, around the end. false: there is none. */
+bool reader_next_erratum(struct reader *r);
 /* Takes the last place off the way back. false: there is none. */
 bool reader_back(struct reader *r, struct reader_place *out);
 void reader_close(struct reader *r);
 /* Carries out a key that moves within the document. false: it is another key. */
 bool reader_key(struct reader *r, enum key_action action);
-/* Is a reference chosen and visible? *rfc gets its number. */
-bool reader_link(const struct reader *r, uint32_t *rfc);
-/* Goes to the next line with r->search, or the one before, around the end. false: there is none. */
+/* Returns the link that is chosen and visible; NULL: there is none. */
+const struct rfc_link *reader_link(const struct reader *r);
+/*
+ * Goes to the next line with r->search, or the one before, around the end. In the contents it goes
+ * to such a row. false: there is none.
+ */
 bool reader_search(struct reader *r, bool forward, bool from_here);
 /* Counts the lines with r->search: *of them, and *at is the one found last. */
 void reader_matches(const struct reader *r, size_t *at, size_t *of);
-/* Chooses the reference at that cell (true), or goes to that line of the contents (false). */
+/* Chooses the link at that cell (true), or goes to that line of the contents (false). */
 bool reader_click(struct reader *r, int y, int x);
 /* Draws a line about the document, the text, and, except for the help, the keys. */
 void reader_draw(struct reader *r, struct rect all);

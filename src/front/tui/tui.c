@@ -85,6 +85,11 @@ static void on_signals(struct app *a, int fd)
     }
 }
 
+static bool is_over(const struct app *a)
+{
+    return a->over || (a->cfg->read_rfc != 0 && a->reader.document == NULL);
+}
+
 /* Carries out all keys that wait. false: the terminal is gone. */
 static bool on_keys(struct app *a)
 {
@@ -92,7 +97,7 @@ static bool on_keys(struct app *a)
     int key;
 
     a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
-    while (!a->over && (key = screen_key(&ch)) != -1) {
+    while (!is_over(a) && (key = screen_key(&ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);
@@ -109,7 +114,7 @@ static enum di_err loop(struct app *a, int signals)
     int64_t drawn_us = 0, looked_us = 0; /* last frame; last look at the snapshot */
     bool news = true;                    /* something to fetch */
 
-    while (!a->over) {
+    while (!is_over(a)) {
         int64_t now = clock_mono_us();
         bool running =
             a->moment.content != NULL && (a->moment.content->peer.active > 0 ||
@@ -197,6 +202,8 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     a->moment.now_us = now_us(a);
     kept_load(a);
     screen_fit();
+    if (cfg->read_rfc != 0)
+        open_rfc(a, cfg->read_rfc, cfg->read_section);
     err = loop(a, signals);
     kept_save(a);
     snprintf(why, 256, "%s", di_err_text(err));

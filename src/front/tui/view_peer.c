@@ -175,6 +175,7 @@ const struct table_type view_index = {
     .columns = TABLE_COLUMNS(rfc_columns),
     .sort = 1,
     .identity = &rfc_columns[1],
+    .of_rfcs = true,
     .hint = "no other peer has told yet what it holds; its RFCs appear here",
     .needs_rs = true,
     .describe = describe_rfc,

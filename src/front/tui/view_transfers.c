@@ -211,6 +211,7 @@ const struct table_type view_transfers = {
     .columns = TABLE_COLUMNS(columns),
     .sort = 2,
     .identity = &columns[0],
+    .of_rfcs = true,
     .hint = "no downloads yet: d gets an RFC, D all",
     .describe = describe,
     .fits = fits,

@@ -2,6 +2,8 @@
 #include "p2pdi/front/widget/grid.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/rfc/rfc_facts.h"
+#include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <stdio.h>
@@ -244,6 +246,21 @@ void grid_set_argument(struct grid *t, uint64_t argument)
 
 /* ---- search ---------------------------------------------------------------------------------- */
 
+/* Finds the row of the RFC that the search names: "793", "rfc793". Returns shown if there is none. */
+static size_t named_row(const struct grid *t)
+{
+    struct slice rest = slice_of(t->search), word;
+    struct rfc_range range;
+    size_t at = 0;
+
+    if (!t->type->of_rfcs || rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
+        range.first != range.last || rest.n > 0)
+        return t->shown;
+    while (at < t->shown && column_key(t->type->identity, grid_shown(t, at)) != range.first)
+        at++;
+    return at;
+}
+
 static bool has_search(const struct grid *t, size_t position)
 {
     char text[ROW_TEXT_SIZE];
@@ -257,11 +274,14 @@ bool grid_search(struct grid *t, bool forward, bool from_here)
     if (t->search[0] == '\0')
         return false;
     settle(t);
+
+    size_t named = named_row(t), start = from_here && named < t->shown ? named : t->cursor;
+
     for (size_t i = from_here ? 0 : 1; i <= t->shown && t->shown > 0; i++) {
         size_t step = forward ? i : t->shown - i;
-        size_t at = (t->cursor + step) % t->shown;
+        size_t at = (start + step) % t->shown;
 
-        if (has_search(t, at)) {
+        if (at == named || has_search(t, at)) {
             size_t page = (size_t)t->page;
 
             if (at < t->top || at >= t->top + page) /* in the middle, with what is around it */
@@ -275,9 +295,11 @@ bool grid_search(struct grid *t, bool forward, bool from_here)
 
 void grid_matches(const struct grid *t, size_t *at, size_t *of)
 {
+    size_t named = named_row(t);
+
     *at = *of = 0;
     for (size_t i = 0; i < t->shown; i++) {
-        *of += has_search(t, i);
+        *of += i == named || has_search(t, i);
         if (i == t->cursor)
             *at = *of;
     }

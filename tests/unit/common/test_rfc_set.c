@@ -70,6 +70,9 @@ TEST(a_number_is_written_in_many_ways)
         {"docs/rfc8609.txt", "8609"},
         {"https://www.rfc-editor.org/rfc/rfc8609.txt", "8609"},
         {"https://www.rfc-editor.org/info/rfc8609/", "8609"},
+        {"https://www.rfc-editor.org/rfc/rfc8609.html#section-3.2", "8609"},
+        {"https://example.org/doc/html/rfc8609?a=1#:~:text=a/b,7", "8609"},
+        {"8609#3.2", "8609"},
         {"http://192.168.1.31:40117/rfc/8609.txt", "8609"},
         {"\"8609\"", "8609"},
         {"\u201cRFC 8609\u201d", "8609"},
@@ -199,7 +202,7 @@ TEST(what_was_probably_meant_is_explained)
         {"8600-8610", "followed by a dash"}, /* else it would not have come back as a word */
         {"all", "followed by a dash"},
         {"rfc8650.pdf", "write 8650"},
-        {"https://example.org/rfc8650.html", "write 8650"},
+        {"https://example.org/rfc8650.pdf", "write 8650"},
         {"8600:8610", "write 8609 or 8600-8610"},
         {"1-9999999999", "write 8609 or 8600-8610"},
     };

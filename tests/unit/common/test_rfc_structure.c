@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/blocks.h"
 #include "p2pdi/common/rfc/errata_place.h"
+#include "p2pdi/common/rfc/notes.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define WORDS "\n\n   Some words.\n\n"
@@ -253,4 +255,61 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
             p.end != cases[i].place.end || p.before != cases[i].place.before)
             fail_msg("case %zu: %d, %zu..%zu, before %zu", i, p.how, p.line, p.end, p.before);
     }
+}
+
+TEXT_TEST(an_anchor_names_a_section_by_number_or_title)
+{
+    static const char *const cases[][2] = {
+        {"1.1", "Sub Part"},
+        {"section-1.1", "Sub Part"},
+        {"section-1.1-3.2", "Sub Part"},
+        {"Section 1.1.", "Sub Part"},
+        {"appendix-a", "Extra"},
+        {"appendix-A-2", "Extra"},
+        {"section-appendix.a", "Extra"},
+        {"name-sub-part", "Sub Part"},
+        {"abstract", "Abstract"},
+        {"name-sub", ""},
+        {"page-3", ""},
+        {"2", ""},
+        {"", ""},
+    };
+
+    read_text("Top\n\nAbstract" WORDS "1.  One" WORDS "1.1.  Sub Part" WORDS
+              "Appendix A.  Extra" WORDS);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct rfc_section *s = rfc_anchor_find(t, cases[i][0]);
+
+        if (strcmp(s == NULL ? "" : s->title, cases[i][1]) != 0)
+            fail_msg("#%s", cases[i][0]);
+    }
+}
+
+TEXT_TEST(notes_stand_between_the_lines_and_links_still_land)
+{
+    static const struct rfc_erratum errata[] = {
+        {3, 100, RFC_ERRATUM_VERIFIED, true, "1", "See Section",
+         "\r\nRead\033[2J\r\n\r\n\r\nRFC 5\r\n", "", "", ""},
+        {4, 100, RFC_ERRATUM_REPORTED, true, "2", "", "Unsure", "", "", ""},
+        {5, 100, RFC_ERRATUM_REJECTED, true, "2", "", "Wrong", "", "", ""},
+    };
+    struct rfc_notes notes = {.current = {{7, 8}, 2}};
+
+    for (size_t i = 0; i < COUNT(errata); i++)
+        assert_true(rfc_notes_add_erratum(&notes, &errata[i]));
+    assert_int_equal(rfc_notes_unverified(&notes), 1);
+    read_text("Top\n\n1.  One\n\n   See Section 2.\n\n2.  Two\n");
+    assert_int_equal(rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED | RFC_NOTES_SUCCESSORS), DI_OK);
+    rfc_notes_fini(&notes);
+    for (size_t i = 0; i < t->count; i++)
+        buf_printf(&seen, "%s|", t->lines[i].text);
+    assert_seen(
+        "!! Obsolete. In force in its place: RFC 7, RFC 8||Top||1.  One||   See Section 2.||"
+        "!! Erratum 3: Verified, technical|!! The RFC says:|!!  See Section|"
+        "!! It should say:|!!  Read [2J|!!|!!  RFC 5||2.  Two|");
+    assert_int_equal(t->link_count, 4);
+    assert_int_equal(t->links[2].target_line, t->count - 1);
+    assert_int_equal(t->links[3].rfc, 5);
+    assert_int_equal(rfc_text_section(t, "1")->end, rfc_text_section(t, "2")->line);
+    assert_int_equal(rfc_text_section(t, "2")->line, t->count - 1);
 }

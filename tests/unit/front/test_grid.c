@@ -139,6 +139,26 @@ GRID_TEST(an_empty_table_has_nothing_selected)
     assert_false(grid_shift(&t, 1));
 }
 
+GRID_TEST(a_search_for_a_number_goes_to_that_rfc_first)
+{
+    static const struct table_type rfcs = {.columns = columns,
+                                           .column_count = 2,
+                                           .sort = COLUMN_NONE,
+                                           .identity = &columns[0],
+                                           .of_rfcs = true,
+                                           .describe = describe};
+
+    grid_init(&t, &rfcs);
+    add(1, 5793, "a");
+    add(2, 793, "b");
+    grid_update(&t, &rows, 1);
+    snprintf(t.search, sizeof(t.search), "793");
+    assert_true(grid_search(&t, true, true));
+    assert_int_equal(selected(), 793);
+    assert_true(grid_search(&t, true, false));
+    assert_int_equal(selected(), 5793);
+}
+
 GRID_TEST(the_cursor_stays_with_its_row)
 {
     for (uint64_t i = 1; i <= 5; i++)

@@ -31,9 +31,7 @@ static void show(const char *text, size_t page)
 
 static uint32_t chosen(void)
 {
-    uint32_t rfc = 0;
-
-    return reader_link(&r, &rfc) ? rfc : 0;
+    return reader_link(&r) != NULL ? reader_link(&r)->rfc : 0;
 }
 
 #define READER_TEST(f) TEST_WITH(f, NULL, stop)
@@ -83,7 +81,12 @@ READER_TEST(keys_move_within_the_text_and_the_contents)
         {LINKS, 50, {KEY_DO_LINK_PREV}, 0, 0, 4},
         {CHAPTERS, 4, {KEY_DO_CONTENTS, KEY_DO_DOWN, KEY_DO_CONTENTS}, 0, 1, 0},
         {CHAPTERS, 4, {KEY_DO_CONTENTS, KEY_DO_DOWN, KEY_DO_FOLLOW}, 6, 1, 0},
-        {CHAPTERS, 4, {KEY_DO_CONTENTS, KEY_DO_BOTTOM, KEY_DO_FOLLOW}, 9, 2, 0}, /* the last page */
+        {CHAPTERS,
+         4,
+         {KEY_DO_CONTENTS, KEY_DO_BOTTOM, KEY_DO_FOLLOW},
+         10,
+         2,
+         0}, /* also on the last page */
         {CHAPTERS, 4, {KEY_DO_CONTENTS, KEY_DO_PAGE_DOWN, KEY_DO_PAGE_UP, KEY_DO_BACK}, 0, 0, 0},
         {CHAPTERS, 4, {KEY_DO_BOTTOM, KEY_DO_CONTENTS, KEY_DO_CLOSE}, 9, 1, 0}, /* begins at this
                                                                                    section */

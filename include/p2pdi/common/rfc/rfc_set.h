@@ -1,7 +1,7 @@
 /*
  * Reads which RFCs a user means. All commands, and the filter of a screen, take the same: "8609",
- * "RFC 8609", "rfc8609.txt", "8600-8610", "8600 .. 8610", "9000-", "-100", "all", and lists of
- * these. Pure.
+ * "RFC 8609", "rfc8609.txt", "8600-8610", "8600 .. 8610", "9000-", "-100", "all", links with any
+ * "#...", and lists of these. Pure.
  */
 #ifndef P2PDI_RFC_RFC_SET_H
 #define P2PDI_RFC_RFC_SET_H

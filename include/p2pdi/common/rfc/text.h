@@ -28,12 +28,16 @@ enum rfc_part {
     RFC_PART_REFERENCES,
 };
 
+/* Whose words a line has. Only rfc_notes_insert adds lines that are not the RFC's own. */
+enum rfc_note { RFC_NOTE_NONE, RFC_NOTE_VERIFIED, RFC_NOTE_UNVERIFIED, RFC_NOTE_SUCCESSORS };
+
 struct rfc_line {
     const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
     uint32_t source;  /* its number in the file, from 1 */
     uint16_t len;     /* in bytes */
     uint16_t indent;
     enum rfc_part part;
+    enum rfc_note note;
 };
 
 struct rfc_section {
@@ -88,6 +92,7 @@ struct rfc_text {
     struct rfc_link *links;
     size_t link_count;
     char *bytes; /* of the lines, one behind the other, each with its NUL */
+    char *note_bytes;
 };
 
 /*

@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
 
@@ -82,6 +83,13 @@ struct tui_config {
      */
     void (*fetch)(void *ctx, uint32_t rfc);
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
+
+    /* Fills what is known about an RFC beside its text; the screen frees it. NULL: nothing is. */
+    void (*notes)(void *library, uint32_t rfc, struct rfc_notes *out);
+    void *library; /* for that callback */
+    /* Only the reader is shown, from this RFC and section ("": the top) on. 0: the dashboard. */
+    uint32_t read_rfc;
+    const char *read_section;
 
     /* ---- what the user sets, until the next start; NULL: it is forgotten ---- */
 #define TUI_KEPT_SIZE 160

@@ -71,6 +71,7 @@ struct table_type {
     size_t sort; /* the column at the start, or COLUMN_NONE */
     /* Its number names a row for good; NULL: the order of arrival does. */
     const struct column *identity;
+    bool of_rfcs;     /* that number is an RFC's, so a search for it goes to this row first */
     const char *hint; /* says why there are no rows */
     bool needs_rs;    /* it may be that the RS does not answer */
     bool headless;    /* has no row of titles */

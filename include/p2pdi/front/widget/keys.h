@@ -81,12 +81,14 @@ enum key_context {
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
       "sync on or off: download each RFC as soon as it is known")                                  \
-    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "the next reference to an RFC")                \
-    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "the reference before")              \
+    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "the next link to an RFC or a section")        \
+    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "the link before")                   \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \
-      "open the RFC of this reference, or download it")                                            \
-    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "back to the RFC before")        \
+      "follow this link; an RFC that is not here is downloaded")                                   \
+    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "back to the place before")      \
     X(CONTENTS, READER, READER, 't', 0, 0, "t", "table of contents: choose a section")             \
+    X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide the errata that are not verified")     \
+    X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "the next erratum")                            \
     X(PAGE_SPACE, READER, TEXT, ' ', 0, 0, "Space", "a page down")                                 \
     X(PAGER, READER, READER, 'P', 0, 0, "P", "read it in $PAGER")                                  \
     X(CLOSE, READER, TEXT, 'q', 0, 0, "q", "close the reader or the help")                         \
