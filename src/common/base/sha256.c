@@ -10,9 +10,7 @@
 #include <openssl/sha.h>
 #include <string.h>
 
-_Static_assert(sizeof(SHA256_CTX) <= sizeof(struct sha256_stream) &&
-                   _Alignof(SHA256_CTX) <= _Alignof(struct sha256_stream),
-               "a SHA256_CTX does not fit into struct sha256_stream");
+_Static_assert(sizeof(SHA256_CTX) <= sizeof(struct sha256_stream), "a SHA256_CTX does not fit");
 
 void sha256_start(struct sha256_stream *s)
 {

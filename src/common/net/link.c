@@ -13,9 +13,6 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-/* So much is encrypted for one call of the system. A slow reader costs that much memory at most. */
-#define BATCH_BYTES (2 * TLS_RECORD_BYTES)
-
 /* ---- the wire -------------------------------------------------------------------------------- */
 
 static enum net_io receive_with(int fd, int flags, void *bytes, size_t cap, size_t *got)
@@ -101,11 +98,12 @@ enum net_io net_link_flush(struct net_link *l)
     return flush(l, false);
 }
 
+/* Encrypts a batch for each call of the system. So a slow reader costs the memory of one batch. */
 static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t count,
                                bool is_more, size_t *taken)
 {
     enum net_io result = flush(l, false);
-    size_t room = BATCH_BYTES;
+    size_t room = TLS_BATCH_BYTES;
 
     *taken = 0;
     for (size_t i = 0, at = 0; result == NET_IO_DONE && i < count;) {
@@ -122,7 +120,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
         }
         if (room == 0 || i == count) {
             result = flush(l, is_more || i < count);
-            room = BATCH_BYTES;
+            room = TLS_BATCH_BYTES;
         }
     }
     return result;

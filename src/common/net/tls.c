@@ -22,7 +22,12 @@
 #define NUMBER_AT (NAME_AT + KEY_NAME_SIZE)
 #define IDENTITY_LEN (NUMBER_AT + NUMBER_DIGITS)
 #define ALERT_BYTE 21
-#define OUTPUT_MAX (8 * TLS_RECORD_BYTES)
+#define OUTPUT_MAX (2 * TLS_BATCH_BYTES)
+/*
+ * A client sees nothing of a record until it is whole, and gives up after 10 s without a byte. With the
+ * usual 16 KB, a line of 10 kbit/s would look dead.
+ */
+#define RECORD_BYTES 4096
 
 struct tls {
     SSL *ssl;
@@ -164,6 +169,7 @@ enum di_err tls_start(tls_find_fn *find)
         SSL_CTX_set_min_proto_version(all.ctx, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set_ciphersuites(all.ctx, "TLS_AES_128_GCM_SHA256") != 1 ||
         SSL_CTX_set1_groups(all.ctx, (int[]){NID_X25519}, 1) != 1 ||
+        SSL_CTX_set_max_send_fragment(all.ctx, RECORD_BYTES) != 1 ||
         SSL_CTX_set_num_tickets(all.ctx, 0) != 1)
         return DI_INVALID;
     SSL_CTX_set_session_cache_mode(all.ctx, SSL_SESS_CACHE_OFF);

@@ -9,8 +9,8 @@
 
 #include "p2pdi/common/base/key.h"
 
-#define TLS_HANDSHAKE_BYTE 22 /* the first byte that a client sends */
-#define TLS_RECORD_BYTES ((size_t)16384)
+#define TLS_HANDSHAKE_BYTE 22              /* the first byte that a client sends */
+#define TLS_BATCH_BYTES ((size_t)32 << 10) /* to be written at most before the output is sent */
 
 /* Copies the key of that name. false: there is none. Any thread. */
 typedef bool tls_find_fn(struct slice name, struct key *out);
