@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <time.h>
 
 /* glibc keeps 40 MB of the stacks of ended threads for the next ones. */
@@ -79,6 +80,13 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
         return rc == EAGAIN ? DI_LIMIT : di_err_from_errno(rc);
     t->started = true;
     return DI_OK;
+}
+
+void thread_be_nice(int nice)
+{
+    /* On Linux each thread has a priority of its own, which that for the disk follows. */
+    if (getpriority(PRIO_PROCESS, 0) < nice)
+        (void)setpriority(PRIO_PROCESS, 0, nice);
 }
 
 void thread_join(struct thread *t)

@@ -206,3 +206,48 @@ enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rf
     reply_fini(&reply);
     return err;
 }
+
+/* Returns the status of a whole answer, and leaves only its body in b. 0: it is no answer of HTTP. */
+static uint32_t take_http_head(struct buf *b)
+{
+    static const struct slice version = {"HTTP/1.1 ", 9};
+    const char *answer = buf_bytes(b), *end = memmem(answer, b->len, "\r\n\r\n", 4);
+    uint32_t status = 0;
+    if (end == NULL || (size_t)(end - answer) < version.n + 3 ||
+        memcmp(answer, version.p, version.n - 2) != 0 ||
+        !text_parse_u32((struct slice){answer + version.n, 3}, 999, &status))
+        return 0;
+    buf_consume(b, (size_t)(end - answer) + 4);
+    return status;
+}
+
+enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice path,
+                       int64_t deadline_us, struct buf *out)
+{
+    char host[ADDR_TEXT_SIZE];
+    struct client *c = NULL;
+    struct buf request;
+    addr_format(peer, host);
+    buf_init(&request, WIRE_HEAD_MAX);
+    /* Version 1.0 has no chunks, and its answer ends with the connection. */
+    buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
+    enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_send(c, &request, deadline_us);
+    while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
+        const char *bytes = NULL;
+        size_t len = 0;
+        err = client_bytes(c, CALL_BUFFER, &bytes, &len, deadline_us);
+        if (err == DI_OK)
+            buf_append(out, bytes, len);
+    }
+    client_close(c);
+    buf_fini(&request);
+    if (err != DI_CLOSED)
+        return err;
+    sink_trace(&a->sink, true, peer, buf_bytes(out), out->len, NULL, 0);
+    uint32_t status = take_http_head(out);
+    return status == 200   ? DI_OK
+           : status == 404 ? DI_NOT_FOUND
+                           : reply_fault(&(struct reply){.head.status = (int)status});
+}

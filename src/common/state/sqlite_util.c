@@ -29,6 +29,8 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc)
     case SQLITE_CANTOPEN:
     case SQLITE_AUTH:
         return DI_ACCESS;
+    case SQLITE_INTERRUPT:
+        return DI_CANCELLED;
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
         return DI_IN_USE;

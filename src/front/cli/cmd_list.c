@@ -2,6 +2,7 @@
  * `p2pdi ls` and `p2pdi peers`: questions to the server and to peers, without joining. Main thread;
  * threads "ask N" ask many peers at once.
  */
+#include "active_peers.h"
 #include "commands.h"
 #include "nearby.h"
 #include "p2pdi/front/console/signals.h"
@@ -16,104 +17,28 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/peer/join/registrar.h"
 
 #include <ctype.h>
 #include <stdio.h>
 
 #define ASK_US (10 * CLOCK_US_PER_S)
-#define MOMENT_US (50 * CLOCK_US_PER_MS)
 
 /* ---- peers ----------------------------------------------------------------------------------- */
-
-struct servers {
-    struct at_once asking;
-    struct asker *asker;
-    const struct addr *list;
-    struct answer {
-        struct peer_table peers;
-        enum di_err err;
-    } answers[PEER_RS_MAX];
-};
-
-static void ask_server(void *arg, size_t i)
-{
-    struct servers *s = arg;
-    struct answer *a = &s->answers[i];
-    a->err =
-        asker_peers(s->asker, &s->list[i], clock_mono_us() + ASK_US, peer_table_add, &a->peers);
-    if (a->err == DI_OK)
-        at_once_enough(&s->asking);
-}
-
-static void cancel_servers(void *arg)
-{
-    asker_cancel(((struct servers *)arg)->asker);
-}
 
 static void cancel(void *arg)
 {
     asker_cancel(arg);
 }
 
-/* Merges the lists of the servers that answer first. */
-static enum di_err ask_servers(struct asker *asker, const struct addr *list, size_t count,
-                               struct peer_table *out)
-{
-    enum di_err err = DI_NOT_FOUND;
-    size_t good = 0;
-    struct servers s = {.asker = asker, .list = list};
-    s.asking = (struct at_once){.count = count,
-                                .ask = ask_server,
-                                .cancel = cancel_servers,
-                                .late_us = MOMENT_US,
-                                .arg = &s};
-    at_once_run(&s.asking);
-    for (size_t i = 0; i < count; i++) {
-        struct answer *a = &s.answers[i];
-        good += a->err == DI_OK;
-        for (size_t k = 0; k < a->peers.count && a->err == DI_OK; k++)
-            (void)peer_table_add(out, &a->peers.rows[k]);
-        if (err != DI_OK && a->err != DI_CANCELLED)
-            err = a->err;
-        peer_table_fini(&a->peers);
-    }
-    if (good > 1)
-        out->count = registrar_merge_rows(out->rows, out->count);
-    return good > 0 ? DI_OK : err;
-}
-
 static enum cli_exit ask_peers(const struct options *o, struct events *e, struct asker *a,
                                struct peer_table *out)
 {
-    struct addr servers[PEER_RS_MAX];
-    struct asker *own = NULL; /* is cancelled after the first answers */
-    char name[ADDR_TEXT_SIZE] = "";
     struct problem p;
-    size_t count = 0;
-    enum di_err err = DI_NOT_FOUND;
-
-    enum cli_exit code = setup_servers(o, servers, &count, &p);
-    if (code == CLI_EXIT_OK) {
-        addr_format(&servers[count - 1], name);
-        err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &own);
-    }
-    if (err == DI_OK) {
-        asker_set_classic(own, options_flag(o, OPT_CLASSIC));
-        signals_notify(cancel, own);
-        err = ask_servers(own, servers, count, out);
-        signals_notify(cancel, a);
-        asker_free(own);
-    }
-    if (code == CLI_EXIT_OK && err == DI_OK)
-        return code;
-    if (signals_exit_code() != 0)
-        return (enum cli_exit)signals_exit_code();
-    if (code == CLI_EXIT_OK)
-        problem_set(&p, setup_server_hint(err), setup_server_trouble(err),
-                    "registration server %s cannot be asked", name);
-    events_problem(e, &p);
-    return CLI_EXIT_RS;
+    enum cli_exit code = active_peers(o, e, ASK_US, out, &p);
+    signals_notify(cancel, a);
+    if (code == CLI_EXIT_RS)
+        events_problem(e, &p);
+    return code;
 }
 
 static enum cli_exit list_peers(const struct options *o, struct events *e, struct asker *a)

@@ -20,7 +20,7 @@ void help_program(struct buf *out)
 {
     buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
                         "Shares RFCs between peers that find each other through a registration "
-                        "server.\n\n");
+                        "server.\n");
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
         const struct command_info *c = command_info(i);
         char left[64];
@@ -69,8 +69,8 @@ static void explain_option(struct buf *out, enum option_id id)
 
 static bool may_share_line(enum option_kind kind)
 {
-    return kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS || kind == KIND_KEY ||
-           kind == KIND_WEB;
+    return kind == KIND_PORT || kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS ||
+           kind == KIND_KEY || kind == KIND_WEB;
 }
 
 /* Two options share a line if they are short, so that the help fits a screen. */

@@ -66,6 +66,23 @@ static bool can_ask_user(const struct events *e)
            isatty(STDERR_FILENO) == 1 && !signals_in_background(STDIN_FILENO);
 }
 
+/* What somebody looks for is nothing for strangers to know. */
+static bool may_send_words(struct events *e, const char *rs)
+{
+    if (!can_ask_user(e)) {
+        events_say(e,
+                   "a registration server answers in this network: --rs %s or --discover sends "
+                   "the words to its peers",
+                   rs);
+        return false;
+    }
+    events_say(e,
+               "A registration server answers in this network: %s\n"
+               "Send your words to its peers? --discover does so without asking. [y/N]",
+               rs);
+    return agrees();
+}
+
 static void name_others(struct events *e, const struct found *f)
 {
     struct buf text;
@@ -131,6 +148,9 @@ const struct options *nearby_server(const struct options *o, struct events *e, s
                        o->path[0] != NULL ? o->path[0] : "~/.config/p2pdi/config");
         else
             events_say(e, "using it only to download");
+    } else if (o->command == COMMAND_SEARCH && !wanted) {
+        if (!may_send_words(e, n->rs))
+            return o;
     } else {
         events_say(e, "using the registration server %s, which answers in this network", n->rs);
     }

@@ -18,7 +18,8 @@ bool nearby_is_wanted(const struct options *o);
 /*
  * Returns o if the user named a server, if one runs on this machine, or if none answers; else the
  * options in n, which are valid as long as o is. Documents are offered there only if that is wanted, or
- * if the user of a peer says yes. Otherwise the program only downloads.
+ * if the user of a peer says yes. Otherwise the program only downloads. `search` needs the same
+ * agreement to use the server at all.
  */
 const struct options *nearby_server(const struct options *o, struct events *e, struct nearby *n);
 

@@ -2,6 +2,7 @@
 #include "cards_impl.h"
 
 #include "p2pdi/common/rfc/head.h"
+#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/library/folder/beneath.h"
 
 #include <unistd.h>
@@ -147,6 +148,11 @@ bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *ar
     return db_run(&c->db, "SELECT 1 FROM erratum LIMIT 1", "") != 0;
 }
 
+bool cards_has_texts(struct cards *c)
+{
+    return db_run(&c->db, "SELECT 1 FROM text LIMIT 1", "") != 0;
+}
+
 void cards_texts(struct cards *c, struct number_set *out)
 {
     db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);
@@ -172,6 +178,10 @@ static enum di_err read_file(int dir_fd, const char *name, struct buf *out)
     if (err == DI_OK && is_link &&
         !head_is_of_rfc((struct slice){bytes, got < TITLE_HEAD_BYTES ? got : TITLE_HEAD_BYTES},
                         &number))
+        err = DI_NOT_FOUND;
+    struct no_text seen = {0};
+    no_text_add(&seen, (struct slice){bytes, got});
+    if (err == DI_OK && no_text_why(&seen) != NULL) /* the library does not offer it either */
         err = DI_NOT_FOUND;
     if (err == DI_OK)
         buf_commit(out, got);

@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define STEPS_BETWEEN_LOOKS 2000 /* of a statement, until it is asked whether it is cancelled */
+
 /* Each lock is one byte of the file of locks. */
 enum db_lock {
     DB_LOCK_FILE,  /* to open, make or delete the database */
@@ -27,12 +29,18 @@ static int set_lock(const struct db *db, enum db_lock lock, short type)
     return fcntl(db->lock_fd, F_OFD_SETLK, &range);
 }
 
-static enum di_err wait_for_lock(const struct db *db, enum db_lock lock)
+static int is_cancelled(void *arg)
+{
+    const struct search_place *place = arg;
+    return place->is_cancelled != NULL && place->is_cancelled(place->arg);
+}
+
+static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
 {
     while (set_lock(db, lock, F_WRLCK) != 0) {
         if (errno != EAGAIN && errno != EACCES)
             return di_err_from_errno(errno);
-        if (db->place.is_cancelled != NULL && db->place.is_cancelled(db->place.arg))
+        if (is_cancelled(&db->place))
             return DI_CANCELLED;
         clock_nap();
     }
@@ -77,7 +85,7 @@ void db_fail(struct db *db, enum di_err err)
 
 bool db_goes_on(struct db *db)
 {
-    if (db->place.is_cancelled != NULL && db->place.is_cancelled(db->place.arg))
+    if (is_cancelled(&db->place))
         db_fail(db, DI_CANCELLED);
     return db->err == DI_OK;
 }
@@ -114,6 +122,8 @@ void db_open(struct db *db, const struct search_place *place, const char *name,
     db->err = err;
     /* NORMAL: a power cut may cost the last transactions, never the file. */
     db_script(db, "PRAGMA synchronous = NORMAL");
+    if (db->err == DI_OK)
+        sqlite3_progress_handler(db->sql, STEPS_BETWEEN_LOOKS, is_cancelled, &db->place);
 }
 
 void db_close(struct db *db)
@@ -129,9 +139,8 @@ void db_close(struct db *db)
 
 static void check(struct db *db, int rc)
 {
-    db_fail(db, rc == SQLITE_INTERRUPT    ? DI_CANCELLED
-                : rc == SQLITE_CONSTRAINT ? DI_CORRUPT /* our statements keep them */
-                                          : sqlite_to_err(db->sql, rc));
+    /* Our statements keep the constraints. */
+    db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sql, rc));
 }
 
 static sqlite3_stmt *prepare(struct db *db, const char *sql)
@@ -153,6 +162,9 @@ static sqlite3_stmt *ask(struct db *db, const char *sql, const char *types, va_l
     for (int i = 0; db->err == DI_OK && types[i] != '\0'; i++) {
         if (types[i] == 's') {
             check(db, sqlite3_bind_text(stmt, i + 1, va_arg(values, const char *), -1, NULL));
+        } else if (types[i] == 't') {
+            struct slice text = va_arg(values, struct slice);
+            check(db, sqlite3_bind_text64(stmt, i + 1, text.p, text.n, NULL, SQLITE_UTF8));
         } else if (types[i] == 'b') {
             struct slice bytes = va_arg(values, struct slice);
             check(db, sqlite3_bind_blob64(stmt, i + 1, bytes.p, bytes.n, NULL));
@@ -192,6 +204,18 @@ int64_t db_run(struct db *db, const char *sql, const char *types, ...)
     int64_t n = db_next(db, stmt) ? sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_reset(stmt);
     return n;
+}
+
+void db_run_once(struct db *db, const char *sql, const char *value)
+{
+    sqlite3_stmt *stmt = NULL;
+    if (db->err == DI_OK)
+        check(db, sqlite3_prepare_v2(db->sql, sql, -1, &stmt, NULL));
+    if (db->err == DI_OK)
+        check(db, sqlite3_bind_text(stmt, 1, value, -1, NULL));
+    while (db_next(db, stmt))
+        continue;
+    (void)sqlite3_finalize(stmt);
 }
 
 void db_script(struct db *db, const char *sql)

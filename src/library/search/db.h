@@ -38,7 +38,7 @@ bool db_goes_on(struct db *db);
 
 /*
  * sql is a string constant. types has a letter for each of its parameters, whose values follow:
- * 'i' int64_t, 'u' unsigned or uint32_t, 's' a string, 'b' a struct slice as a blob. Strings must
+ * 'i' int64_t, 'u' unsigned or uint32_t, 's' a string, 't' and 'b' a struct slice as text or blob. Strings must
  * last as long as rows are read. Returns NULL after a failure, which the other functions take.
  */
 sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...);
@@ -46,6 +46,8 @@ sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...);
 bool db_next(struct db *db, sqlite3_stmt *rows);
 /* Runs a statement, and returns the number in its first row; 0 if there is none. */
 int64_t db_run(struct db *db, const char *sql, const char *types, ...);
+/* Runs a statement that is no constant, with a string as its parameter. */
+void db_run_once(struct db *db, const char *sql, const char *value);
 /* Runs several statements without parameters. */
 void db_script(struct db *db, const char *sql);
 /* Adds the first column of all rows. */

@@ -13,8 +13,7 @@ void number_set_fini(struct number_set *s)
     *s = (struct number_set){0};
 }
 
-/* Returns the place of the first number that is not lower. */
-static size_t place_of(const struct number_set *s, uint32_t rfc)
+size_t number_set_place(const struct number_set *s, uint32_t rfc)
 {
     size_t low = 0, high = s->count;
     if (high > 0 && s->at[high - 1] < rfc)
@@ -31,13 +30,13 @@ static size_t place_of(const struct number_set *s, uint32_t rfc)
 
 bool number_set_has(const struct number_set *s, uint32_t rfc)
 {
-    size_t i = place_of(s, rfc);
+    size_t i = number_set_place(s, rfc);
     return i < s->count && s->at[i] == rfc;
 }
 
 bool number_set_add(struct number_set *s, uint32_t rfc)
 {
-    size_t i = place_of(s, rfc);
+    size_t i = number_set_place(s, rfc);
     if (i < s->count && s->at[i] == rfc)
         return false;
     if (s->count == NUMBER_SET_MAX || !ARRAY_ROOM(s->at, s->count, s->cap)) {
@@ -47,6 +46,13 @@ bool number_set_add(struct number_set *s, uint32_t rfc)
     memmove(s->at + i + 1, s->at + i, (s->count++ - i) * sizeof *s->at);
     s->at[i] = rfc;
     return true;
+}
+
+void number_set_add_all(struct number_set *s, const struct number_set *others)
+{
+    for (size_t i = 0; i < others->count; i++)
+        (void)number_set_add(s, others->at[i]);
+    s->failed |= others->failed;
 }
 
 void number_set_format(const struct number_set *s, struct buf *out)

@@ -56,4 +56,14 @@ enum di_err state_cookie_forget(const struct state_dir *d, unsigned server) DI_M
 uint16_t state_port_load(const struct state_dir *d);
 enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CHECK;
 
+/* What a peer that runs tells the commands of its user. */
+struct state_running {
+    char library[STATE_PATH_SIZE]; /* its real path */
+    char rs[1024];                 /* the servers that it is registered with; "": none */
+};
+/* Tells that until the descriptor that it returns is closed, or the process ends. -1: it failed. */
+int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
+/* Finds the peer that was started last of those that run with this state directory. */
+bool state_running_find(const char *root, struct state_running *out);
+
 #endif

@@ -81,6 +81,15 @@
 #define OTHER_EVENT_MAP(X)                                                                         \
     X("check", "A line of doctor.", "name, result, what, hint")                                    \
     X("key", "A line of key. Only new and show tell the key itself.", "name, key")                 \
+    X("hit",                                                                                       \
+      "A result of search. current has the RFCs that are in force in place of an obsolete one.",   \
+      "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
+    X("info",                                                                                      \
+      "What info tells. Relatives and references are lists of numbers. Each section has number "   \
+      "and title, each erratum id, state, type and section.",                                      \
+      "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
+      "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
+      "errata_known, errata")                                                                      \
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
     X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")

@@ -35,6 +35,11 @@
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
+    X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
+      "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
+    X(INFO, info, "N... | bcpN | stdN", 1, INT_MAX,                                                \
+      "Tells an RFC's status, relatives and errata.", "p2pdi info 2616",                           \
+      "p2pdi info bcp14 --json")                                                                   \
     X(PEERS, peers, "", 0, 0, "Lists the active peers.", "p2pdi peers",                            \
       "p2pdi peers --rs rs.example.org --json")                                                    \
     X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows a peer or server without a terminal.",          \
@@ -91,7 +96,8 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_ASK (ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
+#define ON_CONSULT (ON(SEARCH) | ON(INFO))
+#define ON_ASK (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
@@ -111,11 +117,10 @@ enum option_kind {
       "registration server(s)")                                                                    \
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
-    X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
-      "outer port of a container or router")                                                       \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
-      ON(PEER) | ON(GET) | ON(VERIFY) | ON(LIBRARY) | ON(DOCTOR), "directory of the documents")    \
-    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP) | ON(VERIFY),               \
+      ON(PEER) | ON(GET) | ON(VERIFY) | ON(LIBRARY) | ON(DOCTOR) | ON_CONSULT,                     \
+      "directory of the documents")                                                                \
+    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP) | ON(VERIFY) | ON_CONSULT,  \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
@@ -126,14 +131,21 @@ enum option_kind {
       "most bytes/s a peer sends")                                                                 \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \
       "most bytes/s received")                                                                     \
+    X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
+      "a router's outer port")                                                                     \
     X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED, "network's key, or none")              \
-    X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(BATCH, 0, "batch", FILE, "[FILE]", NULL, LINE, ON(PEER),                                     \
       "run commands from FILE or standard input")                                                  \
     X(COMMAND, 'c', "command", SCRIPT, "'CMD; CMD'", NULL, LINE, ON(PEER),                         \
       "run these commands, see p2pdi help batch")                                                  \
+    X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
+    X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE, ON(PEER) | ON_CONSULT,                     \
+      "no: keep no text index")                                                                    \
+    X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
+    X(LIMIT, 'n', "limit", COUNTED, "N", "10", ANYWHERE, ON(SEARCH),                               \
+      "how many results, up to 100")                                                               \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
       "find a server, or be found")                                                                \

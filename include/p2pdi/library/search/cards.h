@@ -67,6 +67,7 @@ const struct lineage *cards_lineage(struct cards *c);
 /* Visits the errata of an RFC in the order of their ids. Returns false if there is no errata.json. */
 bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *arg);
 
+bool cards_has_texts(struct cards *c);
 /* Adds the RFCs whose texts are here. */
 void cards_texts(struct cards *c, struct number_set *out);
 /* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */

@@ -17,6 +17,9 @@ struct number_set {
 void number_set_fini(struct number_set *s);
 /* Returns whether the number is new. Adding in ascending order is quickest. */
 bool number_set_add(struct number_set *s, uint32_t rfc);
+void number_set_add_all(struct number_set *s, const struct number_set *others);
+/* Returns the place of the first number that is not lower. */
+size_t number_set_place(const struct number_set *s, uint32_t rfc);
 bool number_set_has(const struct number_set *s, uint32_t rfc);
 /* Appends "1-5,7". */
 void number_set_format(const struct number_set *s, struct buf *out);

@@ -1,0 +1,68 @@
+/*
+ * The file "running" of a peer: its library and its servers, each with a NUL. It counts only while
+ * it is locked. The lock is of a kind that others can test without taking it. Main thread.
+ */
+#include "p2pdi/common/state/state.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NAME "running"
+
+int state_running_tell(const struct state_dir *d, const char *library, const char *rs)
+{
+    char path[STATE_PATH_SIZE + sizeof NAME], *real = realpath(library, NULL);
+    (void)snprintf(path, sizeof path, "%s/" NAME, d->path);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd >= 0 && (real == NULL || dprintf(fd, "%s%c%s%c", real, '\0', rs, '\0') < 0 ||
+                    fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)) {
+        (void)close(fd);
+        fd = -1;
+    }
+    free(real);
+    return fd;
+}
+
+/* Returns when that peer was started; 0 if it does not run. */
+static time_t read_running(int root_fd, const char *peer, struct state_running *out)
+{
+    char path[300], text[sizeof *out + 2] = "";
+    struct flock lock = {.l_type = F_RDLCK};
+    struct stat st;
+    (void)snprintf(path, sizeof path, "%s/" NAME, peer);
+    int fd = openat(root_fd, path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return 0;
+    bool runs = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
+                fstat(fd, &st) == 0 && read(fd, text, sizeof text - 2) > 0;
+    (void)close(fd);
+    const char *rs = text + strlen(text) + 1;
+    if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs)
+        return 0;
+    memcpy(out->library, text, strlen(text) + 1);
+    memcpy(out->rs, rs, strlen(rs) + 1);
+    return st.st_mtime;
+}
+
+bool state_running_find(const char *root, struct state_running *out)
+{
+    DIR *dir = opendir(root);
+    time_t latest = 0;
+    if (dir == NULL)
+        return false;
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        struct state_running one;
+        time_t started = read_running(dirfd(dir), entry->d_name, &one);
+        if (started > latest) {
+            latest = started;
+            *out = one;
+        }
+    }
+    (void)closedir(dir);
+    return latest > 0;
+}

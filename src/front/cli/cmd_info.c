@@ -1,0 +1,286 @@
+/* `p2pdi info`: what is known about RFCs. Main thread. */
+#include "commands.h"
+#include "consult.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+
+#include "p2pdi/common/rfc/rfc_set.h"
+#include "p2pdi/library/search/search_json.h"
+
+#include <stdio.h>
+
+#define LABEL_COLUMNS 14
+#define COLUMNS_DEFAULT 80
+#define ITEMS_SHOWN 40 /* of a list, without --verbose */
+#define RFCS_MAX 100000
+
+struct asked {
+    struct number_set rfcs;
+    enum rfc_series series; /* instead of numbers */
+    uint32_t series_number;
+    size_t done; /* of rfcs */
+    size_t printed;
+    enum cli_exit code;
+};
+
+/* ---- as text --------------------------------------------------------------------------------- */
+
+struct sheet {
+    struct buf out;
+    struct cards *cards; /* may be NULL */
+    size_t columns, column;
+    bool is_whole; /* long lists, too */
+};
+
+static void begin_row(struct sheet *s, const char *label)
+{
+    buf_printf(&s->out, "%-*s", LABEL_COLUMNS - 1, label);
+    s->column = LABEL_COLUMNS - 1;
+}
+
+/* Appends words that stay on one line, behind a blank. */
+static void add_words(struct sheet *s, const char *fmt, ...) DI_PRINTF(2, 3);
+static void add_words(struct sheet *s, const char *fmt, ...)
+{
+    char words[RFC_AUTHORS_SIZE];
+    va_list values;
+    va_start(values, fmt);
+    (void)vsnprintf(words, sizeof words, fmt, values);
+    va_end(values);
+    if (s->column >= LABEL_COLUMNS && s->column + 1 + strlen(words) >= s->columns) {
+        buf_append_char(&s->out, '\n');
+        begin_row(s, "");
+    }
+    buf_printf(&s->out, " %s", words);
+    s->column += 1 + strlen(words);
+}
+
+static void add_row(struct sheet *s, const char *label, const char *text)
+{
+    if (*text == '\0')
+        return;
+    begin_row(s, label);
+    for (struct slice rest = slice_of(text); rest.n > 0;) {
+        struct slice word = slice_split(rest, ' ', &rest);
+        add_words(s, "%.*s", (int)word.n, word.p);
+    }
+    buf_append_char(&s->out, '\n');
+}
+
+/* Of a long list it shows the end: the newest. */
+static void add_numbers(struct sheet *s, const char *label, const struct number_set *list)
+{
+    size_t first = s->is_whole || list->count <= ITEMS_SHOWN ? 0 : list->count - ITEMS_SHOWN / 2;
+    if (list->count == 0)
+        return;
+    begin_row(s, label);
+    if (first > 0)
+        add_words(s, "%zu, the last are", list->count);
+    for (size_t i = first; i < list->count; i++)
+        add_words(s, "%u%s", list->at[i], i + 1 < list->count ? "," : "");
+    if (first > 0)
+        add_words(s, "(-v shows all)");
+    buf_append_char(&s->out, '\n');
+}
+
+static void add_successors(struct sheet *s, const struct rfc_info *info)
+{
+    const struct number_set *current = &info->lists[INFO_CURRENT];
+    if (info->lists[INFO_OBSOLETED_BY].count == 0)
+        return;
+    consult_bold(&s->out, SLICE("This RFC is OBSOLETE."));
+    buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
+    for (size_t i = 0; i < current->count; i++) {
+        struct rfc_card card = {0};
+        if (s->cards != NULL)
+            (void)cards_get(s->cards, current->at[i], &card);
+        buf_printf(&s->out, "    RFC %u%s%s\n", current->at[i], card.title[0] != '\0' ? "  " : "",
+                   card.title);
+    }
+    buf_append_char(&s->out, '\n');
+}
+
+static void add_card(struct sheet *s, const struct rfc_card *card)
+{
+    add_row(s, "Authors", card->authors);
+    if (card->year != 0) {
+        begin_row(s, "Date");
+        if (card->day != 0)
+            add_words(s, "%u", card->day);
+        if (card->month != 0)
+            add_words(s, "%s", rfc_month_text(card->month));
+        add_words(s, "%u\n", card->year);
+    }
+    add_row(s, "Status", rfc_status_text(card->status));
+    if (card->series != RFC_SERIES_NONE) {
+        begin_row(s, "Part of");
+        add_words(s, "%s %u\n", rfc_series_text(card->series), card->series_number);
+    }
+}
+
+static void add_errata(struct sheet *s, const struct rfc_info *info)
+{
+    const char *label = "Errata";
+    if (info->erratum_count == 0)
+        add_row(s, label, info->has_errata ? "none" : "not known: the library has no errata.json");
+    for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++) {
+        size_t count = 0;
+        for (size_t i = 0; i < info->erratum_count; i++)
+            count += info->errata[i].state == state;
+        if (count == 0)
+            continue;
+        begin_row(s, label);
+        add_words(s, "%zu %s:", count, rfc_erratum_state_word(state));
+        for (size_t i = 0; i < info->erratum_count; i++)
+            if (info->errata[i].state == state)
+                add_words(s, "%u%s", info->errata[i].id, --count > 0 ? "," : "");
+        buf_append_char(&s->out, '\n');
+        label = "";
+    }
+}
+
+/* All but who cites it. */
+static void add_facts(struct sheet *s, const struct rfc_info *info)
+{
+    char name[RFC_TITLE_SIZE + 32];
+    (void)snprintf(name, sizeof name, "RFC %u  %s", info->card.rfc, info->card.title);
+    consult_bold(&s->out, slice_trim(slice_of(name)));
+    buf_append_str(&s->out, "\n\n");
+    add_successors(s, info);
+    add_card(s, &info->card);
+    add_numbers(s, "Obsoletes", &info->lists[INFO_OBSOLETES]);
+    add_numbers(s, "Obsoleted by", &info->lists[INFO_OBSOLETED_BY]);
+    add_numbers(s, "Updates", &info->lists[INFO_UPDATES]);
+    add_numbers(s, "Updated by", &info->lists[INFO_UPDATED_BY]);
+    add_numbers(s, "Normative", &info->lists[INFO_NORMATIVE]);
+    add_numbers(s, "Informative", &info->lists[INFO_INFORMATIVE]);
+    add_numbers(s, "References", &info->lists[INFO_UNDIVIDED]);
+    if (info->lists[INFO_UNDIVIDED].count > 0)
+        add_row(s, "", "(the text does not say which of these are normative)");
+    if (!info->has_text)
+        add_row(s, "References", "not known: nobody has the text");
+    add_errata(s, info);
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static void flush(struct consult *c, struct asked *a, struct buf *out)
+{
+    enum cli_exit code = events_table(c->events, out, true);
+    a->code = code != CLI_EXIT_OK ? code : a->code;
+    buf_clear(out);
+}
+
+/* Only the full-text index knows who cites an RFC. So the rest is shown before that is made. */
+static enum di_err print_info(struct consult *c, struct asked *a, struct rfc_info *info)
+{
+    struct events *e = c->events;
+    size_t columns = consult_columns();
+    struct sheet s = {.cards = c->search.cards,
+                      .columns = columns > 0 ? columns : COLUMNS_DEFAULT,
+                      .is_whole = e->level == EVENTS_VERBOSE};
+    buf_init(&s.out, EVENTS_RESULT_MAX);
+    if (!e->json) {
+        buf_append_str(&s.out, a->printed++ > 0 ? "\n" : "");
+        add_facts(&s, info);
+        flush(c, a, &s.out);
+    }
+    enum di_err err = consult_update_index(c);
+    if (err == DI_OK && c->search.fulltext != NULL)
+        fulltext_citers(c->search.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+    if (err == DI_OK && e->json) {
+        event_json_begin(&s.out, "info", events_since_start_us(e));
+        search_json_info(&s.out, info);
+        event_json_end(&s.out);
+    } else if (err == DI_OK) {
+        add_numbers(&s, "Cited by", &info->lists[INFO_CITED_BY]);
+    }
+    flush(c, a, &s.out);
+    buf_fini(&s.out);
+    return err;
+}
+
+static enum di_err tell_one(struct consult *c, struct asked *a, uint32_t rfc)
+{
+    struct search from = c->search;
+    struct rfc_info info;
+    char what[48];
+    if (from.fulltext != NULL && !fulltext_is_complete(from.fulltext))
+        from.fulltext = NULL;
+    enum di_err err = search_status(&c->search);
+    if (err != DI_OK)
+        return err;
+    err = search_info(&from, rfc, &info);
+    if (signals_exit_code() != 0) {
+        err = DI_CANCELLED;
+    } else if (err == DI_OK) {
+        err = print_info(c, a, &info);
+    } else if (err == DI_NOT_FOUND) {
+        (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
+        a->code = consult_nobody(c, what);
+        err = DI_OK;
+    }
+    rfc_info_fini(&info);
+    return err;
+}
+
+static enum di_err tell_all(struct consult *c, void *arg)
+{
+    struct asked *a = arg;
+    if (a->series != RFC_SERIES_NONE && c->search.cards != NULL)
+        cards_series(c->search.cards, a->series, a->series_number, &a->rfcs);
+    enum di_err err = search_status(&c->search);
+    if (err == DI_OK && a->rfcs.count == 0) {
+        a->code = events_fail(c->events, CLI_EXIT_NOBODY, "p2pdi search, with the same name",
+                              "the library's rfc-index.txt does not list it, or there is none",
+                              "nothing is known about %s %u", rfc_series_text(a->series),
+                              a->series_number);
+        return DI_OK;
+    }
+    if (err == DI_OK)
+        err = consult_open_index(c);
+    if (err == DI_OK)
+        consult_find_peers(c);
+    while (err == DI_OK && a->done < a->rfcs.count) {
+        err = tell_one(c, a, a->rfcs.at[a->done]);
+        a->done += err == DI_OK;
+    }
+    consult_tell_gaps(c);
+    return err;
+}
+
+static enum cli_exit read_arguments(struct slice text, struct events *e, struct asked *a)
+{
+    enum rfc_set_part part = RFC_SET_END;
+    struct rfc_range range;
+    struct slice word = text;
+    char why[RFC_SET_WHY_SIZE] = "";
+    a->series = rfc_series_parse(slice_trim(text), &a->series_number);
+    if (a->series != RFC_SERIES_NONE)
+        return CLI_EXIT_OK;
+    while ((part = rfc_set_next(&text, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE &&
+           a->rfcs.count + (range.last - range.first) < RFCS_MAX)
+        for (uint32_t rfc = range.first; rfc <= range.last; rfc++)
+            (void)number_set_add(&a->rfcs, rfc);
+    if (part == RFC_SET_END && a->rfcs.count > 0)
+        return CLI_EXIT_OK;
+    if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
+        (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14");
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi info 9110, or p2pdi search WORDS", why,
+                       "cannot tell about `%.*s`", shown(word), word.p);
+}
+
+enum cli_exit cmd_info(const struct options *o, struct events *e)
+{
+    struct asked a = {0};
+    struct buf text;
+    buf_init(&text, EVENTS_RESULT_MAX);
+    for (int i = 0; i < o->arg_count; i++)
+        buf_printf(&text, "%s ", o->args[i]);
+    enum cli_exit code = read_arguments((struct slice){buf_bytes(&text), text.len}, e, &a);
+    if (code == CLI_EXIT_OK)
+        code = consult_run(o, e, CARDS_ALL, tell_all, &a);
+    buf_fini(&text);
+    number_set_fini(&a.rfcs);
+    return code != CLI_EXIT_OK ? code : a.code;
+}

@@ -1,0 +1,48 @@
+/*
+ * What the commands that look something up have in common: they use this machine's library, or that
+ * of the user's running peer, and ask other peers for the rest. They make no library. Main thread.
+ */
+#ifndef P2PDI_CLI_CONSULT_H
+#define P2PDI_CLI_CONSULT_H
+
+#include "nearby.h"
+
+#include "p2pdi/common/state/state.h"
+#include "p2pdi/library/search/search.h"
+
+struct consult {
+    struct options options; /* with the running peer's library and servers */
+    struct events *events;
+    struct search search; /* without cards if there is no library */
+    bool has_texts;
+    struct problem server; /* why no peers are known; what is empty if they are */
+
+    /* Private. */
+    struct state_running running;
+    struct nearby nearby;
+    int64_t draw_us;
+    int64_t start_us;
+    bool is_told;
+};
+
+/* Runs a command with the cards open. ask returns DI_CORRUPT before it prints: then it runs again. */
+enum cli_exit consult_run(const struct options *o, struct events *e, unsigned parts,
+                          enum di_err (*ask)(struct consult *c, void *arg), void *arg)
+    DI_MUST_CHECK;
+/* Opens the full-text index as it is, unless there is no library or --search=no. */
+enum di_err consult_open_index(struct consult *c) DI_MUST_CHECK;
+/* Brings that index up to date, with a progress bar if that takes a while. */
+enum di_err consult_update_index(struct consult *c) DI_MUST_CHECK;
+/* Learns of the peers that may be asked, once. */
+void consult_find_peers(struct consult *c);
+/* Says which peers the last answer lacks. */
+void consult_tell_gaps(struct consult *c);
+/* Reports that nobody knows of something, and why. Returns the exit code. */
+enum cli_exit consult_nobody(struct consult *c, const char *what) DI_MUST_CHECK;
+
+/* Columns of standard output; 0 if that is no terminal. */
+size_t consult_columns(void);
+/* Appends the text, in bold type on a terminal. */
+void consult_bold(struct buf *out, struct slice text);
+
+#endif

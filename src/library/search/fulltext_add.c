@@ -1,0 +1,152 @@
+/* Turns one text into rows of the full-text index. Run by the thread that updates it. */
+#include "fulltext_impl.h"
+
+#include "p2pdi/common/base/coding.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define CALLING_WORDS 4 /* so many before a citation tell what the text calls the RFC */
+
+static void append_folded(struct buf *out, struct slice text, uint32_t *words)
+{
+    char *room = text.n == 0 ? NULL : buf_reserve(out, text.n + 1);
+    if (room != NULL)
+        buf_commit(out, query_fold(text, room, words));
+}
+
+static struct slice held_by(const struct buf *b)
+{
+    return (struct slice){buf_bytes(b), b->len};
+}
+
+static enum text_column column_of(const struct rfc_line *line)
+{
+    return line->part == RFC_PART_BODY       ? TEXT_BODY
+           : line->part == RFC_PART_HEADING  ? TEXT_HEADINGS
+           : line->part == RFC_PART_ABSTRACT ? TEXT_ABSTRACT
+                                             : TEXT_REST;
+}
+
+/* Passage 0 is what stands before the first heading. */
+static void add_passage(const struct rfc_text *t, size_t number, struct buf columns[TEXT_COLUMNS],
+                        struct buf *passages)
+{
+    const struct rfc_section *section = number == 0 ? NULL : &t->sections[number - 1];
+    size_t first = section == NULL ? 0 : section->line;
+    size_t end = number < t->section_count ? t->sections[number].line : t->count;
+    uint32_t words[TEXT_COLUMNS] = {0};
+    for (size_t i = first; i < end; i++) {
+        const struct rfc_line *line = &t->lines[i];
+        enum text_column c = column_of(line);
+        append_folded(&columns[c],
+                      (struct slice){line->text + line->indent, (size_t)(line->len - line->indent)},
+                      &words[c]);
+    }
+    uint32_t from = section == NULL ? 1 : t->lines[first].source;
+    uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
+    buf_printf(passages, "%u\t%u\t%u\t%u\t%u\t%s\t%s\n", words[TEXT_ABSTRACT], words[TEXT_HEADINGS],
+               words[TEXT_BODY], words[TEXT_REST], to - from,
+               section == NULL ? "" : section->number, section == NULL ? "" : section->title);
+}
+
+static void add_text(struct fulltext *f, int64_t row, const char *title, const struct rfc_text *t,
+                     struct buf *packed)
+{
+    struct buf columns[TEXT_COLUMNS], passages;
+    uint32_t words = 0;
+    for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
+        buf_init(&columns[c], SIZE_MAX / 2);
+    buf_init(&passages, PASSAGES_MAX / 2); /* those that do not fit count as the last that does */
+    append_folded(&columns[TEXT_TITLE], slice_of(title), &words);
+    for (size_t i = 0; i <= t->section_count && t->count > 0; i++)
+        add_passage(t, i, columns, &passages);
+    for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
+        db_fail(&f->db, buf_status(&columns[c]));
+    (void)db_run(&f->db,
+                 "INSERT INTO texts (rowid, title, abstract, headings, body, rest)"
+                 " VALUES (?, ?, ?, ?, ?, ?)",
+                 "ittttt", row, held_by(&columns[0]), held_by(&columns[1]), held_by(&columns[2]),
+                 held_by(&columns[3]), held_by(&columns[4]));
+    db_fail(&f->db, coding_encode(CODING_ZSTD, CODING_LEVEL_FAST, buf_bytes(&passages),
+                                  passages.len, packed));
+    for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
+        buf_fini(&columns[c]);
+    buf_fini(&passages);
+}
+
+/* ---- citations ------------------------------------------------------------------------------- */
+
+/* Appends the last words before a citation, and its label if that is a name such as [SMTP]. */
+static void append_calling(const struct rfc_text *t, const struct rfc_link *link, struct buf *out)
+{
+    char before[2 * RFC_LINE_SIZE + 2];
+    uint32_t words = 0;
+    size_t len = 0;
+    if (link->line > 0)
+        len = query_fold(slice_of(t->lines[link->line - 1].text), before, &words);
+    len += query_fold((struct slice){t->lines[link->line].text, link->from}, before + len, &words);
+    const char *from = before;
+    for (; words > CALLING_WORDS; words--)
+        from = (const char *)memchr(from, ' ', len - (size_t)(from - before)) + 1;
+    buf_append(out, from, len - (size_t)(from - before));
+    const char *label = link->reference != NULL ? link->reference->label : "";
+    if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
+        append_folded(out, slice_of(label), &words);
+}
+
+/* Every RFC's boilerplate cites the same few. */
+static bool is_citation(const struct rfc_text *t, const struct rfc_link *link)
+{
+    enum rfc_part part = t->lines[link->line].part;
+    return link->kind == RFC_LINK_CITATION && link->rfc != 0 && link->rfc != t->rfc &&
+           link->rfc < CITED_END && part != RFC_PART_BOILERPLATE && part != RFC_PART_HEAD;
+}
+
+static int by_cited(const void *a, const void *b)
+{
+    const struct rfc_link *x = *(const struct rfc_link *const *)a;
+    const struct rfc_link *y = *(const struct rfc_link *const *)b;
+    return (x->rfc > y->rfc) - (x->rfc < y->rfc);
+}
+
+static void add_citations(struct fulltext *f, int64_t row, const struct rfc_text *t)
+{
+    const struct rfc_link **links = calloc(t->link_count + 1, sizeof(const struct rfc_link *));
+    size_t count = 0;
+    struct buf words;
+    if (links == NULL) {
+        db_fail(&f->db, DI_NOMEM);
+        return;
+    }
+    for (size_t i = 0; i < t->link_count; i++)
+        if (is_citation(t, &t->links[i]))
+            links[count++] = &t->links[i];
+    qsort((void *)links, count, sizeof(const struct rfc_link *), by_cited);
+    buf_init(&words, FULLTEXT_TEXT_MAX);
+    for (size_t i = 0; i < count; i++) {
+        uint32_t cited = links[i]->rfc;
+        append_calling(t, links[i], &words);
+        if (i + 1 < count && links[i + 1]->rfc == cited)
+            continue;
+        (void)db_run(&f->db, "INSERT INTO cite VALUES (?, ?)", "ui", cited, row);
+        (void)db_run(&f->db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
+                     row << CITED_BITS | cited, held_by(&words));
+        buf_clear(&words);
+    }
+    buf_fini(&words);
+    free((void *)links);
+}
+
+void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct slice bytes,
+                  struct buf *passages)
+{
+    struct rfc_text *t = NULL;
+    enum di_err err = rfc_text_new(row_rfc(row), bytes, &t);
+    db_fail(&f->db, err);
+    if (err != DI_OK)
+        return;
+    add_text(f, row, title, t, passages);
+    add_citations(f, row, t);
+    rfc_text_free(t);
+}

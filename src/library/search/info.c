@@ -1,0 +1,143 @@
+/* Gathers what this library and the other peers know about one RFC. Run by the caller's thread. */
+#include "others_impl.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TEXT_MAX ((size_t)16 << 20)
+
+static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
+{
+    for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
+        if (!ARRAY_ROOM(info->sections, info->section_count, info->section_cap))
+            return DI_NOMEM;
+        struct info_section *own = &info->sections[info->section_count++];
+        (void)text_clean(own->number, sizeof own->number, slice_of(s->number));
+        (void)text_clean(own->title, sizeof own->title, slice_of(s->title));
+    }
+    for (size_t i = 0; i < t->reference_count; i++) {
+        const struct rfc_reference *r = &t->references[i];
+        enum info_list list = r->kind == RFC_NORMATIVE     ? INFO_NORMATIVE
+                              : r->kind == RFC_INFORMATIVE ? INFO_INFORMATIVE
+                                                           : INFO_UNDIVIDED;
+        if (r->rfc != 0 && r->rfc != t->rfc)
+            (void)number_set_add(&info->lists[list], r->rfc);
+    }
+    return DI_OK;
+}
+
+static enum di_err read_text(struct cards *cards, struct rfc_info *info)
+{
+    struct rfc_text *t = NULL;
+    struct buf file;
+    enum di_err err = DI_OK;
+    buf_init(&file, TEXT_MAX);
+    info->has_text = cards_read_text(cards, info->card.rfc, &file) == DI_OK;
+    if (info->has_text)
+        err = rfc_text_new(info->card.rfc, (struct slice){buf_bytes(&file), file.len}, &t);
+    if (t != NULL)
+        err = add_text(info, t);
+    rfc_text_free(t);
+    buf_fini(&file);
+    return err;
+}
+
+static bool add_erratum(void *arg, const struct rfc_erratum *e)
+{
+    struct rfc_info *info = arg;
+    if (!ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap))
+        return false;
+    struct info_erratum *own = &info->errata[info->erratum_count++];
+    *own = (struct info_erratum){.id = e->id, .state = e->state, .technical = e->technical};
+    (void)text_clean(own->section, sizeof own->section, slice_of(e->section));
+    return true;
+}
+
+static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info *info)
+{
+    (void)cards_get(s->cards, rfc, &info->card);
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        for (size_t i = 0; i < info->card.relatives[r].count; i++)
+            (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
+    info->has_errata = cards_errata(s->cards, rfc, add_erratum, info);
+    if (s->fulltext != NULL)
+        fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
+    return read_text(s->cards, info);
+}
+
+/* Takes from a peer's answer what is lacking, and leaves it what to free. */
+static void merge(struct rfc_info *info, struct rfc_info *theirs)
+{
+    struct rfc_info own = *info;
+    if (own.card.title[0] == '\0')
+        info->card = theirs->card;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
+        bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
+        if (l != INFO_CURRENT && !(is_of_text && own.has_text))
+            number_set_add_all(&info->lists[l], &theirs->lists[l]);
+    }
+    if (!own.has_text && theirs->has_text) {
+        info->has_text = true;
+        info->sections = theirs->sections;
+        info->section_count = info->section_cap = theirs->section_count;
+        theirs->sections = own.sections;
+    }
+    if (!own.has_errata && theirs->has_errata) {
+        info->has_errata = true;
+        info->errata = theirs->errata;
+        info->erratum_count = info->erratum_cap = theirs->erratum_count;
+        theirs->errata = own.errata;
+    }
+}
+
+static void add_others(const struct search *s, struct rfc_info *info, struct lineage *lineage)
+{
+    struct others *o = s->others;
+    struct number_set held = {0};
+    uint32_t rfc = info->card.rfc;
+    char path[32];
+    if (s->cards != NULL)
+        cards_texts(s->cards, &held);
+    (void)snprintf(path, sizeof path, "/info/%u.json", rfc);
+    others_ask(o, &held, info->card.title[0] != '\0', slice_of(path));
+    for (struct other *p = o->at; p < o->at + o->count; p++) {
+        struct rfc_info theirs;
+        if (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS)
+            lineage_add_all(lineage, &p->holdings.lineage);
+        if (p->state != OTHER_ANSWERED)
+            continue;
+        if (search_json_read_info(other_answer(p), &theirs) && theirs.card.rfc == rfc)
+            merge(info, &theirs);
+        else
+            p->state = OTHER_SILENT;
+        rfc_info_fini(&theirs);
+    }
+    number_set_fini(&held);
+}
+
+enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *out)
+{
+    struct lineage lineage = {0};
+    enum di_err err = DI_OK;
+    memset(out, 0, sizeof *out);
+    out->card.rfc = rfc;
+    if (s->cards != NULL) {
+        lineage_add_all(&lineage, cards_lineage(s->cards));
+        err = add_own(s, rfc, out);
+    }
+    if (err == DI_OK)
+        err = search_status(s);
+    if (err == DI_OK && s->others != NULL)
+        add_others(s, out, &lineage);
+    lineage_next(&lineage, rfc, LINEAGE_LATER, &out->lists[INFO_OBSOLETED_BY]);
+    lineage_current(&lineage, rfc, &out->lists[INFO_CURRENT]);
+    lineage_fini(&lineage);
+    bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
+        is_known |= out->lists[l].count > 0;
+        err = out->lists[l].failed ? DI_NOMEM : err;
+    }
+    return err == DI_OK && !is_known ? DI_NOT_FOUND : err;
+}
