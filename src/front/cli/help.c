@@ -27,7 +27,7 @@ void help_program(struct buf *out)
         snprintf(left, sizeof(left), "%s %s", c->name, c->arguments);
         explain(out, left, c->summary);
     }
-    buf_append_str(out, "\n`p2pdi help COMMAND` lists its options, `p2pdi help batch` the "
+    buf_append_str(out, "`p2pdi help COMMAND` lists its options, `p2pdi help batch` the "
                         "batch language.\n\nExamples:\n  p2pdi demo\n  p2pdi get 8609\n");
 }
 

@@ -279,15 +279,30 @@ static const struct {
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
      "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "
-     "(1).txt`. The peer does not check what such a file contains. The name may end in `.txt`, "
+     "(1).txt`. A text that is plainly no RFC, such as a web page, is not offered. The name may "
+     "end in `.txt`, "
      "`.pdf`, `.xml` or `.html`.\n"
      "A text whose name has only the number, or more words than that, such as `8609.txt` or "
      "`8609_CCNx_Messages.txt`, counts if its first page has the heading of an RFC with `Request "
      "for Comments: 8609`. It also counts if `rfc-index.txt` in the same directory has a title for "
      "that RFC, and this title is in the file's name or begins a text without such a heading.\n"
-     "Directories in it are part of it, but hidden files and directories are not. A link counts "
+     "Directories in it are part of it, but hidden files and directories, recycle bins and "
+     "`authors` are not. A link counts "
      "only if it leads to a text with the heading of that RFC. When the peer starts, it says how "
-     "many files it left out. `p2pdi library` lists them, each with the reason.",
+     "many files it left out. `p2pdi library` lists them, each with the reason.\n"
+     "`rfc-index.txt` and `errata.json` travel to every `mirror`, `sync` and `get all`. Received "
+     "ones go into the hidden folder `.p2pdi` of the library, and the newest edition counts. Any "
+     "peer can forge both, and so the titles and errata that you see. A received index never makes "
+     "a file count as an RFC.",
+     NULL, NULL},
+    {"UPDATING",
+     "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
+     "`errata.json` at `https://www.rfc-editor.org/`. These addresses were looked up, but not "
+     "tried: the tests have no way to the Internet. With `--from` it contacts nothing but that "
+     "source, which is a directory or an address for `rsync`.\n"
+     "It takes the texts of RFCs, `rfc-index.txt` and `errata.json`. It deletes nothing: a file "
+     "that it replaces moves to `.p2pdi/replaced` in the library. A peer may run on the library "
+     "meanwhile.",
      NULL, NULL},
     {"EVENTS",
      "With `--json` each line of standard output is an object. Its members are `v` (1), `event`, "

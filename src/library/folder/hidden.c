@@ -42,6 +42,22 @@ enum di_err hidden_open(int dir_fd, int *out_fd)
     return open_folder(dir_fd, HIDDEN_FOLDER, out_fd);
 }
 
+static enum di_err open_inner(int dir_fd, const char *name, int *out_fd)
+{
+    int hidden_fd = -1;
+    enum di_err err = hidden_open(dir_fd, &hidden_fd);
+    if (err != DI_OK)
+        return err;
+    err = open_folder(hidden_fd, name, out_fd);
+    (void)close(hidden_fd);
+    return err;
+}
+
+enum di_err hidden_open_incoming(int dir_fd, int *out_fd)
+{
+    return open_inner(dir_fd, "incoming", out_fd);
+}
+
 /*
  * Gives the file the first free name in the folder to_fd; *number: the one behind it. As a second
  * name, if possible, so that the library is never without the document. Some disks have no hard
@@ -63,13 +79,9 @@ static enum di_err put_aside(int dir_fd, const char *name, int to_fd, unsigned *
 
 static enum di_err keep(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
 {
-    int hidden_fd = -1, replaced_fd = -1;
+    int replaced_fd = -1;
     unsigned number = 0;
-    enum di_err err = hidden_open(dir_fd, &hidden_fd);
-    if (err != DI_OK)
-        return err;
-    err = open_folder(hidden_fd, "replaced", &replaced_fd);
-    (void)close(hidden_fd);
+    enum di_err err = open_inner(dir_fd, "replaced", &replaced_fd);
     if (err != DI_OK)
         return err;
     err = put_aside(dir_fd, name, replaced_fd, &number);

@@ -7,6 +7,7 @@
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
 #include "p2pdi/common/rfc/text.h"
+#include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/library/store/library.h"
 
@@ -70,14 +71,15 @@ static bool put_erratum(void *ctx, const struct rfc_erratum *e)
 
 static const struct list {
     enum cards_part part;
+    enum companion companion;
     const char *own, *received;
     const char *stamp, *verdict; /* notes */
     const char *forget;
 } lists[] = {
-    {CARDS_INDEX, "rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt", NOTE_INDEX, NOTE_INDEX_VERDICT,
-     "DELETE FROM card; DELETE FROM relation"},
-    {CARDS_ERRATA, "errata.json", HIDDEN_FOLDER "/errata.json", NOTE_ERRATA, NOTE_ERRATA_VERDICT,
-     "DELETE FROM erratum"},
+    {CARDS_INDEX, COMPANION_INDEX, "rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt", NOTE_INDEX,
+     NOTE_INDEX_VERDICT, "DELETE FROM card; DELETE FROM relation"},
+    {CARDS_ERRATA, COMPANION_ERRATA, "errata.json", HIDDEN_FOLDER "/errata.json", NOTE_ERRATA,
+     NOTE_ERRATA_VERDICT, "DELETE FROM erratum"},
 };
 
 static int64_t list_stamp(const struct cards *c, const struct list *l)
@@ -85,9 +87,8 @@ static int64_t list_stamp(const struct cards *c, const struct list *l)
     return stamp_of(c, l->own) + 2 * stamp_of(c, l->received) % INT64_C(0x3FFFFFFFFFFFFFFF);
 }
 
-/* Reads one edition, and stores what it has if that is asked for. */
-static struct rfc_list_edition read_list(struct cards *c, const struct list *l, const char *name,
-                                         bool stores)
+/* Reads one edition, and stores what it has. */
+static struct rfc_list_edition read_list(struct cards *c, const struct list *l, const char *name)
 {
     struct rfc_list_edition edition = {.verdict = RFC_LIST_OTHER};
     struct file_id id;
@@ -99,9 +100,8 @@ static struct rfc_list_edition read_list(struct cards *c, const struct list *l, 
     db_fail(&c->db, bytes == NULL ? DI_NOMEM : DI_OK);
     if (bytes != NULL && file_read(fd, 0, bytes, len, &len) == DI_OK) {
         struct slice text = {bytes, len};
-        edition = l->part == CARDS_INDEX
-                      ? rfc_index_txt_read(text, clock_wall_s(), stores ? put_listed : NULL, c)
-                      : rfc_errata_read(text, clock_wall_s(), stores ? put_erratum : NULL, c);
+        edition = l->part == CARDS_INDEX ? rfc_index_txt_read(text, clock_wall_s(), put_listed, c)
+                                         : rfc_errata_read(text, clock_wall_s(), put_erratum, c);
     }
     free(bytes);
     (void)close(fd);
@@ -116,12 +116,14 @@ static const char *newest(struct cards *c, const struct list *l)
         return has_own ? l->own : NULL;
     if (!has_own)
         return l->received;
-    struct rfc_list_edition own = read_list(c, l, l->own, false);
-    struct rfc_list_edition received = read_list(c, l, l->received, false);
-    return received.verdict == RFC_LIST_WHOLE &&
-                   (own.verdict != RFC_LIST_WHOLE || received.date_s > own.date_s)
-               ? l->received
-               : l->own;
+    struct companions *all = NULL;
+    struct companion_file f = {0};
+    db_fail(&c->db, companions_new(c->dir_fd, NULL, &all));
+    if (all != NULL)
+        companions_look(all);
+    bool is_received = all != NULL && companions_newest(all, l->companion, &f) && f.is_received;
+    companions_free(all);
+    return is_received ? l->received : l->own;
 }
 
 static void update_list(struct cards *c, const struct list *l)
@@ -131,8 +133,7 @@ static void update_list(struct cards *c, const struct list *l)
         return;
     const char *name = newest(c, l);
     db_script(&c->db, l->forget);
-    db_set_note(&c->db, l->verdict,
-                name == NULL ? RFC_LIST_WHOLE : read_list(c, l, name, true).verdict);
+    db_set_note(&c->db, l->verdict, name == NULL ? RFC_LIST_WHOLE : read_list(c, l, name).verdict);
     db_set_note(&c->db, l->stamp, stamp);
 }
 

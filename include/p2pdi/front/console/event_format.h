@@ -90,6 +90,9 @@
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
       "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
       "errata_known, errata")                                                                      \
+    X("change", "What update did with a file: new, replaced or refused.",                          \
+      "change, file, rfc, title, kept, why")                                                       \
+    X("updated", "The totals of update.", "files, new, replaced, refused")                         \
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
     X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")

@@ -48,6 +48,8 @@
       "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")     \
     X(DEMO, demo, "", 0, 0, "Shows a server and six peers at work, here.", "p2pdi demo",           \
       "p2pdi demo --seed 7")                                                                       \
+    X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
+      "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
     X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
       "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
@@ -118,8 +120,10 @@ enum option_kind {
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
-      ON(PEER) | ON(GET) | ON(VERIFY) | ON(LIBRARY) | ON(DOCTOR) | ON_CONSULT,                     \
+      ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(DOCTOR) | ON_CONSULT,        \
       "directory of the documents")                                                                \
+    X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
+      "a directory or rsync address (the RFC Editor)")                                             \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP) | ON(VERIFY) | ON_CONSULT,  \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \

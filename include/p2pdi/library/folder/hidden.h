@@ -9,6 +9,7 @@
 
 #define HIDDEN_FOLDER ".p2pdi"
 #define HIDDEN_REPLACED HIDDEN_FOLDER "/replaced"
+#define HIDDEN_INCOMING HIDDEN_FOLDER "/incoming" /* what an update has not checked yet */
 #define HIDDEN_PATH_SIZE 80
 
 /*
@@ -16,6 +17,8 @@
  * library may write into it. A link in its place is an error.
  */
 enum di_err hidden_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
+/* The same for HIDDEN_INCOMING. */
+enum di_err hidden_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
 
 /*
  * Renames the file `from` to `name`; both are paths below the library dir_fd, and `name` is short and
