@@ -153,11 +153,12 @@ on gamma start holder peer --json --rs 10.9.0.1:7000 --share away.rfcs --state "
 event holder registered
 answers no n 'get 8602'
 cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
-answers none n register
+answers none '' register # Enter alone
 says none.screen 'only downloads'
 has_not rs.err 'peer 4'
 answers yes y register
 has rs.err 'peer 4 at 10.9.0.2:'
+has yes.screen 'permanent' 'rs = '
 
 # The server moves to another machine. A peer that may use any finds it there.
 kill -TERM "${pid[rs]}"

@@ -29,6 +29,17 @@ event m 'done'
 cmp b.rfcs/rfc8609.txt m.rfcs/rfc8609.txt
 cmp b.rfcs/rfc8610.txt m.rfcs/rfc8610.txt
 
+# Nothing changes, so nothing is written, although a peer renews. The server would write that within a second.
+files() { find rs.state m.state m.rfcs -printf '%p %T@\n'; }
+for ((tries = 1; ; tries++)); do
+    before=$(files)
+    say b keepalive pquery
+    event b peers
+    sleep 1.5
+    [[ $(files) != "$before" ]] || break
+    ((tries < 15)) || fail "the server or the mirror does not rest"
+done
+
 # The batch word takes the samples, too. `hold` says why it ends.
 say script 'wait rfcs 3 timeout 60' hold
 ended script 0

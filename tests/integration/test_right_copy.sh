@@ -33,6 +33,12 @@ has vote.log '"event":"voted"' '"voted":1,'
 expect 0 clean verify "${own[@]}"
 [[ $(<clean.log) == 'RFC 8005 is missing' ]] || fail "verify says: $(<clean.log)"
 
+# verify does not believe the cache of hashes, which knows nothing of damage on the disk.
+python3 -c 'import sqlite3, sys
+with sqlite3.connect(sys.argv[1]) as db:
+    assert db.execute("UPDATE hash SET sha256 = zeroblob(32)").rowcount == 4' mine.state/peer-*/hashes.db
+expect 0 anew verify "${own[@]}"
+
 # Own copies that lose by evidence are replaced and kept. One that merely differs stays.
 for what in all '8001 8002 8004'; do
     cp a.rfcs/rfc800[12].txt mine
