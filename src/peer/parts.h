@@ -9,6 +9,7 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
+#include "p2pdi/library/search/indexer.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/copies/copies.h"
@@ -23,6 +24,7 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/travel/travel.h"
+#include "p2pdi/peer/web/web.h"
 
 struct peer {
     struct peer_env env;
@@ -31,6 +33,8 @@ struct peer {
     struct catalog *catalog;
     struct compressed_cache *compressed;
     struct serve *serve;
+    struct indexer *indexer; /* this and web: NULL if it cannot search */
+    struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;
     struct waits *waits;

@@ -24,6 +24,7 @@
 static void on_added(void *arg, const struct library_doc *doc)
 {
     struct peer *p = arg;
+    indexer_on_change(p->indexer);
     catalog_own_put(p->catalog, &(struct rfc_entry){
                                     .rfc = doc->rfc,
                                     .own = true,
@@ -36,6 +37,7 @@ static void on_added(void *arg, const struct library_doc *doc)
 static void on_removed(void *arg, uint32_t rfc)
 {
     struct peer *p = arg;
+    indexer_on_change(p->indexer);
     catalog_own_drop(p->catalog, rfc);
 }
 
@@ -56,6 +58,7 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     p->left_out = left_out;
     tell_library(p);
     catalog_on_scanned(p->catalog);
+    indexer_start(p->indexer);
 }
 
 static const struct library_events library_events = {
@@ -89,6 +92,12 @@ static void on_sent(void *arg, const struct addr *to, uint64_t bytes)
 {
     struct peer *p = arg;
     neighbours_on_sent(p->neighbours, to, bytes);
+}
+
+static bool on_page(void *arg, struct service_request *q)
+{
+    struct peer *p = arg;
+    return web_serve(p->web, q);
 }
 
 static void on_stuck(void *arg)
@@ -126,7 +135,8 @@ static void wait_for_others(void *arg, int64_t first_us)
 static enum di_err make_serving(struct peer *p)
 {
     const struct catalog_events catalog_events = {.changed = on_catalog_changed, .arg = p};
-    const struct serve_events serve_events = {.reached_at = on_reached, .sent = on_sent, .arg = p};
+    const struct serve_events serve_events = {
+        .reached_at = on_reached, .sent = on_sent, .page = on_page, .arg = p};
     enum di_err err = net_limit_new(p->env.cfg.down_rate, &p->env.down);
     if (err == DI_OK)
         err = catalog_new(&p->env, &catalog_events, &p->catalog);
@@ -134,6 +144,11 @@ static enum di_err make_serving(struct peer *p)
         err = compressed_cache_new(COMPRESSED_BYTES, &p->compressed);
     if (err == DI_OK)
         err = serve_new(&p->env, p->catalog, p->compressed, &serve_events, &p->serve);
+    const char *state = p->env.cfg.search_state;
+    if (err == DI_OK && state != NULL)
+        err = indexer_new(state, p->env.cfg.library, &p->indexer);
+    if (err == DI_OK && state != NULL)
+        err = web_new(state, p->env.cfg.library, p->indexer, &p->web);
     return err;
 }
 
@@ -291,6 +306,8 @@ void peer_stop(struct peer *p)
         serve_stop(p->serve, grace_us(p));
     if (p->env.library != NULL)
         library_close(p->env.library);
+    web_free(p->web);
+    indexer_free(p->indexer);
     copies_free(p->copies);
     seeker_free(p->seeker);
     travel_free(p->travel);

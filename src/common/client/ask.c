@@ -249,5 +249,7 @@ enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice pa
     uint32_t status = take_http_head(out);
     return status == 200   ? DI_OK
            : status == 404 ? DI_NOT_FOUND
-                           : reply_fault(&(struct reply){.head.status = (int)status});
+           : status == 401 || status == 403
+               ? DI_ACCESS
+               : reply_fault(&(struct reply){.head.status = (int)status});
 }

@@ -247,16 +247,25 @@ static void send_condition(struct service_request *q, int status)
     service_send(q, &head, NULL);
 }
 
+/* Writes the head of an answer with that page, and returns its body. */
+static struct service_body page_answer(const struct service *s, const struct wire_request *r,
+                                       const char *type, struct service_page *page,
+                                       struct buf *head)
+{
+    enum coding c = service_coding(r);
+    struct service_body body = service_encode(s, page, &c);
+    buf_init(head, HEAD_MAX);
+    service_head_begin(head, r, 200);
+    wire_head_field(head, "Content-Type", type);
+    wire_head_field_u64(head, "Content-Length", body.part[0].n);
+    append_page_fields(head, c);
+    return body;
+}
+
 static void send_page(struct service_request *q, const char *type, struct service_page *page)
 {
-    enum coding c = service_coding(q->wire);
-    struct service_body body = service_encode(q->service, page, &c);
     struct buf head;
-    buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, 200);
-    wire_head_field(&head, "Content-Type", type);
-    wire_head_field_u64(&head, "Content-Length", body.part[0].n);
-    append_page_fields(&head, c);
+    struct service_body body = page_answer(q->service, q->wire, type, page, &head);
     service_send(q, &head, &body);
 }
 
@@ -297,6 +306,14 @@ void service_answer(struct service *s, struct net_token token, const struct addr
     struct net_shared pieces[NET_SHARED_MAX];
     size_t count = cut(s, remote, head, body, pieces);
     net_server_answer(s->server, token, head, pieces, count);
+}
+
+void service_answer_page(struct service *s, struct net_token token, const struct addr *remote,
+                         const struct wire_request *r, const char *type, struct service_page *page)
+{
+    struct buf head;
+    struct service_body body = page_answer(s, r, type, page, &head);
+    service_answer(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
 }
 
 void service_answer_failure(struct service *s, struct net_token token, const struct addr *remote,

@@ -1,6 +1,8 @@
 /* Parses requests, framed and HTTP (PROTOCOL.md). Pure. */
 #include "head.h"
 
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NONCE_MAX 64
@@ -70,8 +72,26 @@ static int parse_framed_first(struct slice words, struct wire_request *r, struct
     return fail(fault, 405, "the method is none of this protocol's");
 }
 
-/* "/path?query" or "http://host/path?query" into "/path". */
-static bool parse_target(struct slice s, struct slice *target)
+bool wire_decode_percent(struct slice sent, bool is_query, char *room, size_t size,
+                         struct slice *out)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < sent.n; i++, n++) {
+        if (n == size)
+            return false;
+        room[n] = (char)(is_query && sent.p[i] == '+' ? ' ' : sent.p[i]);
+        if (sent.p[i] == '%' && i + 2 < sent.n && isxdigit((unsigned char)sent.p[i + 1]) &&
+            isxdigit((unsigned char)sent.p[i + 2])) {
+            room[n] = (char)strtol((char[]){sent.p[i + 1], sent.p[i + 2], '\0'}, NULL, 16);
+            i += 2;
+        }
+    }
+    *out = (struct slice){room, n};
+    return true;
+}
+
+/* Reads "/path?query" or "http://host/path?query". */
+static bool parse_target(struct slice s, struct wire_request *r)
 {
     static const struct slice scheme = {"http://", 7};
     size_t n = 0;
@@ -91,7 +111,7 @@ static bool parse_target(struct slice s, struct slice *target)
     }
     if (s.n == 0 || s.p[0] != '/')
         return false;
-    *target = slice_split(s, '?', &s);
+    r->target = slice_split(s, '?', &r->query);
     return true;
 }
 
@@ -126,7 +146,7 @@ static int parse_http_first(struct slice words, struct wire_request *r, struct w
     status = parse_http_method(name, &r->method);
     if (status != 0)
         return fail(fault, status, "over HTTP there are only GET and HEAD");
-    if (!parse_target(rest, &r->target))
+    if (!parse_target(rest, r))
         return fail(fault, 400, "the path does not begin with a slash or has a blank");
     return 0;
 }

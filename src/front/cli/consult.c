@@ -114,7 +114,7 @@ static void draw(void *arg, size_t done, size_t total, uint64_t bytes)
     struct consult *c = arg;
     int64_t now_us = clock_mono_us();
     if (total >= MANY_TEXTS && !c->is_told)
-        events_say(c->events, "indexing %zu texts of %s; the next time this is done already", total,
+        events_say(c->events, "indexing %zu texts of %s for this and all later searches", total,
                    options_text(&c->options, OPT_SHARE));
     c->is_told |= total >= MANY_TEXTS;
     if (now_us < c->draw_us || !c->is_told || c->events->level == EVENTS_QUIET ||
@@ -201,10 +201,11 @@ enum cli_exit consult_nobody(struct consult *c, const char *what)
         events_problem(c->events, &c->server);
         return CLI_EXIT_RS;
     }
-    (void)snprintf(why, sizeof why, "%.200s %s%s", library,
-                   !c->has_texts                ? "has no RFCs"
-                   : c->search.fulltext == NULL ? "is not indexed (--search=no)"
-                                                : "was searched",
+    (void)snprintf(why, sizeof why, "the library %.200s %s%s", library,
+                   !c->has_texts                          ? "has no RFCs"
+                   : c->options.command != COMMAND_SEARCH ? "does not tell of it"
+                   : c->search.fulltext == NULL           ? "is not indexed (--search=no)"
+                                                          : "was searched",
                    others == NULL                      ? ""
                    : others_report(others).unable == 0 ? ", and the active peers were asked"
                                                        : ", and some active peers cannot search");

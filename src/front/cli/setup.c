@@ -250,6 +250,8 @@ static void release(struct setup_peer *s)
 {
     if (s->made != NULL)
         (void)rmdir(s->made);
+    if (s->running_fd >= 0)
+        (void)close(s->running_fd);
     state_dir_close(&s->state);
 }
 
@@ -350,7 +352,9 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               .arg = arg};
     char name[40], why[256] = "";
 
-    *out = (struct setup_peer){.state = {.lock_fd = -1}};
+    *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
+    if (options_run_peer(o) && options_flag(o, OPT_SEARCH))
+        cfg.search_state = options_text(o, OPT_STATE);
     /* The original's RS never removes a record, and its peers crash once the list is long. */
     cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
     (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
@@ -370,6 +374,9 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
         code = open_peer_state(o, name, &cfg, &out->state, p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
+        if (options_run_peer(o))
+            out->running_fd = state_running_tell(
+                &out->state, cfg.library, cfg.only_downloads || cfg.classic ? "" : cfg.rs_names);
         net_connect_from(&cfg.listen);
         enum di_err err = start_peer(o, &cfg, &out->peer, why);
         if (err != DI_OK)

@@ -39,6 +39,7 @@ enum cli_exit setup_failed(const struct options *o, enum di_err err, const char 
 struct setup_peer {
     struct state_dir state;
     struct peer *peer;
+    int running_fd;   /* state_running_tell */
     const char *made; /* the library, if it had to be made; otherwise NULL */
 };
 /* Starts a peer. trace is used only with --trace. A signal cancels what the peer waits for. */

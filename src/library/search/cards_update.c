@@ -18,8 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LIST_MAX ((uint64_t)64 << 20) /* of an index or errata */
-#define FEW_TEXTS 1000                /* a library with no more is listed every time */
+#define FEW_TEXTS 1000 /* a library with no more is listed every time */
 #define LIST_AGAIN_US (60 * CLOCK_US_PER_S)
 #define DISK_STEP_US (2 * CLOCK_US_PER_S) /* some disks tell time in such steps */
 
@@ -33,7 +32,7 @@ static const struct sqlite_schema schema = {
     " series, series_number, is_listed);"
     "CREATE TABLE relation (obsoletes, older, newer, is_listed,"
     " PRIMARY KEY (obsoletes, older, newer)) WITHOUT ROWID;"
-    "CREATE INDEX relation_newer ON relation (obsoletes, newer);"
+    "CREATE INDEX relation_newer ON relation (newer, obsoletes, older);"
     "CREATE TABLE erratum (id INTEGER PRIMARY KEY, rfc, state, technical, section, original,"
     " corrected, notes, submitted, submitter);"
     "CREATE INDEX erratum_rfc ON erratum (rfc);"
@@ -72,58 +71,51 @@ static bool put_erratum(void *ctx, const struct rfc_erratum *e)
 static const struct list {
     enum cards_part part;
     enum companion companion;
-    const char *own, *received;
     const char *stamp, *verdict; /* notes */
     const char *forget;
 } lists[] = {
-    {CARDS_INDEX, COMPANION_INDEX, "rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt", NOTE_INDEX,
-     NOTE_INDEX_VERDICT, "DELETE FROM card; DELETE FROM relation"},
-    {CARDS_ERRATA, COMPANION_ERRATA, "errata.json", HIDDEN_FOLDER "/errata.json", NOTE_ERRATA,
-     NOTE_ERRATA_VERDICT, "DELETE FROM erratum"},
+    {CARDS_INDEX, COMPANION_INDEX, NOTE_INDEX, NOTE_INDEX_VERDICT,
+     "DELETE FROM card; DELETE FROM relation"},
+    {CARDS_ERRATA, COMPANION_ERRATA, NOTE_ERRATA, NOTE_ERRATA_VERDICT, "DELETE FROM erratum"},
 };
+
+static int64_t received_stamp(const struct cards *c, const struct list *l)
+{
+    char path[HIDDEN_PATH_SIZE];
+    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/%s", companion_name(l->companion));
+    return stamp_of(c, path);
+}
 
 static int64_t list_stamp(const struct cards *c, const struct list *l)
 {
-    return stamp_of(c, l->own) + 2 * stamp_of(c, l->received) % INT64_C(0x3FFFFFFFFFFFFFFF);
+    return stamp_of(c, companion_name(l->companion)) + received_stamp(c, l) / 2;
 }
 
-/* Reads one edition, and stores what it has. */
-static struct rfc_list_edition read_list(struct cards *c, const struct list *l, const char *name)
+/* Stores what the newest edition has. If none counts, the user's own serves as far as it goes. */
+static enum rfc_list_verdict read_list(struct cards *c, const struct list *l)
 {
-    struct rfc_list_edition edition = {.verdict = RFC_LIST_OTHER};
+    struct companions *both = NULL;
+    struct companion_file newest;
     struct file_id id;
-    int fd = -1;
-    if (beneath_open(c->dir_fd, name, &fd, &id) != DI_OK)
-        return edition;
-    size_t len = id.size_bytes < LIST_MAX ? id.size_bytes : LIST_MAX;
-    char *bytes = malloc(len + 1);
-    db_fail(&c->db, bytes == NULL ? DI_NOMEM : DI_OK);
-    if (bytes != NULL && file_read(fd, 0, bytes, len, &len) == DI_OK) {
-        struct slice text = {bytes, len};
-        edition = l->part == CARDS_INDEX ? rfc_index_txt_read(text, clock_wall_s(), put_listed, c)
-                                         : rfc_errata_read(text, clock_wall_s(), put_erratum, c);
+    const char *path = companion_name(l->companion);
+    char *bytes = NULL;
+    if (received_stamp(c, l) != 0)
+        db_fail(&c->db, companions_new(c->dir_fd, NULL, &both));
+    if (both != NULL) {
+        companions_look(both);
+        path = companions_newest(both, l->companion, &newest) ? newest.path : path;
+        companions_free(both);
     }
+    enum di_err err = companion_read(c->dir_fd, path, l->companion, &bytes, &id);
+    db_fail(&c->db, err == DI_NOMEM ? err : DI_OK);
+    if (err != DI_OK)
+        return err == DI_NOT_FOUND ? RFC_LIST_WHOLE : RFC_LIST_OTHER;
+    struct slice text = {bytes, id.size_bytes};
+    struct rfc_list_edition edition = l->companion == COMPANION_INDEX
+                                          ? rfc_index_txt_read(text, clock_wall_s(), put_listed, c)
+                                          : rfc_errata_read(text, clock_wall_s(), put_erratum, c);
     free(bytes);
-    (void)close(fd);
-    return edition;
-}
-
-/* Names the edition to use; NULL: there is none. */
-static const char *newest(struct cards *c, const struct list *l)
-{
-    bool has_own = stamp_of(c, l->own) != 0;
-    if (stamp_of(c, l->received) == 0)
-        return has_own ? l->own : NULL;
-    if (!has_own)
-        return l->received;
-    struct companions *all = NULL;
-    struct companion_file f = {0};
-    db_fail(&c->db, companions_new(c->dir_fd, NULL, &all));
-    if (all != NULL)
-        companions_look(all);
-    bool is_received = all != NULL && companions_newest(all, l->companion, &f) && f.is_received;
-    companions_free(all);
-    return is_received ? l->received : l->own;
+    return edition.verdict;
 }
 
 static void update_list(struct cards *c, const struct list *l)
@@ -131,9 +123,8 @@ static void update_list(struct cards *c, const struct list *l)
     int64_t stamp = list_stamp(c, l);
     if (stamp == db_note(&c->db, l->stamp))
         return;
-    const char *name = newest(c, l);
     db_script(&c->db, l->forget);
-    db_set_note(&c->db, l->verdict, name == NULL ? RFC_LIST_WHOLE : read_list(c, l, name).verdict);
+    db_set_note(&c->db, l->verdict, read_list(c, l));
     db_set_note(&c->db, l->stamp, stamp);
 }
 
@@ -159,9 +150,7 @@ static void forget_text(struct cards *c, uint32_t rfc)
 {
     (void)db_run(&c->db, "DELETE FROM text WHERE rfc = ?", "u", rfc);
     (void)db_run(&c->db, "DELETE FROM card WHERE rfc = ? AND NOT is_listed", "u", rfc);
-    (void)db_run(&c->db,
-                 "DELETE FROM relation WHERE obsoletes IN (0, 1) AND newer = ? AND NOT is_listed",
-                 "u", rfc);
+    (void)db_run(&c->db, "DELETE FROM relation WHERE newer = ? AND NOT is_listed", "u", rfc);
 }
 
 struct listed {

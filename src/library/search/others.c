@@ -123,11 +123,11 @@ static enum other_state ask_holdings(struct others *o, struct other *p, int64_t 
             err = DI_PROTOCOL;
     } while (err == DI_OK && p->holdings.is_indexing && tries_again(began_us));
     lock_acquire(&o->lock);
-    enum other_state state = err == DI_NOT_FOUND      ? OTHER_UNABLE
-                             : err == DI_BUSY         ? OTHER_BUSY
-                             : err != DI_OK           ? OTHER_SILENT
-                             : is_needed_locked(o, p) ? OTHER_ASKED
-                                                      : OTHER_NEEDLESS;
+    enum other_state state = err == DI_NOT_FOUND || err == DI_ACCESS ? OTHER_UNABLE
+                             : err == DI_BUSY                        ? OTHER_BUSY
+                             : err != DI_OK                          ? OTHER_SILENT
+                             : is_needed_locked(o, p)                ? OTHER_ASKED
+                                                                     : OTHER_NEEDLESS;
     p->state = state;
     lock_release(&o->lock);
     return state;

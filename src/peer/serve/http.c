@@ -4,7 +4,6 @@
 #include "p2pdi/common/rfc/rfc_set.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PATH_SIZE 128
@@ -39,23 +38,6 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     return false;
 }
 
-/* "%20" is a blank. What does not fit is no name of a document. */
-static struct slice decode_path(struct slice path, char out[PATH_SIZE])
-{
-    size_t n = 0;
-    for (size_t i = 0; i < path.n; i++, n++) {
-        if (n == PATH_SIZE)
-            return SLICE("");
-        out[n] = path.p[i];
-        if (path.p[i] == '%' && i + 2 < path.n && isxdigit((unsigned char)path.p[i + 1]) &&
-            isxdigit((unsigned char)path.p[i + 2])) {
-            out[n] = (char)strtol((char[]){path.p[i + 1], path.p[i + 2], '\0'}, NULL, 16);
-            i += 2;
-        }
-    }
-    return (struct slice){out, n};
-}
-
 void serve_http(struct service_request *q)
 {
     static const struct service_path lists[] = {
@@ -63,14 +45,17 @@ void serve_http(struct service_request *q)
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
     };
-    char path[PATH_SIZE];
+    const struct serve_events *events = &serve_of(q)->events;
+    char room[PATH_SIZE]; /* what does not fit is no name of a document */
+    struct slice path;
     uint32_t rfc = 0;
     enum library_format format;
 
     STATS_ADD(q->service->stats, http_total, 1);
-    if (parse_document(decode_path(q->wire->target, path), &rfc, &format)) {
+    if (wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
+        parse_document(path, &rfc, &format)) {
         serve_document(q, rfc, format);
-    } else {
+    } else if (events->page == NULL || !events->page(events->arg, q)) {
         const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }

@@ -64,7 +64,7 @@ enum di_err asker_look_up(struct asker *a, const struct addr *peer, const struct
 enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
                            int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
 /*
- * HTTP's GET of a path: the empty out gets the body. DI_NOT_FOUND: 404. DI_BUSY: 429 or 503. DI_LIMIT: out
+ * HTTP's GET of a path: the empty out gets the body. DI_NOT_FOUND: 404. DI_ACCESS: 401 or 403. DI_BUSY: 429 or 503. DI_LIMIT: out
  * may not hold it.
  */
 enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice path,

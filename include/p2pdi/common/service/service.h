@@ -151,6 +151,9 @@ void service_send_path(struct service_request *q, const struct service_path *pat
 /* Any thread. Like service_send, for a parked connection. */
 void service_answer(struct service *s, struct net_token token, const struct addr *remote,
                     struct buf *head, const struct service_body *body);
+/* Answers a parked HTTP request with a page. Uses no slice of r. */
+void service_answer_page(struct service *s, struct net_token token, const struct addr *remote,
+                         const struct wire_request *r, const char *type, struct service_page *page);
 /* Like service_send_failure, for a parked connection of a peer. */
 void service_answer_failure(struct service *s, struct net_token token, const struct addr *remote,
                             enum di_err err);

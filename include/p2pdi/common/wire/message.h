@@ -141,6 +141,7 @@ struct wire_request {
     uint32_t rfc;        /* WIRE_GET_RFC */
     struct slice
         target; /* WIRE_HTTP: path as sent, begins with '/' , query cut off. WIRE_GET_COMPANION: name */
+    struct slice query;    /* WIRE_HTTP: what follows the '?', as sent; p NULL: there is none */
     struct slice host, os; /* empty: not sent. Not cleaned yet: text_clean before showing */
     struct slice agent;    /* User-Agent, as sent: wire_version */
     bool has_port;
@@ -170,6 +171,12 @@ struct wire_request {
  */
 int wire_request_parse(const char *head, size_t len, struct wire_request *out,
                        struct wire_fault *fault) DI_MUST_CHECK;
+/*
+ * Decodes a path, or a value of a query, into room of that size: "%20" is a blank, and in a query
+ * '+' is one, too. Returns false if it does not fit.
+ */
+bool wire_decode_percent(struct slice sent, bool is_query, char *room, size_t size,
+                         struct slice *out);
 /* Appends a framed request, never WIRE_HTTP. Callers pass clean values. */
 void wire_request_format(struct buf *out, const struct wire_request *r);
 

@@ -14,6 +14,7 @@ struct catalog;
 struct compressed_cache;
 struct peer_env;
 struct serve;
+struct service_request;
 
 /* Called by workers, which hold no lock. Must be quick. */
 struct serve_events {
@@ -21,6 +22,8 @@ struct serve_events {
     void (*reached_at)(void *arg, const struct addr *local);
     /* So many bytes of a document go to the peer that listens at that address. */
     void (*sent)(void *arg, const struct addr *to, uint64_t bytes);
+    /* An HTTP request is for no document. Returns whether it takes the request. May be NULL. */
+    bool (*page)(void *arg, struct service_request *q);
     void *arg;
 };
 

@@ -1,0 +1,60 @@
+/* Any bytes as typed words, as the query of a page, and as each of a peer's answers. */
+#include "../../src/peer/web/routes.h"
+
+#include "p2pdi/library/search/search_json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void try_words(struct slice bytes, struct query *q)
+{
+    struct slice found;
+    if (query_parse(bytes, q) != DI_OK)
+        return;
+    for (size_t i = 0; i < q->count; i++)
+        if (q->terms[i].words[0] == '\0' || strpbrk(q->terms[i].words, "\"*\n") != NULL)
+            abort(); /* FTS5 would read it as syntax */
+    while (query_find(q, &bytes, &found) >= 0)
+        if (found.n == 0)
+            abort();
+}
+
+static void try_scores(struct slice bytes, const struct query *q)
+{
+    struct holdings holdings = {0};
+    struct scores scores = {0};
+    struct ranking r = {.query = q, .lineage = &holdings.lineage, .limit = SEARCH_LIMIT_MAX};
+    (void)search_json_read_holdings(bytes, &holdings);
+    (void)search_json_read_scores(bytes, &scores);
+    number_set_add_all(&scores.held, &holdings.rfcs);
+    if (rank(&scores, 1, &r) == DI_OK && r.count > 0 && !number_set_has(&scores.held, r.best->rfc))
+        abort();
+    free(r.best);
+    scores_fini(&scores);
+    holdings_fini(&holdings);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct slice bytes = {(const char *)data, size};
+    struct search_results results;
+    struct rfc_info info;
+    struct wire_fault fault;
+    struct visit visit;
+    struct query q;
+    try_words(bytes, &q);
+    try_scores(bytes, &q);
+    (void)route_find(SLICE("/search.json"), bytes, &visit, &fault);
+    number_set_fini(&visit.rfcs);
+    (void)search_json_read_results(bytes, &results);
+    for (size_t i = 0; i < results.count; i++)
+        if (strchr(results.hits[i].text, '\033') != NULL)
+            abort();
+    free(results.hits);
+    if (search_json_read_info(bytes, &info) && strchr(info.card.title, '\033') != NULL)
+        abort();
+    rfc_info_fini(&info);
+    return 0;
+}

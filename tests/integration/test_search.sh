@@ -1,0 +1,116 @@
+#!/bin/bash
+# search and info, as a user meets them: with a library of one's own, beside a running peer, and on an empty machine.
+# shellcheck source=tests/integration/lib.sh
+. "$(dirname "$0")/lib.sh"
+export XDG_STATE_HOME=$work/home XDG_CONFIG_HOME=$work/home
+
+# memo DIR NUMBER TITLE HEAD-LINE TEXT
+memo() {
+    mkdir -p "$1"
+    printf '%s\n' 'Network Working Group                                        A. Bird' \
+        "Request for Comments: $2                                        Loft" \
+        'Category: Informational                                    June 2001' "$4" '' '' "                 $3" '' \
+        '1.  Introduction' '' '   This memo is about birds.' '' '2.  Details' '' "   $5" '' \
+        '3.  Normative References' '' '   [RFC40]    Bird, A., "Seeds", RFC 40, June 2001.' >"$1/rfc$2.txt"
+}
+# The results of the last command, without the times of the events.
+results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
+# settled NAME ARGUMENT...: runs p2pdi until no peer is still indexing, or late.
+settled() {
+    local name=$1 until=$((SECONDS + patience))
+    shift
+    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && [[ ! -s $name.err ]]; do
+        ((SECONDS < until)) || fail "p2pdi $*: no whole answer"
+    done
+}
+get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
+
+memo a.rfcs 10 'Pigeon Post' '' 'A pigeon carries one message.'
+memo b.rfcs 20 'Pigeon Post, Revised' 'Obsoletes: 10' $'A pigeon carries \033[2J two "messages".'
+memo a.rfcs 30 'Lofts' '' 'Lofts shelter those of the avian mail [RFC20].'
+memo b.rfcs 40 'Seeds' '' 'Millet is best.'
+printf '[{"errata_id":"7","doc-id":"RFC10","errata_status_code":"Verified","section":"2\\u001b[2J"}]' >a.rfcs/errata.json
+mkdir all
+cp a.rfcs/* b.rfcs/* all
+start_rs rs
+own=(--share all --rs "$rs")
+
+expect 0 found search pigeon "${own[@]}"
+[[ $(grep ^RFC found.log) == $'RFC 20  Pigeon Post, Revised\nRFC 10  Pigeon Post' ]] || fail 'the obsolete one is not last'
+has found.log 'Informational, 2001; 20#2 Details' 'A pigeon carries one message.' 'OBSOLETE, see RFC 20'
+has_not found.log $'\033'
+expect 0 current search pigeon --current --json "${own[@]}"
+has current.log '"event":"hit"' '"rfc":20,"title":"Pigeon Post, Revised","status":"Informational"' '"section":"2"'
+has_not current.log '"rfc":10'
+expect 4 none search ostrich "${own[@]}"
+has none.err 'nothing found for ostrich'
+expect 2 long search "$(printf '%0300d' 1)" "${own[@]}"
+expect 6 missing search pigeon --share nowhere --rs "$rs"
+expect 0 told info rfc10 "${own[@]}"
+has told.log 'This RFC is OBSOLETE' 'RFC 20  Pigeon Post, Revised' 'June 2001' 'Normative     40' '1 verified: 7'
+expect 4 unknown info 99 "${own[@]}"
+expect 2 word info pigeon "${own[@]}"
+expect 0 alone search --json avian mail "${own[@]}"
+has alone.log '"rfc":20' # only RFC 30 calls it so
+expect 0 alone_info info --json 10 40 "${own[@]}"
+has alone_info.log '"obsoleted_by":[20]' '"current":[20]' '"cited_by":[10,20,30]' '{"number":"2","title":"Details"}'
+has_not alone_info.log '\u001b'
+
+# Two peers hold the same documents between them, and a third cannot search.
+start_peer a
+offer a 2
+a=$at
+start_peer b --trace
+offer b 2
+memo off.rfcs 50 'Ostriches' '' 'An ostrich runs.'
+start_peer off --search=no --trace
+offer off 1
+settled far_info info --json 10 40 --rs "$rs"
+settled far search --json avian mail --rs "$rs"
+diff <(results alone) <(results far) || fail 'an empty machine finds something else'
+diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
+[[ ! -e rfcs ]] || fail 'a library was made'
+expect 0 whole search millet "${own[@]}"
+say b status
+event b status
+has b.err 'q=avian%20mail'
+has_not b.err millet # it has nothing that was lacking
+has_not off.err 'q='
+compgen -G 'off.state/library-*' && fail '--search=no keeps an index'
+
+# The commands use the library and the server of the user's peer.
+settled beside search --state "$work/a.state" pigeon
+has beside.log 'RFC 10 ' 'RFC 20 '
+
+# A peer indexes what comes later.
+memo a.rfcs 60 'Swifts' '' 'A swift sleeps in flight.'
+for ((tries = 0; tries < patience * 10; tries++)); do
+    [[ $(get "http://$a/search.json?q=sleeps+in%20fl*&limit=1") == 200 ]] && grep -q '"rfc":60' page && break
+    sleep 0.1
+done
+has page '"rfc":60' 'A swift sleeps in flight.'
+[[ $(get "http://$a/info/10.json") == 200 ]] || fail 'no info'
+has page '"title":"Pigeon Post"' '"id":7'
+for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414:search.json?q=$(printf '%0300d' 1)"; do
+    [[ $(get "http://$a/${asked#*:}") == "${asked%%:*}" ]] || fail "wrong status for $asked"
+done
+
+# A silent peer is not waited for.
+kill -STOP "${pid[b]}"
+for ((tries = 0; tries < 20; tries++)); do # a busy machine may make the others late, too
+    expect 0 silent search lofts --share a.rfcs --rs "$rs"
+    grep -q '1 peer did not' silent.err && break
+done
+has silent.log 'RFC 30'
+has silent.err '1 peer did not answer in time'
+kill -CONT "${pid[b]}"
+
+# A crowd is refused, and documents are served all the same.
+curl -sS --noproxy '*' -Z --parallel-immediate --parallel-max 40 -o /dev/null -w '%{http_code}\n' \
+    "http://$a/search.json?q=bird&n=[1-400]" >crowd.log 2>/dev/null
+has crowd.log 200 429
+[[ $(get "http://$a/rfc/10.txt") == 200 ]] || fail 'no document'
+for name in a b off; do
+    say $name quit
+    ended $name 0
+done
