@@ -233,6 +233,7 @@ bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
         .edition = r->edition->sha256,
         .offset = r->offset,
         .len = r->edition->size_bytes - r->offset,
+        .is_pinned = r->doc->has_only && s->cfg.serial,
     };
     return true;
 }
