@@ -304,6 +304,23 @@ static const struct {
      "that it replaces moves to `.p2pdi/replaced` in the library. A peer may run on the library "
      "meanwhile.",
      NULL, NULL},
+    {"MIRRORS AND VERSIONS",
+     "`p2pdi mirror`, or `p2pdi sync`, gets every RFC that others have and goes on getting new "
+     "ones. "
+     "It waits for its server, and leaves out the generated samples from 90001 on. `mirror = yes` "
+     "in a "
+     "configuration file makes a peer without commands a mirror. A peer takes the port that it had "
+     "last time, if that is free.\n"
+     "If holders differ, a version loses if it breaks off within a line and is the beginning of "
+     "one "
+     "that ends properly, or if it is another one with CRLF line ends. Among the rest the one with "
+     "the most holders wins, with a warning. 24 real RFCs end within a line, so they lose against "
+     "a "
+     "copy to which somebody has appended lines.\n"
+     "`get` and `mirror` replace a copy in the library that is cut off or has CRLF. If it merely "
+     "differs, they say so. `p2pdi verify` reads all files again and lists what differs or is "
+     "missing. `--repair` takes the others' version. Replaced files are kept in `.p2pdi/replaced`.",
+     NULL, NULL},
     {"EVENTS",
      "With `--json` each line of standard output is an object. Its members are `v` (1), `event`, "
      "`t` (seconds since the start) and those of the event:",
