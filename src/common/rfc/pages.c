@@ -8,7 +8,8 @@
 
 #include <string.h>
 
-#define HEADER_LINES_MAX 3
+#define HEADER_LINES_MAX 4
+#define FOOTER_LINES_MAX 2
 #define NEARBY 4 /* pages; left and right ones may differ */
 
 /* "Kempf   Standards Track   [Page 12]", or the same from right to left */
@@ -96,15 +97,19 @@ static bool repeats(const struct rfc_text *t, size_t page_break, int step, int n
 /* Until the pages are folded, this part marks a footer or header. */
 #define MARGIN RFC_PART_BOILERPLATE
 
+/* Only a few lines that stand apart from the text may be an unusual footer or header. */
 static void mark_margins(struct rfc_text *t, size_t page_break)
 {
     struct rfc_line *l = edge_line(t, page_break, -1, 0);
+    bool is_apart = edge_line(t, page_break, -1, FOOTER_LINES_MAX) == NULL;
 
-    if (l != NULL && (is_standard_footer(l) ||
-                      (strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
+    if (l != NULL &&
+        (is_standard_footer(l) ||
+         (is_apart && strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
         l->part = MARGIN;
+    is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL;
     for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {
-        if (!(i == 0 && is_standard_header(l)) && !repeats(t, page_break, 1, i))
+        if (!(i == 0 && is_standard_header(l)) && !(is_apart && repeats(t, page_break, 1, i)))
             break;
         l->part = MARGIN;
     }
