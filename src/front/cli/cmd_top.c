@@ -81,10 +81,10 @@ static bool has_terminal(struct events *e)
     return false;
 }
 
-static enum cli_exit show(struct events *e, const struct daemon *d)
+static enum cli_exit show(const struct options *o, struct events *e, const struct daemon *d)
 {
     if (d->understood)
-        return has_terminal(e) ? top_daemon_show(e, d) : CLI_EXIT_USAGE;
+        return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
     return events_fail(e, CLI_EXIT_OPEN, "restart it, or use the program that it was started with",
                        "only the same version can show it", "it runs p2pdi %s, and this is %s",
                        d->version, p2pdi_version());
@@ -95,7 +95,7 @@ static enum cli_exit show_any(const struct options *o, struct events *e, const s
 {
     if (all->count == 0)
         return fail_none(o, e, all);
-    return all->count == 1 && !e->json ? show(e, &all->list[0]) : list(e, all);
+    return all->count == 1 && !e->json ? show(o, e, &all->list[0]) : list(e, all);
 }
 
 /* A port alone means one of this machine, which shows its owner more than others. */
@@ -128,7 +128,7 @@ enum cli_exit cmd_top(const struct options *o, struct events *e)
     else if (o->arg_count == 0)
         code = show_any(o, e, &all);
     else if (d != NULL)
-        code = show(e, d);
+        code = show(o, e, d);
     else
         code = has_terminal(e) ? top_far_show(o, e, host, port) : CLI_EXIT_USAGE;
     daemons_fini(&all);

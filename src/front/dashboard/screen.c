@@ -9,6 +9,7 @@
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/known.h"
 #include "p2pdi/front/dashboard/viewers.h"
 #include "reading.h"
 #include "screen_commands.h"
@@ -36,7 +37,8 @@ struct screen {
     struct screen_commands *commands; /* of a peer, as the next */
     _Atomic(struct fetches *) fetches;
     const char *root; /* of the state: what --state names */
-    bool bell;        /* rings when a long download ends */
+    const char *library;
+    bool bell; /* rings when a long download ends */
     int wake;
     _Atomic(bool) quit;  /* by a command */
     struct log_file log; /* guarded by the lock of events */
@@ -262,6 +264,8 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
     cfg.ctx = s;
     cfg.stopping = is_stopping;
     cfg.bell = s->bell;
+    cfg.notes = known_notes;
+    cfg.library = &(struct search_place){.state = s->root, .library = s->library};
     signals_notify(on_signal, s);
     return screen_run(s->events, &cfg, s->root);
 }
@@ -421,6 +425,7 @@ enum cli_exit screen_open(const struct options *o, struct events *e, bool wanted
                                    .start_us = e->start_us};
         lock_init(&s->lines.lock);
         s->root = options_text(o, OPT_STATE);
+        s->library = options_text(o, OPT_SHARE);
         s->bell = options_flag(o, OPT_BELL);
         s->log.fd = -1;
         s->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

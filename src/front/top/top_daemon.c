@@ -5,6 +5,7 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/dashboard/known.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/dashboard/viewers.h"
 
@@ -260,7 +261,7 @@ static enum cli_exit explain(struct events *e, const struct daemon *what, enum d
                        name);
 }
 
-enum cli_exit top_daemon_show(struct events *e, const struct daemon *what)
+enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const char *state)
 {
     struct top_daemon *d = calloc(1, sizeof(*d));
     struct tui_config cfg = {.kind = what->is_rs ? TUI_RS : TUI_PEER,
@@ -269,7 +270,10 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *what)
                              .choose = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetched};
+                             .fetched = on_fetched,
+                             .notes = known_notes,
+                             .library =
+                                 &(struct search_place){.state = state, .library = what->place}};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (d == NULL)

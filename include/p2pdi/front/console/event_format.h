@@ -84,6 +84,8 @@
     X("hit",                                                                                       \
       "A result of search. current has the RFCs that are in force in place of an obsolete one.",   \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
+    X("text", "What read prints. section and its title are empty for a whole RFC.",                \
+      "rfc, section, title, text")                                                                 \
     X("info",                                                                                      \
       "What info tells. Relatives and references are lists of numbers. Each section has number "   \
       "and title, each erratum id, state, type and section.",                                      \

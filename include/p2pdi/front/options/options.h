@@ -37,6 +37,8 @@
       "p2pdi ls title year 2000")                                                                  \
     X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
       "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
+    X(READ, read, "N[#SECTION] | LINK", 1, INT_MAX, "Shows an RFC, or a section of it.",           \
+      "p2pdi read 9111#4.2", "p2pdi read 9111 | grep -n max-age")                                  \
     X(INFO, info, "N... | bcpN | stdN", 1, INT_MAX,                                                \
       "Tells an RFC's status, relatives and errata.", "p2pdi info 2616",                           \
       "p2pdi info bcp14 --json")                                                                   \
@@ -98,7 +100,7 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_CONSULT (ON(SEARCH) | ON(INFO))
+#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO))
 #define ON_ASK (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))

@@ -5,8 +5,12 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/top/daemons.h"
 
-/* Shows a peer or RS of this machine until the user quits or it ends. Its connection is used up. */
-enum cli_exit top_daemon_show(struct events *e, const struct daemon *what) DI_MUST_CHECK;
+/*
+ * Shows a peer or RS of this machine until the user quits or it ends. Its connection is used up.
+ * state: what --state names, for the facts and errata in the reader; may be NULL.
+ */
+enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const char *state)
+    DI_MUST_CHECK;
 /* Shows what a peer or RS anywhere answers anyone. An empty host is this machine. */
 enum cli_exit top_far_show(const struct options *o, struct events *e, struct slice host,
                            uint16_t port) DI_MUST_CHECK;
