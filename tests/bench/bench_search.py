@@ -67,8 +67,9 @@ def judge(what, options):
         rank = next((i + 1 for i, hit in enumerate(hits) if hit["rfc"] in right), 0)
         ranks.append(rank)
         times.append(done.seconds)
-        if section and rank:
-            sections.append(hits[rank - 1]["section"] == section)
+        for hit in hits:
+            if section.startswith(f"{hit['rfc']}#"):
+                sections.append(f"{hit['rfc']}#{hit['section']}" in section.split())
         if verbose and rank != 1:
             print("   ", rank or "-", query, sorted(right), [hit["rfc"] for hit in hits[:3]])
     first, five = (100 * sum(0 < r <= most for r in ranks) / len(ranks) for most in (1, 5))

@@ -86,8 +86,8 @@ static enum cli_exit print_hits(struct events *e, const struct query *q,
     }
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
-    if (!r->has_all_words && q->count > 1 && q->rfc == 0)
-        events_say(e, "no RFC has all of these words");
+    if (!r->has_all_words && q->rfc == 0)
+        events_say(e, "no RFC has exactly these words; these come closest");
     return code;
 }
 

@@ -151,13 +151,17 @@ static void index_text(struct update *u, uint32_t rfc)
     if (err == DI_OK)
         digest = mix(mix(0, slice_of(title)), text);
     u->bytes += text.n;
-    /* A copy or a backup changes only the file's times. */
-    (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ? AND digest = ?", "iui", stamp, rfc,
-                 digest);
-    if (is_indexed(u->f, rfc, stamp))
+    /* Statements that may change several rows make FTS5 write all that it has gathered. */
+    int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", rfc);
+    if (db_run(db, "SELECT digest = ? FROM doc WHERE rfc = ?", "iu", digest, rfc) != 0) {
+        /* A copy or a backup changes only the file's times. */
+        (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ?", "iu", stamp, rfc);
         return;
-    (void)db_run(db, "INSERT INTO dead SELECT row FROM doc WHERE rfc = ?", "u", rfc);
-    (void)db_run(db, "DELETE FROM doc WHERE rfc = ?", "u", rfc);
+    }
+    if (old != 0) {
+        (void)db_run(db, "INSERT INTO dead VALUES (?)", "i", old);
+        (void)db_run(db, "DELETE FROM doc WHERE rfc = ?", "u", rfc);
+    }
     if (err != DI_OK)
         return;
     int64_t row = rfc;

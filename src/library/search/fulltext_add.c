@@ -126,7 +126,9 @@ static void add_citations(struct fulltext *f, int64_t row, const struct rfc_text
     buf_init(&words, FULLTEXT_TEXT_MAX);
     for (size_t i = 0; i < count; i++) {
         uint32_t cited = links[i]->rfc;
-        append_calling(t, links[i], &words);
+        /* In the list of references, the words before the number are the end of a title. */
+        if (t->lines[links[i]->line].part != RFC_PART_REFERENCES)
+            append_calling(t, links[i], &words);
         if (i + 1 < count && links[i + 1]->rfc == cited)
             continue;
         (void)db_run(&f->db, "INSERT INTO cite VALUES (?, ?)", "ui", cited, row);

@@ -207,21 +207,19 @@ static void locate_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_co
     for (int i = 0; i < api->xPhraseCount(fts); i++)
         score_term(l, api, fts, i, (size_t)i == l->query->count ? i : 1);
     for (size_t i = 0; i < l->count; i++)
-        if (l->hits[i]->rfc == rfc)
+        if (l->hits[i]->rfc == rfc && l->hits[i]->text[0] == '\0')
             describe(l, l->hits[i]);
 }
 
-void fulltext_locate(struct fulltext *f, const struct query *q, struct search_hit *const *hits,
-                     size_t count)
+/* Describes those hits that have no text yet, and in which a term stands. */
+static void locate(struct locating *l, const struct query *q)
 {
-    struct locating l = {.f = f, .query = q, .hits = hits, .count = count};
-    struct buf match, rfcs;
+    struct buf match, sql;
     bool has_prefix = false;
-    if (count == 0 || q->count == 0)
-        return;
-    buf_init(&l.unpacked, PASSAGES_MAX);
+    size_t lacking = 0;
+    l->query = q;
     buf_init(&match, MATCH_MAX);
-    buf_init(&rfcs, PASSAGES_MAX);
+    buf_init(&sql, MATCH_MAX);
     for (size_t i = 0; i < q->count; i++) {
         match_append(&match, " OR ", &q->terms[i]);
         has_prefix |= q->terms[i].is_prefix;
@@ -229,22 +227,35 @@ void fulltext_locate(struct fulltext *f, const struct query *q, struct search_hi
     if (q->count > 1)
         match_append(&match, " OR ", &q->whole);
     /* FTS5 would gather the words of a prefix anew for each row that it is asked for. */
-    buf_printf(&rfcs,
+    buf_printf(&sql,
                "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
-               " (SELECT row FROM doc WHERE rfc IN (0",
+               " (SELECT row FROM doc WHERE rfc IN (",
                has_prefix ? "+" : "");
-    for (size_t i = 0; i < count; i++)
-        buf_printf(&rfcs, ", %u", hits[i]->rfc);
-    buf_append_str(&rfcs, "))");
+    for (size_t i = 0; i < l->count; i++)
+        if (l->hits[i]->text[0] == '\0')
+            buf_printf(&sql, "%s%u", lacking++ > 0 ? ", " : "", l->hits[i]->rfc);
+    buf_append_str(&sql, "))");
+    if (lacking > 0 && q->count > 0)
+        db_run_once(&l->f->db, match_end(l->f, &sql), match_end(l->f, &match));
+    buf_fini(&sql);
+    buf_fini(&match);
+}
+
+void fulltext_locate(struct fulltext *f, const struct query *q, struct search_hit *const *hits,
+                     size_t count)
+{
+    struct locating l = {.f = f, .hits = hits, .count = count};
+    struct query loose;
+    buf_init(&l.unpacked, PASSAGES_MAX);
     fulltext_define(f, "locate", locate_row, &l);
-    db_run_once(&f->db, match_end(f, &rfcs), match_end(f, &match));
+    locate(&l, q);
+    if (query_loosen(q, &loose))
+        locate(&l, &loose);
     for (size_t i = 0; i < count; i++)
         if (hits[i]->text[0] == '\0') {
             read_passages(&l, hits[i]->rfc);
             describe(&l, hits[i]);
         }
-    buf_fini(&rfcs);
-    buf_fini(&match);
     buf_fini(&l.unpacked);
     free(l.at);
 }

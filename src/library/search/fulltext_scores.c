@@ -226,6 +226,7 @@ void fulltext_scores(struct fulltext *f, const struct query *q, struct scores *o
 {
     struct scoring s = {.f = f};
     struct number_set best = {0};
+    struct query loose;
     buf_init(&s.match, MATCH_MAX);
     fulltext_define(f, "score", score_row, &s.weights);
     db_script(&f->db, "BEGIN");
@@ -233,9 +234,11 @@ void fulltext_scores(struct fulltext *f, const struct query *q, struct scores *o
     if (q->count > 0) {
         score_texts(&s, q->terms, q->count, " AND ");
         out->has_all_words = s.rfcs.count > 0;
+        if (!out->has_all_words && query_loosen(q, &loose))
+            score_texts(&s, loose.terms, loose.count, " AND ");
         if (q->count > 1 && out->has_all_words)
             score_texts(&s, &q->whole, 1, "");
-        else if (q->count > 1 && !q->has_quotes)
+        else if (q->count > 1 && s.rfcs.count == 0 && !q->has_quotes)
             score_texts(&s, q->terms, q->count, " OR ");
         count_called(&s, q);
     }

@@ -138,6 +138,17 @@ enum di_err query_parse(struct slice typed, struct query *out)
     return DI_OK;
 }
 
+bool query_loosen(const struct query *q, struct query *out)
+{
+    bool has_joined = false;
+    for (size_t i = 0; i < q->count; i++)
+        has_joined |= strchr(q->terms[i].words, ' ') != NULL;
+    if (!has_joined || q->has_quotes || query_parse(slice_of(q->whole.words), out) != DI_OK)
+        return false;
+    out->terms[out->count - 1].is_prefix = q->whole.is_prefix;
+    return true;
+}
+
 /* Does the text begin with the term? Then *text is moved behind it. */
 static bool take_term(const struct query_term *t, struct slice *text)
 {

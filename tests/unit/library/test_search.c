@@ -51,7 +51,8 @@ TEST_WITH(no_typed_text_is_a_syntax_error, shelf_setup, shelf_teardown)
 {
     static const char *const cases[][2] = {{"TCP/IP", "1"},
                                            {"retry-after", "1"},
-                                           {"after-retry", ""},
+                                           {"after-retry", "1"},
+                                           {"\"after-retry\"", ""},
                                            {"urn:ietf", "1"},
                                            {"don't", "1"},
                                            {"\"grey doves", "1"},

@@ -28,6 +28,11 @@ struct query {
 /* DI_LIMIT: it is longer than QUERY_BYTES_MAX. */
 enum di_err query_parse(struct slice typed, struct query *out) DI_MUST_CHECK;
 /*
+ * Makes a query in which each word is a term: "audio/ogg" then also finds "ogg audio". Returns false
+ * if that is no other query, or if something is quoted.
+ */
+bool query_loosen(const struct query *q, struct query *out);
+/*
  * Finds the next place in *rest where a term stands, and moves *rest behind it. Returns the number
  * of the term, or -1 at the end. For marking the words of a result.
  */
