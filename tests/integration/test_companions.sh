@@ -40,12 +40,16 @@ cmp b.rfcs/errata.json a.rfcs/.p2pdi/errata.json
 cmp own a.rfcs/rfc-index.txt
 
 # What is cut off, from the future, a link or something else is not offered.
-index 01/03/2020 Cut | head -c -20 >cut
+index 01/03/2020 Cut | head -c -20 >cut_off
+{
+    index 01/03/2024 'Without the Last Years'
+    printf '%s Old. A. Author. May 1999. (Status: UNKNOWN) (DOI: 10.17487/RFC1)\n\n' {9000..9999}
+} >cut_between
 index 01/01/2999 Future >future
 index 01/04/2020 Linked >linked
 mkdir c.rfcs
 document c.rfcs 8601
-for bad in 'cp cut' 'cp future' 'ln -sf ../linked'; do
+for bad in 'cp cut_off' 'cp cut_between' 'cp future' 'ln -sf ../linked'; do
     $bad c.rfcs/rfc-index.txt
     echo '{"password": "secret"}' >c.rfcs/errata.json
     expect 0 review library --share c.rfcs

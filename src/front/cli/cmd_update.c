@@ -85,7 +85,7 @@ static void on_changed(void *arg, const struct update_change *c)
     }
 }
 
-static void tell_result(struct telling *t, size_t offered)
+static void tell_result(struct telling *t, size_t offered, bool is_whole)
 {
     struct events *e = t->events;
     const size_t new = t->counts[UPDATE_NEW], replaced = t->counts[UPDATE_REPLACED];
@@ -105,8 +105,8 @@ static void tell_result(struct telling *t, size_t offered)
     events_result(e, &t->new_rfcs);
     events_result(e, &t->others);
     if (!e->json)
-        events_say(e, "%zu file%s at the source: %zu new, %zu replaced, %zu not taken", offered,
-                   offered == 1 ? "" : "s", new, replaced, refused);
+        events_say(e, "%zu new, %zu replaced, %zu not taken; %s", new, replaced, refused,
+                   is_whole ? "the rest is up to date" : "the update is not complete");
 }
 
 static enum cli_exit tell_failure(const struct options *o, struct events *e, enum di_err err,
@@ -134,9 +134,10 @@ enum cli_exit cmd_update(const struct options *o, struct events *e)
                         .library = options_text(o, OPT_SHARE),
                         .has_bar = !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
                         .shown_us = clock_mono_us()};
+    const struct update_source named = {.from = from};
     const struct update_config cfg = {
         .library = t.library,
-        .source = from != NULL ? (struct update_source){.from = from} : update_rfc_editor,
+        .source = from != NULL ? named : update_rfc_editor,
         .cancel_fd = signals_fd(),
         .progress = on_progress,
         .changed = on_changed,
@@ -151,7 +152,7 @@ enum cli_exit cmd_update(const struct options *o, struct events *e)
     const enum di_err err = update_run(&cfg, &offered, &failure);
     events_bar(e, SLICE(""));
     if (offered > 0)
-        tell_result(&t, offered);
+        tell_result(&t, offered, err == DI_OK);
     buf_fini(&t.new_rfcs);
     buf_fini(&t.others);
     if (err == DI_OK || err == DI_CANCELLED)

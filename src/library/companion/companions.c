@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FILES (2 * COMPANION_COUNT) /* of each the own one, then the received one */
+#define FILES ((size_t)2 * COMPANION_COUNT) /* of each the own one, then the received one */
 #define KEY_SIZE 112
 #define MEMO_SIZE (FILES * 256)
 

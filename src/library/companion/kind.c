@@ -114,8 +114,8 @@ void companion_parse_field(struct slice value, int64_t now_s,
         enum companion c = COMPANION_INDEX;
         uint64_t date_s = 0, count = 0;
         if (companion_find(slice_split(words, ' ', &words), &c) && words.p != NULL &&
-            text_parse_u64(slice_split(words, ' ', &words), (uint64_t)now_s + RFC_LIST_AHEAD_S,
-                           &date_s) &&
+            text_parse_u64(slice_split(words, ' ', &words),
+                           (uint64_t)(now_s + (int64_t)RFC_LIST_AHEAD_S), &date_s) &&
             words.p != NULL &&
             text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) && count > 0)
             out[c] = (struct companion_edition){(int64_t)date_s, count};

@@ -106,7 +106,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, enu
 {
     const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
     struct client *client = NULL;
-    struct wire_response head;
+    struct wire_response head = {0};
     struct sha256 digest;
     enum di_err err =
         client_open(&env->sink, holder, CLIENT_BUFFER, env->stop.waker, deadline_us, &client);

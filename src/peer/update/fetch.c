@@ -24,10 +24,8 @@ struct tool {
 /* Starts it with both of its outputs in a pipe. Returns 0, or an errno. */
 static int start(const char *const argv[], pid_t *pid, int *output_fd)
 {
-    const union {
-        const char *const *given;
-        char *const *wanted; /* posix_spawnp does not write to them */
-    } args = {argv};
+    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
+    memcpy(&args, &argv, sizeof args);
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     sigset_t set;
@@ -43,7 +41,7 @@ static int start(const char *const argv[], pid_t *pid, int *output_fd)
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
     posix_spawn_file_actions_adddup2(&files, ends[1], STDERR_FILENO);
-    const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args.wanted, environ);
+    const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
     (void)close(ends[1]);

@@ -384,3 +384,10 @@ PUBLISH_TEST(a_failed_sync_of_the_directory_is_reported)
     (void)help_wait_event(&h, HELP_ADDED, 5, 0);
     help_assert_listed(&h, 5, "five");
 }
+
+/* ext4 makes itself read-only after an error. Its syncfs succeeds then. */
+PUBLISH_TEST(a_disk_that_has_failed_is_an_error)
+{
+    fail_fsync = EROFS;
+    assert_int_equal(help_publish(h.lib, 5, "five", 4, ""), DI_READ_ONLY);
+}

@@ -37,7 +37,7 @@ const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
                             struct companion_edition *out);
 
 /* The value of the field Companions (PROTOCOL.md, "Companions"). "": there is no edition. */
-#define COMPANION_FIELD_SIZE (COMPANION_COUNT * 64)
+#define COMPANION_FIELD_SIZE ((size_t)COMPANION_COUNT * 64)
 void companion_format_field(const struct companion_edition editions[COMPANION_COUNT],
                             char out[COMPANION_FIELD_SIZE]);
 /* Skips what it does not understand, and editions from the future. */
