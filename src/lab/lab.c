@@ -70,7 +70,7 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
 
     /* A large class gets about as many documents as six peers, or one link would need minutes. */
     if (cfg->files == 0 && cfg->machines > PEERS_DEFAULT)
-        cfg->files = (FILES_EACH * PEERS_DEFAULT + others) / cfg->peers * others;
+        cfg->files = ((size_t)FILES_EACH * PEERS_DEFAULT + others) / cfg->peers * others;
     if (cfg->files == 0)
         cfg->files = FILES_EACH * others;
     if (cfg->files % others != 0 || cfg->files > LAB_FILES_MAX) {

@@ -75,7 +75,8 @@ static enum di_err measure(struct probe *p, enum direction d, uint64_t *bps)
 
     while (err == DI_OK) {
         err = time_transfer(p, d, bytes, &us);
-        us -= trips_us < us / 2 ? trips_us : us / 2;
+        /* A busy moment may have made the round trips seem longer than they are. */
+        us -= trips_us < us / 4 ? trips_us : us / 4;
 
         uint64_t rate = bytes * p->count * CLOCK_US_PER_S / (uint64_t)us;
 

@@ -4,6 +4,8 @@
 #include <math.h>
 #include <stdio.h>
 
+#define DECIMALS_MAX 15
+
 const char *system_name(enum experiment_task task)
 {
     static const char *const names[] = {
@@ -51,11 +53,13 @@ struct value_text digits_text(int64_t a, int64_t b)
     struct value_text out = {"0"};
     double value = (double)a / (double)(b == 0 ? 1 : b);
     long long unit = 1, zeros = 1;
-    int decimals = 0;
+    uint8_t decimals = 0;
 
+    if (b <= 0)
+        out.s[0] = '-';
     if (a <= 0 || b <= 0)
-        return b <= 0 ? (struct value_text){"-"} : out;
-    for (; value * (double)unit < 99.95 && decimals < 15; decimals++)
+        return out;
+    for (; value * (double)unit < 99.95 && decimals < DECIMALS_MAX; decimals++)
         unit *= 10;
     while (value / (double)zeros >= 999.5)
         zeros *= 10;
@@ -65,7 +69,8 @@ struct value_text digits_text(int64_t a, int64_t b)
     if (decimals == 0)
         snprintf(out.s, sizeof(out.s), "%lld", digits);
     else
-        snprintf(out.s, sizeof(out.s), "%lld.%0*lld", digits / unit, decimals, digits % unit);
+        snprintf(out.s, sizeof(out.s), "%lld.%0*lld", digits / unit,
+                 decimals < DECIMALS_MAX ? decimals : DECIMALS_MAX, digits % unit);
     return out;
 }
 
