@@ -24,7 +24,7 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last=''
+first='' last='' key=no
 while [[ $# -gt 0 ]]; do
     [[ $1 == --help || $# -ge 2 ]] || usage
     case $1 in
@@ -38,13 +38,19 @@ while [[ $# -gt 0 ]]; do
     --with) rivals=${2//,/ } ;;
     --rows) rows=$2 ;;
     --keep) keep=$2 ;;
-    --key) [[ $2 != yes ]] || { P2PDI_KEY=$work/key && "$P2PDI" key new -q >/dev/null; } ;;
+    --key) key=$2 ;;
     --nice) precede "$2" ;;
     *) usage ;;
     esac
     shift 2
 done
 
+if [[ $key == yes ]]; then
+    export P2PDI_KEY=$work/key P2PDI_WEB=all # for /metrics of P0
+    "$P2PDI" key new -q >/dev/null
+elif [[ $key != no ]]; then
+    usage
+fi
 need awk diff curl
 net_need
 for r in $rivals; do rival_need "$r"; done
