@@ -276,6 +276,18 @@ static const struct {
      "offers none of its own files, and ignores all other options of the experiment. If one leaves "
      "or cannot be reached, the leader keeps what was measured and offers to repeat without it.",
      NULL, NULL},
+    {"SEARCHING",
+     "`p2pdi search` finds the texts that have all the words. It takes phrases in double quotes, "
+     "and `prefix*`. Only letters and digits count, and no text is a syntax error. Obsolete RFCs "
+     "rank lower and are marked. `p2pdi info` tells what `rfc-index.txt`, `errata.json` and the "
+     "texts say about an RFC.\n"
+     "Both use the library and the server of your running peer, unless you name others. They make "
+     "no library. They also ask the peers that have RFCs which this machine lacks. Your words go "
+     "only to the peers of a server that runs here, that you named, or that you agreed to.\n"
+     "The full-text index is kept in the state directory, and takes a third of the size of the "
+     "texts. A peer keeps it up to date in the background. Without a peer these commands do, which "
+     "takes a while the first time. `--search=no` turns it off.",
+     NULL, NULL},
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
      "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "
