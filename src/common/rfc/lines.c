@@ -94,11 +94,12 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
     size_t most = rest->n < RFC_LINE_SIZE ? rest->n : RFC_LINE_SIZE - 1;
     const char *end = memchr(rest->p, '\n', most);
     struct slice raw = {rest->p, end == NULL ? most : (size_t)(end - rest->p)};
-    size_t taken = raw.n, len = raw.n;
+    size_t taken, len;
 
     *page_ends = false;
     if (is_plain_ascii(raw)) {
-        memcpy(out, raw.p, len);
+        memcpy(out, raw.p, raw.n);
+        taken = len = raw.n;
     } else {
         taken = type_line(raw, out);
         *page_ends = memchr(raw.p, '\f', taken) != NULL;

@@ -129,6 +129,7 @@ static bool read_citation(const struct finder *f, const char *s, struct cited *o
 static void add_citation(struct finder *f, const char *from, const struct cited *c)
 {
     struct rfc_link link = {.rfc = c->rfc, .reference = c->reference};
+    const char *first = *from == ',' ? skip_blanks(from + 1) : from;
 
     f->last = *c;
     if (c->rfc != 0 && c->rfc == f->t->rfc)
@@ -137,7 +138,7 @@ static void add_citation(struct finder *f, const char *from, const struct cited 
         link.target_line = c->reference->line;
     else if (from == f->awaited)
         memcpy(link.section, f->section, sizeof(link.section));
-    add(f, *from == ',' ? skip_blanks(from + 1) : from, c->end, link);
+    add(f, first, c->end, link);
 }
 
 /* Returns what follows a separator in a list of numbers; NULL: the list ends. */
@@ -154,9 +155,12 @@ static const char *add_numbers(struct finder *f, const char *from, const char *s
 {
     struct cited c = {.end = s};
 
-    for (size_t n; s != NULL && (n = scan_number(s, &c.rfc)) > 0; from = s = next_in_list(c.end)) {
+    for (size_t n; (n = scan_number(s, &c.rfc)) > 0; from = s) {
         c.end = s + n;
         add_citation(f, from, &c);
+        s = next_in_list(c.end);
+        if (s == NULL)
+            break;
     }
     return c.end;
 }
@@ -233,7 +237,7 @@ static const char *next_section(const char *end, bool is_plural, bool is_letter)
 /* Adds the links of "Section 4" or "Appendices A and B" at s. Returns what follows. */
 static const char *add_sections(struct finder *f, const char *s, size_t word)
 {
-    const char *first = skip_blanks(s + word), *end = NULL, *gap = f->last.end;
+    const char *first = skip_blanks(s + word), *end = NULL, *gap;
     bool is_plural = text_lower(s[word - 1]) == 's', is_letter = is_upper(*first);
     struct rfc_link link = {0};
     struct cited owner = {0};

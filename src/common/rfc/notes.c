@@ -14,7 +14,8 @@
 void rfc_notes_fini(struct rfc_notes *n)
 {
     for (size_t i = 0; i < n->errata_count; i++)
-        free((void *)(uintptr_t)n->errata[i].section); /* the block of all its strings */
+        free(n->strings[i]);
+    free((void *)n->strings);
     free(n->errata);
     *n = (struct rfc_notes){0};
 }
@@ -32,10 +33,14 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
     for (size_t i = 0; i < count; i++)
         size += strlen(*strings[i]) + 1;
 
-    char *block = ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) ? malloc(size) : NULL;
+    char *block = ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) &&
+                          ARRAY_ROOM(n->strings, n->errata_count, n->strings_cap)
+                      ? malloc(size)
+                      : NULL;
 
     if (block == NULL)
         return false;
+    n->strings[n->errata_count] = block;
     for (size_t i = 0; i < count; i++, block += size) {
         size = strlen(*strings[i]) + 1;
         *strings[i] = memcpy(block, *strings[i], size);

@@ -20,7 +20,7 @@ static bool is_standard_footer(const struct rfc_line *l)
     if (l->len == 0 || (*words != '[' && l->text[l->len - 1] != ']'))
         return false;
     at = strrchr(words, '[');
-    return scan_word(at == NULL ? "" : at, "[Page ") > 0 && strcspn(at, "]") < 13 &&
+    return at != NULL && scan_word(at, "[Page ") > 0 && strcspn(at, "]") < 13 &&
            (at == words || strstr(words, "  ") != NULL || l->len >= 70);
 }
 
@@ -107,7 +107,9 @@ static void mark_margins(struct rfc_text *t, size_t page_break)
         (is_standard_footer(l) ||
          (is_apart && strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
         l->part = MARGIN;
-    is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL;
+    /* Some texts have form feeds around single words: three lines with the form feed's own. */
+    is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
+               next_break(t, page_break, 1) - page_break > 3;
     for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {
         if (!(i == 0 && is_standard_header(l)) && !(is_apart && repeats(t, page_break, 1, i)))
             break;

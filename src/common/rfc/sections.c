@@ -226,23 +226,25 @@ static bool add_numbered(struct finder *f, const struct candidate *c, size_t fir
  */
 static bool add_plain(struct finder *f, size_t line, bool is_between)
 {
+    static const struct rfc_section none = {0};
     const struct rfc_text *t = f->t;
     const struct rfc_section *last =
-        t->section_count > 0 ? &t->sections[t->section_count - 1] : NULL;
-    int margin = last == NULL ? INT16_MAX : t->lines[last->line].indent;
-    bool is_usual, in_numbered = last != NULL && last->number[0] != '\0';
+        t->section_count > 0 ? &t->sections[t->section_count - 1] : &none;
     struct heading h;
+    bool is_usual, counts;
 
     if (!heading_plain(t, line, &h, &is_usual))
         return true;
-    if (is_usual
-            ? (h.indent > margin && !h.is_centred) ||
-                  (h.indent != 0 && is_between && last != NULL && last->depth > 0)
-            : is_between || !(h.score > 0 || (h.indent == 0 && f->is_indented && !in_numbered)))
-        return true;
-    return add_section(f, &h, false,
-                       last != NULL && names_references(line_words(&t->lines[line])) &&
-                           names_references(last->title));
+    if (is_usual)
+        counts =
+            (t->section_count == 0 || h.indent <= t->lines[last->line].indent || h.is_centred) &&
+            (h.indent == 0 || !is_between || last->depth == 0);
+    else
+        counts = !is_between &&
+                 (h.score > 0 || (h.indent == 0 && f->is_indented && last->number[0] == '\0'));
+    return !counts || add_section(f, &h, false,
+                                  names_references(line_words(&t->lines[line])) &&
+                                      names_references(last->title));
 }
 
 static enum di_err make_sections(struct finder *f)

@@ -58,7 +58,7 @@ static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out)
 static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
 {
     char all[ARGUMENTS_SIZE] = "";
-    struct slice anchor, word;
+    struct slice word;
     struct rfc_range range;
 
     for (int i = 0; i < o->arg_count; i++)
@@ -68,7 +68,6 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
     const char *digit = strpbrk(all, "0123456789"); /* "RFC #9111" has no anchor */
     const char *hash = digit == NULL ? NULL : strchr(digit, '#');
 
-    anchor = hash == NULL ? (struct slice){0} : slice_of(hash + 1);
     rest.n = hash == NULL ? rest.n : (size_t)(hash - rest.p);
     if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
         range.first != range.last) {
@@ -79,7 +78,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
     }
     r->rfc = range.first;
     typed_skip(&rest, TYPED_BLANKS ",");
-    text_clean(r->anchor, sizeof(r->anchor), typed_trim(hash == NULL ? rest : anchor));
+    text_clean(r->anchor, sizeof(r->anchor), typed_trim(hash == NULL ? rest : slice_of(hash + 1)));
     return CLI_EXIT_OK;
 }
 

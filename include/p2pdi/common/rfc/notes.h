@@ -16,7 +16,8 @@ struct rfc_notes {
     struct rfc_relatives current; /* in force in its place; none if it is not obsolete */
     struct rfc_relatives updated_by;
     struct rfc_erratum *errata; /* without rejected ones */
-    size_t errata_count, errata_cap;
+    char **strings;             /* of each erratum, in one block */
+    size_t errata_count, errata_cap, strings_cap;
 };
 
 void rfc_notes_fini(struct rfc_notes *n);
