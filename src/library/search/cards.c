@@ -4,7 +4,9 @@
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/search/query.h"
 
+#include <string.h>
 #include <unistd.h>
 
 /* A row of the table `relation` is what one card says: `newer` obsoletes or updates `older`. */
@@ -158,7 +160,21 @@ void cards_texts(struct cards *c, struct number_set *out)
     db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);
 }
 
-static enum di_err read_file(int dir_fd, const char *name, struct buf *out)
+/* Has the text the heading of an RFC, or else the title of its card? Early RFCs have no heading. */
+static bool is_an_rfc(struct slice text, const char *card_title)
+{
+    struct slice head = {text.p, text.n < TITLE_HEAD_BYTES ? text.n : TITLE_HEAD_BYTES};
+    char title[RFC_TITLE_SIZE], own[RFC_TITLE_SIZE + 1], listed[RFC_TITLE_SIZE + 1];
+    uint32_t n = 0;
+    if (head_is_of_rfc(head, &n))
+        return true;
+    return title_from_head(head, title) && strlen(card_title) < RFC_TITLE_SIZE &&
+           *card_title != '\0' &&
+           slice_equal((struct slice){own, query_fold(slice_of(title), own, &n)},
+                       (struct slice){listed, query_fold(slice_of(card_title), listed, &n)});
+}
+
+static enum di_err read_file(int dir_fd, const char *name, const char *title, struct buf *out)
 {
     struct file_id id;
     int fd = -1;
@@ -174,10 +190,7 @@ static enum di_err read_file(int dir_fd, const char *name, struct buf *out)
     err = want == 0 ? DI_OK : bytes == NULL ? DI_NOMEM : file_read(fd, 0, bytes, want, &got);
     (void)close(fd);
     /* A link may lead to any other file since the library was listed. */
-    uint32_t number = 0;
-    if (err == DI_OK && is_link &&
-        !head_is_of_rfc((struct slice){bytes, got < TITLE_HEAD_BYTES ? got : TITLE_HEAD_BYTES},
-                        &number))
+    if (err == DI_OK && is_link && !is_an_rfc((struct slice){bytes, got}, title))
         err = DI_NOT_FOUND;
     struct no_text seen = {0};
     no_text_add(&seen, (struct slice){bytes, got});
@@ -191,8 +204,9 @@ static enum di_err read_file(int dir_fd, const char *name, struct buf *out)
 enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
 {
     enum di_err err = DI_NOT_FOUND;
-    sqlite3_stmt *row = db_ask(&c->db, "SELECT name FROM text WHERE rfc = ?", "u", rfc);
+    sqlite3_stmt *row = db_ask(
+        &c->db, "SELECT name, title FROM text LEFT JOIN card USING (rfc) WHERE rfc = ?", "u", rfc);
     while (db_next(&c->db, row))
-        err = read_file(c->dir_fd, db_text(row, 0), out);
+        err = read_file(c->dir_fd, db_text(row, 0), db_text(row, 1), out);
     return err;
 }
