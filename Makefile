@@ -385,6 +385,8 @@ $(BUILD)/commit: FORCE
 $(BUILD)/src/common/base/version.o: $(BUILD)/commit
 $(BUILD)/src/common/base/version.o: private OUR_CPPFLAGS += -DP2PDI_COMMIT=\"$$(cat $(BUILD)/commit)\"
 
+$(BUILD)/src/common/html/site.o: src/common/html/style.css
+
 # A sanitizer doubles the time that a compiler takes, and unit tests need not be fast.
 ifneq ($(filter asan ubsan tsan,$(VARIANT)),)
 $(BUILD)/tests/unit/%.o: private OPT += -O0

@@ -33,7 +33,7 @@ struct peer {
     struct catalog *catalog;
     struct compressed_cache *compressed;
     struct serve *serve;
-    struct indexer *indexer; /* this and web: NULL if it cannot search */
+    struct indexer *indexer; /* NULL: it keeps no full-text index */
     struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;

@@ -17,6 +17,10 @@
 #define COMPRESSED_BYTES ((size_t)64 << 20)
 #define DOWNLOADS_DEFAULT 4
 #define WORKERS_DEFAULT 4
+/* For a page, so many peers are asked what they hold. An answer must begin and end in these times. */
+#define LOOK_PEERS 48
+#define LOOK_FIRST_US (800 * CLOCK_US_PER_MS)
+#define LOOK_US (3 * CLOCK_US_PER_S)
 #define LINK_RATE_MIN 4000 /* bytes/s of one connection: a holder may close a slower one */
 
 /* ---- events of the library ------------------------------------------------------------------- */
@@ -100,6 +104,29 @@ static bool on_page(void *arg, struct service_request *q)
     return web_serve(p->web, q);
 }
 
+static void look_around(void *arg)
+{
+    struct peer *p = arg;
+    struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
+    bool changed = false;
+    all.patience = (struct patience){.deadline_us = clock_mono_us() + LOOK_FIRST_US,
+                                     .waker = p->env.stop.waker};
+    /* Without an answer from the RS, the peers that are known are asked. */
+    if (neighbours_refresh(p->neighbours, &all.patience, false, &changed) == DI_CANCELLED)
+        return;
+    all.patience.first_us = clock_mono_us() + LOOK_FIRST_US;
+    all.patience.deadline_us = clock_mono_us() + LOOK_US;
+    if (query_many(&p->queries, &all) != DI_OK)
+        log_write(LOG_DEBUG, "no other peer has told what it holds");
+}
+
+static void walk_peers(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                       void *visit_arg)
+{
+    struct peer *p = arg;
+    neighbours_walk(p->neighbours, visit, visit_arg);
+}
+
 static void on_stuck(void *arg)
 {
     struct peer *p = arg;
@@ -144,11 +171,16 @@ static enum di_err make_serving(struct peer *p)
         err = compressed_cache_new(COMPRESSED_BYTES, &p->compressed);
     if (err == DI_OK)
         err = serve_new(&p->env, p->catalog, p->compressed, &serve_events, &p->serve);
-    const char *state = p->env.cfg.search_state;
-    if (err == DI_OK && state != NULL)
-        err = indexer_new(state, p->env.cfg.library, &p->indexer);
-    if (err == DI_OK && state != NULL)
-        err = web_new(state, p->env.cfg.library, p->indexer, &p->web);
+    if (err == DI_OK && p->env.cfg.indexes)
+        err = indexer_new(p->env.cfg.search_state, p->env.cfg.library, &p->indexer);
+    const struct web_parts parts = {.env = &p->env,
+                                    .catalog = p->catalog,
+                                    .indexer = p->indexer,
+                                    .look_around = look_around,
+                                    .walk_peers = walk_peers,
+                                    .arg = p};
+    if (err == DI_OK)
+        err = web_new(&parts, &p->web);
     return err;
 }
 
@@ -296,6 +328,7 @@ void peer_stop(struct peer *p)
     /* First what downloads, then the port, then the library, which may still be publishing. */
     if (p->seeker != NULL) {
         peer_cancel(p);
+        web_stop(p->web);
         seeker_stop(p->seeker);
         copies_stop(p->copies);
         downloads_stop(p->downloads);
@@ -306,7 +339,6 @@ void peer_stop(struct peer *p)
         serve_stop(p->serve, grace_us(p));
     if (p->env.library != NULL)
         library_close(p->env.library);
-    web_free(p->web);
     indexer_free(p->indexer);
     copies_free(p->copies);
     seeker_free(p->seeker);
@@ -318,6 +350,7 @@ void peer_stop(struct peer *p)
     registrar_free(p->registrar);
     rs_client_free(p->rs);
     serve_free(p->serve);
+    web_free(p->web);
     compressed_cache_free(p->compressed);
     catalog_free(p->catalog);
     net_limit_free(p->env.down);

@@ -6,6 +6,8 @@
  *   members.c   REGISTER, LEAVE, KEEP-ALIVE
  *   snapshot.c  what a screen shows
  *   peer_list_text.c     the registered peers, as text
+ *   page.c      the page for browsers, and the link to the library
+ *   census.c    asks the peers what that page shows of them
  *   probes.c    finds out whether others can connect to a peer
  *   copies.c    finds out whether two peers have the same cookie
  *   registry.c  the records, in memory and on disk
@@ -22,6 +24,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/index/peer_index.h"
 #include "p2pdi/common/net/server.h"
+#include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/message.h"
@@ -172,6 +175,44 @@ bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t r
  */
 bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t run);
 
+/* ---- census.c -------------------------------------------------------------------------------- */
+
+#define CENSUS_MAX 256 /* further peers are not asked */
+
+struct census_answers {
+    struct census_answer {
+        struct addr addr;
+        bool has_answered; /* else the rest is not known */
+        bool has_library;  /* false: its program only lists its files */
+        enum gate_web web;
+        uint32_t documents;
+    } at[CENSUS_MAX];
+    size_t count;
+};
+
+struct census;
+enum di_err census_new(struct rs *rs, struct census **out) DI_MUST_CHECK;
+/* Call it after the server has stopped. NULL is fine. */
+void census_free(struct census *c);
+/*
+ * Worker. If the answers are old, parks the request and serves it again once there are new ones.
+ * false: go on with those that are there.
+ */
+bool census_makes_wait(struct census *c, struct service_request *q);
+void census_copy(struct census *c, struct census_answers *out);
+
+/* ---- page.c ---------------------------------------------------------------------------------- */
+
+#define RS_PAGE_ROWS_MAX 1000
+
+/* Gives a record the address at which a client at local (rs_list_local) looks for that peer. */
+void rs_page_place(struct peer_record *r, const struct addr *local);
+/* Writes the page with about->count records. */
+void rs_page_write(struct buf *out, struct page_about *about, const struct rs *rs,
+                   const struct addr *local, const struct peer_record *peers);
+/* Answers /library. */
+void rs_lead_to_library(struct service_request *q);
+
 /* ---- peer_list_text.c --------------------------------------------------------------------------------- */
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
@@ -207,6 +248,7 @@ struct rs {
     struct registry *registry;
     struct quota registrations; /* for each address */
     struct probes *probes;
+    struct census *census;
     struct stats_counters stats;
     int64_t started_us;
     struct service_tracer tracer;

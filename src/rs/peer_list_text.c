@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HTML_ROWS_MAX 1000
 /* So long a list may be a second old (PROTOCOL.md): it is written at most once a second. */
 #define LONG_ROWS 1000
 /* One more than an answer may have, since the client's own row is left out. */
@@ -50,18 +49,6 @@ struct addr rs_list_local(struct net_conn *c)
     local.port = 0;
     addr_set_zone(&local, 0);
     return local;
-}
-
-/*
- * A peer on the RS's own machine may have registered by loopback. Clients on other machines are told
- * the address at which they reach the RS. Whether they can connect to the peer there is not known.
- */
-static void place(struct peer_record *r, const struct addr *local)
-{
-    if (!addr_is_loopback(&r->addr) || addr_is_any(local))
-        return;
-    memcpy(r->addr.ip, local->ip, sizeof(local->ip));
-    r->reachable = false;
 }
 
 /* Others are never told `no`: a firewall may admit them and not the RS. */
@@ -130,47 +117,6 @@ static void write_json(const struct records *all, struct buf *b)
     buf_append_char(b, '\n');
 }
 
-static void write_html_row(struct buf *b, const struct peer_record *r)
-{
-    char at[ADDR_TEXT_SIZE];
-    char when[TEXT_RFC3339_SIZE];
-    addr_format(&r->addr, at);
-    text_format_rfc3339(r->last_registered_s, when);
-    buf_printf(b, "<tr><td>%u<td>", r->peer);
-    if (r->active)
-        buf_printf(b, "<a href=\"http://%s/\">%s</a>", at, at);
-    else
-        buf_append_str(b, at);
-    buf_append_str(b, "<td>");
-    buf_append_markup(b, r->name);
-    buf_printf(b, "<td>%s<td>%s<td>%u<td>%u<td>%s\n", r->active ? "active" : "inactive",
-               wire_reachable_word(reachable_of(r)), r->ttl_s, r->registrations, when);
-}
-
-static void write_html(const struct records *all, struct buf *b)
-{
-    buf_append_str(
-        b, "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">"
-           "<meta name=\"viewport\" content=\"width=device-width\">"
-           "<title>P2P-DI registration server</title>\n"
-           "<style>body{font:1rem/1.5 system-ui,sans-serif;margin:2rem;color-scheme:light dark}"
-           "td,th{text-align:left;padding:0 1.5em 0 0}</style>\n"
-           "<h1>P2P-DI registration server</h1>\n"
-           "<p>As text: <a href=\"/peers.tsv\">peers.tsv</a>, "
-           "<a href=\"/peers.json\">peers.json</a>, <a href=\"/metrics\">metrics</a>.</p>\n"
-           "<table><tr><th>peer<th>address<th>name<th>state<th>reachable<th>TTL<th>registrations "
-           "(30 days)"
-           "<th>last registration\n");
-    for (size_t i = 0; i < all->count; i++)
-        write_html_row(b, &all->at[i]);
-    buf_append_str(b, "</table>\n");
-    if (all->count == HTML_ROWS_MAX)
-        buf_printf(b, "<p>The first %d records; peers.tsv has all active ones.</p>\n",
-                   HTML_ROWS_MAX);
-    else if (all->count == 0)
-        buf_append_str(b, "<p>No peer has registered yet.</p>\n");
-}
-
 /* ---- for the cache --------------------------------------------------------------------------- */
 
 static size_t count_locked(const struct registry *g, unsigned kind)
@@ -196,8 +142,8 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key, s
     struct registry_time t = registry_tick_locked(g);
     bool is_delta = key->since[0] != '\0';
     size_t room = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
-    if (key->kind == RS_LIST_HTML && room > HTML_ROWS_MAX)
-        room = HTML_ROWS_MAX;
+    if (key->kind == RS_LIST_HTML && room > RS_PAGE_ROWS_MAX)
+        room = RS_PAGE_ROWS_MAX;
     *all = (struct records){.at = malloc((room + 1) * sizeof(*all->at)), .room = room};
     if (all->at == NULL)
         return DI_NOMEM;
@@ -221,14 +167,14 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     peer_index_version(g->index, about->version);
     lock_release(&g->lock);
     about->count = err == DI_OK ? all.count : 0;
-    for (size_t i = 0; i < about->count; i++)
-        place(&all.at[i], &key->local);
+    for (size_t i = 0; i < about->count && key->kind != RS_LIST_HTML; i++)
+        rs_page_place(&all.at[i], &key->local);
     if (err == DI_OK && key->kind == RS_LIST_ROWS)
         err = write_rows(&all, text, about);
     else if (err == DI_OK && key->kind == RS_LIST_JSON)
         write_json(&all, text);
     else if (err == DI_OK)
-        write_html(&all, text);
+        rs_page_write(text, about, ctx, &key->local, all.at);
     free(all.at);
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
@@ -246,7 +192,7 @@ static bool add_sampled(void *arg, const struct peer_record *r)
 {
     struct sample *s = arg;
     struct peer_record placed = *r;
-    place(&placed, s->local);
+    rs_page_place(&placed, s->local);
     write_row(&s->text, &placed);
     return true;
 }

@@ -15,6 +15,10 @@ static void on_http(struct service_request *q)
         {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/peers.json", RS_LIST_JSON, "application/json"},
     };
+    const bool is_bookmark = slice_equal(q->wire->target, SLICE("/library"));
+    if ((is_bookmark || slice_equal(q->wire->target, SLICE("/"))) &&
+        census_makes_wait(rs_of(q)->census, q))
+        return;
     const struct addr local = rs_list_local(q->conn);
     struct registry *g = rs_of(q)->registry;
     lock_acquire(&g->lock);
@@ -22,7 +26,10 @@ static void on_http(struct service_request *q)
     tethers_count(&g->tethers, g->stats);
     lock_release(&g->lock);
     STATS_ADD(q->service->stats, http_total, 1);
-    service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
+    if (is_bookmark)
+        rs_lead_to_library(q);
+    else
+        service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
 }
 
 static void add_fault(struct wire_fault *fault, enum di_err err)
@@ -79,6 +86,8 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256]
     enum di_err err = registry_open(cfg->state, cfg->records_max, &rs->stats, &rs->registry, why);
     if (err == DI_OK)
         err = probes_new(&rs->probes);
+    if (err == DI_OK)
+        err = census_new(rs, &rs->census);
     rs->service =
         (struct service){.role = &role, .owner = rs, .stats = &rs->stats, .tracer = &rs->tracer};
     if (err == DI_OK)
@@ -104,6 +113,7 @@ void rs_stop(struct rs *rs)
         return;
     /* The store owes answers until it is closed. The stopped server ignores them. */
     service_stop(&rs->service, STOP_GRACE_US);
+    census_free(rs->census);
     probes_free(rs->probes); /* they write their answers into the registry */
     registry_close(rs->registry);
     rs_view_free(rs);

@@ -35,8 +35,8 @@ ask -f -o index.tsv "$peer/index.tsv"
 has index.tsv $'RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256' "$sum"
 ask -f -o index.json "$peer/index.json"
 has index.json "$sum"
-ask -f -o page "$peer/"
-has page rfc/8609.txt
+ask -f -o page "$peer/rfc/"
+has page rfc8609.txt
 ask -f -o metrics "$peer/metrics"
 has metrics '# TYPE p2pdi_http_total counter' 'p2pdi_documents_held'
 

@@ -46,10 +46,10 @@ expect 0 get get all --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$wo
 [[ $(cd c.rfcs && echo *) == $(printf 'rfc860%d.txt ' {1..7} | sed 's/ $//') ]] || fail "got: $(ls c.rfcs)"
 cmp 'elsewhere/a text' c.rfcs/rfc8607.txt
 exec 9<>"/dev/tcp/${at%:*}/${at#*:}"
-printf 'GET / HTTP/1.0\r\n\r\n' >&9
+printf 'GET /rfc/ HTTP/1.0\r\n\r\n' >&9
 timeout "$patience" cat <&9 >page.log
-has page.log 'href="/rfc/8608.pdf"' 'href="/rfc/8607.txt"'
-has_not page.log 8612
+has page.log 'href="rfc8608.pdf"' 'href="rfc8607.txt"'
+has_not page.log rfc8612
 
 # What comes later is offered, too.
 save 8621 'new/one/rfc8621.txt'

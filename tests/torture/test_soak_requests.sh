@@ -28,7 +28,7 @@ GET /rfc/91011.txt HTTP/1.1|Host: a||
 GET /rfc/91011.txt HTTP/1.1|Host: a|Accept-Encoding: gzip||
 GET /rfc/91030.txt HTTP/1.1|Host: a|Range: bytes=-100||
 GET /index.json HTTP/1.1|Host: a||
-GET / HTTP/1.1|Host: a||
+GET /rfc/ HTTP/1.1|Host: a||
 GET /metrics HTTP/1.1|Host: a||
 PQUERY P2P-DI/1.0||
 nonsense||

@@ -170,25 +170,3 @@ char *buf_detach(struct buf *b, char **bytes, size_t *len)
     buf_init(b, b->max);
     return block;
 }
-
-void buf_append_markup(struct buf *b, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        switch (*text) {
-        case '&':
-            buf_append_str(b, "&amp;");
-            break;
-        case '<':
-            buf_append_str(b, "&lt;");
-            break;
-        case '>':
-            buf_append_str(b, "&gt;");
-            break;
-        case '"':
-            buf_append_str(b, "&quot;");
-            break;
-        default:
-            buf_append_char(b, *text);
-        }
-    }
-}

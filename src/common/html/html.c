@@ -115,7 +115,10 @@ void html_page_begin(struct buf *out, const struct html_page *page)
              "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
              "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
              "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
-             page->style_href != NULL ? HTML_POLICY : FILE_POLICY, page->title);
+             page->style_href == NULL ? FILE_POLICY
+             : page->has_far_forms    ? HTML_POLICY_FORMS
+                                      : HTML_POLICY,
+             page->title);
     if (page->style_href != NULL)
         html_put(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
     else

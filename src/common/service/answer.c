@@ -2,7 +2,9 @@
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/service/gate.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -219,66 +221,100 @@ static enum di_err write_metrics(const struct service *s, struct service_page **
     buf_init(&text, METRICS_MAX);
     stats_format_prometheus(&text, s->stats, s->role->name);
     net_keys_format_prometheus(&text, s->role->name);
+    gate_format_prometheus(&text, s->role->name, net_server_addr(s->server));
     *out = buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
     buf_fini(&text);
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-/* Ends the head of a 200 or 304. */
-static void append_page_fields(struct buf *head, enum coding c)
+static enum di_err copy_file(struct slice bytes, struct service_page **out)
 {
-    service_coding_fields(head, WIRE_HTTP, c);
-    wire_head_field(head, "Cache-Control", "no-cache");
-    wire_head_field(head, "X-Content-Type-Options", "nosniff");
-    wire_head_end(head);
+    struct buf text;
+    buf_init(&text, bytes.n);
+    buf_append(&text, bytes.p, bytes.n);
+    *out = buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
+    buf_fini(&text);
+    if (*out == NULL)
+        return DI_NOMEM;
+    service_page_describe(service_page_about(*out), service_page_text(*out), NULL);
+    return DI_OK;
 }
 
-/* Answers 304 or 412, as the request's conditions ask. */
-static void send_condition(struct service_request *q, int status)
+/* Evaluates the request's conditions. No page has a date. */
+static int page_status(struct wire_request r, const struct page_about *about)
 {
-    struct buf head;
-    if (status != 304) {
-        service_send_error(q, status, "this page has no ETag");
-        return;
-    }
-    buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, status);
-    append_page_fields(&head, CODING_IDENTITY);
-    service_send(q, &head, NULL);
+    const struct wire_validators now = {.sha256 = &about->tag};
+    r.if_modified_since = r.if_unmodified_since = (struct slice){0};
+    return about->is_not_found ? 404 : wire_check_conditions(&r, about->has_tag ? &now : NULL);
 }
 
-/* Writes the head of an answer with that page, and returns its body. */
+/* Writes the head of the answer with that page, and returns its body. */
 static struct service_body page_answer(const struct service *s, const struct wire_request *r,
                                        const char *type, struct service_page *page,
                                        struct buf *head)
 {
+    const struct page_about *about = service_page_about(page);
+    const int status = page_status(*r, about);
     enum coding c = service_coding(r);
-    struct service_body body = service_encode(s, page, &c);
+    struct service_body body = {0};
     buf_init(head, HEAD_MAX);
-    service_head_begin(head, r, 200);
-    wire_head_field(head, "Content-Type", type);
-    wire_head_field_u64(head, "Content-Length", body.part[0].n);
-    append_page_fields(head, c);
+    if (status == 412) {
+        struct wire_fault fault;
+        wire_fault_set(&fault, status, "the page is another version than the request names");
+        service_error_format(head, r, &fault);
+        return body;
+    }
+    service_head_begin(head, r, status);
+    if (about->has_tag) {
+        char hex[SHA256_HEX_SIZE];
+        sha256_format(&about->tag, hex);
+        buf_printf(head, "ETag: %s\"%s\"\r\n", c != CODING_IDENTITY ? "W/" : "", hex);
+    }
+    if (status != 304) {
+        body = service_encode(s, page, &c);
+        wire_head_field(head, "Content-Type", type);
+        wire_head_field_u64(head, "Content-Length", body.part[0].n);
+    }
+    service_coding_fields(head, WIRE_HTTP, status != 304 ? c : CODING_IDENTITY);
+    wire_head_field(head, "Cache-Control", "no-cache");
+    wire_head_field(head, "X-Content-Type-Options", "nosniff");
+    if (about->policy != NULL)
+        wire_head_field(head, "Content-Security-Policy", about->policy);
+    wire_head_end(head);
     return body;
 }
 
-static void send_page(struct service_request *q, const char *type, struct service_page *page)
+void service_send_page(struct service_request *q, const char *type, struct service_page *page)
 {
     struct buf head;
     struct service_body body = page_answer(q->service, q->wire, type, page, &head);
     service_send(q, &head, &body);
 }
 
+void service_send_redirect(struct service_request *q, const char *location)
+{
+    struct buf head;
+    q->status = 302;
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, q->status);
+    wire_head_field(&head, "Location", location);
+    wire_head_field_u64(&head, "Content-Length", 0);
+    wire_head_end(&head);
+    service_send(q, &head, NULL);
+}
+
 void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
                        const struct addr *local)
 {
-    const int status = wire_check_conditions(q->wire, NULL);
     const char *type = NULL;
     struct service_page *page = NULL;
+    struct slice file;
     enum di_err err = DI_OK;
     if (slice_equal(q->wire->target, SLICE("/metrics"))) {
         type = "text/plain; version=0.0.4; charset=utf-8";
         err = write_metrics(q->service, &page);
+    } else if (site_file(q->wire->target, &file, &type)) {
+        err = copy_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {
         if (slice_equal(q->wire->target, slice_of(paths[i].path))) {
@@ -291,10 +327,8 @@ void service_send_path(struct service_request *q, const struct service_path *pat
         service_send_error(q, 404, "no such page here: see /");
     else if (err != DI_OK)
         service_send_failure(q, err);
-    else if (status == 200)
-        send_page(q, type, page);
     else
-        send_condition(q, status);
+        service_send_page(q, type, page);
     service_page_unref(page);
 }
 

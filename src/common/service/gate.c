@@ -19,8 +19,9 @@ enum gate_web gate_web(void)
  * A foreign site can let its name lead to 127.0.0.1, and then read our pages in a browser of this
  * machine (DNS rebinding). But its requests have its name in Host.
  */
-static bool is_local(const struct net_conn *c, struct slice field)
+bool gate_is_local(const struct net_conn *c, const struct wire_request *r)
 {
+    const struct slice field = r->host;
     struct slice host = {0};
     struct addr numeric;
     uint16_t port = 0;
@@ -40,7 +41,7 @@ const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
         return NULL;
     if (r->form != WIRE_HTTP)
         return has_keys ? "this network needs a key" : NULL;
-    if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && is_local(c, r->host)))
+    if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && gate_is_local(c, r)))
         return NULL;
     if (who_browses == GATE_WEB_OFF)
         return has_keys ? "this network needs a key, and shows no pages"
@@ -48,4 +49,14 @@ const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
     return has_keys ? "this network needs a key: its pages open only on a member's own machine, as "
                       "localhost"
                     : "these pages open only on their own machine, as localhost";
+}
+
+void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens)
+{
+    bool is_hidden = who_browses == GATE_WEB_ALL && addr_is_loopback(listens);
+
+    buf_printf(out,
+               "# HELP p2pdi_pages_for Who gets pages: 0 anybody, 1 this machine, 2 nobody\n"
+               "# TYPE p2pdi_pages_for gauge\np2pdi_pages_for{role=\"%s\"} %d\n",
+               role, (int)(is_hidden ? GATE_WEB_LOCAL : who_browses));
 }

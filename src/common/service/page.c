@@ -73,6 +73,13 @@ struct page_about *service_page_about(struct service_page *p)
     return &p->about;
 }
 
+void service_page_describe(struct page_about *about, const struct buf *text, const char *policy)
+{
+    sha256_of(buf_bytes(text), text->len, &about->tag);
+    about->has_tag = true;
+    about->policy = policy;
+}
+
 const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level)
 {
     struct buf *coded = &p->coded[*c];

@@ -198,35 +198,40 @@ bool head_list_has(struct slice list, const char *token)
     return false;
 }
 
-/* ";q=0", "; Q=0.000" */
-static bool is_refused(struct slice parameters)
+/* Reads "q=0.5" as 500. Whatever else stands there counts as the full weight. */
+static unsigned weight_of(struct slice parameters)
 {
     struct slice q = slice_trim(parameters);
+    uint64_t whole = 1, millionths = 0;
 
-    if (q.n < 3 || (q.p[0] != 'q' && q.p[0] != 'Q') || q.p[1] != '=' || q.p[2] != '0')
-        return false;
-    for (size_t i = 3; i < q.n; i++) {
-        if (q.p[i] != '0' && q.p[i] != '.')
-            return false;
-    }
-    return true;
+    if (q.n < 3 || text_lower(q.p[0]) != 'q' || q.p[1] != '=')
+        return 1000;
+    q = (struct slice){q.p + 2, q.n - 2};
+    return text_next_decimal(&q, &whole, &millionths) && q.n == 0 && whole == 0
+               ? (unsigned)(millionths + 999) / 1000
+               : 1000;
 }
 
-unsigned head_parse_accept(struct slice list)
+unsigned head_parse_accept(struct slice list, enum wire_form form)
 {
-    unsigned accept = 0;
+    unsigned zstd = 0, gzip = 0, plain = 0;
 
     while (list.p != NULL) {
         struct slice parameters;
         struct slice coding =
             slice_trim(slice_split(slice_split(list, ',', &list), ';', &parameters));
-        if (is_refused(parameters))
-            continue;
         if (slice_equal_nocase(coding, SLICE("zstd")))
-            accept |= WIRE_ZSTD;
+            zstd = weight_of(parameters);
         else if (slice_equal_nocase(coding, SLICE("gzip")) ||
                  slice_equal_nocase(coding, SLICE("x-gzip")))
-            accept |= WIRE_GZIP;
+            gzip = weight_of(parameters);
+        else if (slice_equal_nocase(coding, SLICE("identity")))
+            plain = weight_of(parameters);
     }
+
+    unsigned best = zstd > gzip ? zstd : gzip;
+    unsigned least = form != WIRE_HTTP || best == 0 ? 1 : best > plain ? best : plain;
+    unsigned accept = (zstd >= least ? WIRE_ZSTD : 0) | (gzip >= least ? WIRE_GZIP : 0);
+
     return accept;
 }

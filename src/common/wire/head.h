@@ -105,8 +105,9 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
 
 /* Does a comma-separated list name this token? Case does not count. */
 bool head_list_has(struct slice list, const char *token);
-/* Accept-Encoding as WIRE_ZSTD | WIRE_GZIP, without those that have q=0. */
-unsigned head_parse_accept(struct slice list);
+/* Accept-Encoding as WIRE_ZSTD | WIRE_GZIP, without those that have q=0. Over HTTP only
+ * those with the highest weight count (RFC 9110, 12.5.3). */
+unsigned head_parse_accept(struct slice list, enum wire_form form);
 /* An HTTP date, in any of its three forms. now_s tells the century of a year with two digits. */
 bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s);
 /* false: no valid single range. Only HTTP has open ranges and suffixes. */

@@ -210,7 +210,7 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
 
     switch (line.id) {
     case HEAD_ACCEPT_ENCODING:
-        r->accept |= head_parse_accept(line.value);
+        r->accept |= head_parse_accept(line.value, r->form);
         break;
     case HEAD_CONNECTION:
         r->close |= head_list_has(line.value, "close");

@@ -100,7 +100,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     char path[32];
     if (s->cards != NULL)
         cards_texts(s->cards, &held);
-    (void)snprintf(path, sizeof path, "/info/%u.json", rfc);
+    (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
     others_ask(o, &held, info->card.title[0] != '\0', slice_of(path));
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         struct rfc_info theirs;

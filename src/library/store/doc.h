@@ -16,7 +16,8 @@ struct library_file;
 struct doc {
     struct library_doc shown; /* first: outsiders hold a pointer to it */
     atomic_uint refs;
-    uint32_t key; /* of the table: doc_key */
+    _Atomic(const char *) mime; /* NULL until library_doc_mime has read the text */
+    uint32_t key;               /* of the table: doc_key */
     enum name_rank rank;
     struct file_id id;
     const char *name;

@@ -94,7 +94,9 @@ static void send_document_head(struct service_request *q, const struct library_d
     if (q->wire->form == WIRE_LINE)
         return; /* the answer is the document alone, and ends with the connection */
     head_begin(&head, q, range != NULL ? 206 : 200, doc, c != CODING_IDENTITY);
-    wire_head_field(&head, "Content-Type", library_format_mime(doc->format));
+    wire_head_field(&head, "Content-Type",
+                    q->wire->form == WIRE_HTTP ? library_doc_mime(serve_of(q)->env->library, doc)
+                                               : library_format_mime(doc->format));
     wire_head_field_u64(&head, "Content-Length", len);
     if (coded_may_vary(doc->format))
         service_coding_fields(&head, q->wire->form, c);

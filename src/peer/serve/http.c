@@ -38,14 +38,30 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     return false;
 }
 
+/* "/rfc/rfc8609.html" may lead to the RFC's page, unless the library has such a file. */
+static bool lacks_html(const struct serve *s, uint32_t rfc, enum library_format format)
+{
+    struct library *lib = s->env->library;
+    if (format != LIBRARY_HTML || lib == NULL || !catalog_is_scanned(s->catalog))
+        return false;
+    const struct library_doc *doc = library_get(lib, rfc, format);
+    library_doc_unref(doc);
+    return doc == NULL;
+}
+
+static bool serve_page(struct service_request *q)
+{
+    const struct serve_events *events = &serve_of(q)->events;
+    return events->page != NULL && events->page(events->arg, q);
+}
+
 void serve_http(struct service_request *q)
 {
     static const struct service_path lists[] = {
-        {"/", PEER_LIST_HTML, "text/html; charset=utf-8"},
+        {"/rfc/", PEER_LIST_HTML, "text/html; charset=utf-8"},
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
     };
-    const struct serve_events *events = &serve_of(q)->events;
     char room[PATH_SIZE]; /* what does not fit is no name of a document */
     struct slice path;
     uint32_t rfc = 0;
@@ -54,8 +70,9 @@ void serve_http(struct service_request *q)
     STATS_ADD(q->service->stats, http_total, 1);
     if (wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
         parse_document(path, &rfc, &format)) {
-        serve_document(q, rfc, format);
-    } else if (events->page == NULL || !events->page(events->arg, q)) {
+        if (!lacks_html(serve_of(q), rfc, format) || !serve_page(q))
+            serve_document(q, rfc, format);
+    } else if (!serve_page(q)) {
         const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }

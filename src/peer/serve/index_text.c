@@ -1,5 +1,5 @@
 /*
- * The catalog as text: index rows, JSON, a page. The cache of lists has each written once for all
+ * The catalog as text: index rows, or JSON. The cache of lists has each written once for all
  * clients. A walk holds the catalog's lock while it writes. Worker and listener threads.
  */
 #include "internal.h"
@@ -55,47 +55,19 @@ static bool write_entry(void *arg, const struct rfc_entry *e)
     return buf_status(w->out) == DI_OK && w->out->len <= w->len_max && w->count < w->count_max;
 }
 
-static void write_html(struct buf *out, const struct wire_index_row *row)
-{
-    char size[TEXT_HUMAN_SIZE];
-    text_human_bytes(row->size_bytes, size);
-    buf_printf(out, "<tr><td><a href=\"/rfc/%u.%s\">RFC %u</a></td><td>%s</td><td>", row->rfc,
-               library_format_suffix((enum library_format)row->format), row->rfc, size);
-    buf_append_markup(out, row->title);
-    buf_append_str(out, "</td></tr>\n");
-}
-
 static void begin(struct buf *out, const struct list_key *key)
 {
-    char name[ADDR_TEXT_SIZE];
-    if (key->kind == PEER_LIST_JSON) {
+    if (key->kind == PEER_LIST_JSON)
         json_array_begin(out, NULL);
-    } else if (key->kind == PEER_LIST_HTML) {
-        addr_format(&key->local, name);
-        buf_printf(out,
-                   "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-                   "<title>RFCs at %s</title>\n"
-                   "<style>body{font-family:sans-serif}td{padding:0 1em 0 0}"
-                   "td:nth-child(2){text-align:right}</style></head>\n"
-                   "<body><h1>RFCs at %s</h1>\n<table>\n",
-                   name, name);
-    } else {
+    else
         wire_index_header_format(out);
-    }
 }
 
-static void end(struct buf *out, const struct list_key *key, size_t count)
+static void end(struct buf *out, const struct list_key *key)
 {
     if (key->kind == PEER_LIST_JSON) {
         json_array_end(out);
         buf_append_char(out, '\n');
-    } else if (key->kind == PEER_LIST_HTML) {
-        buf_printf(
-            out,
-            "</table>\n<p>%zu here. <a href=\"/index.tsv\">Index</a> of these and of others "
-            "known of, <a href=\"/index.json\">as JSON</a>; <a href=\"/metrics\">metrics</a>."
-            "</p></body></html>\n",
-            count);
     }
 }
 
@@ -117,22 +89,23 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
     if (scope_of(key) == RFC_SCOPE_ALL && key->since[0] == '\0' && catalog_is_large(s->catalog))
         return LIST_HUGE;
     catalog_version(s->catalog, scope_of(key), version);
-    return scope_of(key) == RFC_SCOPE_OWN ? LIST_EXACT : LIST_AGES;
+    /* The catalog does not change when a PDF comes to stand beside a text. */
+    return scope_of(key) == RFC_SCOPE_OWN && key->kind != PEER_LIST_HTML ? LIST_EXACT : LIST_AGES;
 }
 
 static enum di_err write_list(void *ctx, const struct list_key *key, struct buf *text,
                               struct page_about *about)
 {
     const struct serve *s = ctx;
-    struct list_writer w = {.out = text,
-                            .local = &key->local,
-                            .write = key->kind == PEER_LIST_JSON   ? wire_index_row_json
-                                     : key->kind == PEER_LIST_HTML ? write_html
-                                                                   : wire_index_row_format,
-                            .len_max = key->since[0] != '\0' ? DELTA_MAX : SIZE_MAX,
-                            /* Others refuse a longer list of one holder. */
-                            .count_max =
-                                scope_of(key) == RFC_SCOPE_OWN ? RFC_HOLDER_ENTRIES_MAX : SIZE_MAX};
+    if (key->kind == PEER_LIST_HTML)
+        return folder_write(s, text, about);
+    struct list_writer w = {
+        .out = text,
+        .local = &key->local,
+        .write = key->kind == PEER_LIST_JSON ? wire_index_row_json : wire_index_row_format,
+        .len_max = key->since[0] != '\0' ? DELTA_MAX : SIZE_MAX,
+        /* Others refuse a longer list of one holder. */
+        .count_max = scope_of(key) == RFC_SCOPE_OWN ? RFC_HOLDER_ENTRIES_MAX : SIZE_MAX};
     bool is_known = true;
     begin(text, key);
     if (key->since[0] != '\0')
@@ -140,7 +113,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
                                       about->version, write_entry, &w);
     else
         catalog_walk(s->catalog, scope_of(key), about->version, write_entry, &w);
-    end(text, key, w.count);
+    end(text, key);
     if (key->kind == PEER_LIST_PICKLE) {
         struct buf rows = *text;
         buf_init(text, rows.max);

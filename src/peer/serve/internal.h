@@ -9,6 +9,7 @@
  *   clients.c   counts what each client takes, while a screen shows it
  *   coded.c     decides what is sent compressed
  *   index_text.c     the catalog as text
+ *   folder.c    the page /rfc/
  */
 #ifndef P2PDI_SERVE_INTERNAL_H
 #define P2PDI_SERVE_INTERNAL_H
@@ -73,6 +74,12 @@ enum peer_list_kind {
 extern const struct list_source peer_lists;
 /* Where this peer serves, for a client that reached it at that address. */
 struct addr serve_address(const struct serve *s, const struct addr *local);
+
+/* ---- folder.c -------------------------------------------------------------------------------- */
+
+/* Writes PEER_LIST_HTML. */
+enum di_err folder_write(const struct serve *s, struct buf *out, struct page_about *about)
+    DI_MUST_CHECK;
 
 /* ---- coded.c --------------------------------------------------------------------------------- */
 

@@ -1,13 +1,19 @@
-/* The pages: their paths and parameters, and what they say. Workers and the thread "web". */
+/* The pages: their paths and parameters, and what they say. Workers, and the threads of web.c. */
 #include "routes.h"
 
+#include "pages.h"
+
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/html/site.h"
 #include "p2pdi/library/search/search_json.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define VALUE_SIZE 1024
+#define JSON "application/json"
+#define TEXT "text/plain; charset=utf-8"
 
 static void end_object(struct buf *out)
 {
@@ -67,11 +73,38 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
     return err;
 }
 
+/* Crawlers get the files in /rfc/. They are kept from the pages that take work. */
+static enum di_err write_robots(const struct visit *v, const struct page_source *from,
+                                struct buf *out)
+{
+    (void)v;
+    (void)from;
+    buf_append_str(out, "User-agent: *\nDisallow: /read/\nDisallow: /info/\nDisallow: /list\n"
+                        "Disallow: /search\n");
+    return DI_OK;
+}
+
 static const struct route routes[] = {
-    {"/holdings.json", NULL, "application/json", false, write_holdings},
-    {"/scores.json", NULL, "application/json", true, write_scores},
-    {"/search.json", NULL, "application/json", true, write_search},
-    {"/info/", ".json", "application/json", false, write_info},
+    {"/", NULL, SITE_TYPE, NEEDS_OTHERS, front_page},
+    {"/list", NULL, SITE_TYPE, NEEDS_OTHERS, list_page},
+    {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, search_page},
+    {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
+    {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
+    {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},
+    {"/info/", ".json", JSON, NEEDS_OTHERS, write_info},
+    {"/holdings.json", NULL, JSON, NEEDS_INDEX, write_holdings},
+    {"/scores.json", NULL, JSON, NEEDS_INDEX | NEEDS_WORDS, write_scores},
+    {"/robots.txt", NULL, TEXT, 0, write_robots},
+    {"/opensearch.xml", NULL, "application/opensearchdescription+xml", NEEDS_ORIGIN,
+     search_description},
+    /* The paths of the RFC Editor and of the IETF. */
+    {"/rfc/rfc", ".html", NULL, 0, NULL},
+    {"/info/rfc", "", NULL, 0, NULL},
+    {"/info/rfc", "/", NULL, 0, NULL},
+    {"/doc/html/rfc", "", NULL, 0, NULL},
+    {"/doc/html/rfc", ".html", NULL, 0, NULL},
+    {"/doc/rfc", "/", NULL, 0, NULL},
+    {"/html/rfc", "", NULL, 0, NULL},
 };
 
 static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
@@ -82,7 +115,23 @@ static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
     return path.n > before + after && memcmp(path.p, r->before, before) == 0 &&
            memcmp(path.p + path.n - after, r->after, after) == 0 &&
            text_parse_u32((struct slice){path.p + before, path.n - before - after}, RFC_NUMBER_MAX,
-                          rfc);
+                          rfc) &&
+           *rfc != 0;
+}
+
+static const char *read_list_parameter(struct slice name, struct slice value, struct visit *v)
+{
+    if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
+        return "from needs the number of an RFC";
+    if (slice_equal(name, SLICE("year")) && !text_parse_u32(value, 9999, &v->year))
+        return "year needs a year, such as 1999";
+    if (!slice_equal(name, SLICE("status")))
+        return NULL;
+    v->has_status = true;
+    v->status = rfc_status_parse(value);
+    return slice_equal_nocase(value, slice_of(rfc_status_text(v->status)))
+               ? NULL
+               : "status needs a status, such as Internet+Standard";
 }
 
 /* Returns what is wrong; NULL: nothing. Unknown parameters are ignored. */
@@ -97,12 +146,27 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
         (v->rfcs.count > 0 || !number_set_parse(&v->rfcs, value) ||
          v->rfcs.count > SEARCH_LIMIT_MAX))
         return "rfcs needs at most 100 numbers in ascending order";
+    v->is_of_peer |= slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own"));
+    if (slice_equal(name, SLICE("section")))
+        (void)text_clean(v->section, sizeof v->section, value);
     if (!slice_equal(name, SLICE("limit")))
-        return NULL;
+        return read_list_parameter(name, value, v);
     if (!text_parse_u32(value, SEARCH_LIMIT_MAX, &limit) || limit == 0)
         return "limit needs a number from 1 to 100";
     v->request.limit = limit;
     return NULL;
+}
+
+/* Leads from a path to the page of an RFC, or for 0 to the front page. */
+static void lead(struct slice path, uint32_t rfc, struct wire_fault *fault)
+{
+    int depth = 0;
+    for (size_t i = 1; i < path.n; i++)
+        depth += path.p[i] == '/';
+    if (rfc == 0)
+        wire_fault_set(fault, 302, "./");
+    else
+        wire_fault_set(fault, 302, "%.*sread/%u", depth * 3, "../../", rfc);
 }
 
 bool route_find(struct slice path, struct slice query, struct visit *v, struct wire_fault *fault)
@@ -112,8 +176,12 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
     for (size_t i = 0; i < sizeof routes / sizeof routes[0] && v->route == NULL; i++)
         if (matches(&routes[i], path, &v->rfc))
             v->route = &routes[i];
-    if (v->route == NULL || !v->route->has_words)
-        return v->route != NULL;
+    if (v->route == NULL)
+        return false;
+    if (v->route->write == NULL)
+        lead(path, v->rfc, fault);
+    if (v->route->write == front_page) /* it has always ignored a query */
+        return true;
     while (query.p != NULL && fault->status == 0) {
         char decoded[VALUE_SIZE];
         struct slice value, name = slice_split(slice_split(query, '&', &query), '=', &value);
@@ -125,7 +193,33 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
         if (wrong != NULL)
             wire_fault_set(fault, slice_equal(name, SLICE("q")) ? 414 : 400, "%s", wrong);
     }
-    if (fault->status == 0 && v->request.query.typed[0] == '\0')
+    const struct query *q = &v->request.query;
+    if (fault->status != 0 || !(v->route->needs & NEEDS_WORDS))
+        return true;
+    if (v->route->write == search_page && (q->rfc != 0 || q->typed[0] == '\0'))
+        lead(path, q->rfc, fault);
+    else if (q->typed[0] == '\0')
         wire_fault_set(fault, 400, "the words are missing: add ?q=WORDS");
     return true;
+}
+
+static struct slice field_of(struct slice head, const char *name)
+{
+    while (head.p != NULL) {
+        struct slice value, line = slice_split(slice_split(head, '\n', &head), '\r', &value);
+        if (slice_equal_nocase(slice_split(line, ':', &value), slice_of(name)) && value.p != NULL)
+            return slice_trim(value);
+    }
+    return SLICE("");
+}
+
+void route_read_origin(struct slice head, struct visit *v)
+{
+    struct slice host = field_of(head, "Host"), prefix = field_of(head, "X-Forwarded-Prefix");
+    bool is_secure = slice_equal_nocase(field_of(head, "X-Forwarded-Proto"), SLICE("https"));
+    host = host.n > 0 ? host : SLICE("localhost");
+    prefix.n -= prefix.n > 0 && prefix.p[prefix.n - 1] == '/';
+    (void)snprintf(v->origin, sizeof v->origin, "http%s://%.*s%.*s", is_secure ? "s" : "",
+                   (int)host.n, host.p, prefix.n > 0 && prefix.p[0] == '/' ? (int)prefix.n : 0,
+                   prefix.p);
 }

@@ -1,20 +1,26 @@
-/* Queues the requests for pages, limits them, and answers them. Workers, and the thread "web". */
+/* Queues the requests for pages, limits them, and answers them. Workers, and its two threads. */
 #include "p2pdi/peer/web/web.h"
 
-#include "routes.h"
+#include "kept.h"
+#include "pages.h"
+#include "writer.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/html/site.h"
 #include "p2pdi/common/service/service.h"
-#include "p2pdi/library/search/indexer.h"
+#include "p2pdi/library/store/library.h"
 
+#include <assert.h>
 #include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define QUEUE_MAX 16
 #define ANSWER_US (3 * CLOCK_US_PER_S) /* from the request to its answer */
+#define ANSWER_WITH_OTHERS_US (10 * CLOCK_US_PER_S)
 #define PAGE_MAX ((size_t)16 << 20)
+#define UNSENT_MAX ((uint64_t)64 << 20) /* of pages that slow clients still read */
 #define NICE 5
 #define TRIM_US (2 * CLOCK_US_PER_S) /* after so long without a request, memory is given back */
 
@@ -25,27 +31,37 @@
 #define ALLOWANCES 256
 #define ALLOWANCE_US (3 * CLOCK_US_PER_S)
 #define COST_US (20 * CLOCK_US_PER_MS)
+#define CHARGE_MAX_US (2 * CLOCK_US_PER_S) /* one slow answer does not shut its address out */
 
 struct job {
     struct service *service;
     struct net_token token;
     struct addr remote;
-    struct wire_request wire; /* without its slices */
     struct visit visit;
-    int64_t deadline_us;
+    int64_t asked_us;
+    struct wire_request wire; /* its slices point into the message */
+    char message[];
 };
 
-struct web {
-    struct search_place place;
-    struct indexer *indexer;
-    _Atomic(bool) stop;
-    int64_t deadline_us; /* of the job under way; only for the thread */
-
-    struct lock lock; /* guards what follows */
+/* A thread with its queue. */
+struct lane {
+    struct web *web;
+    struct writer writer;
+    /* Guarded by the lock of struct web. */
     struct cond wake;
     struct thread thread;
     struct job *queue[QUEUE_MAX];
     size_t first, count;
+};
+
+struct web {
+    struct web_parts with;
+    struct kept kept;
+    _Atomic(uint64_t) unsent_bytes;
+    struct lane lanes[2]; /* the second one asks other peers */
+
+    struct lock lock; /* guards what follows */
+    bool stop;
     int64_t full_us[ALLOWANCES]; /* when each is whole again */
 };
 
@@ -64,34 +80,7 @@ static void free_job(struct job *job)
     free(job);
 }
 
-/* ---- the thread ------------------------------------------------------------------------------ */
-
-static bool is_over(void *arg)
-{
-    struct web *w = arg;
-    return atomic_load(&w->stop) || clock_mono_us() > w->deadline_us;
-}
-
-/* Opens the files anew for each page: another process may have replaced them, and a peer rests. */
-static enum di_err write_page(struct web *w, const struct visit *v, struct buf *out)
-{
-    struct page_source from = {0};
-    enum di_err err = cards_open(&w->place, CARDS_INDEX | CARDS_ERRATA, &from.search.cards);
-    if (err == DI_OK)
-        err = fulltext_open(from.search.cards, &from.search.fulltext);
-    if (err == DI_OK) {
-        from.is_indexing =
-            indexer_is_behind(w->indexer) || !fulltext_is_complete(from.search.fulltext);
-        err = v->route->write(v, &from, out);
-    }
-    if (from.is_indexing || err == DI_CORRUPT)
-        indexer_hurry(w->indexer);
-    fulltext_close(from.search.fulltext);
-    cards_close(from.search.cards);
-    if (err == DI_NOT_FOUND && from.is_indexing)
-        return DI_BUSY;
-    return err != DI_OK ? err : buf_status(out);
-}
+/* ---- the threads ----------------------------------------------------------------------------- */
 
 static void answer_failure(const struct job *job, enum di_err err)
 {
@@ -102,56 +91,71 @@ static void answer_failure(const struct job *job, enum di_err err)
     else if (err == DI_CANCELLED)
         wire_fault_set(&fault, 503, "the answer would take too long");
     else if (err == DI_BUSY || err == DI_CORRUPT)
-        wire_fault_set(&fault, 503, "the library is being indexed");
+        wire_fault_set(&fault, 503, "the library is being read: try again in a second");
+    else if (err == DI_LIMIT)
+        wire_fault_set(&fault, 500, "the page would be too long");
     else
-        wire_fault_set(&fault, 500, "the index cannot be read: %s", di_err_text(err));
+        wire_fault_set(&fault, 500, "the library or its index cannot be read: %s",
+                       di_err_text(err));
     buf_init(&answer, WIRE_HEAD_MAX);
     service_error_format(&answer, &job->wire, &fault);
     service_answer(job->service, job->token, &job->remote, &answer, NULL);
 }
 
-static void answer(struct web *w, const struct job *job)
+static void answer(struct lane *l, const struct job *job)
 {
+    const struct route *route = job->visit.route;
     struct service_page *page = NULL;
-    struct buf text;
-    buf_init(&text, PAGE_MAX);
-    w->deadline_us = job->deadline_us;
-    enum di_err err = is_over(w) ? DI_CANCELLED : write_page(w, &job->visit, &text);
-    if (err == DI_OK && (page = service_page_new(&text, NULL)) == NULL)
+    struct written made = {0};
+    int64_t time_us = l->writer.asks_others ? ANSWER_WITH_OTHERS_US : ANSWER_US;
+    buf_init(&made.page, PAGE_MAX);
+    enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
+    /* Only the pages of a text say themselves what is missing. */
+    if ((err == DI_OK ||
+         (err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0)) &&
+        (page = service_page_new(&made.page, &l->web->unsent_bytes)) == NULL)
         err = DI_NOMEM;
-    if (err == DI_OK)
-        service_answer_page(job->service, job->token, &job->remote, &job->wire,
-                            job->visit.route->type, page);
-    else
+    if (page != NULL) {
+        struct page_about *about = service_page_about(page);
+        service_page_describe(about, service_page_text(page), HTML_POLICY);
+        about->is_not_found = err == DI_NOT_FOUND;
+        if (route->write == read_page && made.is_of_own_text)
+            kept_put(&l->web->kept, job->visit.rfc, &made.text, page);
+        service_answer_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
+    } else {
         answer_failure(job, err);
+    }
     service_page_unref(page);
-    buf_fini(&text);
+    buf_fini(&made.page);
 }
 
 static void run(void *arg)
 {
-    struct web *w = arg;
+    struct lane *l = arg;
+    struct web *w = l->web;
     int64_t trim_us = 0;
     thread_be_nice(NICE);
     lock_acquire(&w->lock);
-    while (!atomic_load(&w->stop)) {
-        if (w->count > 0) {
-            struct job *job = w->queue[w->first];
-            w->first = (w->first + 1) % QUEUE_MAX;
-            w->count--;
+    while (!w->stop || l->count > 0) {
+        if (l->count > 0) {
+            struct job *job = l->queue[l->first];
+            l->first = (l->first + 1) % QUEUE_MAX;
+            l->count--;
             lock_release(&w->lock);
             int64_t began_us = clock_mono_us();
-            answer(w, job);
-            int64_t now_us = clock_mono_us();
+            answer(l, job);
+            int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
             lock_acquire(&w->lock);
-            *allowance_locked(w, &job->remote, now_us) += now_us - began_us;
+            *allowance_locked(w, &job->remote, now_us) +=
+                took_us < CHARGE_MAX_US ? took_us : CHARGE_MAX_US;
             free_job(job);
             trim_us = now_us + TRIM_US;
         } else if (trim_us == 0) {
-            cond_wait(&w->wake, &w->lock);
-        } else if (!cond_wait_until(&w->wake, &w->lock, trim_us)) {
+            cond_wait(&l->wake, &w->lock);
+        } else if (!cond_wait_until(&l->wake, &w->lock, trim_us)) {
             trim_us = 0;
             lock_release(&w->lock);
+            kept_clear(&w->kept);
             (void)malloc_trim(0);
             lock_acquire(&w->lock);
         }
@@ -161,77 +165,136 @@ static void run(void *arg)
 
 /* ---- workers --------------------------------------------------------------------------------- */
 
-/* Takes the job and parks its connection, or returns false and says why not. */
-static bool queue_job(struct web *w, struct service_request *q, struct job *job,
+/* Copies the request. Returns NULL if there is no memory. Takes v->rfcs in any case. */
+static struct job *new_job(const struct service_request *q, struct visit *v)
+{
+    struct wire_fault fault;
+    struct job *job = malloc(sizeof *job + q->message.n);
+    if (job == NULL) {
+        number_set_fini(&v->rfcs);
+        return NULL;
+    }
+    *job = (struct job){.service = q->service,
+                        .remote = *net_conn_remote(q->conn),
+                        .visit = *v,
+                        .asked_us = q->now_us};
+    memcpy(job->message, q->message.p, q->message.n);
+    if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
+        assert(false); /* it was parsed before */
+    job->wire.accept = q->wire->accept;
+    if (v->route->needs & NEEDS_ORIGIN)
+        route_read_origin(q->message, &job->visit);
+    return job;
+}
+
+/* Parks the connection, or says in fault why not. Takes v->rfcs. */
+static void queue_job(struct lane *l, struct service_request *q, struct visit *v,
                       struct wire_fault *fault)
 {
+    struct web *w = l->web;
+    struct job *job = new_job(q, v);
+    const char *name = l->writer.asks_others ? "web-others" : "web";
     lock_acquire(&w->lock);
-    int64_t *full_us = allowance_locked(w, &job->remote, q->now_us);
-    if (w->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
+    int64_t *full_us = allowance_locked(w, net_conn_remote(q->conn), q->now_us);
+    if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many questions: ask again in a second");
-    } else if (!w->thread.started && thread_start(&w->thread, "web", run, w) != DI_OK) {
-        wire_fault_set(fault, 503, "no thread could be started");
+    } else if (job == NULL || w->stop || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
+               (!l->thread.started && thread_start(&l->thread, name, run, l) != DI_OK)) {
+        wire_fault_set(fault, 503, "no page can be written now: try again in a second");
     } else {
         *full_us += COST_US;
         service_close_if_asked(q->conn, q->wire);
         job->token = net_conn_park(q->conn);
-        w->queue[(w->first + w->count++) % QUEUE_MAX] = job;
-        cond_signal(&w->wake);
+        l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
+        cond_signal(&l->wake);
     }
     lock_release(&w->lock);
-    return fault->status == 0;
+    if (fault->status != 0 && job != NULL)
+        free_job(job);
+}
+
+/* Takes v->rfcs. */
+static void serve_visit(struct web *w, struct service_request *q, struct visit *v,
+                        struct wire_fault *fault)
+{
+    struct library *lib = w->with.env->library;
+    const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
+    struct service_page *page = doc != NULL && v->route->write == read_page
+                                    ? kept_get(&w->kept, v->rfc, &doc->sha256)
+                                    : NULL;
+    /* A peer that may only download has no leave to send typed words to others. */
+    bool asks_others = (v->route->needs & NEEDS_OTHERS) && doc == NULL && !v->is_of_peer &&
+                       !w->with.env->cfg.only_downloads;
+    library_doc_unref(doc);
+    if (page == NULL) {
+        queue_job(&w->lanes[asks_others], q, v, fault);
+        return;
+    }
+    service_send_page(q, v->route->type, page);
+    service_page_unref(page);
+    number_set_fini(&v->rfcs);
 }
 
 bool web_serve(struct web *w, struct service_request *q)
 {
-    const struct wire_request *r = q->wire;
     struct wire_fault fault;
-    struct job *job = w != NULL ? calloc(1, sizeof *job) : NULL;
-    if (job == NULL)
-        return false;
-    job->service = q->service;
-    job->remote = *net_conn_remote(q->conn);
-    job->deadline_us = q->now_us + ANSWER_US;
-    job->wire = (struct wire_request){.form = r->form,
-                                      .method = r->method,
-                                      .http_minor = r->http_minor,
-                                      .close = r->close,
-                                      .accept = r->accept};
-    bool is_page = route_find(r->target, r->query, &job->visit, &fault);
-    if (is_page && fault.status == 0 && queue_job(w, q, job, &fault))
-        return true;
-    if (is_page)
+    struct visit v;
+    bool is_page =
+        route_find(q->wire->target, q->wire->query, &v, &fault) &&
+        (w->with.indexer != NULL || !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
+    if (is_page && fault.status == 0)
+        serve_visit(w, q, &v, &fault);
+    else
+        number_set_fini(&v.rfcs);
+    if (is_page && fault.status == 302)
+        service_send_redirect(q, fault.text);
+    else if (is_page && fault.status != 0)
         service_send_error(q, fault.status, fault.text);
-    free_job(job);
     return is_page;
 }
 
-enum di_err web_new(const char *state, const char *library, struct indexer *indexer,
-                    struct web **out)
+/* ---- start and stop -------------------------------------------------------------------------- */
+
+enum di_err web_new(const struct web_parts *parts, struct web **out)
 {
     struct web *w = calloc(1, sizeof *w);
     if (w == NULL)
         return DI_NOMEM;
-    w->place = (struct search_place){state, library, is_over, w};
-    w->indexer = indexer;
+    w->with = *parts;
+    kept_init(&w->kept);
     lock_init(&w->lock);
-    cond_init(&w->wake);
+    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
+        l->web = w;
+        writer_init(&l->writer, &w->with, l > w->lanes);
+        cond_init(&l->wake);
+    }
     *out = w;
     return DI_OK;
+}
+
+void web_stop(struct web *w)
+{
+    if (w == NULL)
+        return;
+    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
+        writer_cancel(&l->writer);
+        lock_acquire(&w->lock);
+        w->stop = true;
+        cond_signal(&l->wake);
+        lock_release(&w->lock);
+        thread_join(&l->thread);
+    }
 }
 
 void web_free(struct web *w)
 {
     if (w == NULL)
         return;
-    atomic_store(&w->stop, true);
-    lock_acquire(&w->lock);
-    cond_broadcast(&w->wake);
-    lock_release(&w->lock);
-    thread_join(&w->thread);
-    for (size_t i = 0; i < w->count; i++)
-        free_job(w->queue[(w->first + i) % QUEUE_MAX]);
+    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
+        writer_fini(&l->writer);
+        cond_fini(&l->wake);
+    }
+    kept_fini(&w->kept);
     lock_fini(&w->lock);
-    cond_fini(&w->wake);
     free(w);
 }

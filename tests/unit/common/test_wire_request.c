@@ -119,6 +119,9 @@ static const struct request_case cases[] = {
     {"LEAVE " F "Accept-Encoding:" E E, 0, "framed LEAVE"},
     /* HTTP */
     {"GET / " H E, 0, "http GET 1.1 /"},
+    {"GET / " H "Accept-Encoding: gzip, zstd;q=0.1" E E, 0, "http GET 1.1 / gzip"},
+    {"GET / " H "Accept-Encoding: gzip;q=0.5, zstd;q=0.50" E E, 0, "http GET 1.1 / zstd gzip"},
+    {"GET / " H "Accept-Encoding: gzip;q=0.5, identity" E E, 0, "http GET 1.1 /"},
     {"HEAD /rfc/8609.txt HTTP/1.1" E "Host: h:1" E E, 0, "http HEAD 1.1 /rfc/8609.txt host=h:1"},
     {"GET / HTTP/1.1" E "Host: [::1]:80" E E, 0, "http GET 1.1 / host=[::1]:80"},
     {"GET / HTTP/1.1" E "Host:" E E, 0, "http GET 1.1 /"},
@@ -402,6 +405,8 @@ TEST(formatted_requests_parse_to_the_same)
 
         if (r.method == WIRE_GET_RFC)
             r.rfc = (uint32_t)prng_below(&p, WIRE_RFC_MAX + 1);
+        if (r.method == WIRE_GET_COMPANION)
+            r.target = SLICE("errata.json");
         if (coin(&p))
             r.host = random_text(&p, room[0], 60);
         if (coin(&p))

@@ -94,7 +94,8 @@ TEST(pages_show_what_is_held)
     static const struct {
         const char *path, *parts[3];
     } cases[] = {
-        {"/", {" 200 OK\r\n", "<a href=\"/rfc/8609.txt\">", "Document 8609 &lt;&amp;&gt;"}},
+        {"/", {" 200 OK\r\n", "<a href=\"read/8609\">", "Document 8609 &lt;&amp;&gt;"}},
+        {"/rfc/", {" 200 OK\r\n", "<a href=\"rfc8609.txt\">", "Document 8609 &lt;&amp;&gt;"}},
         {"/index.json", {" 200 OK\r\n", "\"rfc\":8609,\"title\":\"Document 8609 <&>\"", "}]\n"}},
         {"/metrics", {" 200 OK\r\n", "\np2pdi_documents_held", "\n"}},
         {"/rfc/8609.txt", {" 200 OK\r\n"}},
@@ -105,7 +106,6 @@ TEST(pages_show_what_is_held)
         {"/x", {" 404 "}},
         {"/rfc/7-8609.txt", {" 404 "}},
         {"/rfc/all.txt", {" 404 "}},
-        {"/rfc/", {" 404 "}},
         {"/rfc/8609", {" 200 OK\r\n"}},
         {"/RFC%208609%2Etxt", {" 200 OK\r\n"}},
         {"/rfc/8609%00.txt", {" 404 "}},

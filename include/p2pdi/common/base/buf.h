@@ -46,8 +46,6 @@ static inline enum di_err buf_status(const struct buf *b)
 void buf_append(struct buf *b, const void *bytes, size_t len);
 void buf_append_str(struct buf *b, const char *str);
 void buf_append_char(struct buf *b, char c);
-/* Text in HTML or XML: with & < > " escaped. */
-void buf_append_markup(struct buf *b, const char *text);
 void buf_append_u64(struct buf *b, uint64_t n);
 void buf_printf(struct buf *b, const char *fmt, ...) DI_PRINTF(2, 3);
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) DI_PRINTF(2, 0);

@@ -24,14 +24,16 @@ void html_text(struct buf *out, struct slice text);
 void html_url_part(struct buf *out, struct slice text);
 
 /* For the field Content-Security-Policy of a served page: no script, nothing from other hosts. */
-#define HTML_POLICY                                                                                \
-    "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'"
+#define HTML_POLICY_FORMS "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'"
+/* The same for a page whose forms do not lead to another host either. */
+#define HTML_POLICY HTML_POLICY_FORMS "; form-action 'self'"
 
 /* A page has either style_href or style. */
 struct html_page {
     const char *title;
     const char *style_href; /* a served page: where its style sheet is. It gets HTML_POLICY. */
     const char *style;      /* a page that is one file: CSS of the program. It may load nothing. */
+    bool has_far_forms;     /* it gets HTML_POLICY_FORMS instead */
 };
 
 /* Begins a page. The caller may add elements to its head, and then calls html_page_body. */

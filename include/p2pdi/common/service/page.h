@@ -21,7 +21,14 @@ struct page_about {
     bool delta;                      /* it has only what changed since an earlier version */
     size_t count;                    /* rows */
     void *index; /* for the writer's own use: heap memory, freed with the page */
+    bool has_tag;
+    struct sha256 tag;  /* its ETag */
+    const char *policy; /* its Content-Security-Policy; NULL: none */
+    bool is_not_found;  /* it is sent with the status 404 */
 };
+
+/* Gives a page with that text an ETag, and a policy (may be NULL), which outlives it. */
+void service_page_describe(struct page_about *about, const struct buf *text, const char *policy);
 
 /*
  * Takes the memory of text, which must not have failed (buf_status), and leaves it empty. Until the

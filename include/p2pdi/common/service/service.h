@@ -136,6 +136,11 @@ void service_close_if_asked(struct net_conn *c, const struct wire_request *r);
  */
 void service_head_end(struct buf *head, bool close);
 
+/* Answers an HTTP request with a page, as its conditions and codings ask. */
+void service_send_page(struct service_request *q, const char *type, struct service_page *page);
+/* Answers an HTTP request with 302. The location has no control character. */
+void service_send_redirect(struct service_request *q, const char *location);
+
 /* A list that HTTP clients find at a path. */
 struct service_path {
     const char *path;
@@ -143,7 +148,8 @@ struct service_path {
     const char *type;
 };
 /*
- * Answers an HTTP GET or HEAD of one of these lists, written for clients at local, or of /metrics.
+ * Answers an HTTP GET or HEAD of one of these lists, written for clients at local, of /metrics,
+ * or of a file that pages use.
  */
 void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
                        const struct addr *local);
@@ -151,7 +157,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
 /* Any thread. Like service_send, for a parked connection. */
 void service_answer(struct service *s, struct net_token token, const struct addr *remote,
                     struct buf *head, const struct service_body *body);
-/* Answers a parked HTTP request with a page. Uses no slice of r. */
+/* Answers a parked HTTP request like service_send_page. */
 void service_answer_page(struct service *s, struct net_token token, const struct addr *remote,
                          const struct wire_request *r, const char *type, struct service_page *page);
 /* Like service_send_failure, for a parked connection of a peer. */

@@ -70,6 +70,8 @@ void library_close(struct library *lib);
 /* A reference to the document, NULL if it is not listed. Any thread. */
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f);
 void library_doc_unref(const struct library_doc *doc);
+/* Like library_format_mime, but a text that is not UTF-8 is called Windows-1252. Any thread. */
+const char *library_doc_mime(struct library *lib, const struct library_doc *doc);
 size_t library_count(struct library *lib);
 /*
  * The document's file, opened beneath the directory, and kept in a bounded cache. A link is followed

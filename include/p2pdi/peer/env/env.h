@@ -45,8 +45,9 @@ struct peer_config {
     bool hashes_anew;        /* reads all files, whatever the cache of hashes says */
     uint16_t twin_port;      /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
-    /* What --state names, for the full-text index. Outlives the peer. NULL: it cannot search. */
+    /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;
+    bool indexes; /* it keeps a full-text index; that needs search_state */
     unsigned workers, downloads;
     enum peer_compress compress;
     uint64_t up_rate;   /* bytes/s that its port sends to all clients together; 0: no limit */

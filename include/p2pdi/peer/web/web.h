@@ -1,23 +1,38 @@
 /*
- * The pages of a peer that take work: searches, and what is known about an RFC (PROTOCOL.md,
- * "Searching"). A worker only queues the request. The thread "web" answers one at a time, at a low
- * priority, so documents are never held up. It starts with the first request.
+ * The pages of a peer that take work: the library for browsers (docs/WEB.md), and the answers to
+ * other peers' searches (PROTOCOL.md, "Searching"). A worker only queues the request. Two threads
+ * answer, at a low priority, so documents are never held up. Each starts with its first request.
+ *
+ * "web" writes what this peer can tell alone. "web-others" writes the pages for which it asks other
+ * peers. So a silent peer delays no text that is here, and two peers never wait for each other.
  */
 #ifndef P2PDI_WEB_WEB_H
 #define P2PDI_WEB_WEB_H
 
-#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/wire/rows.h"
+#include "p2pdi/peer/env/env.h"
 
-#include <stdbool.h>
-
+struct catalog;
 struct indexer;
 struct service_request;
 struct web;
 
-/* Borrows all three until web_free. The strings are those of struct search_place. */
-enum di_err web_new(const char *state, const char *library, struct indexer *indexer,
-                    struct web **out) DI_MUST_CHECK;
-/* Ends the thread. Call it after serve_stop and before serve_free. NULL is fine, here and below. */
+/* What it works with. All of it is borrowed until web_stop. */
+struct web_parts {
+    struct peer_env *env;
+    struct catalog *catalog;
+    struct indexer *indexer; /* NULL: this peer keeps no full-text index */
+    /* The thread "web-others" calls these. Tells the catalog what the other peers hold. */
+    void (*look_around)(void *arg);
+    void (*walk_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                       void *visit_arg);
+    void *arg;
+};
+
+enum di_err web_new(const struct web_parts *parts, struct web **out) DI_MUST_CHECK;
+/* Ends the threads. Requests that wait, and later ones, get 503. NULL is fine, here and below. */
+void web_stop(struct web *w);
+/* Call it after web_stop and serve_free. */
 void web_free(struct web *w);
 /* Worker. Answers an HTTP request now or later. Returns false if the path is none of its pages. */
 bool web_serve(struct web *w, struct service_request *q);

@@ -1,0 +1,89 @@
+/* The frame and the files of served pages. Pure. */
+#include "p2pdi/common/html/site.h"
+
+#include <stdio.h>
+
+/* The assembler copies the style sheet into the program. */
+__asm__(".pushsection .rodata\n"
+        ".globl site_style\n"
+        "site_style: .incbin \"src/common/html/style.css\"\n"
+        ".byte 0\n"
+        ".popsection");
+extern const char site_style[];
+
+static const char icon[] =
+    "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 16 16\">"
+    "<rect width=\"16\" height=\"16\" rx=\"3\" fill=\"#1b5e9e\"/>"
+    "<path d=\"M4 5h8M4 8h8M4 11h5\" stroke=\"#fff\" stroke-width=\"1.5\"/></svg>\n";
+
+bool site_file(struct slice path, struct slice *text, const char **type)
+{
+    bool is_style = slice_equal(path, SLICE("/style.css"));
+
+    if (!is_style && !slice_equal(path, SLICE("/icon.svg")))
+        return false;
+    *text = slice_of(is_style ? site_style : icon);
+    *type = is_style ? "text/css; charset=utf-8" : "image/svg+xml";
+    return true;
+}
+
+void site_search_box(struct buf *out, const struct site_page *page)
+{
+    html_put(out,
+             "<form class=\"search\" role=\"search\" action=\"%s%s\">"
+             "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
+             "aria-label=\"Search the RFCs\" placeholder=\"Words, or a number\">"
+             "<button>Search</button></form>\n",
+             page->root, page->is_of_rs ? "library" : "search",
+             page->words != NULL ? page->words : "");
+}
+
+void site_begin(struct buf *out, const struct site_page *page)
+{
+    char style[32];
+
+    (void)snprintf(style, sizeof(style), "%sstyle.css", page->root);
+    html_page_begin(out, &(struct html_page){.title = page->title,
+                                             .style_href = style,
+                                             .has_far_forms = page->is_of_rs});
+    html_put(out, "<link rel=\"icon\" href=\"%sicon.svg\">\n", page->root);
+    if (!page->is_of_rs)
+        html_put(out,
+                 "<link rel=\"search\" type=\"application/opensearchdescription+xml\" "
+                 "title=\"RFCs\" href=\"%sopensearch.xml\">\n",
+                 page->root);
+    if (!page->admits_crawlers)
+        html_put(out, "<meta name=\"robots\" content=\"noindex, nofollow\">\n");
+    html_page_body(out);
+    html_put(out,
+             "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to the text</a>"
+             "<a class=\"brand\" href=\"%s\">%s</a>\n",
+             page->root, page->is_of_rs ? "RFC network" : "RFC library");
+    if (!page->is_front)
+        site_search_box(out, page);
+    html_put(out, "</header>\n");
+}
+
+void site_end(struct buf *out, const struct site_page *page)
+{
+    html_put(out, "<footer><span>Served by p2pdi</span>\n");
+    if (page->is_of_rs)
+        html_put(out,
+                 "<a href=\"peers.tsv\">peers.tsv</a> <a href=\"peers.json\">peers.json</a>\n");
+    else
+        html_put(out,
+                 "<a href=\"%srfc/\">All files</a> <a href=\"%sindex.tsv\">index.tsv</a> "
+                 "<a href=\"%sindex.json\">index.json</a>\n",
+                 page->root, page->root, page->root);
+    html_put(out, "<a href=\"%smetrics\">metrics</a></footer>\n", page->root);
+    html_page_end(out);
+}
+
+void site_count(struct buf *out, size_t n, const char *noun)
+{
+    if (n >= 1000)
+        buf_printf(out, "%zu,%03zu", n / 1000, n % 1000);
+    else
+        buf_append_u64(out, n);
+    html_put(out, " %s%s", noun, n == 1 ? "" : "s");
+}

@@ -1,0 +1,71 @@
+/* See borrow.h. */
+#include "p2pdi/peer/download/borrow.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/ask.h"
+#include "p2pdi/peer/sched/verdict.h"
+
+#include <stdlib.h>
+
+/* The first candidate stands for the copy here, of which there is none. */
+static size_t list_editions(const struct holding *offers, size_t count,
+                            struct candidate all[VERDICT_CANDIDATES_MAX])
+{
+    size_t editions = 1;
+    all[0] = (struct candidate){.evidence.flaw = FLAW_NO_TEXT};
+    for (const struct holding *o = offers; o < offers + count; o++) {
+        struct candidate other = {.size_bytes = o->size_bytes, .sha256 = o->sha256}, *c = all + 1;
+        while (c < all + editions && !sha256_equal(&c->sha256, &o->sha256))
+            c++;
+        candidate_add_holder(c < all + editions ? c : &other, &o->holder);
+        if (other.holders > 0 && o->size_bytes <= BORROW_MAX)
+            editions = candidates_add(all, editions, &other);
+    }
+    return editions;
+}
+
+/* Each holder but the last gets half of the time that is left, so a silent one does not take all. */
+static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct candidate *c,
+                               int64_t deadline_us, struct borrowed *out)
+{
+    size_t count = c->holders < CANDIDATE_NAMED_MAX ? c->holders : CANDIDATE_NAMED_MAX;
+    enum di_err err = DI_NOT_FOUND;
+    for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
+        int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
+        struct borrowed got = {0};
+        struct sha256 digest;
+        err = asker_document(asker, &c->named[i], rfc, until_us, &got.bytes, &got.len);
+        if (err != DI_OK)
+            continue;
+        sha256_of(got.bytes, got.len, &digest);
+        if (got.len == c->size_bytes && sha256_equal(&digest, &c->sha256)) {
+            *out = got;
+        } else {
+            free(got.bytes);
+            err = DI_MISMATCH;
+        }
+    }
+    return err;
+}
+
+enum di_err borrow_text(struct asker *asker, const struct holding *offers, size_t count,
+                        int64_t deadline_us, struct borrowed *out)
+{
+    struct candidate all[VERDICT_CANDIDATES_MAX];
+    struct borrowed texts[VERDICT_CANDIDATES_MAX] = {0};
+    size_t editions = list_editions(offers, count, all), chosen = 0;
+    enum di_err err = DI_NOT_FOUND;
+    while ((chosen = verdict_choose(all, editions)) != 0 && texts[chosen].bytes == NULL) {
+        struct borrowed *text = &texts[chosen];
+        err = ask_holders(asker, offers->rfc, &all[chosen], deadline_us, text);
+        if (err == DI_OK)
+            verdict_read(all, editions, chosen, (struct slice){text->bytes, text->len});
+        else
+            all[chosen].holders = 0;
+    }
+    *out = texts[chosen];
+    for (size_t i = 0; i < editions; i++)
+        if (i != chosen)
+            free(texts[i].bytes);
+    return chosen != 0 ? DI_OK : err == DI_OK ? DI_NOT_FOUND : err;
+}

@@ -1,0 +1,54 @@
+/*
+ * The page /rfc/, which lists the library's files for programs that mirror them. Their names are
+ * those that a peer offers, so a copy can be shared as it is. Worker threads.
+ */
+#include "internal.h"
+
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/peer/catalog/select.h"
+
+#include <stdlib.h>
+
+static bool add_number(void *numbers, const struct rfc_entry *e)
+{
+    numbers_add(numbers, e->rfc);
+    return true;
+}
+
+static void put_files(struct buf *out, struct library *lib, uint32_t rfc)
+{
+    for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
+        const struct library_doc *doc = library_get(lib, rfc, f);
+        const char *suffix = library_format_suffix(f);
+        char size[TEXT_HUMAN_SIZE];
+        if (doc == NULL)
+            continue;
+        text_human_bytes(doc->size_bytes, size);
+        html_put(out, "<tr><td><a href=\"rfc%u.%s\">rfc%u.%s</a></td><td>%s</td><td>%s</td></tr>\n",
+                 rfc, suffix, rfc, suffix, size, doc->title);
+        library_doc_unref(doc);
+    }
+}
+
+enum di_err folder_write(const struct serve *s, struct buf *out, struct page_about *about)
+{
+    const struct site_page page = {.title = "All files", .root = "../", .admits_crawlers = true};
+    struct library *lib = s->env->library;
+    struct numbers own = {0};
+    if (lib == NULL)
+        return DI_BUSY;
+    catalog_walk(s->catalog, RFC_SCOPE_OWN, about->version, add_number, &own);
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>All files</h1>\n<p class=\"faint\">This peer holds ");
+    site_count(out, own.count, "RFC");
+    html_put(out, ".</p>\n<table class=\"files\">\n"
+                  "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
+    for (size_t i = 0; i < own.count; i++)
+        put_files(out, lib, own.n[i]);
+    html_put(out, "</table></main>\n");
+    site_end(out, &page);
+    service_page_describe(about, out, HTML_POLICY);
+    enum di_err err = own.err != DI_OK ? own.err : buf_status(out);
+    numbers_fini(&own);
+    return err;
+}

@@ -1,0 +1,273 @@
+/* The front page, and the lists by number, year and status. The threads of web.c. */
+#include "pages.h"
+
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/catalog/select.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define NEWEST 12
+#define PAGE_ROWS 100
+#define NUMBERS_STEP 1000
+#define CHOICES_MAX 40 /* of numbers */
+#define YEAR_FIRST 1968
+#define YEARS 200
+
+/* The RFCs that this peer or another one holds, in ascending order. */
+struct shelf {
+    struct book {
+        uint32_t rfc;
+        unsigned year;
+        enum rfc_status status;
+        bool is_obsolete, is_here;
+    } * books;
+    size_t count, here;
+    size_t next; /* for take_card */
+};
+
+static bool add_own(void *numbers, const struct rfc_entry *e)
+{
+    numbers_add(numbers, e->rfc);
+    return true;
+}
+
+static int compare_books(const void *a, const void *b)
+{
+    return numbers_compare(&((const struct book *)a)->rfc, &((const struct book *)b)->rfc);
+}
+
+static bool take_card(void *arg, const struct card_brief *card)
+{
+    struct shelf *s = arg;
+    while (s->next < s->count && s->books[s->next].rfc < card->rfc)
+        s->next++;
+    struct book *b = &s->books[s->next];
+    if (s->next < s->count && b->rfc == card->rfc)
+        *b = (struct book){b->rfc, card->year, card->status, card->is_obsolete, b->is_here};
+    return s->next < s->count;
+}
+
+/* The caller frees s->books, also after a failure. */
+static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
+{
+    struct numbers all = {0};
+    catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &all);
+    *s = (struct shelf){.here = all.count};
+    enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &all);
+    if (err == DI_OK && (s->books = calloc(all.count + 1, sizeof *s->books)) == NULL)
+        err = DI_NOMEM;
+    for (; err == DI_OK && s->count < all.count; s->count++)
+        s->books[s->count] = (struct book){.rfc = all.n[s->count], .is_here = s->count < s->here};
+    numbers_fini(&all);
+    if (err != DI_OK)
+        return err;
+    qsort(s->books, s->count, sizeof *s->books, compare_books);
+    if (from->search.cards != NULL)
+        cards_each(from->search.cards, 1, RFC_NUMBER_MAX, take_card, s);
+    return search_status(&from->search);
+}
+
+/* ---- rows ------------------------------------------------------------------------------------ */
+
+void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete)
+{
+    bool is_standard = !is_obsolete && (status == RFC_STATUS_INTERNET_STANDARD ||
+                                        status == RFC_STATUS_BEST_CURRENT_PRACTICE);
+    if (is_obsolete)
+        html_put(out, "<span class=\"tag obsolete\">Obsolete</span> ");
+    if (status != RFC_STATUS_UNKNOWN)
+        html_put(out, "<span class=\"tag%s\">%s</span> ", is_standard ? " standard" : "",
+                 rfc_status_text(status));
+}
+
+static bool take_title(void *title, const struct card_brief *card)
+{
+    if (card->title[0] != '\0')
+        (void)text_clean(title, RFC_TITLE_SIZE, slice_of(card->title));
+    return false;
+}
+
+static void put_book(struct buf *out, const struct page_source *from, const struct book *b)
+{
+    char title[RFC_TITLE_SIZE];
+    catalog_title(from->catalog, b->rfc, title);
+    if (from->search.cards != NULL)
+        cards_each(from->search.cards, b->rfc, b->rfc, take_title, title);
+    html_put(out,
+             "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\"%s>%s</a> "
+             "<span class=\"about\">%s",
+             b->rfc, b->rfc, b->is_here ? "" : " rel=nofollow",
+             title[0] != '\0' ? title : "Without a title", b->is_here ? "" : "at another peer ");
+    put_tags(out, b->status, b->is_obsolete);
+    if (b->year != 0)
+        html_put(out, "%u", b->year);
+    html_put(out, "</span></li>\n");
+}
+
+/* Writes the start of a link to a list, without the end of its href. */
+static void begin_list_link(struct buf *out, const struct visit *list)
+{
+    html_put(out, "<a href=\"list?from=%u", list->first);
+    if (list->year != 0)
+        html_put(out, "&amp;year=%u", list->year);
+    if (list->has_status) {
+        html_put(out, "&amp;status=");
+        html_url_part(out, slice_of(rfc_status_text(list->status)));
+    }
+}
+
+/* ---- the front page -------------------------------------------------------------------------- */
+
+static void put_numbers(struct buf *out, const struct shelf *s)
+{
+    html_put(out, "<h2>By number</h2>\n<ul class=\"choices\">\n");
+    for (size_t i = 0, shown = 0; i < s->count && shown < CHOICES_MAX; i++) {
+        uint32_t step = s->books[i].rfc / NUMBERS_STEP;
+        if (i > 0 && step == s->books[i - 1].rfc / NUMBERS_STEP)
+            continue;
+        uint32_t first = step == 0 ? 1 : step * NUMBERS_STEP;
+        html_put(out, "<li><a href=\"list?from=%u\">from %u</a></li>\n", first, first);
+        shown++;
+    }
+    html_put(out, "</ul>\n");
+}
+
+static void put_choices(struct buf *out, const struct shelf *s)
+{
+    size_t by_status[RFC_STATUS_COUNT] = {0}, dated = 0;
+    bool has_year[YEARS] = {0};
+    for (const struct book *b = s->books; b < s->books + s->count; b++) {
+        by_status[b->status % RFC_STATUS_COUNT]++;
+        if (b->year - YEAR_FIRST < YEARS) {
+            has_year[b->year - YEAR_FIRST] = true;
+            dated++;
+        }
+    }
+    if (by_status[RFC_STATUS_UNKNOWN] < s->count) {
+        html_put(out, "<h2>By status</h2>\n<ul class=\"choices\">\n");
+        for (unsigned i = 1; i <= RFC_STATUS_COUNT; i++) {
+            enum rfc_status status = i % RFC_STATUS_COUNT; /* the unknown ones come last */
+            if (by_status[status] == 0)
+                continue;
+            html_put(out, "<li>");
+            begin_list_link(out, &(struct visit){.first = 1, .has_status = true, .status = status});
+            html_put(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
+                     rfc_status_text(status), by_status[status]);
+        }
+        html_put(out, "</ul>\n");
+    }
+    if (dated > 0) {
+        html_put(out, "<h2>By year</h2>\n<ul class=\"choices\">\n");
+        for (unsigned year = YEAR_FIRST + YEARS; year-- > YEAR_FIRST;)
+            if (has_year[year - YEAR_FIRST])
+                html_put(out, "<li><a href=\"list?year=%u\">%u</a></li>\n", year, year);
+        html_put(out, "</ul>\n");
+    }
+}
+
+static void put_front(struct buf *out, const struct page_source *from, const struct shelf *s)
+{
+    const struct site_page page = {
+        .title = "RFC library", .root = "./", .is_front = true, .admits_crawlers = true};
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>Search ");
+    site_count(out, s->count, "RFC");
+    html_put(out, "</h1>\n");
+    site_search_box(out, &page);
+    html_put(out, "<p class=\"faint\">Type a number, some words, a <code>\"whole phrase\"</code> "
+                  "or a <code>prefix*</code>.");
+    if (s->here < s->count) {
+        html_put(out, " Other peers hold ");
+        site_count(out, s->count - s->here, "RFC");
+        html_put(out, " of these.");
+    }
+    html_put(out, "</p>\n");
+    if (s->count == 0) {
+        html_put(out, "<p class=\"notice\">This peer has no RFC yet, and knows no other peer that "
+                      "has one. <code>p2pdi update</code> gets them from the RFC Editor.</p>\n");
+    } else {
+        html_put(out, "<h2>The newest</h2>\n<ol class=\"rfcs\">\n");
+        for (size_t i = 1; i <= s->count && i <= NEWEST; i++)
+            put_book(out, from, &s->books[s->count - i]);
+        html_put(out, "</ol>\n");
+        put_numbers(out, s);
+        put_choices(out, s);
+    }
+    html_put(out, "</main>\n");
+    site_end(out, &page);
+}
+
+enum di_err front_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    struct shelf s;
+    enum di_err err = shelf_fill(&s, from);
+    (void)v;
+    if (err == DI_OK)
+        put_front(out, from, &s);
+    free(s.books);
+    return err;
+}
+
+/* ---- lists ----------------------------------------------------------------------------------- */
+
+static void put_page_link(struct buf *out, const struct visit *v, uint32_t first, const char *rel,
+                          const char *text)
+{
+    struct visit other = *v;
+    other.first = first;
+    begin_list_link(out, &other);
+    html_put(out, "\" rel=\"%s\">%s</a>\n", rel, text);
+}
+
+static void put_list(struct buf *out, const struct visit *v, const struct page_source *from,
+                     const struct shelf *s)
+{
+    char title[64], year[24] = "";
+    size_t first = 0;
+    while (first < s->count && s->books[first].rfc < v->first)
+        first++;
+    size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
+    if (v->year != 0)
+        (void)snprintf(year, sizeof year, " of %u", v->year);
+    (void)snprintf(title, sizeof title, "RFCs%s%s%s", year, v->has_status ? ": " : "",
+                   v->has_status ? rfc_status_text(v->status) : "");
+    const struct site_page page = {.title = title, .root = "./"};
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">", title);
+    if (first < end) {
+        html_put(out, "%zu to %zu of ", first + 1, end);
+        site_count(out, s->count, "RFC");
+        html_put(out, ", by number.</p>\n<ol class=\"rfcs\">\n");
+        for (size_t i = first; i < end; i++)
+            put_book(out, from, &s->books[i]);
+        html_put(out, "</ol>\n");
+    } else {
+        html_put(out, "There is none.</p>\n");
+    }
+    html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
+    if (first > 0)
+        put_page_link(out, v, s->books[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
+                      "Previous page");
+    if (end < s->count)
+        put_page_link(out, v, s->books[end].rfc, "next", "Next page");
+    html_put(out, "</nav></main>\n");
+    site_end(out, &page);
+}
+
+enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    struct shelf s;
+    size_t kept = 0;
+    enum di_err err = shelf_fill(&s, from);
+    for (size_t i = 0; i < s.count; i++)
+        if ((v->year == 0 || s.books[i].year == v->year) &&
+            (!v->has_status || s.books[i].status == v->status))
+            s.books[kept++] = s.books[i];
+    s.count = kept;
+    if (err == DI_OK)
+        put_list(out, v, from, &s);
+    free(s.books);
+    return err;
+}

@@ -1,0 +1,22 @@
+/* The pages for people. Each is the `write` of a route (routes.h). */
+#ifndef P2PDI_WEB_PAGES_H
+#define P2PDI_WEB_PAGES_H
+
+#include "visit.h"
+
+/* list_page.c */
+enum di_err front_page(const struct visit *v, const struct page_source *from, struct buf *out);
+enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out);
+/* Writes an RFC's status, and a mark if it is obsolete. */
+void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete);
+
+/* read_page.c */
+enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out);
+enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out);
+
+/* search_page.c */
+enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out);
+enum di_err search_description(const struct visit *v, const struct page_source *from,
+                               struct buf *out);
+
+#endif

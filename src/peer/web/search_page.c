@@ -1,0 +1,124 @@
+/* The page with the results of a search, and the description for browsers. The threads of web.c. */
+#include "article.h"
+#include "pages.h"
+
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/library/search/others.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static void put_marked(struct buf *out, const struct query *q, const char *text)
+{
+    struct slice rest = slice_of(text), found;
+    while (query_find(q, &rest, &found) >= 0) {
+        html_put(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n, found.p);
+        text = found.p + found.n;
+    }
+    html_put(out, "%s", text);
+}
+
+static void put_hit(struct buf *out, const struct query *q, const struct search_hit *hit)
+{
+    html_put(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">", hit->rfc,
+             hit->rfc, hit->title);
+    put_tags(out, hit->status, hit->is_obsolete);
+    if (hit->year != 0)
+        html_put(out, "%u", hit->year);
+    for (size_t i = 0; i < hit->current_count; i++)
+        html_put(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
+                 hit->current[i], hit->current[i]);
+    html_put(out, "</p>\n<p>");
+    if (hit->section[0] != '\0') {
+        html_put(out, "<a href=\"read/%u", hit->rfc);
+        article_fragment(out, hit->section);
+        html_put(out, "\">%s %s%s%s</a><br>\n", article_section_word(hit->section), hit->section,
+                 hit->section_title[0] != '\0' ? ": " : "", hit->section_title);
+    }
+    put_marked(out, q, hit->text);
+    html_put(out, "</p></li>\n");
+}
+
+static void put_search_link(struct buf *out, const struct search_request *r, const char *text)
+{
+    html_put(out, "<a href=\"search?q=");
+    html_url_part(out, slice_of(r->query.typed));
+    html_put(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
+}
+
+/* Says why the results may be fewer than the visitor expects. */
+static void put_doubts(struct buf *out, const struct page_source *from,
+                       const struct search_results *r)
+{
+    struct others_report others = {0};
+    if (from->search.others != NULL)
+        others = others_report(from->search.others);
+    if (from->is_indexing || others.indexing > 0)
+        html_put(out, "<p class=\"notice\">The texts are still being indexed, so results may be "
+                      "missing. Search again in a minute.</p>\n");
+    else if (from->search.fulltext == NULL)
+        html_put(out, "<p class=\"notice\">This peer keeps no index of its own texts. They are in "
+                      "the <a href=\"rfc/\">list of all files</a>.</p>\n");
+    if (others.silent + others.busy > 0) {
+        html_put(out, "<p class=\"notice\">Results may be missing, because ");
+        site_count(out, others.silent + others.busy, "other peer");
+        html_put(out, " did not answer.</p>\n");
+    }
+    if (r->count == 0)
+        html_put(out, "<p>No RFC was found. Try fewer words, or other ones.</p>\n");
+    else if (!r->has_all_words)
+        html_put(out,
+                 "<p class=\"faint\">No RFC has all the words. These have some of them.</p>\n");
+}
+
+enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    const struct query *q = &v->request.query;
+    struct search_request other = v->request;
+    struct search_results results;
+    char title[QUERY_BYTES_MAX + 32];
+    enum di_err err = search_find(&from->search, &v->request, &results);
+    (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
+    const struct site_page page = {
+        .title = title, .root = "./", .words = q->typed, .is_front = true};
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>Results</h1>\n");
+    site_search_box(out, &page);
+    html_put(out, "<p class=\"about\">");
+    other.only_current = !other.only_current;
+    put_search_link(out, &other,
+                    other.only_current ? "Leave out obsolete RFCs" : "Include obsolete RFCs");
+    html_put(out, "</p>\n");
+    put_doubts(out, from, &results);
+    html_put(out, "<ol class=\"hits\">\n");
+    for (size_t i = 0; i < results.count; i++)
+        put_hit(out, q, &results.hits[i]);
+    html_put(out, "</ol>\n");
+    if (results.count == v->request.limit && results.count < SEARCH_LIMIT_MAX) {
+        other = v->request;
+        other.limit = other.limit * 3 < SEARCH_LIMIT_MAX ? other.limit * 3 : SEARCH_LIMIT_MAX;
+        html_put(out, "<p class=\"pages\">");
+        put_search_link(out, &other, "More results");
+        html_put(out, "</p>\n");
+    }
+    html_put(out, "</main>\n");
+    site_end(out, &page);
+    free(results.hits);
+    return err;
+}
+
+/* OpenSearch 1.1. Browsers take only an absolute template. */
+enum di_err search_description(const struct visit *v, const struct page_source *from,
+                               struct buf *out)
+{
+    (void)from;
+    html_put(out,
+             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+             "<OpenSearchDescription xmlns=\"http://a9.com/-/spec/opensearch/1.1/\">\n"
+             "<ShortName>RFCs</ShortName>\n<Description>Search the RFC library</Description>\n"
+             "<InputEncoding>UTF-8</InputEncoding>\n"
+             "<Url type=\"text/html\" method=\"get\" template=\"%s/search?q={searchTerms}\"/>\n"
+             "</OpenSearchDescription>\n",
+             v->origin);
+    return DI_OK;
+}

@@ -1,0 +1,35 @@
+/* What a page is asked for with, and what it is written from. */
+#ifndef P2PDI_WEB_VISIT_H
+#define P2PDI_WEB_VISIT_H
+
+#include "p2pdi/common/rfc/anchor.h"
+#include "p2pdi/library/search/search.h"
+
+#define ORIGIN_SIZE 512
+
+/* A request whose path is a page. */
+struct visit {
+    const struct route *route;
+    uint32_t rfc; /* from the path */
+    /* From the query: */
+    struct search_request request;
+    struct number_set rfcs; /* owned */
+    bool is_of_peer;        /* it asks the others itself */
+    char section[RFC_ANCHOR_SIZE];
+    uint32_t first, year; /* of a list; 0: any */
+    bool has_status;
+    enum rfc_status status;
+    /* "http://host/prefix": where the visitor finds "/". Only for a route that needs it. */
+    char origin[ORIGIN_SIZE];
+};
+
+struct page_source {
+    struct search search;
+    bool is_indexing;
+    struct library *library;
+    struct catalog *catalog;
+    struct slice text; /* of the visit's RFC, if its route needs it; p NULL: nobody has sent one */
+    bool is_borrowed;  /* the text is another peer's */
+};
+
+#endif

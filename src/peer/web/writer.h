@@ -1,0 +1,37 @@
+/* Gathers what a page needs, from this library and from other peers, and has it written. */
+#ifndef P2PDI_WEB_WRITER_H
+#define P2PDI_WEB_WRITER_H
+
+#include "routes.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/peer/web/web.h"
+
+/* One thread uses it. */
+struct writer {
+    const struct web_parts *with;
+    bool asks_others;
+    int64_t deadline_us;  /* of the page under way */
+    int64_t next_look_us; /* until then the catalog is taken as it is */
+    _Atomic(bool) stop;
+
+    struct lock lock; /* guards what writer_cancel must reach */
+    struct others *others;
+    struct asker *asker;
+};
+
+struct written {
+    struct buf page;
+    bool is_of_own_text; /* then this is the text's digest */
+    struct sha256 text;
+};
+
+void writer_init(struct writer *w, const struct web_parts *with, bool asks_others);
+void writer_fini(struct writer *w);
+/* Ends the page under way, and all later ones, with DI_CANCELLED. Any thread. */
+void writer_cancel(struct writer *w);
+/* Appends to out->page. DI_BUSY: the library is not ready for it. DI_CANCELLED: it took too long. */
+enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
+                         struct written *out) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,174 @@
+/* The RS's page, and the link from it to the team's library. Worker threads. */
+#include "internal.h"
+
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/common/net/keys.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LOCATION_MAX ((size_t)2048)
+
+static const struct census_answer *answer_of(const struct census_answers *all,
+                                             const struct addr *peer)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (all->at[i].has_answered && addr_equal(&all->at[i].addr, peer))
+            return &all->at[i];
+    return NULL;
+}
+
+/* ---- the page -------------------------------------------------------------------------------- */
+
+/*
+ * A peer on the RS's own machine may have registered by loopback. Clients on other machines are told
+ * the address at which they reach the RS. Whether they can connect to the peer there is not known.
+ */
+void rs_page_place(struct peer_record *r, const struct addr *local)
+{
+    if (!addr_is_loopback(&r->addr) || addr_is_any(local))
+        return;
+    memcpy(r->addr.ip, local->ip, sizeof(local->ip));
+    r->reachable = false;
+}
+
+static void put_peer(struct buf *out, const struct peer_record *r, const struct census_answer *a,
+                     const struct addr *local)
+{
+    struct peer_record placed = *r;
+    char at[ADDR_TEXT_SIZE], when[TEXT_RFC3339_SIZE];
+    rs_page_place(&placed, local);
+    addr_format(&placed.addr, at);
+    text_format_rfc3339(r->last_registered_s, when);
+    html_put(out, "<tr><td>%u</td><td>%s</td><td>", r->peer, r->name);
+    if (r->active && (a == NULL || a->web == GATE_WEB_ALL ||
+                      (a->web == GATE_WEB_LOCAL && addr_is_loopback(&placed.addr))))
+        html_put(out, "<a href=\"http://%s/\">%s</a></td><td>", at, at);
+    else
+        html_put(out, "%s</td><td>", at);
+    if (r->active && a != NULL)
+        site_count(out, a->documents, "RFC");
+    html_put(out,
+             "</td><td><span class=\"tag%s\">%s</span></td><td>%s</td><td>%u</td><td>%u</td>"
+             "<td>%.*s %.*s</td></tr>\n",
+             r->active ? " standard" : "", r->active ? "active" : "inactive",
+             placed.reachable ? "yes" : "unknown", r->ttl_s, r->registrations, 10, when, 5,
+             when + 11);
+}
+
+static void put_joining(struct buf *out, const struct rs *rs, const struct addr *local)
+{
+    struct addr server = addr_is_any(local) ? *rs_addr(rs) : *local;
+    char at[ADDR_TEXT_SIZE];
+    server.port = rs_addr(rs)->port;
+    if (addr_is_any(&server))
+        (void)snprintf(at, sizeof(at), "localhost:%u", server.port);
+    else
+        addr_format(&server, at);
+    html_put(out,
+             "<h2>Join</h2>\n<p>You need no program to read. To keep a copy of the RFCs and share "
+             "it, install p2pdi and type%s:</p>\n"
+             "<pre tabindex=\"0\">%sp2pdi peer --rs %s</pre>\n",
+             net_keys_are_used() ? " this, with the key that a member gives you" : "",
+             net_keys_are_used() ? "p2pdi key add\n" : "", at);
+}
+
+void rs_page_write(struct buf *out, struct page_about *about, const struct rs *rs,
+                   const struct addr *local, const struct peer_record *peers)
+{
+    const size_t count = about->count;
+    const struct site_page page = {
+        .title = "RFC network", .root = "./", .is_front = true, .is_of_rs = true};
+    struct census_answers answers;
+    census_copy(rs->census, &answers);
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>Search the RFCs</h1>\n");
+    site_search_box(out, &page);
+    html_put(out,
+             "<p class=\"faint\">Or <a href=\"library\">open the library</a>. That link is the "
+             "one to bookmark: it leads to the peer with the most documents.</p>\n"
+             "<h2 id=\"peers\">Peers</h2>\n");
+    if (count == 0)
+        html_put(out, "<p>No peer has registered yet.</p>\n");
+    else
+        html_put(out,
+                 "<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-labelledby=\"peers\">"
+                 "<table>\n<tr><th>Peer</th><th>Name</th><th>Address</th><th>Holds</th>"
+                 "<th>State</th><th>Reachable</th><th>TTL</th>"
+                 "<th>Registrations<br>in 30 days</th>"
+                 "<th>The last one<br>(UTC)</th></tr>\n");
+    for (size_t i = 0; i < count; i++)
+        put_peer(out, &peers[i], answer_of(&answers, &peers[i].addr), local);
+    if (count > 0)
+        html_put(out, "</table></div>\n");
+    if (count == RS_PAGE_ROWS_MAX)
+        html_put(out, "<p>These are the first %d records. peers.tsv has all active ones.</p>\n",
+                 RS_PAGE_ROWS_MAX);
+    put_joining(out, rs, local);
+    html_put(out, "</main>\n");
+    site_end(out, &page);
+    service_page_describe(about, out, HTML_POLICY_FORMS);
+}
+
+/* ---- the bookmark ---------------------------------------------------------------------------- */
+
+/* A browser cannot name the link of a link-local address. */
+static bool admits(const struct census_answer *a, bool visitor_is_local)
+{
+    return a->has_answered && addr_zone(&a->addr) == 0 &&
+           (a->web == GATE_WEB_ALL ||
+            (a->web == GATE_WEB_LOCAL && visitor_is_local && addr_is_loopback(&a->addr)));
+}
+
+/* A peer of an older version only lists its files, so it is the last choice. */
+static bool is_better(const struct census_answer *a, const struct census_answer *b)
+{
+    return a->has_library != b->has_library ? a->has_library : a->documents > b->documents;
+}
+
+/* A visitor from elsewhere reaches a peer on this machine by the name by which it reached the RS. */
+static void append_origin(struct buf *out, const struct service_request *q, struct addr peer,
+                          bool visitor_is_local)
+{
+    char at[ADDR_TEXT_SIZE];
+    struct slice host = {0};
+    uint16_t port = 0;
+    struct addr reached = *net_conn_local(q->conn);
+    if (addr_is_loopback(&peer) && !visitor_is_local) {
+        if (addr_split(q->wire->host, &host, &port) && host.n > 0 &&
+            !addr_parse_host(host, &reached)) {
+            buf_printf(out, "http://%.*s:%u/", (int)host.n, host.p, peer.port);
+            return;
+        }
+        memcpy(peer.ip, reached.ip, sizeof(peer.ip));
+    }
+    addr_format(&peer, at);
+    buf_printf(out, "http://%s/", at);
+}
+
+void rs_lead_to_library(struct service_request *q)
+{
+    const bool is_local = gate_is_local(q->conn, q->wire);
+    const struct census_answer *best = NULL;
+    struct census_answers all;
+    struct buf location;
+    census_copy(rs_of(q)->census, &all);
+    for (const struct census_answer *a = all.at; a < all.at + all.count; a++)
+        if (admits(a, is_local) && (best == NULL || is_better(a, best)))
+            best = a;
+    if (best == NULL) {
+        service_send_error(q, 503, "no peer that shows you its pages can be reached: see /");
+        return;
+    }
+    buf_init(&location, LOCATION_MAX);
+    append_origin(&location, q, best->addr, is_local);
+    if (q->wire->query.n > 0 &&
+        best->has_library) /* the parser has let only printable ASCII pass */
+        buf_printf(&location, "search?%.*s", (int)q->wire->query.n, q->wire->query.p);
+    buf_append_char(&location, '\0');
+    if (buf_status(&location) == DI_OK)
+        service_send_redirect(q, buf_bytes(&location));
+    else
+        service_send_error(q, 414, "the words are too many");
+    buf_fini(&location);
+}
