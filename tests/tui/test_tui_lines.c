@@ -150,7 +150,7 @@ TEST(control_c_leaves_what_an_experiment_has_measured)
     program_wait_under_way(&v, 40);
     vt_send(&v, "\003");
     vt_wait(&v, "case: interrupted after "); /* which of the two depends on the machine's speed */
-    vt_wait(&v, "Task 1, centralised    ");  /* in the table of totals */
+    vt_wait(&v, "Centralised, P0 sent all");
     vt_wait_gone(&v, "[2/4]");
     end(&v, 130);
 }
