@@ -9,12 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define FILE_NAME "hashes.db"
 #define PATH_SIZE 4200
-#define SELECT "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title FROM hash"
-#define CHECKED "CREATE TABLE checked (unused)"
+#define COLUMNS "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title"
 #define GATHERED_MAX 1024
 #define GATHERED_US CLOCK_US_PER_S
 
@@ -24,6 +22,7 @@ struct hash_cache {
     sqlite3_stmt *find;
     sqlite3_stmt *put;
     sqlite3_stmt *drop;
+    sqlite3_stmt *mark_checked;
     size_t gathered; /* rows in the open transaction of hash_cache_remember */
     int64_t due_us;  /* when it ends, if there is one */
 };
@@ -35,7 +34,7 @@ static const struct sqlite_schema schema = {
     .create = "CREATE TABLE hash ("
               "name TEXT PRIMARY KEY, inode INTEGER NOT NULL, size_bytes INTEGER NOT NULL,"
               "mtime_ns INTEGER NOT NULL, ctime_ns INTEGER NOT NULL, sha256 BLOB NOT NULL,"
-              "title TEXT NOT NULL) WITHOUT ROWID; " CHECKED,
+              "title TEXT NOT NULL) WITHOUT ROWID",
 };
 
 static void close_db(struct hash_cache *hc)
@@ -43,22 +42,30 @@ static void close_db(struct hash_cache *hc)
     (void)sqlite3_finalize(hc->find);
     (void)sqlite3_finalize(hc->put);
     (void)sqlite3_finalize(hc->drop);
+    (void)sqlite3_finalize(hc->mark_checked);
     (void)sqlite3_close_v2(hc->db);
-    hc->find = hc->put = hc->drop = NULL;
+    hc->find = hc->put = hc->drop = hc->mark_checked = NULL;
     hc->db = NULL;
     hc->gathered = 0;
 }
 
 /*
- * A row says that its file may be offered. Releases that did not look into texts also have rows for
- * error pages. Their caches lack the empty table `checked`, and are emptied once.
+ * Releases that do not look into texts also write rows for error pages, and they may use the file
+ * between two of our runs. So a trigger notes each new row as unchecked, and only we take that back.
  */
-static enum di_err drop_unchecked(sqlite3 *db)
+static enum di_err note_unchecked(sqlite3 *db)
 {
     int count = 0;
     enum di_err err =
-        sqlite_query_int(db, "SELECT count(*) FROM sqlite_master WHERE name = 'checked'", &count);
-    return err == DI_OK && count == 0 ? sqlite_run(db, "DELETE FROM hash; " CHECKED) : err;
+        sqlite_query_int(db, "SELECT count(*) FROM sqlite_master WHERE name = 'unchecked'", &count);
+    if (err != DI_OK || count > 0)
+        return err;
+    return sqlite_end(db,
+                      sqlite_run(db, "BEGIN;"
+                                     "CREATE TABLE unchecked (name TEXT PRIMARY KEY) WITHOUT ROWID;"
+                                     "INSERT INTO unchecked SELECT name FROM hash;"
+                                     "CREATE TRIGGER added AFTER INSERT ON hash BEGIN"
+                                     " INSERT OR IGNORE INTO unchecked VALUES (new.name); END"));
 }
 
 static enum di_err open_db(struct hash_cache *hc)
@@ -68,41 +75,34 @@ static enum di_err open_db(struct hash_cache *hc)
     if (err == DI_OK)
         err = sqlite_run(hc->db, "PRAGMA synchronous = NORMAL; PRAGMA cache_size = -512");
     if (err == DI_OK)
-        err = drop_unchecked(hc->db);
+        err = note_unchecked(hc->db);
     if (err == DI_OK)
-        err = sqlite_prepare(hc->db, SELECT " WHERE name = ?1", &hc->find);
+        err = sqlite_prepare(hc->db, COLUMNS ", name IN unchecked FROM hash WHERE name = ?1",
+                             &hc->find);
     if (err == DI_OK)
         err = sqlite_prepare(hc->db, "INSERT OR REPLACE INTO hash VALUES (?1,?2,?3,?4,?5,?6,?7)",
                              &hc->put);
     if (err == DI_OK)
         err = sqlite_prepare(hc->db, "DELETE FROM hash WHERE name = ?1", &hc->drop);
+    if (err == DI_OK)
+        err = sqlite_prepare(hc->db, "DELETE FROM unchecked WHERE name = ?1", &hc->mark_checked);
     if (err != DI_OK)
         close_db(hc);
     return err;
-}
-
-static void delete_files(const char *path)
-{
-    static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
-    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
-        char name[PATH_SIZE + 16];
-        (void)snprintf(name, sizeof name, "%s%s", path, suffixes[i]);
-        (void)unlink(name);
-    }
 }
 
 void hash_cache_delete(const char *state_dir)
 {
     char path[PATH_SIZE];
     (void)snprintf(path, sizeof path, "%s/" FILE_NAME, state_dir);
-    delete_files(path);
+    sqlite_delete(path);
 }
 
 static enum di_err make_anew(struct hash_cache *hc)
 {
     log_write(LOG_WARN, "the hash cache %s is damaged or of another version: made anew", hc->path);
     close_db(hc);
-    delete_files(hc->path);
+    sqlite_delete(hc->path);
     return open_db(hc);
 }
 
@@ -184,13 +184,17 @@ bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_
         return false;
     (void)sqlite3_bind_text(hc->find, 1, name, -1, SQLITE_STATIC);
     enum di_err err = next_row(hc, hc->find, out);
+    out->is_unchecked = err == DI_OK && sqlite3_column_int(hc->find, 7) != 0;
     (void)sqlite3_reset(hc->find);
     mend(hc, err);
     return err == DI_OK && file_id_equal(&out->id, id);
 }
 
-static void on_changed(struct hash_cache *hc, enum di_err err)
+static void on_changed(struct hash_cache *hc, const char *name, enum di_err err)
 {
+    (void)sqlite3_bind_text(hc->mark_checked, 1, name, -1, SQLITE_STATIC);
+    if (err == DI_OK)
+        err = sqlite_step(hc->mark_checked);
     if (err != DI_OK || hc->gathered >= GATHERED_MAX)
         end_gathering(hc, err);
 }
@@ -206,7 +210,7 @@ void hash_cache_remember(struct hash_cache *hc, const char *name, const struct h
     (void)sqlite3_bind_int64(hc->put, 5, h->id.ctime_ns);
     (void)sqlite3_bind_blob(hc->put, 6, &h->sha256, sizeof h->sha256, SQLITE_STATIC);
     (void)sqlite3_bind_text(hc->put, 7, h->title, -1, SQLITE_STATIC);
-    on_changed(hc, sqlite_step(hc->put));
+    on_changed(hc, name, sqlite_step(hc->put));
 }
 
 void hash_cache_forget(struct hash_cache *hc, const char *name)
@@ -214,7 +218,7 @@ void hash_cache_forget(struct hash_cache *hc, const char *name)
     if (!join_transaction(hc))
         return;
     (void)sqlite3_bind_text(hc->drop, 1, name, -1, SQLITE_STATIC);
-    on_changed(hc, sqlite_step(hc->drop));
+    on_changed(hc, name, sqlite_step(hc->drop));
 }
 
 void hash_cache_save(struct hash_cache *hc)
@@ -234,7 +238,7 @@ void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char 
 {
     sqlite3_stmt *stmt = NULL;
     struct hashed row;
-    enum di_err err = hc->db == NULL ? DI_IO : sqlite_prepare(hc->db, SELECT, &stmt);
+    enum di_err err = hc->db == NULL ? DI_IO : sqlite_prepare(hc->db, COLUMNS " FROM hash", &stmt);
     while (err == DI_OK && (err = next_row(hc, stmt, &row)) == DI_OK)
         if (visit != NULL)
             visit(arg, (const char *)sqlite3_column_text(stmt, 0));

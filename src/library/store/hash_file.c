@@ -140,3 +140,23 @@ const char *hash_why_no_text(int dir_fd, const char *name)
     (void)close(fd);
     return err == DI_OK ? no_text_why(&seen) : NULL;
 }
+
+bool hash_passes_for_text(int dir_fd, const char *name)
+{
+    char block[4096];
+    struct no_text seen = {0};
+    int fd = -1;
+    struct file_id id;
+    size_t len = 0;
+    if (linked_open(dir_fd, name, &fd, &id) != DI_OK)
+        return false;
+    enum di_err err = file_read(fd, 0, block, sizeof block, &len);
+    no_text_add(&seen, (struct slice){block, len});
+    if (err == DI_OK && id.size_bytes > len) { /* a crash leaves its zeros at the end */
+        const uint64_t at = id.size_bytes > 2 * len ? id.size_bytes - len : len;
+        err = file_read(fd, at, block, sizeof block, &len);
+        no_text_add(&seen, (struct slice){block, len});
+    }
+    (void)close(fd);
+    return err == DI_OK && no_text_why(&seen) == NULL;
+}

@@ -11,6 +11,7 @@ struct hashed {
     struct sha256 sha256;
     char title[RFC_TITLE_SIZE]; /* the document's own; "" if none, or not text */
     const char *no_text;        /* why the file is plainly no RFC text; NULL: it may be one */
+    bool is_unchecked; /* from the hash cache: an older release wrote it, and did not ask that */
 };
 
 /* What the library knows of a file's writer. That counts if the system does not show writers. */
@@ -35,5 +36,7 @@ enum di_err hash_open_file(const char *name, int fd, enum library_format format,
 
 /* Reads a text only to tell why it is plainly no RFC. NULL: it may be one, or cannot be read. */
 const char *hash_why_no_text(int dir_fd, const char *name);
+/* Does a file pass for a text, by its first and last bytes alone? */
+bool hash_passes_for_text(int dir_fd, const char *name);
 
 #endif

@@ -132,6 +132,19 @@ static void hash_all(struct scan *s)
 
 /* ---- comparing ------------------------------------------------------------------------------ */
 
+/* Does the hash cache know the file as one that may be offered? */
+static bool recall(struct library *lib, const struct listed_file *f, struct hashed *out)
+{
+    if (!hash_cache_find(lib->cache, f->name, &f->id, out))
+        return false;
+    if (!out->is_unchecked || f->parsed.format != LIBRARY_TXT)
+        return true;
+    if (!hash_passes_for_text(lib->dir_fd, f->name))
+        return false;
+    hash_cache_remember(lib->cache, f->name, out);
+    return true;
+}
+
 /* Lists the files that need no hashing; moves the others to the front. */
 static void compare(struct scan *s)
 {
@@ -145,7 +158,7 @@ static void compare(struct scan *s)
             now->seen = lib->scans;
         if (now != NULL && (now->hidden || (listed && file_id_equal(&now->id, &f->id))))
             continue;
-        if (hash_cache_find(lib->cache, f->name, &f->id, &known))
+        if (recall(lib, f, &known))
             look_list(lib, f->name, &known);
         else
             s->files.file[s->new_count++] = *f;

@@ -126,16 +126,34 @@ TEST_WITH(a_damaged_file_is_made_anew, make_dir, NULL)
     }
 }
 
-TEST_WITH(rows_of_a_release_that_offered_error_pages_are_dropped, make_dir, NULL)
+static bool is_unchecked(struct hash_cache *hc, unsigned i)
 {
-    sqlite3 *db = NULL;
-    struct hash_cache *hc = open_cache();
-    put_rows(hc, 3);
-    hash_cache_close(hc);
-    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
-    assert_int_equal(sqlite3_exec(db, "DROP TABLE checked", NULL, NULL, NULL), SQLITE_OK);
-    assert_int_equal(sqlite3_close(db), SQLITE_OK);
-    hc = open_cache();
-    assert_rows(hc, 0);
-    hash_cache_close(hc);
+    char name[32];
+    struct hashed found, h = row_of(i, name);
+    assert_true(hash_cache_find(hc, name, &h.id, &found));
+    return found.is_unchecked;
+}
+
+TEST_WITH(rows_of_an_older_release_are_kept_as_unchecked, make_dir, NULL)
+{
+    static const char *const older[] = {
+        "DROP TRIGGER added; DROP TABLE unchecked",                           /* it made the file */
+        "INSERT OR REPLACE INTO hash SELECT * FROM hash WHERE name < 'rfc2'", /* it used ours */
+    };
+    for (size_t i = 0; i < sizeof older / sizeof older[0]; i++) {
+        sqlite3 *db = NULL;
+        struct hash_cache *hc = open_cache();
+        put_rows(hc, 3);
+        hash_cache_close(hc);
+        assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+        assert_int_equal(sqlite3_exec(db, older[i], NULL, NULL, NULL), SQLITE_OK);
+        assert_int_equal(sqlite3_close(db), SQLITE_OK);
+        hc = open_cache();
+        assert_rows(hc, 3);
+        put_rows(hc, 1);
+        assert_false(is_unchecked(hc, 0));
+        assert_true(is_unchecked(hc, 1));
+        assert_int_equal(is_unchecked(hc, 2), i == 0);
+        hash_cache_close(hc);
+    }
 }
