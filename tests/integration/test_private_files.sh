@@ -9,7 +9,8 @@ mv b.rfcs/rfc8611.txt b.rfcs/8611.txt
 mv b.rfcs/rfc8612.txt b.rfcs/8612_The_Test_Document.txt
 private=(2024_payslip.txt 1040.txt 2023_tax.pdf 20190712.html 8609_notes.txt notes.txt $'2025\e[31m_pay.txt')
 for name in "${private[@]}"; do echo 'nobody is to read this' >"b.rfcs/$name"; done
-printf '2024 An RFC of That Number. A. Author. May 1996. (Format: TXT)\n' >b.rfcs/rfc-index.txt
+printf '%s\n\n' '(CREATED ON: 01/01/2020.)' '2024 An RFC of That Number. A. Author. May 1996. (Format: TXT)
+     (Status: UNKNOWN) (DOI: 10.17487/RFC2024)' >b.rfcs/rfc-index.txt
 
 expect 0 review library --share b.rfcs
 for name in "${private[@]:0:6}"; do has review.log "$name: "; done
