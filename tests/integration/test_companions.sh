@@ -10,7 +10,7 @@ index() {
         '2024 Payslip.' "8601 $2."
 }
 errata() { printf '[{"errata_id":"1","doc-id":"RFC8601","update_date":"%s 10:00:00"}]\n' "$1"; }
-get_all() { expect 0 get get all --rs "$rs" --share a.rfcs --state "$work/a.state"; }
+get_all() { expect 0 get get all --rs "$rs" --share a.rfcs --state "$work/a.state" --trace; }
 # shows TITLE: waits until the peer at $at lists it.
 shows() {
     local tries
@@ -29,15 +29,21 @@ index 01/02/2020 'Second Title' >b.rfcs/rfc-index.txt
 errata 2020-01-02 >b.rfcs/errata.json
 index 01/01/2020 'First Title' | grep -v Payslip | tee own >a.rfcs/rfc-index.txt
 echo 'what I earn' >a.rfcs/2024_payslip.txt
-offering b 8601
+printf '%2000s\n' '' >>b.rfcs/errata.json # so that compressing pays
+document b.rfcs 8601
+start_rs rs
+start_peer b --compress always
+offer b 1
 holder=$at
 
-expect 0 get get 8601 "${asked[@]}"
+expect 0 get get 8601 --rs "$rs" --share a.rfcs --state "$work/a.state"
 [[ ! -e a.rfcs/.p2pdi ]] || fail "a get of one RFC has brought companions"
 get_all
 cmp b.rfcs/rfc-index.txt a.rfcs/.p2pdi/rfc-index.txt
 cmp b.rfcs/errata.json a.rfcs/.p2pdi/errata.json
 cmp own a.rfcs/rfc-index.txt
+grep -A4 "SHA-256: $(sha256sum <b.rfcs/errata.json | cut -c-64)" get.err >answer.log
+has answer.log 'Content-Encoding: zstd'
 
 # What is cut off, from the future, a link or something else is not offered.
 index 01/03/2020 Cut | head -c -20 >cut_off
@@ -79,3 +85,13 @@ index 01/02/2020 'Second Title' >b.rfcs/rfc-index.txt
 at=$holder shows 'Second Title'
 get_all
 cmp third a.rfcs/.p2pdi/rfc-index.txt
+
+# New errata change no row, and yet they end a long poll.
+version=$(sed -n 's/^Index-Version: //p' own.log)
+exec 9<>"/dev/tcp/${holder%:*}/${holder#*:}"
+printf 'GET RFC-Index P2P-DI/1.0\r\nScope: own\r\nSince: %s\nWait: 60\r\nConnection: close\r\n\r\n' "$version" >&9
+for day in {10..29}; do # the peer may read the request only after the first change
+    errata "2020-01-$day" >new && mv new b.rfcs/errata.json
+    ! read -r -t 2 -u 9 status || break
+done
+[[ $status == *' 304 '* ]] || fail "the long poll goes on"

@@ -32,13 +32,24 @@ static void close_file(void *arg)
     free(s);
 }
 
+/* Compresses the whole file. That is rare, so the result is not kept. */
+static bool encode(struct sending *s, enum coding c, struct buf *out)
+{
+    const size_t len = (size_t)s->id.size_bytes;
+    char *bytes = malloc(len);
+    const bool is_done = bytes != NULL && read_file(s, 0, bytes, len) &&
+                         coding_encode(c, CODING_LEVEL_FAST, bytes, len, out) == DI_OK;
+    free(bytes);
+    return is_done;
+}
+
 void serve_companion(struct service_request *q)
 {
     struct library *lib = serve_of(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     char hex[SHA256_HEX_SIZE];
-    struct buf head;
+    struct buf head, coded;
     if (lib == NULL || !companion_find(q->wire->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
         service_send_error(q, 404, "that companion is not held here");
@@ -54,16 +65,28 @@ void serve_companion(struct service_request *q)
         return;
     }
     s->id = f.id;
+    buf_init(&coded, (size_t)f.id.size_bytes);
+    enum coding coding = coded_list(q);
+    if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
+        coding = CODING_IDENTITY;
     sha256_format(&f.sha256, hex);
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->wire, 200);
     wire_head_field(&head, "SHA-256", hex);
-    wire_head_field_u64(&head, "Content-Length", f.id.size_bytes);
+    wire_head_field_u64(&head, "Content-Length",
+                        coding == CODING_IDENTITY ? f.id.size_bytes : coded.len);
+    service_coding_fields(&head, WIRE_FRAMED, coding);
     wire_head_end(&head);
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
                   NULL, 0);
     net_conn_send_buf(q->conn, &head);
-    net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+    if (coding == CODING_IDENTITY) {
+        net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+    } else {
+        net_conn_send_buf(q->conn, &coded);
+        close_file(s);
+    }
+    buf_fini(&coded);
     service_close_if_asked(q->conn, q->wire);
 }
 

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define HEAD_MAX ((size_t)2048)
+/* Clients stop polling a peer that answers 304 sooner: they take it for one that cannot wait. */
+#define HELD_MIN_US CLOCK_US_PER_S
 
 /* What a client asks for; kept while its connection is parked. */
 struct index_query {
@@ -19,7 +21,14 @@ struct index_query {
     bool close;
     enum coding coding;
     enum wire_form form;
+    int64_t asked_us;
+    uint64_t companions; /* how often they had changed by then */
 };
+
+static uint64_t count_companion_changes(const struct serve *s)
+{
+    return s->env->library != NULL ? companions_changes(library_companions(s->env->library)) : 0;
+}
 
 /* All rows, or what changed if that is asked for and possible. */
 static enum di_err get_rows(struct service *s, const struct index_query *k, int64_t asked_us,
@@ -122,6 +131,8 @@ void serve_index(struct service_request *q)
         .close = w->close,
         .coding = coded_list(q),
         .form = w->form,
+        .asked_us = q->now_us,
+        .companions = count_companion_changes(s),
     };
     changes_copy_version(k.rows.since, w->since); /* a longer one is none of ours */
 
@@ -161,7 +172,10 @@ bool serve_answer_index(struct service *s, struct net_token token, const void *r
     if (k->rows.since[0] == '\0' && !catalog_is_scanned(serve->catalog) && !expired)
         return false;
     enum di_err err = get_rows(s, k, round_us, &page);
-    bool is_ready = expired || err != DI_OK || is_news(page);
+    /* Nobody wakes the listener for companions: it looks at all polls once a second. */
+    bool is_ready =
+        expired || err != DI_OK || is_news(page) ||
+        (k->companions != count_companion_changes(serve) && round_us >= k->asked_us + HELD_MIN_US);
     if (err != DI_OK) {
         service_answer_failure(s, token, &k->remote, err);
     } else if (is_ready) {

@@ -1,6 +1,7 @@
 /* Downloads companions (PROTOCOL.md, "Companions"). The thread "companions" starts when one is due. */
 #include "p2pdi/peer/travel/travel.h"
 
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/store/library.h"
@@ -84,7 +85,17 @@ static enum di_err receive_body(struct client *client, uint64_t size_bytes, stru
     return buf_status(out);
 }
 
-static enum di_err request(struct client *client, enum companion c, int64_t deadline_us)
+static enum di_err decode(struct buf *body)
+{
+    struct buf coded = *body;
+    buf_init(body, coded.max);
+    const enum di_err err = coding_decode(buf_bytes(&coded), coded.len, body);
+    buf_fini(&coded);
+    return err;
+}
+
+static enum di_err request(struct client *client, enum companion c, unsigned accept,
+                           int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];
     struct buf message;
@@ -93,6 +104,7 @@ static enum di_err request(struct client *client, enum companion c, int64_t dead
     wire_request_format(&message, &(struct wire_request){.method = WIRE_GET_COMPANION,
                                                          .target = slice_of(companion_name(c)),
                                                          .host = slice_of(host),
+                                                         .accept = accept,
                                                          .close = true});
     enum di_err err = buf_status(&message);
     if (err == DI_OK)
@@ -113,7 +125,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, enu
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = request(client, c, deadline_us);
+    err = request(client, c, env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0, deadline_us);
     if (err == DI_OK)
         err = client_head(client, &head, deadline_us);
     if (err == DI_OK && head.status != 200)
@@ -124,6 +136,8 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, enu
     if (err == DI_OK)
         err = receive_body(client, head.content_length, out);
     client_close(client);
+    if (err == DI_OK && head.encoding != WIRE_IDENTITY)
+        err = decode(out);
     if (err != DI_OK)
         return err;
     sha256_of(buf_bytes(out), out->len, &digest);
