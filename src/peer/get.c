@@ -10,7 +10,9 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
-#define ASKED_ABOUT_HELD 48          /* neighbours, besides the partners */
+#define ASKED_ABOUT_HELD 48 /* neighbours, besides the partners */
+#define GLANCE_US (150 * CLOCK_US_PER_MS)
+#define GLANCE_JOINS 4
 #define JOIN_US (2 * CLOCK_US_PER_S) /* the RS tries for a second to connect to this peer */
 
 /* ---- joining --------------------------------------------------------------------------------- */
@@ -183,15 +185,30 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
     return err;
 }
 
-/* Asks which editions others have of these documents, which are here. Those that fail are left out. */
-static void ask_about_held(struct peer *p, const struct numbers *held)
+/*
+ * How long a silent neighbour may delay a get of documents that are here. If they all look whole, only
+ * a warning is at stake. joining_us tells how slow the network and the machine are; 0: not known.
+ */
+static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
+    const int64_t short_us = GLANCE_US + GLANCE_JOINS * joining_us;
+    bool is_short = joining_us > 0 && short_us < PEER_PROMPT_US && held->count <= LOOKUP_MAX;
+    for (size_t i = 0; i < held->count && is_short; i++)
+        is_short = copies_look_whole(&p->env, held->n[i]);
+    return is_short ? short_us : PEER_PROMPT_US;
+}
+
+/* Asks which editions others have of these documents, which are here. Those that fail are left out. */
+static void ask_about_held(struct peer *p, const struct numbers *held, int64_t joining_us)
+{
+    const int64_t wait_us = wait_for_held_us(p, held, joining_us);
     int64_t now_us = clock_mono_us();
     const struct query query = {.whom = {.others = ASKED_ABOUT_HELD},
                                 .few = held->count <= LOOKUP_MAX ? held : NULL,
+                                .prompt_us = wait_us,
                                 .scope = RFC_SCOPE_OWN,
                                 .patience = {.deadline_us = now_us + PEER_CALL_US,
-                                             .first_us = now_us + PEER_PROMPT_US,
+                                             .first_us = now_us + wait_us,
                                              .waker = p->env.stop.waker}};
     (void)query_many(&p->queries, &query);
     downloads_close_unused(p->downloads);
@@ -201,7 +218,8 @@ static void ask_about_held(struct peer *p, const struct numbers *held)
  * Downloads what is missing, then checks all copies that the get means: a holder may have answered
  * only after a download was over.
  */
-static enum di_err get_and_check(struct peer *p, const struct peer_get *what, struct wait *get)
+static enum di_err get_and_check(struct peer *p, const struct peer_get *what, struct wait *get,
+                                 int64_t joining_us)
 {
     struct numbers held = {0};
     struct copies_result checked = {0};
@@ -210,7 +228,7 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
     enum di_err err = get_documents(p, what, get);
     if (err == DI_OK && !what->has_from && !get->result.cancelled) {
         if (held.count > 0)
-            ask_about_held(p, &held);
+            ask_about_held(p, &held, joining_us);
         err = copies_check(p->copies, what, COPIES_REPLACE_FLAWED, &checked);
         if (err != DI_OK && err != DI_CANCELLED)
             emit_trouble(&p->env, "the copies here were not checked", err);
@@ -229,10 +247,12 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     enum di_err err = catalog_wait_scanned(p->catalog);
     if (err == DI_OK && what->has_from)
         neighbours_add_named(p->neighbours, &what->from);
+    const bool asks_rs = neighbours_active(p->neighbours) == 0;
+    const int64_t asked_us = clock_mono_us();
     if (err == DI_OK)
         err = begin_joining(p, what->has_from, &joining);
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
-        err = get_and_check(p, what, &get);
+        err = get_and_check(p, what, &get, asks_rs ? clock_mono_us() - asked_us : 0);
     if (err == DI_OK && what->all && !get.result.cancelled)
         travel_get(p->travel);
     wait_tell_missing(&get);

@@ -28,6 +28,21 @@ enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate 
     return err;
 }
 
+bool copies_look_whole(struct peer_env *env, uint32_t rfc)
+{
+    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    struct library_file *file = NULL;
+    char end[2] = "";
+
+    if (doc != NULL && doc->size_bytes >= 2 &&
+        library_file_open(env->library, doc, &file) == DI_OK &&
+        !library_file_read(file, doc->size_bytes - 2, end, 2))
+        end[1] = '\0';
+    library_file_release(file);
+    library_doc_unref(doc);
+    return end[0] != '\r' && (end[1] == '\n' || end[1] == '\f');
+}
+
 /* Asks without Port, so that the holder names no other one. */
 static enum di_err ask(struct client *link, uint32_t rfc)
 {

@@ -54,7 +54,7 @@ static void ask(void *arg, size_t i)
     struct answers *a = arg;
     if (!stop_is_requested(&a->q->env->stop)) {
         if (a->query->few != NULL)
-            ask_for_documents(a->q, &a->peers[i], a->query->few);
+            ask_for_documents(a->q, &a->peers[i], a->query);
         else
             ask_for_index(a, &a->peers[i]);
     }

@@ -14,6 +14,14 @@
 /* For this many documents a short index is less work. If the index is long, a round trip is lost. */
 #define INDEX_FROM 16
 
+/* Most answer at once. Those that were silent get more time. */
+static int64_t prompt_us(const struct query *query, const struct claim *claim)
+{
+    if (query->prompt_us != 0)
+        return query->prompt_us;
+    return claim->is_silent ? PEER_CALL_US : PEER_PROMPT_US;
+}
+
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)
 {
     struct queries *q = arg;
@@ -25,15 +33,15 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
  * An idle connection may be closed by now, and a holder may close one after any answer: then a new
  * one is tried for the rest.
  */
-static enum di_err look_up(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
+static enum di_err look_up(struct queries *q, const struct addr *peer, const struct query *query,
                            struct claim *claim)
 {
+    const struct numbers *rfcs = query->few;
     struct peer_env *env = q->env;
     struct lookup rest = {
         .rfcs = rfcs->n, .count = rfcs->count, .head_bytes = 1, .found = on_found, .arg = q};
-    /* Most answer at once. Those that were silent get more time. */
     int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
-    int64_t deadline_us = now_us + (claim->is_silent ? PEER_CALL_US : PEER_PROMPT_US);
+    int64_t deadline_us = now_us + prompt_us(query, claim);
     struct client *c = downloads_borrow(q->downloads, peer);
     bool is_new = false;
     enum di_err err = DI_CLOSED;
@@ -60,27 +68,30 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
 }
 
 /* false: it is long, or another thread is waiting for it. */
-static bool ask_short_index(struct queries *q, const struct addr *peer, const struct numbers *rfcs)
+static bool ask_short_index(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
+                            int64_t first_us)
 {
     int64_t now_us = clock_mono_us();
     bool changed = false;
     struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
-                                .first_us = now_us + PEER_PROMPT_US,
+                                .first_us = now_us + first_us,
                                 .waker = q->env->stop.waker,
                                 .rows_max = 2 * rfcs->count};
     enum di_err err = query_one(q, peer, RFC_SCOPE_OWN, &patience, NULL, &changed);
     return err != DI_LIMIT && err != DI_IN_USE;
 }
 
-void ask_for_documents(struct queries *q, const struct addr *peer, const struct numbers *rfcs)
+void ask_for_documents(struct queries *q, const struct addr *peer, const struct query *query)
 {
+    const struct numbers *rfcs = query->few;
     enum di_err err = DI_PROTOCOL;
     struct claim claim = {0};
     if (!originals_has(q->env->sink.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK ||
-            (rfcs->count >= INDEX_FROM && !claim.is_silent && ask_short_index(q, peer, rfcs)))
+            (rfcs->count >= INDEX_FROM && !claim.is_silent &&
+             ask_short_index(q, peer, rfcs, prompt_us(query, &claim))))
             return;
-        err = look_up(q, peer, rfcs, &claim);
+        err = look_up(q, peer, query, &claim);
         neighbours_lookup_end(q->neighbours, peer, err, &claim);
     }
     if (err == DI_PROTOCOL) { /* it does not know such requests */

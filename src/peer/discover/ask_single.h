@@ -4,7 +4,7 @@
 
 #include "p2pdi/peer/discover/query.h"
 
-/* Asks which of these documents it holds. The table of neighbours keeps how that went. */
-void ask_for_documents(struct queries *q, const struct addr *peer, const struct numbers *rfcs);
+/* Asks which of query->few it holds. The table of neighbours keeps how that went. */
+void ask_for_documents(struct queries *q, const struct addr *peer, const struct query *query);
 
 #endif

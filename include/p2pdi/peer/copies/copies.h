@@ -44,6 +44,8 @@ void copies_free(struct copies *c);
  */
 enum di_err copies_check(struct copies *c, const struct peer_get *what, enum copies_replace replace,
                          struct copies_result *out) DI_MUST_CHECK;
+/* Does the own copy end with a line end that is not CRLF? Then evidence will hardly replace it. */
+bool copies_look_whole(struct peer_env *env, uint32_t rfc);
 /*
  * The catalog has changed, or sync was turned on. While sync is on, the thread "copies" checks all
  * copies soon after that, and replaces the flawed ones. The first such call starts it.

@@ -42,7 +42,8 @@ enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope
 struct query {
     struct whom whom;
     const struct numbers *few; /* which of these documents they hold; NULL: for their indexes */
-    enum rfc_scope scope;      /* of the indexes */
+    int64_t prompt_us;    /* with few: by then each must have begun to answer. 0: the usual times */
+    enum rfc_scope scope; /* of the indexes */
     /*
      * The time for each index, from when it is asked for: a silent peer takes no time from those that
      * come later. With WHOM_FAILED only the deadline counts, for all together. A stop ends it.
