@@ -126,7 +126,7 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 
 # --- what a user types ----------------------------------------------------------------------------
 
-.PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-classroom bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle clean \
+.PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-classroom bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle clean \
         distclean deps help screenshot
 
 all: program ## build ./p2pdi (the default)
@@ -175,7 +175,7 @@ mutate: ## change the sources at N=300 places, one at a time: do the tests notic
 	$(Q)$(MAKE) $(AGAIN) program tests
 	$(Q)tests/torture/mutate $(BUILD) -n $(or $(N),300) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
-bench: ## measure beside nginx, curl, rsync and others, in short (bench-swarm -serve -mirror -rest -rate -size -classroom -sim: one; -table: all)
+bench: ## measure beside nginx, curl, rsync and others, in short (bench-swarm -serve -mirror -rest -rate -size -classroom -library -sim: one; -table: all)
 	$(Q)contrib/deps build test bench
 	$(Q)$(MAKE) $(AGAIN) run-bench
 
@@ -184,6 +184,12 @@ bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-clas
 	$(Q)contrib/deps build test bench
 	$(Q)$(MAKE) $(AGAIN) all build/release/tests/bench/tool_ring
 	$(Q)P2PDI='$(CURDIR)/p2pdi' tests/bench/$(subst -,_,$@).sh $(ARGS)
+
+# Search and the reading of texts, on all real RFCs: make bench-library LIBRARY=~/rfcs TRUTH=DIR
+bench-library:
+	$(Q)contrib/deps build test bench
+	$(Q)$(MAKE) $(AGAIN) all build/release/tests/bench/tool_texts
+	$(Q)P2PDI='$(CURDIR)/p2pdi' tests/bench/bench_library.sh $(ARGS)
 
 # What the simulator predicts, beside the lab: make bench-sim ARGS='--most 1000'
 bench-sim:

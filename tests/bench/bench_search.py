@@ -42,7 +42,7 @@ def events(out, name):
 
 def start(*argv):
     """Starts a peer, or a server, whose address it returns."""
-    child = subprocess.Popen([p2pdi, *argv, "--json", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE)
+    child = subprocess.Popen([p2pdi, *argv, "--json", "-q", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE)
     running.append(child)
     wanted = "listening" if argv[0] == "rs" else "registered"
     event = next(e for e in map(json.loads, child.stdout) if e["event"] == wanted)
@@ -133,7 +133,7 @@ def five_peers():
         while b"indexing" in subprocess.run([p2pdi, "search", "protocol", "--rs", rs], cwd=work,
                                             capture_output=True).stderr:
             pass
-        judge(f"an empty machine, five peers {what}", ["--json", "--rs", rs])
+        judge(f"an empty machine, five peers {what}", ["--json", "-q", "--rs", rs])
         stop()
 
 

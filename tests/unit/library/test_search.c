@@ -113,12 +113,12 @@ TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
 TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardown)
 {
     char body[100];
-    shelf_rfc(*state, 1, "Birds", "", BODY("Doves, as in the loft [RFC2].", ""));
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves, as on a perch [RFC2].", ""));
     shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", ""));
-    assert_finds(*state, "doves", "1");
+    assert_finds(*state, "perch", "2 1");
     shelf_rfc(*state, 1, "Birds", "", BODY("Swifts.", ""));
     assert_finds(*state, "doves", "");
-    assert_finds(*state, "the-loft", "");
+    assert_finds(*state, "perch", "");
     assert_finds(*state, "swifts", "1");
     shelf_write(*state, "rfc1.txt", NULL);
     assert_finds(*state, "swifts", "");
