@@ -7,12 +7,35 @@
 #include <string.h>
 #include <strings.h>
 
+/* Does the title have the word? A "*" in it stands for any text; "86*" is no word. */
 static bool has_word(const char *title, struct slice word)
 {
-    for (; *title != '\0'; title++)
-        if (strncasecmp(title, word.p, word.n) == 0)
-            return true;
-    return false;
+    if (word.p[0] >= '0' && word.p[0] <= '9' && memchr(word.p, '*', word.n) != NULL)
+        return false;
+    while (word.p != NULL) {
+        struct slice part = slice_split(word, '*', &word);
+        while (part.n > 0 && strncasecmp(title, part.p, part.n) != 0)
+            if (*title++ == '\0')
+                return false;
+        title += part.n;
+    }
+    return true;
+}
+
+/* Reads a pattern such as ">8645" or "<= 100". */
+static bool is_comparison(struct slice pattern, uint32_t rfc, bool *holds)
+{
+    uint32_t bound = 0;
+
+    pattern = typed_trim(pattern);
+    bool is_above = typed_skip(&pattern, ">") == 1;
+    if (!is_above && typed_skip(&pattern, "<") != 1)
+        return false;
+    bool may_equal = typed_skip(&pattern, "=") == 1;
+    if (!text_parse_u32(typed_trim(pattern), UINT32_MAX, &bound))
+        return false;
+    *holds = rfc == bound ? may_equal : is_above == (rfc > bound);
+    return true;
 }
 
 /* Does the pattern have only numbers and ranges? *inside: rfc is one of them. */
@@ -51,7 +74,8 @@ bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
 {
     bool inside = false;
 
-    if (!skip_title(&pattern) && is_of_numbers(pattern, rfc, &inside))
+    if (!skip_title(&pattern) &&
+        (is_comparison(pattern, rfc, &inside) || is_of_numbers(pattern, rfc, &inside)))
         return inside;
     for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern))
         if (!has_word(title, word))

@@ -4,6 +4,7 @@
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
+#include "related.h"
 #include "setup.h"
 
 #include "p2pdi/front/tui/tui.h"
@@ -16,6 +17,8 @@
 struct get {
     struct events *events;
     struct progress progress;
+    struct peer *_Atomic peer;
+    struct successors successors;
     bool bar;
     bool bell; /* rings when a long download ends */
 };
@@ -25,6 +28,8 @@ static void on_event(void *arg, const struct peer_event *ev)
     struct get *g = arg;
 
     progress_on_event(&g->progress, ev);
+    if (ev->kind == PEER_EV_START)
+        successors_start(&g->successors, g->peer);
     if (ev->kind == PEER_EV_COMPLETE && g->bell && ev->us >= TUI_BELL_US)
         (void)!write(STDERR_FILENO, "\a", 1);
     if (!g->events->json && g->events->level != EVENTS_VERBOSE) {
@@ -81,14 +86,10 @@ static void hint_at_argument(const struct options *o, struct problem *p)
     }
 }
 
-/* Parses the arguments as the batch command `get`. Slices of c point into text. */
-static enum cli_exit parse(const struct options *o, struct events *e, struct buf *text,
-                           struct batch_command *c)
+/* Writes the arguments as a line of the batch language. */
+static enum di_err read_line(const struct options *o, struct buf *text)
 {
-    char why[BATCH_WHY_SIZE] = "";
-    const char *hint = NULL;
     enum di_err err = DI_OK;
-    struct problem p;
 
     buf_append_str(text, "get");
     for (int i = 0; i < o->arg_count && err == DI_OK; i++) {
@@ -98,6 +99,17 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct buf
         else
             buf_printf(text, " %s", o->args[i]);
     }
+    return err;
+}
+
+/* Parses the line, unless reading it has failed with err. Slices of c point into text. */
+static enum cli_exit parse(const struct options *o, struct events *e, struct buf *text,
+                           enum di_err err, struct batch_command *c)
+{
+    char why[BATCH_WHY_SIZE] = "";
+    const char *hint = NULL;
+    struct problem p;
+
     buf_append_char(text, '\0');
     if (err == DI_CANCELLED)
         return signals_exit_or(CLI_EXIT_USAGE);
@@ -133,30 +145,77 @@ static enum cli_exit download(struct get *g, struct peer *peer, const struct bat
     return code;
 }
 
+/* Gets what the RFCs of the command cite. What is lacking of that makes the result incomplete. */
+static enum cli_exit download_references(struct get *g, enum references which,
+                                         const struct batch_command *c)
+{
+    struct batch_command cited;
+    enum cli_exit code = CLI_EXIT_OK;
+    enum di_err err = related_references(g->peer, g->events, which, c, &cited);
+
+    if (err != DI_OK)
+        code = events_fail(g->events, CLI_EXIT_INCOMPLETE, "the same command again",
+                           di_err_text(err), "the references cannot be read");
+    else if (cited.count > 0 && signals_exit_code() == 0)
+        code = download(g, g->peer, &cited);
+    batch_command_fini(&cited);
+    return signals_exit_or(code == CLI_EXIT_NOBODY ? CLI_EXIT_INCOMPLETE : code);
+}
+
+static enum cli_exit run(const struct options *o, struct get *g, const struct batch_command *c)
+{
+    const char *with = options_text(o, OPT_WITH_REFERENCES);
+    enum references which = REFERENCES_NONE;
+    struct setup_peer own;
+    struct problem p;
+
+    if (with != NULL && !c->all)
+        (void)options_parse_references(with, &which);
+    enum cli_exit code = setup_peer_open(o, on_event, on_trace, g, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(g->events, &p);
+        return code;
+    }
+    g->peer = own.peer;
+    code = download(g, own.peer, c);
+    if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
+        enum cli_exit second = download_references(g, which, c);
+        code = second != CLI_EXIT_OK ? second : code;
+    }
+    successors_tell(&g->successors, own.peer, g->events);
+    setup_peer_close(&own);
+    return code;
+}
+
 enum cli_exit cmd_get(const struct options *o, struct events *e)
 {
     struct get g = {.events = e,
                     .bell = options_flag(o, OPT_BELL) && isatty(STDERR_FILENO) == 1,
                     .bar = !e->json && e->level == EVENTS_NORMAL && progress_is_wanted()};
     struct batch_command c = {0};
-    struct setup_peer own;
     struct nearby nearby;
-    struct problem p;
-    struct buf text;
+    struct buf typed, text;
 
     progress_init(&g.progress, e);
+    buf_init(&typed, INPUT_MAX);
     buf_init(&text, INPUT_MAX);
-    enum cli_exit code = parse(o, e, &text, &c);
-    if (code == CLI_EXIT_OK) {
+    enum di_err err = read_line(o, &typed);
+    enum cli_exit code = CLI_EXIT_OK;
+    struct slice line = {buf_bytes(&typed), typed.len};
+    bool has_series = err == DI_OK && buf_status(&typed) == DI_OK && related_has_series(line);
+    if (has_series) { /* the peers may have to tell its parts */
         o = nearby_server(o, e, &nearby);
-        code = setup_peer_open(o, on_event, on_trace, &g, &own, &p);
-        if (code == CLI_EXIT_OK) {
-            code = download(&g, own.peer, &c);
-            setup_peer_close(&own);
-        } else {
-            events_problem(e, &p);
-        }
+        code = related_expand_series(o, e, line, &text);
     }
+    if (code == CLI_EXIT_OK)
+        code = parse(o, e, has_series ? &text : &typed, err, &c);
+    if (code == CLI_EXIT_OK) {
+        o = has_series ? o : nearby_server(o, e, &nearby);
+        successors_init(&g.successors, o, &c);
+        code = run(o, &g, &c);
+        successors_fini(&g.successors);
+    }
+    buf_fini(&typed);
     batch_command_fini(&c);
     buf_fini(&text);
     progress_fini(&g.progress);

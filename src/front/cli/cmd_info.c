@@ -227,16 +227,11 @@ static enum di_err tell_one(struct consult *c, struct asked *a, uint32_t rfc)
 static enum di_err tell_all(struct consult *c, void *arg)
 {
     struct asked *a = arg;
-    if (a->series != RFC_SERIES_NONE && c->search.cards != NULL)
-        cards_series(c->search.cards, a->series, a->series_number, &a->rfcs);
-    enum di_err err = search_status(&c->search);
-    if (err == DI_OK && a->rfcs.count == 0) {
-        a->code = events_fail(c->events, CLI_EXIT_NOBODY, "p2pdi search, with the same name",
-                              "the library's rfc-index.txt does not list it, or there is none",
-                              "nothing is known about %s %u", rfc_series_text(a->series),
-                              a->series_number);
+    enum di_err err = a->series == RFC_SERIES_NONE
+                          ? search_status(&c->search)
+                          : consult_series(c, a->series, a->series_number, &a->rfcs, &a->code);
+    if (err == DI_OK && a->rfcs.count == 0)
         return DI_OK;
-    }
     if (err == DI_OK)
         err = consult_open_index(c);
     if (err == DI_OK)

@@ -4,6 +4,7 @@
  */
 #include "active_peers.h"
 #include "commands.h"
+#include "consult.h"
 #include "nearby.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/console/table.h"
@@ -17,9 +18,11 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/library/search/others.h"
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define ASK_US (10 * CLOCK_US_PER_S)
 
@@ -73,7 +76,8 @@ struct survey {
     const struct peer_table *peers;
     struct events *events;
     uint32_t few[FEW];
-    size_t few_count; /* 0: they are too many, or no numbers */
+    size_t few_count;   /* 0: they are too many, or no numbers */
+    bool *has_answered; /* for each peer; set by the thread that asks it */
 
     struct lock lock;        /* guards all below */
     struct index_table all;  /* answers; its pattern is constant */
@@ -154,9 +158,11 @@ static void ask_peer(void *arg, size_t i)
     s->looked++;
     check_found_locked(s);
     lock_release(&s->lock);
+    s->has_answered[i] = s->few_count > 0 && err == DI_OK;
     /* The index also tells of other formats. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
         err = asker_index(s->asker, peer, clock_mono_us() + ASK_US, add_row, s);
+    s->has_answered[i] |= err == DI_OK;
     if (err == DI_OK || err == DI_CANCELLED)
         return;
     char name[ADDR_TEXT_SIZE];
@@ -191,6 +197,38 @@ static void ask_all(struct survey *s)
     }
 }
 
+static void cancel_others(void *arg)
+{
+    others_cancel(arg);
+}
+
+/* Asks the peers that have answered about what this machine's library has no card for. */
+static void find_briefs(const struct options *o, const struct survey *s, struct briefs *out)
+{
+    struct number_set rfcs = {0}, lacking = {0};
+    struct others *others = NULL;
+
+    for (size_t i = 0; i < s->all.count; i++)
+        (void)number_set_add(&rfcs, s->all.rows[i].entry.rfc);
+    if (rfcs.count > 0)
+        consult_own_briefs(o, &(struct briefs_question){.rfcs = &rfcs}, out);
+    for (size_t i = 0; i < rfcs.count; i++)
+        if (briefs_get(out, rfcs.at[i]).rfc == 0)
+            (void)number_set_add(&lacking, rfcs.at[i]);
+    if (lacking.count > 0 &&
+        others_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, s->events, &others) == DI_OK) {
+        for (size_t i = 0; i < s->peers->count; i++)
+            if (s->has_answered[i])
+                (void)others_add(others, &s->peers->rows[i]);
+        signals_notify(cancel_others, others);
+        briefs_add_others(out, others, &(struct briefs_question){.rfcs = &lacking}, OTHERS_LATE_US);
+        signals_notify(cancel, s->asker);
+    }
+    others_free(others);
+    number_set_fini(&lacking);
+    number_set_fini(&rfcs);
+}
+
 static enum cli_exit print_survey(struct events *e, struct survey *s,
                                   const struct peer_table *peers)
 {
@@ -211,6 +249,9 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
     int shown = pattern.n < 100 ? (int)pattern.n : 100;
     if (shown > 0 && isdigit((unsigned char)pattern.p[0])) /* it was no word of a title */
         snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %.*s", shown, pattern.p);
+    else if (shown > 0 && isalpha((unsigned char)pattern.p[0]) && peers->count > s->silent)
+        snprintf(hint, sizeof(hint),
+                 "p2pdi peers, or p2pdi search, which also looks into the texts");
     if (shown > 0)
         return events_fail(e, CLI_EXIT_NOBODY, hint, why, "nobody has %.*s", shown, pattern.p);
     events_say(e, "nothing to list: %s", why);
@@ -221,6 +262,7 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
 {
     struct peer_table peers = {0};
     struct survey s = {.events = e, .asker = a, .peers = &peers};
+    struct briefs briefs = {0};
     struct buf text;
 
     /* All arguments are one pattern, so nobody has to quote several words. */
@@ -233,12 +275,18 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
     s.all.failed = buf_status(&text) != DI_OK;
     s.few_count = list_few(s.all.pattern, s.few);
     enum cli_exit code = ask_peers(o, e, a, &peers);
+    s.has_answered = calloc(peers.count + 1, sizeof(bool));
+    s.all.failed |= s.has_answered == NULL;
     if (code == CLI_EXIT_OK && !s.all.failed) {
         ask_all(&s);
+        find_briefs(o, &s, &briefs);
+        s.all.briefs = e->json || briefs.count > 0 ? &briefs : NULL;
         code = signals_exit_or(CLI_EXIT_OK);
     }
     if (code == CLI_EXIT_OK)
         code = print_survey(e, &s, &peers);
+    free(s.has_answered);
+    briefs_fini(&briefs);
     index_table_fini(&s.all);
     index_table_fini(&s.held);
     peer_table_fini(&peers);

@@ -1,16 +1,18 @@
 /* `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Main thread. */
 #include "commands.h"
 #include "consult.h"
+#include "far_text.h"
 #include "p2pdi/front/console/event_format.h"
-#include "p2pdi/front/dashboard/known.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/rfc_set.h"
+#include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/library/search/cards.h"
+#include "p2pdi/library/search/notes_of.h"
+#include "p2pdi/library/search/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,15 +27,33 @@ struct reading {
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE];
     enum cli_exit code;
+    uint32_t far_rfc; /* the last text that came from a peer, which the reader asks for again: */
+    struct borrowed far;
 };
+
+static enum di_err read_far(struct reading *r, uint32_t rfc, struct buf *out)
+{
+    struct borrowed got = {0};
+    enum di_err err = r->far_rfc == rfc ? DI_OK : far_text(r->consult, rfc, &got);
+
+    if (got.bytes != NULL) {
+        free(r->far.bytes);
+        r->far = got;
+        r->far_rfc = rfc;
+    }
+    if (err == DI_OK)
+        buf_append(out, r->far.bytes, r->far.len);
+    return err != DI_OK ? err : buf_status(out);
+}
 
 /*
  * Every text comes from here, for printing and for the reader; *bytes are for free(). DI_NOT_FOUND:
- * it is not in the library.
+ * neither the library nor a peer has it.
  */
 static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
-    struct cards *cards = ((struct reading *)ctx)->consult->search.cards;
+    struct reading *r = ctx;
+    struct cards *cards = r->consult->search.cards;
     struct buf text;
     char *start;
 
@@ -41,17 +61,25 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
     enum di_err err = cards == NULL ? DI_NOT_FOUND : cards_read_text(cards, rfc, &text);
 
+    if (err == DI_NOT_FOUND && search_status(&r->consult->search) == DI_OK)
+        err = read_far(r, rfc, &text);
     *bytes = err == DI_OK ? buf_detach(&text, &start, len) : NULL;
     buf_fini(&text);
     return err;
 }
 
+/* A library without errata.json, or without a card for the RFC, asks the peers. */
 static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out)
 {
-    struct cards *cards = ((struct reading *)ctx)->consult->search.cards;
+    struct consult *c = ((struct reading *)ctx)->consult;
 
-    if (cards != NULL)
-        known_from_cards(cards, rfc, out);
+    if (c->search.cards != NULL && notes_of_cards(c->search.cards, rfc, out) && out->year != 0)
+        return;
+    c->has_answer = true;
+    if (!c->has_screen)
+        consult_find_peers(c);
+    if (c->search.others != NULL)
+        notes_of_others(c->search.others, rfc, OTHERS_LATE_US, out);
 }
 
 /* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", or a link. */
@@ -84,14 +112,22 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
 
 static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enum di_err err)
 {
+    struct consult *c = r->consult;
     char hint[64], why[256];
 
+    if (err == DI_CANCELLED)
+        return signals_exit_or(CLI_EXIT_INCOMPLETE);
+    if (err != DI_NOT_FOUND && c->search.others != NULL)
+        return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
+                           "p2pdi peers", di_err_text(err), "no holder has sent RFC %u", r->rfc);
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
                            r->rfc);
-    snprintf(hint, sizeof(hint), "p2pdi get %u", r->rfc);
-    snprintf(why, sizeof(why), "its text is not in %.200s",
-             options_text(&r->consult->options, OPT_SHARE));
+    if (!c->has_texts && c->server.what[0] != '\0')
+        return consult_nobody(c, "nothing to read");
+    snprintf(hint, sizeof(hint), "p2pdi %s %u", c->search.others != NULL ? "ls" : "get", r->rfc);
+    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&c->options, OPT_SHARE),
+             c->search.others != NULL ? ", and no active peer that answers has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", r->rfc);
 }
 
@@ -197,6 +233,10 @@ static enum cli_exit show(struct events *e, struct reading *r)
                              .read_section = r->anchor};
     enum di_err err = top_screen_init(&r->screen);
 
+    /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
+    r->consult->has_answer = true;
+    consult_find_peers(r->consult);
+    r->consult->has_screen = true;
     r->screen.filled = true; /* the reader needs nothing of a dashboard */
 
     enum cli_exit code =
@@ -242,6 +282,7 @@ static enum di_err read_rfc(struct consult *c, void *arg)
         err = rfc_text_new(r->rfc, (struct slice){bytes, len}, &t);
     free(bytes);
     r->code = err == DI_OK ? read_text(c->events, r, t) : fail_to_open(c->events, r, err);
+    consult_tell_gaps(c);
     rfc_text_free(t);
     return DI_OK;
 }
@@ -253,5 +294,6 @@ enum cli_exit cmd_read(const struct options *o, struct events *e)
 
     if (code == CLI_EXIT_OK)
         code = consult_run(o, e, CARDS_ALL, read_rfc, &r);
+    free(r.far.bytes);
     return code != CLI_EXIT_OK ? code : r.code;
 }

@@ -9,9 +9,16 @@ static const char *words_of(enum option_kind k)
 {
     if (k == KIND_WEB)
         return "local all off";
+    if (k == KIND_REFERENCES)
+        return "normative all";
     return k == KIND_TASK       ? "centralised best worst swarm all"
            : k == KIND_COMPRESS ? "auto always never"
                                 : NULL;
+}
+
+static bool is_optional(enum option_kind k)
+{
+    return k == KIND_FILE || k == KIND_REFERENCES;
 }
 
 static bool is_file(enum option_kind k)
@@ -86,13 +93,13 @@ static void complete_zsh(struct buf *out)
                 continue;
             /* "=" means: the value is the next word, or behind a "=". "=-": only behind it. */
             buf_printf(out, " \\\n  '--%s%s[", o->name,
-                       o->kind == KIND_FILE ? "=-"
+                       is_optional(o->kind) ? "=-"
                        : o->value != NULL   ? "="
                                             : "");
             cli_append_quoted(out, o->help, "[]:\\");
             buf_append_char(out, ']');
             if (o->value != NULL) {
-                buf_append_str(out, o->kind == KIND_FILE ? "::" : ":");
+                buf_append_str(out, is_optional(o->kind) ? "::" : ":");
                 cli_append_quoted(out, o->value, "[]:\\");
                 if (words_of(o->kind) != NULL)
                     buf_printf(out, ":(%s)", words_of(o->kind));

@@ -97,7 +97,20 @@ enum cli_exit consult_run(const struct options *o, struct events *e, unsigned pa
     }
     signals_notify(NULL, NULL);
     others_free(c.search.others);
+    peer_table_fini(&c.peers);
     return signals_exit_or(err == DI_OK || is_interrupted(NULL) ? CLI_EXIT_OK : report(&c, err));
+}
+
+void consult_own_briefs(const struct options *o, const struct briefs_question *q, struct briefs *to)
+{
+    struct consult c = {.options = *o};
+    follow_running_peer(&c);
+    const struct search_place place = {.state = options_text(&c.options, OPT_STATE),
+                                       .library = options_text(&c.options, OPT_SHARE),
+                                       .is_cancelled = is_interrupted};
+    if (place.state != NULL && cards_open(&place, CARDS_INDEX, &c.search.cards) == DI_OK)
+        briefs_add_cards(to, c.search.cards, q);
+    cards_close(c.search.cards);
 }
 
 /* ---- the index ------------------------------------------------------------------------------- */
@@ -153,14 +166,15 @@ static void cancel_others(void *arg)
 void consult_find_peers(struct consult *c)
 {
     const struct options *o = &c->options;
-    struct peer_table peers = {0};
-    bool answers_alone = c->search.fulltext != NULL;
-    if (c->search.others != NULL || options_flag(o, OPT_CLASSIC))
+    struct peer_table *peers = &c->peers;
+    bool answers_alone = c->has_answer || c->search.fulltext != NULL;
+    if (c->has_looked || options_flag(o, OPT_CLASSIC))
         return;
+    c->has_looked = true;
     /* Looking through the network would delay every answer of a library that is used alone. */
     if (!c->has_texts || options_flag(o, OPT_DISCOVER))
         o = nearby_server(o, c->events, &c->nearby);
-    if (active_peers(o, c->events, answers_alone ? SERVER_BRIEF_US : SERVER_US, &peers,
+    if (active_peers(o, c->events, answers_alone ? SERVER_BRIEF_US : SERVER_US, peers,
                      &c->server) == CLI_EXIT_OK) {
         c->server.what[0] = '\0';
         if (others_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, c->events,
@@ -169,9 +183,38 @@ void consult_find_peers(struct consult *c)
     } else if (c->has_texts && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL)) {
         events_say(c->events, "p2pdi: no peer is asked: %s: %s", c->server.what, c->server.why);
     }
-    for (size_t i = 0; c->search.others != NULL && i < peers.count; i++)
-        (void)others_add(c->search.others, &peers.rows[i]);
-    peer_table_fini(&peers);
+    for (size_t i = 0; c->search.others != NULL && i < peers->count; i++)
+        (void)others_add(c->search.others, &peers->rows[i]);
+}
+
+enum di_err consult_series(struct consult *c, enum rfc_series series, uint32_t number,
+                           struct number_set *out, enum cli_exit *code)
+{
+    const struct briefs_question q = {.series = series, .series_number = number};
+    struct briefs parts = {0};
+    if (c->search.cards != NULL)
+        briefs_add_cards(&parts, c->search.cards, &q);
+    enum di_err err = search_status(&c->search);
+    if (err == DI_OK && parts.count == 0)
+        consult_find_peers(c);
+    if (err == DI_OK && parts.count == 0 && c->search.others != NULL)
+        briefs_add_others(&parts, c->search.others, &q, OTHERS_LATE_US);
+    for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
+        (void)number_set_add(out, parts.at[i].rfc);
+    if (is_interrupted(NULL)) {
+        err = DI_CANCELLED;
+    } else if (err == DI_OK && parts.count == 0 && c->server.what[0] != '\0') {
+        events_say(c->events, "p2pdi: no rfc-index.txt here lists %s %u", rfc_series_text(series),
+                   number);
+        events_problem(c->events, &c->server);
+        *code = c->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
+    } else if (err == DI_OK && parts.count == 0) {
+        *code = events_fail(c->events, CLI_EXIT_NOBODY, "p2pdi search, with the same name",
+                            "no rfc-index.txt lists it, here or at an active peer",
+                            "nothing is known about %s %u", rfc_series_text(series), number);
+    }
+    briefs_fini(&parts);
+    return err;
 }
 
 static void tell_gap(struct consult *c, size_t peers, const char *one, const char *several)

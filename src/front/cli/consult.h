@@ -6,8 +6,10 @@
 #define P2PDI_CLI_CONSULT_H
 
 #include "nearby.h"
+#include "p2pdi/front/console/table.h"
 
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/library/search/briefs.h"
 #include "p2pdi/library/search/search.h"
 
 struct consult {
@@ -15,7 +17,10 @@ struct consult {
     struct events *events;
     struct search search; /* without cards if there is no library */
     bool has_texts;
-    struct problem server; /* why no peers are known; what is empty if they are */
+    bool has_answer;         /* the command sets it: peers can only add to what it has found here */
+    bool has_screen;         /* the command sets it: the screen has the signals */
+    struct peer_table peers; /* after consult_find_peers */
+    struct problem server;   /* why no peers are known; what is empty if they are */
 
     /* Private. */
     struct state_running running;
@@ -23,6 +28,7 @@ struct consult {
     int64_t draw_us;
     int64_t start_us;
     bool is_told;
+    bool has_looked; /* for peers */
 };
 
 /* Runs a command with the cards open. ask returns DI_CORRUPT before it prints: then it runs again. */
@@ -35,6 +41,12 @@ enum di_err consult_open_index(struct consult *c) DI_MUST_CHECK;
 enum di_err consult_update_index(struct consult *c) DI_MUST_CHECK;
 /* Learns of the peers that may be asked, once. */
 void consult_find_peers(struct consult *c);
+/* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */
+enum di_err consult_series(struct consult *c, enum rfc_series series, uint32_t number,
+                           struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
+/* Adds what the library's cards tell, if they can be opened. Outside of consult_run; says nothing. */
+void consult_own_briefs(const struct options *o, const struct briefs_question *q,
+                        struct briefs *to);
 /* Says which peers the last answer lacks. */
 void consult_tell_gaps(struct consult *c);
 /* Reports that nobody knows of something, and why. Returns the exit code. */

@@ -151,6 +151,24 @@ static void json_servers(struct buf *out, const char *key, const struct peer_sta
     json_array_end(out);
 }
 
+static void json_year(struct buf *out, const char *key, const struct listed *l)
+{
+    if (l->briefs != NULL)
+        json_u64(out, key, briefs_get(l->briefs, l->entry->rfc).year);
+}
+
+static void json_status(struct buf *out, const char *key, const struct listed *l)
+{
+    if (l->briefs != NULL)
+        json_text(out, key, rfc_status_text(briefs_get(l->briefs, l->entry->rfc).status));
+}
+
+static void json_obsolete(struct buf *out, const char *key, const struct listed *l)
+{
+    if (l->briefs != NULL)
+        json_bool(out, key, lineage_is_obsolete(&l->briefs->lineage, l->entry->rfc));
+}
+
 #define M(kind, name, value) (void)json_##kind(out, name, value)
 
 void event_format_json(struct buf *out, const struct peer_event *ev, int64_t start_us)

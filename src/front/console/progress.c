@@ -227,6 +227,13 @@ void progress_init(struct progress *p, struct events *e)
 
 enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar)
 {
+    lock_acquire(&p->lock); /* it may have shown another download before */
+    p->stop = p->is_told = false;
+    p->finished = p->total = 0;
+    p->bytes = p->shown = p->came = 0;
+    lock_release(&p->lock);
+    p->before = (struct progress_sum){0};
+    p->moved_us = 0;
     p->peer = peer;
     p->has_bar = has_bar;
     p->start_us = clock_mono_us();

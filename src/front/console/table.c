@@ -163,11 +163,28 @@ static bool is_same_version(const struct rfc_entry *a, const struct rfc_entry *b
     return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
 }
 
+/* Appends year and status, and before the title what is in force in its place. */
+static void append_brief(struct buf *out, const struct briefs *briefs, uint32_t rfc)
+{
+    struct brief b = briefs_get(briefs, rfc);
+    struct number_set current = {0};
+
+    buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
+    if (!lineage_is_obsolete(&briefs->lineage, rfc))
+        return;
+    lineage_current(&briefs->lineage, rfc, &current);
+    buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");
+    number_set_format(&current, out);
+    buf_append_str(out, "] ");
+    number_set_fini(&current);
+}
+
 /* One line for each version of a document. */
 static void format_lines(const struct index_table *t, const struct peer_table *peers,
                          struct buf *out)
 {
-    buf_printf(out, "%8s  %5s  %-*s  %s\n", "RFC", "Size", HOLDERS_WIDTH, "Held by peers", "Title");
+    buf_printf(out, "%8s  %5s  %-*s  %sTitle\n", "RFC", "Size", HOLDERS_WIDTH, "Held by peers",
+               t->briefs != NULL ? "Year  Status  " : "");
     for (size_t i = 0, n = 0; i < t->count; i += n) {
         const struct rfc_entry *first = &t->rows[i].entry;
         char size[TEXT_HUMAN_SIZE];
@@ -184,8 +201,10 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         if (n > HOLDERS_SHOWN)
             buf_printf(out, ",+%zu", n - HOLDERS_SHOWN);
         int used = (int)(out->len - start);
-        buf_printf(out, "%*s  %s\n", used < HOLDERS_WIDTH ? HOLDERS_WIDTH - used : 0, "",
-                   first->title);
+        buf_printf(out, "%*s  ", used < HOLDERS_WIDTH ? HOLDERS_WIDTH - used : 0, "");
+        if (t->briefs != NULL)
+            append_brief(out, t->briefs, first->rfc);
+        buf_printf(out, "%s\n", first->title);
     }
 }
 
@@ -199,7 +218,8 @@ size_t index_table_format(struct index_table *t, const struct peer_table *peers,
     for (size_t i = 0; i < t->count; i++) {
         ev.documents += i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc;
         if (e->json)
-            event_format_entry(out, &t->rows[i].entry, events_since_start_us(e));
+            event_format_entry(out, &(struct listed){&t->rows[i].entry, t->briefs},
+                               events_since_start_us(e));
     }
     if (e->json)
         event_format_json(out, &ev, e->start_us);

@@ -9,7 +9,7 @@
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/dashboard/known.h"
+#include "p2pdi/front/dashboard/librarian.h"
 #include "p2pdi/front/dashboard/viewers.h"
 #include "reading.h"
 #include "screen_commands.h"
@@ -38,7 +38,8 @@ struct screen {
     _Atomic(struct fetches *) fetches;
     const char *root; /* of the state: what --state names */
     const char *library;
-    bool bell; /* rings when a long download ends */
+    bool has_index; /* of the texts */
+    bool bell;      /* rings when a long download ends */
     int wake;
     _Atomic(bool) quit;  /* by a command */
     struct log_file log; /* guarded by the lock of events */
@@ -264,10 +265,12 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
     cfg.ctx = s;
     cfg.stopping = is_stopping;
     cfg.bell = s->bell;
-    cfg.notes = known_notes;
-    cfg.library = &(struct search_place){.state = s->root, .library = s->library};
+    const struct librarian_config with = {s->root, s->library, s->has_index, s->peer, s->wake};
+    struct librarian *librarian = s->peer != NULL ? librarian_new(&with, &cfg) : NULL;
     signals_notify(on_signal, s);
-    return screen_run(s->events, &cfg, s->root);
+    enum cli_exit code = screen_run(s->events, &cfg, s->root);
+    librarian_free(librarian);
+    return code;
 }
 
 enum cli_exit screen_run_rs(struct screen *s, struct rs *rs, const char *state)
@@ -426,6 +429,7 @@ enum cli_exit screen_open(const struct options *o, struct events *e, bool wanted
         lock_init(&s->lines.lock);
         s->root = options_text(o, OPT_STATE);
         s->library = options_text(o, OPT_SHARE);
+        s->has_index = options_run_peer(o) && options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
         s->log.fd = -1;
         s->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -145,6 +145,16 @@ bool options_parse_compress(const char *text, enum peer_compress *out)
     return found;
 }
 
+bool options_parse_references(const char *text, enum references *out)
+{
+    bool is_all = typed_is(slice_of(text), "all"), yes = true;
+
+    if (!is_all && !typed_is(slice_of(text), "normative") && !options_parse_flag(text, &yes))
+        return false;
+    *out = is_all ? REFERENCES_ALL : yes ? REFERENCES_NORMATIVE : REFERENCES_NONE;
+    return true;
+}
+
 bool options_parse_web(const char *text, enum gate_web *out)
 {
     static const char *const words[] = {
@@ -198,6 +208,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_FILE] = "the name of a file",
         [KIND_KEY] = "the name of a file, or none",
         [KIND_WEB] = "local, all or off",
+        [KIND_REFERENCES] = "normative or all",
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
         [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",
@@ -206,6 +217,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     struct slice host = {0};
     enum peer_compress compress;
     enum gate_web web;
+    enum references references;
     unsigned tasks = 0;
     uint16_t port = 0;
     bool yes;
@@ -230,6 +242,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return *text != '\0' && addr_split(slice_of(text), &host, &port);
     case KIND_WEB:
         return options_parse_web(text, &web);
+    case KIND_REFERENCES:
+        return options_parse_references(text, &references);
     case KIND_TASK:
         return experiment_parse_tasks(slice_of(text), &tasks);
     case KIND_COMPRESS:

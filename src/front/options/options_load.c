@@ -158,7 +158,7 @@ static struct option long_option(const char *name, enum option_id id)
 {
     /* A flag takes "=no" too, so that the command line can undo a configuration file. */
     enum option_kind kind = option_info(id)->kind;
-    bool flag = kind == KIND_FLAG || kind == KIND_FILE;
+    bool flag = kind == KIND_FLAG || kind == KIND_FILE || kind == KIND_REFERENCES;
     return (struct option){name, flag ? optional_argument : required_argument, NULL,
                            LONG_OPTION + (int)id};
 }

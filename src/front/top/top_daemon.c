@@ -5,7 +5,7 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/front/batch/batch.h"
-#include "p2pdi/front/dashboard/known.h"
+#include "p2pdi/front/dashboard/librarian.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/dashboard/viewers.h"
 
@@ -270,10 +270,7 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const
                              .choose = on_choose,
                              .open = on_open,
                              .fetch = on_fetch,
-                             .fetched = on_fetched,
-                             .notes = known_notes,
-                             .library =
-                                 &(struct search_place){.state = state, .library = what->place}};
+                             .fetched = on_fetched};
     enum cli_exit code = CLI_EXIT_OK;
 
     if (d == NULL)
@@ -286,7 +283,11 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const
     if (err == DI_OK)
         err = thread_start(&d->thread, "mirror", receive, d);
     if (err == DI_OK) {
+        const struct librarian_config with = {
+            .state = state, .library = what->place, .has_index = true, .wake_fd = d->screen.wake};
+        struct librarian *librarian = what->is_rs ? NULL : librarian_new(&with, &cfg);
         code = top_screen_run(&d->screen, e, &cfg);
+        librarian_free(librarian);
         lock_acquire(&d->screen.lock);
         err = d->end;
         lock_release(&d->screen.lock);

@@ -17,6 +17,7 @@ enum key_context app_context(const struct app *a)
 
     return a->help.document != NULL     ? KEY_IN_HELP
            : a->reader.document != NULL ? KEY_IN_READER
+           : a->hits.is_open            ? KEY_IN_HITS
                                         : contexts[a->cfg->kind];
 }
 
@@ -90,7 +91,7 @@ static void tell_log(struct app *a)
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;
-    if (a->dash.layout.pane[PANE_4].h > 0 && app_context(a) != KEY_IN_READER)
+    if (a->dash.layout.pane[PANE_4].h > 0 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* that page says what is wrong */
@@ -142,7 +143,9 @@ void app_draw(struct app *a)
         reader_draw(document, all);
         size_t line = chosen_line(document);
         screen_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
-    } else if (a->cfg->kind == TUI_DEMO)
+    } else if (a->hits.is_open)
+        hits_draw(&a->hits, all, &a->moment);
+    else if (a->cfg->kind == TUI_DEMO)
         demo_draw(&a->demo, all, &a->dash.curves, &a->moment);
     else
         dash_draw(&a->dash, all, &a->moment);

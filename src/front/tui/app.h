@@ -1,5 +1,5 @@
 /*
- * What is on the screen: a dashboard or the demo, over it a document, over that the help; at the
+ * What is on the screen: a dashboard or the demo, over it the hits of a search, then a document, over that the help; at the
  * bottom a message or a prompt. In the thread of tui_run.
  */
 #ifndef P2PDI_TUI_APP_H
@@ -7,6 +7,7 @@
 
 #include "dash.h"
 #include "demo.h"
+#include "hits.h"
 #include "p2pdi/front/widget/prompt.h"
 #include "reader.h"
 
@@ -28,6 +29,8 @@ struct app {
     struct moment moment;
     struct dash dash;
     struct demo demo;
+    struct briefs briefs; /* of the documents in the index */
+    struct hits hits;
     struct reader reader, help;
     struct wanted wanted; /* what the reader waits for */
 

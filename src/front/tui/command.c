@@ -243,6 +243,24 @@ static void get_shown(struct app *a)
         app_say(a, "nothing that the index shows is left to download");
 }
 
+/* The chosen hit of a search of the texts, or all of them. */
+static void get_hits(struct app *a, bool all)
+{
+    const struct search_results *found = &a->hits.found.results;
+    struct choice c = {0};
+
+    for (size_t i = 0; i < found->count; i++) {
+        const struct snap_rfc *r = view_index_row(&a->moment, found->hits[i].rfc);
+
+        if ((all || i == a->hits.at) && (r == NULL || r->state != SNAP_RFC_HELD))
+            choice_add(&c, found->hits[i].rfc, r != NULL ? r->size_bytes : 0);
+    }
+    if (c.count > 0)
+        get_each(a, &c);
+    else if (found->count > 0)
+        app_say(a, all ? "these RFCs are here already" : "this is here already");
+}
+
 /* ---- peers ----------------------------------------------------------------------------------- */
 
 /* Writes a line with the command for each marked peer, or for the one at the cursor. */
@@ -377,6 +395,10 @@ bool command_key(struct app *a, enum key_action action)
         return false;
     if (s->from_outside) {
         app_say(a, "this peer can only be looked at from here; p2pdi get downloads to here");
+        return true;
+    }
+    if (a->hits.is_open) {
+        get_hits(a, action == KEY_DO_GET_ALL);
         return true;
     }
     switch (action) {

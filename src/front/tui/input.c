@@ -133,6 +133,8 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
         command_confirmed(a);
     else if (kind == PROMPT_COMMAND)
         command_run(a, text);
+    else if (kind == PROMPT_FIND)
+        open_hits(a, text);
     else if (kind == PROMPT_SEARCH && text[0] != '\0')
         tell_search(a, search(a, true, true));
 }
@@ -186,6 +188,18 @@ static void document_key(struct app *a, struct reader *r, enum key_action action
     default:
         break;
     }
+}
+
+/* ---- keys of the hits of a search ------------------------------------------------------------ */
+
+static void hit_key(struct app *a, enum key_action action)
+{
+    if (action == KEY_DO_OPEN)
+        open_hit(a);
+    else if (action == KEY_DO_BACK || action == KEY_DO_CLOSE)
+        hits_close(&a->hits);
+    else if (!command_key(a, action))
+        (void)hits_key(&a->hits, action);
 }
 
 /* ---- keys of a dashboard --------------------------------------------------------------------- */
@@ -370,6 +384,12 @@ void input_key(struct app *a, int key, uint32_t ch)
     case KEY_DO_SEARCH:
         open_prompt(a, PROMPT_SEARCH);
         break;
+    case KEY_DO_FIND:
+        if (a->cfg->find != NULL)
+            prompt_open(&a->prompt, PROMPT_FIND, "find in the texts: ");
+        else
+            app_say(a, "the texts cannot be searched from here; p2pdi search does that");
+        break;
     case KEY_DO_SEARCH_NEXT:
     case KEY_DO_SEARCH_PREV:
         search_again(a, action == KEY_DO_SEARCH_NEXT);
@@ -393,6 +413,8 @@ void input_key(struct app *a, int key, uint32_t ch)
     default:
         if (document != NULL)
             document_key(a, document, action);
+        else if (a->hits.is_open)
+            hit_key(a, action);
         else if (a->cfg->kind == TUI_DEMO)
             demo_key(&a->demo, action);
         else

@@ -29,6 +29,10 @@ static void wheel(struct app *a, struct grid *under, bool up)
     enum key_action action = up ? KEY_DO_UP : KEY_DO_DOWN;
     struct reader *document = app_document(a);
 
+    if (app_context(a) == KEY_IN_HITS) {
+        (void)hits_key(&a->hits, action);
+        return;
+    }
     for (int i = 0; i < WHEEL_ROWS; i++)
         if (document != NULL)
             reader_key(document, action);
@@ -88,6 +92,9 @@ void mouse_event(struct app *a)
         return;
     } else if (app_document(a) != NULL) {
         click_in_document(a, &ev);
+    } else if (a->hits.is_open) {
+        if (hits_click(&a->hits, ev.y) && is_double_click(a, &ev))
+            open_hit(a);
     } else if (t != NULL) {
         a->dash.focus = p;
         if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))

@@ -58,27 +58,13 @@ bool open_is_waiting(const struct app *a)
     return has_page(a) && !a->wanted.over;
 }
 
-/* The document's row in the index; NULL: it has none. */
-static const struct snap_rfc *find_row(const struct app *a, uint32_t rfc)
-{
-    const struct rows *rfcs = &a->moment.content->rfcs;
-
-    for (size_t i = 0; i < rfcs->count; i++) {
-        const struct snap_rfc *r = rows_at(rfcs, i);
-
-        if (r->rfc == rfc)
-            return r;
-    }
-    return NULL;
-}
-
 /*
  * Looks for the title in the index, then in the references of the document that is open. Returns
  * whether another peer offers the document.
  */
 static bool look_up(struct app *a, uint32_t rfc)
 {
-    const struct snap_rfc *r = find_row(a, rfc);
+    const struct snap_rfc *r = view_index_row(&a->moment, rfc);
     char *title = a->wanted.title;
 
     if (r != NULL)
@@ -294,9 +280,9 @@ bool open_key(struct app *a, enum key_action action)
 void open_help(struct app *a)
 {
     struct grid *t = dash_table(&a->dash);
-    const struct table_type *type = app_document(a) != NULL ? NULL
-                                    : t != NULL             ? t->type
-                                                            : &view_rates;
+    const struct table_type *type = app_document(a) != NULL || a->hits.is_open ? NULL
+                                    : t != NULL                                ? t->type
+                                                                               : &view_rates;
     struct document *d;
 
     if (help_new(app_context(a), dash_pane_name(&a->dash, a->dash.focus), type, &d) == DI_OK)
@@ -315,6 +301,30 @@ void open_pager(struct app *a)
     screen_return();
     if (err != DI_OK)
         app_say(a, "$PAGER could not be run");
+}
+
+/* ---- a search of the texts ------------------------------------------------------------------- */
+
+void open_hits(struct app *a, const char *words)
+{
+    struct query q;
+
+    if (query_parse(slice_of(words), &q) != DI_OK) {
+        app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);
+    } else if (q.count > 0) {
+        hits_open(&a->hits, &q);
+        a->cfg->find(a->cfg->library, &q);
+    } else if (words[0] != '\0') {
+        app_say(a, "only letters and digits are searched");
+    }
+}
+
+void open_hit(struct app *a)
+{
+    const struct search_hit *hit = hits_chosen(&a->hits);
+
+    if (hit != NULL)
+        open_rfc(a, hit->rfc, hit->section);
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */

@@ -26,6 +26,10 @@ bool open_update(struct app *a);
 bool open_is_waiting(const struct app *a);
 /* Goes back to the place before; if it cannot be read, this one stays. false: there is none. */
 bool open_last(struct app *a);
+/* Searches the texts, and shows the page for the hits. */
+void open_hits(struct app *a, const char *words);
+/* Reads the chosen hit, from its section on. */
+void open_hit(struct app *a);
 void open_help(struct app *a);
 /* Shows the open document in $PAGER. */
 void open_pager(struct app *a);

@@ -10,6 +10,7 @@
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "views.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -58,6 +59,21 @@ static bool fetch(struct app *a)
         screen_ring();
     snapshot_unref(old); /* the tables look at the new one */
     return true;
+}
+
+/* Takes what was looked up in the background. Returns whether there was anything. */
+static bool take_answers(struct app *a)
+{
+    const struct tui_config *cfg = a->cfg;
+
+    if (cfg->briefs == NULL || a->snapshot == NULL)
+        return false;
+
+    const struct snap_content *c = a->moment.content;
+    bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
+
+    a->dash.table[PANE_2].stale |= has_briefs; /* it may be sorted by them */
+    return (a->hits.is_open && cfg->found(cfg->library, &a->hits.found)) || has_briefs;
 }
 
 static void drain(int fd)
@@ -125,6 +141,7 @@ static enum di_err loop(struct app *a, int signals)
 
         if ((news && now - looked_us >= FRAME_US) || (due && now - looked_us >= period_us)) {
             a->dirty = fetch(a) || a->dirty;
+            a->dirty = take_answers(a) || a->dirty;
             looked_us = now;
             news = false;
         }
@@ -196,6 +213,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     if (err != DI_OK)
         goto out;
     dash_init(&a->dash, cfg->kind);
+    view_index_use(&a->briefs);
     reader_init(&a->reader);
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
@@ -211,7 +229,10 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     prompt_fini(&a->prompt);
     reader_close(&a->reader);
     reader_close(&a->help);
+    hits_close(&a->hits);
     dash_fini(&a->dash);
+    view_index_use(NULL);
+    briefs_fini(&a->briefs);
     snapshot_unref(a->snapshot);
     free(a->on_yes);
     free(a->undo);

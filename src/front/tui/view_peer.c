@@ -2,6 +2,7 @@
 #include "views.h"
 
 #include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/library/search/briefs.h"
 
 #include <stdio.h>
 
@@ -73,6 +74,69 @@ const struct table_type view_peers = {
 };
 
 /* ---- index: which documents are here, which are known, and who holds them -------------------- */
+
+static const struct briefs no_briefs;
+static const struct briefs *briefs = &no_briefs;
+
+void view_index_use(const struct briefs *b)
+{
+    briefs = b != NULL ? b : &no_briefs;
+}
+
+const struct snap_rfc *view_index_row(const struct moment *m, uint32_t rfc)
+{
+    for (size_t i = 0; i < m->content->rfcs.count; i++) {
+        const struct snap_rfc *r = rows_at(&m->content->rfcs, i);
+
+        if (r->rfc == rfc)
+            return r;
+    }
+    return NULL;
+}
+
+static bool knows_nothing(void)
+{
+    return briefs->count == 0;
+}
+
+static bool is_obsolete(const void *row)
+{
+    return lineage_is_obsolete(&briefs->lineage, ((const struct snap_rfc *)row)->rfc);
+}
+
+static uint64_t year_key(const void *row)
+{
+    return briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).year;
+}
+
+static void year_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    snprintf(out, CELL_SIZE, "%.0u", (unsigned)year_key(row));
+}
+
+/* Standards first; then what has no status; then what is obsolete. */
+static uint64_t status_key(const void *row)
+{
+    enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
+
+    return is_obsolete(row)               ? RFC_STATUS_COUNT + 1
+           : status == RFC_STATUS_UNKNOWN ? RFC_STATUS_COUNT
+                                          : status;
+}
+
+static void status_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s", is_obsolete(row) ? "obsol." : rfc_status_brief(status));
+}
+
+static unsigned status_style(const void *row)
+{
+    return is_obsolete(row) ? STYLE_BAD : STYLE_TEXT;
+}
 
 static void state_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
@@ -159,6 +223,11 @@ static const struct column rfc_columns[] = {
     {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_rfc, rfc), .about = "its number"},
     {"title", COLUMN_FLEX_MIN, .most = COLUMN_TITLE, .rank = 7, .whole = true,
      FIELD(TEXT, snap_rfc, title), .format = title_format},
+    {"year", 5, .rank = 3, .right = true, .falling = true, .format = year_format, .key = year_key,
+     .is_unused = knows_nothing},
+    {"status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style,
+     .is_unused = knows_nothing,
+     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"},
     {"size", 5, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
      .about = "in bytes"},
     {"peers", 6, .rank = 1, .right = true, .falling = true, FIELD(NUMBER, snap_rfc, holders),

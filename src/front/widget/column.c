@@ -173,6 +173,11 @@ static void share_rest(const struct table_type *type, int rest, int widths[COLUM
     }
 }
 
+bool column_is_unused(const struct column *c)
+{
+    return c->is_unused != NULL && c->is_unused();
+}
+
 bool columns_fit(const struct table_type *type, int shift, int w, int widths[COLUMNS_MAX])
 {
     const struct column *columns = type->columns;
@@ -181,7 +186,8 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
     bool narrow = false;
 
     for (size_t c = 0; c < type->column_count; c++) {
-        widths[c] = c > 0 && (int)c <= shift ? 0 : columns[c].width;
+        widths[c] =
+            (c > 0 && (int)c <= shift) || column_is_unused(&columns[c]) ? 0 : columns[c].width;
         needed += widths[c] > 0 ? widths[c] + 1 : 0;
         left += widths[c] > 0;
     }

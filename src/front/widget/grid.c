@@ -198,11 +198,12 @@ static void set_sort(struct grid *t, size_t column)
 void grid_sort_by(struct grid *t, int by)
 {
     size_t n = t->type->column_count;
+    size_t c = t->by.sort;
 
-    if (t->by.sort >= n)
-        set_sort(t, by > 0 ? 0 : n - 1);
-    else
-        set_sort(t, (t->by.sort + (by > 0 ? 1 : n - 1)) % n);
+    do
+        c = c >= n ? (by > 0 ? 0 : n - 1) : (c + (by > 0 ? 1 : n - 1)) % n;
+    while (column_is_unused(&t->type->columns[c]));
+    set_sort(t, c);
 }
 
 void grid_sort_reverse(struct grid *t)

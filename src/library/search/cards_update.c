@@ -263,6 +263,16 @@ static void update(struct cards *c, unsigned parts)
     db_end(&c->db);
 }
 
+bool cards_have_index(const char *library)
+{
+    struct cards c = {.dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (c.dir_fd < 0)
+        return false;
+    bool has = list_stamp(&c, &lists[0]) != 0;
+    (void)close(c.dir_fd);
+    return has;
+}
+
 static enum di_err open_once(const struct search_place *place, unsigned parts, struct cards **out)
 {
     int dir_fd = open(place->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

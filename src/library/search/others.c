@@ -9,7 +9,6 @@
 
 #define ANSWER_MAX ((size_t)1 << 20)
 #define ASK_US (4 * CLOCK_US_PER_S)
-#define LATE_US (800 * CLOCK_US_PER_MS)  /* for the others, once there is any answer */
 #define AGAIN_US (400 * CLOCK_US_PER_MS) /* so long a peer that is busy or indexes is asked again */
 #define AGAIN_NAPS 4
 #define HOLDERS_ENOUGH 2 /* of each RFC: if one of them fails, the other answers */
@@ -50,6 +49,26 @@ bool others_add(void *arg, const struct wire_peer_row *row)
     buf_init(&p->question, WIRE_HEAD_MAX);
     buf_init(&p->answer, ANSWER_MAX);
     return o->count < OTHERS_MAX;
+}
+
+size_t others_count(const struct others *o)
+{
+    return o->count;
+}
+
+void others_give_up(struct others *o, const struct addr *peer)
+{
+    for (struct other *p = o->at; p < o->at + o->count; p++)
+        if (addr_equal(&p->addr, peer))
+            p->state = OTHER_SILENT;
+}
+
+bool others_is_silent(const struct others *o, const struct addr *peer)
+{
+    for (const struct other *p = o->at; p < o->at + o->count; p++)
+        if (addr_equal(&p->addr, peer))
+            return p->state == OTHER_SILENT;
+    return false;
 }
 
 static void cancel_round(void *arg)
@@ -150,7 +169,7 @@ static void ask_one(void *arg, size_t i)
                : err == DI_BUSY      ? OTHER_BUSY
                                      : OTHER_SILENT;
     lock_release(&o->lock);
-    if (err == DI_OK)
+    if (err == DI_OK || (o->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
         at_once_enough(&o->asking);
 }
 
@@ -163,7 +182,7 @@ static void set_asker(struct others *o, struct asker *asker)
     lock_release(&o->lock);
 }
 
-static void run_round(struct others *o)
+static void run_round(struct others *o, int64_t late_us)
 {
     struct asker *asker = NULL;
     if (asker_new(o->trace, o->trace_arg, &asker) != DI_OK) {
@@ -172,14 +191,14 @@ static void run_round(struct others *o)
         return;
     }
     o->asking = (struct at_once){
-        .count = o->count, .ask = ask_one, .cancel = cancel_round, .late_us = LATE_US, .arg = o};
+        .count = o->count, .ask = ask_one, .cancel = cancel_round, .late_us = late_us, .arg = o};
     set_asker(o, asker);
     at_once_run(&o->asking);
     set_asker(o, NULL);
     asker_free(asker);
 }
 
-void others_ask(struct others *o, const struct number_set *held, bool has_answer, struct slice path)
+static void write_questions(struct others *o, struct slice path)
 {
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         buf_clear(&p->question);
@@ -188,14 +207,29 @@ void others_ask(struct others *o, const struct number_set *held, bool has_answer
         p->state = OTHER_WAITED_FOR;
         buf_append(&p->question, path.p, path.n);
     }
+}
+
+void others_ask(struct others *o, const struct number_set *held, bool has_answer, struct slice path)
+{
+    write_questions(o, path);
     o->held = held;
     o->has_answer = has_answer;
-    run_round(o);
+    run_round(o, OTHERS_LATE_US);
 }
 
 void others_ask_again(struct others *o)
 {
     o->held = NULL;
     o->has_answer = false;
-    run_round(o);
+    run_round(o, OTHERS_LATE_US);
+}
+
+void others_ask_all(struct others *o, struct slice path, int64_t late_us)
+{
+    write_questions(o, path);
+    o->held = NULL;
+    o->has_answer = false;
+    o->is_any_reply_enough = true;
+    run_round(o, late_us);
+    o->is_any_reply_enough = false;
 }

@@ -33,6 +33,7 @@ struct others {
     void *trace_arg;
     struct at_once asking;
     const struct number_set *held; /* by this library; NULL: the holdings are known already */
+    bool is_any_reply_enough;      /* also a 404 */
     bool has_answer;               /* this library has one, so nobody is waited for long */
 
     struct lock lock;    /* guards the states, and what follows */
@@ -48,6 +49,8 @@ void others_ask(struct others *o, const struct number_set *held, bool has_answer
                 struct slice path);
 /* Asks each of those again whose question the caller has written anew; the others' is empty. */
 void others_ask_again(struct others *o);
+/* Asks all for the path, whatever they hold. After the first reply, the others have late_us. */
+void others_ask_all(struct others *o, struct slice path, int64_t late_us);
 
 static inline struct slice other_answer(const struct other *peer)
 {

@@ -46,6 +46,26 @@ static void write_numbers(struct buf *out, const char *key, const uint32_t *numb
     json_array_end(out);
 }
 
+static void write_successors(struct buf *out, const struct lineage *lineage)
+{
+    json_array_begin(out, "successors");
+    for (size_t i = 0; i < lineage->count; i++) {
+        const struct lineage_step *step = &lineage->steps[LINEAGE_LATER][i];
+        write_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
+    }
+    json_array_end(out);
+}
+
+static void read_successors(const json_t *steps, struct lineage *lineage)
+{
+    for (size_t i = 0; i < json_array_size(steps) && !lineage->failed; i++) {
+        uint32_t from = number_of(json_array_get(json_array_get(steps, i), 0), RFC_NUMBER_MAX);
+        uint32_t to = number_of(json_array_get(json_array_get(steps, i), 1), RFC_NUMBER_MAX);
+        if (from != 0 && to != 0)
+            lineage_add(lineage, from, to);
+    }
+}
+
 /* ---- holdings and scores --------------------------------------------------------------------- */
 
 void holdings_fini(struct holdings *h)
@@ -62,12 +82,7 @@ void search_json_holdings(struct buf *out, const struct number_set *rfcs,
     buf_append_str(out, ",\"rfcs\":\"");
     number_set_format(rfcs, out);
     buf_append_char(out, '"');
-    json_array_begin(out, "successors");
-    for (size_t i = 0; i < lineage->count; i++) {
-        const struct lineage_step *step = &lineage->steps[LINEAGE_LATER][i];
-        write_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
-    }
-    json_array_end(out);
+    write_successors(out, lineage);
 }
 
 bool search_json_read_holdings(struct slice json, struct holdings *out)
@@ -75,12 +90,7 @@ bool search_json_read_holdings(struct slice json, struct holdings *out)
     json_t *root = load(json), *steps = json_object_get(root, "successors");
     bool is_good = json_is_array(steps) && number_set_parse(&out->rfcs, text_at(root, "rfcs"));
     out->is_indexing = READ_FLAG(root, "indexing");
-    for (size_t i = 0; i < json_array_size(steps) && !out->lineage.failed; i++) {
-        uint32_t from = number_of(json_array_get(json_array_get(steps, i), 0), RFC_NUMBER_MAX);
-        uint32_t to = number_of(json_array_get(json_array_get(steps, i), 1), RFC_NUMBER_MAX);
-        if (from != 0 && to != 0)
-            lineage_add(&out->lineage, from, to);
-    }
+    read_successors(steps, &out->lineage);
     json_decref(root);
     return is_good;
 }
@@ -229,6 +239,14 @@ static void read_sections(const json_t *list, struct rfc_info *info)
     }
 }
 
+static enum rfc_erratum_state read_state(const json_t *erratum)
+{
+    for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
+        if (slice_equal(text_at(erratum, "state"), slice_of(rfc_erratum_state_word(state))))
+            return state;
+    return RFC_ERRATUM_REPORTED;
+}
+
 static void read_errata(const json_t *list, struct rfc_info *info)
 {
     for (size_t i = 0; i < json_array_size(list) && i < ITEMS_MAX &&
@@ -238,10 +256,7 @@ static void read_errata(const json_t *list, struct rfc_info *info)
         struct info_erratum *e = &info->errata[info->erratum_count++];
         e->id = READ_NUMBER(from, "id", UINT32_MAX);
         e->technical = slice_equal(text_at(from, "type"), SLICE("technical"));
-        e->state = RFC_ERRATUM_REPORTED;
-        for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
-            if (slice_equal(text_at(from, "state"), slice_of(rfc_erratum_state_word(state))))
-                e->state = state;
+        e->state = read_state(from);
         READ_TEXT(from, "section", e->section);
     }
 }
@@ -274,4 +289,103 @@ void rfc_info_fini(struct rfc_info *info)
     free(info->sections);
     free(info->errata);
     memset(info, 0, sizeof *info);
+}
+
+/* ---- briefs and notes ------------------------------------------------------------------------ */
+
+void search_json_briefs(struct buf *out, const struct briefs *b)
+{
+    json_array_begin(out, "cards");
+    for (const struct brief *c = b->at; c < b->at + b->count; c++) {
+        json_array_begin(out, NULL);
+        json_u64(out, NULL, c->rfc);
+        json_u64(out, NULL, c->year);
+        json_text(out, NULL, rfc_status_brief(c->status));
+        json_array_end(out);
+    }
+    json_array_end(out);
+    write_successors(out, &b->lineage);
+}
+
+bool search_json_read_briefs(struct slice json, struct briefs *to)
+{
+    json_t *root = load(json), *cards = json_object_get(root, "cards");
+    bool is_good = json_is_array(cards);
+    for (size_t i = 0, last = 0; i < json_array_size(cards); i++) {
+        const json_t *row = json_array_get(cards, i);
+        const char *status = json_string_value(json_array_get(row, 2));
+        struct brief b = {.rfc = number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
+                          .year = number_of(json_array_get(row, 1), 9999)};
+        for (enum rfc_status s = 0; s < RFC_STATUS_COUNT && status != NULL; s++)
+            b.status = strcmp(status, rfc_status_brief(s)) == 0 ? s : b.status;
+        if (b.rfc > last) {
+            briefs_add(to, b);
+            last = b.rfc;
+        }
+    }
+    read_successors(json_object_get(root, "successors"), &to->lineage);
+    json_decref(root);
+    return is_good;
+}
+
+void search_json_notes(struct buf *out, const struct rfc_notes *n)
+{
+    json_u64(out, "year", n->year);
+    json_text(out, "status", rfc_status_text(n->status));
+    write_numbers(out, "current", n->current.rfcs, n->current.count);
+    write_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_array_begin(out, "errata");
+    for (const struct rfc_erratum *e = n->errata; e < n->errata + n->errata_count; e++) {
+        json_object_begin(out, NULL);
+        json_u64(out, "id", e->id);
+        json_text(out, "state", rfc_erratum_state_word(e->state));
+        json_text(out, "type", e->technical ? "technical" : "editorial");
+        json_text(out, "section", e->section);
+        json_text(out, "original", e->original);
+        json_text(out, "corrected", e->corrected);
+        json_text(out, "notes", e->notes);
+        json_text(out, "submitted", e->submitted);
+        json_text(out, "submitter", e->submitter);
+        json_object_end(out);
+    }
+    json_array_end(out);
+}
+
+/* The longer list comes from the library that knows more. */
+static void read_relatives(const json_t *list, struct rfc_relatives *to)
+{
+    struct rfc_relatives r = {0};
+    for (size_t i = 0; i < json_array_size(list) && r.count < RFC_RELATIVES_MAX; i++) {
+        r.rfcs[r.count] = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+        r.count += r.rfcs[r.count] != 0;
+    }
+    if (r.count > to->count)
+        *to = r;
+}
+
+bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)
+{
+    json_t *root = load(json), *errata = json_object_get(root, "errata");
+    bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
+    to->year = to->year != 0 ? to->year : READ_NUMBER(root, "year", 9999);
+    to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
+    read_relatives(json_object_get(root, "current"), &to->current);
+    read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
+    for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && takes_errata; i++) {
+        const json_t *from = json_array_get(errata, i);
+        const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
+                                      .rfc = rfc,
+                                      .state = read_state(from),
+                                      .technical =
+                                          slice_equal(text_at(from, "type"), SLICE("technical")),
+                                      .section = text_at(from, "section").p,
+                                      .original = text_at(from, "original").p,
+                                      .corrected = text_at(from, "corrected").p,
+                                      .notes = text_at(from, "notes").p,
+                                      .submitted = text_at(from, "submitted").p,
+                                      .submitter = text_at(from, "submitter").p};
+        takes_errata = rfc_notes_add_erratum(to, &e);
+    }
+    json_decref(root);
+    return is_good;
 }

@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/library/search/notes_of.h"
 #include "p2pdi/library/search/search_json.h"
 
 #include <stdio.h>
@@ -74,6 +75,35 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
 }
 
 /* Crawlers get the files in /rfc/. They are kept from the pages that take work. */
+static enum di_err write_cards(const struct visit *v, const struct page_source *from,
+                               struct buf *out)
+{
+    const struct briefs_question q = {v->series, v->series_number,
+                                      v->rfcs.count > 0 ? &v->rfcs : NULL, v->first,
+                                      v->last != 0 ? v->last : RFC_NUMBER_MAX};
+    struct briefs briefs = {0};
+    if (from->search.cards != NULL)
+        briefs_add_cards(&briefs, from->search.cards, &q);
+    json_object_begin(out, NULL);
+    search_json_briefs(out, &briefs);
+    end_object(out);
+    briefs_fini(&briefs);
+    return search_status(&from->search);
+}
+
+static enum di_err write_notes(const struct visit *v, const struct page_source *from,
+                               struct buf *out)
+{
+    struct rfc_notes notes = {0};
+    if (from->search.cards != NULL)
+        (void)notes_of_cards(from->search.cards, v->rfc, &notes);
+    json_object_begin(out, NULL);
+    search_json_notes(out, &notes);
+    end_object(out);
+    rfc_notes_fini(&notes);
+    return search_status(&from->search);
+}
+
 static enum di_err write_robots(const struct visit *v, const struct page_source *from,
                                 struct buf *out)
 {
@@ -94,6 +124,8 @@ static const struct route routes[] = {
     {"/info/", ".json", JSON, NEEDS_OTHERS, write_info},
     {"/holdings.json", NULL, JSON, NEEDS_INDEX, write_holdings},
     {"/scores.json", NULL, JSON, NEEDS_INDEX | NEEDS_WORDS, write_scores},
+    {"/cards.json", NULL, JSON, NEEDS_ONLY_CARDS, write_cards},
+    {"/notes/", ".json", JSON, NEEDS_ONLY_CARDS, write_notes},
     {"/robots.txt", NULL, TEXT, 0, write_robots},
     {"/opensearch.xml", NULL, "application/opensearchdescription+xml", NEEDS_ORIGIN,
      search_description},
@@ -123,6 +155,11 @@ static const char *read_list_parameter(struct slice name, struct slice value, st
 {
     if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
         return "from needs the number of an RFC";
+    if (slice_equal(name, SLICE("to")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->last))
+        return "to needs the number of an RFC";
+    if (slice_equal(name, SLICE("series")) &&
+        (v->series = rfc_series_parse(value, &v->series_number)) == RFC_SERIES_NONE)
+        return "series needs a name, such as BCP14";
     if (slice_equal(name, SLICE("year")) && !text_parse_u32(value, 9999, &v->year))
         return "year needs a year, such as 1999";
     if (!slice_equal(name, SLICE("status")))

@@ -11,7 +11,8 @@ enum route_need {
     NEEDS_INDEX = 2,  /* a peer without a full-text index has no such page */
     NEEDS_TEXT = 4,   /* of its RFC */
     NEEDS_OTHERS = 8, /* other peers are asked; for the page of one RFC only if that is not here */
-    NEEDS_ORIGIN = 16
+    NEEDS_ORIGIN = 16,
+    NEEDS_ONLY_CARDS = 32 /* the full-text index is neither opened nor hurried */
 };
 
 struct route {

@@ -17,6 +17,9 @@ struct visit {
     bool is_of_peer;        /* it asks the others itself */
     char section[RFC_ANCHOR_SIZE];
     uint32_t first, year; /* of a list; 0: any */
+    uint32_t last;        /* of cards; 0: any */
+    enum rfc_series series;
+    uint32_t series_number;
     bool has_status;
     enum rfc_status status;
     /* "http://host/prefix": where the visitor finds "/". Only for a route that needs it. */

@@ -239,9 +239,9 @@ bool web_serve(struct web *w, struct service_request *q)
 {
     struct wire_fault fault;
     struct visit v;
-    bool is_page =
-        route_find(q->wire->target, q->wire->query, &v, &fault) &&
-        (w->with.indexer != NULL || !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
+    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) &&
+                   (w->with.indexer != NULL || (v.route->needs & NEEDS_ONLY_CARDS) ||
+                    !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
     if (is_page && fault.status == 0)
         serve_visit(w, q, &v, &fault);
     else

@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 
+#define FEW_TEXTS 1000 /* their first pages are read in a moment */
 #define BORROW_US (4 * CLOCK_US_PER_S)
 /* A look at the others is repeated after 40 times as long as it took, within these limits. */
 #define LOOK_SHARE 40
@@ -138,13 +139,24 @@ static enum di_err find_text(struct writer *w, uint32_t rfc, struct text *t,
 
 /* ---- the page -------------------------------------------------------------------------------- */
 
+/* Errata are for the page of one RFC. A small library need not wait for the indexer to list it. */
+static unsigned parts_for(const struct writer *w, const struct visit *v,
+                          const struct page_source *from)
+{
+    bool is_listed = w->with->indexer != NULL && !indexer_is_behind(w->with->indexer);
+    return CARDS_INDEX | (v->rfc != 0 ? CARDS_ERRATA : 0) |
+           (!is_listed && library_count(from->library) <= FEW_TEXTS ? CARDS_TEXTS : 0);
+}
+
 /* Opens the files anew for each page: another process may have replaced them, and a peer rests. */
-static enum di_err open_files(struct writer *w, struct page_source *from)
+static enum di_err open_files(struct writer *w, const struct visit *v, struct page_source *from)
 {
     const struct peer_config *cfg = &w->with->env->cfg;
     const struct search_place place = {cfg->search_state, cfg->library, is_over, w};
     if (place.state == NULL)
         return DI_OK;
+    if (v->route->needs & NEEDS_ONLY_CARDS)
+        return cards_open(&place, parts_for(w, v, from), &from->search.cards);
     enum di_err err = cards_open(&place, CARDS_INDEX | CARDS_ERRATA, &from->search.cards);
     if (err != DI_OK || w->with->indexer == NULL)
         return err;
@@ -168,7 +180,7 @@ enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadli
     if (err == DI_OK && has_text)
         err = find_text(w, v->rfc, &text, &from, out);
     if (err == DI_OK)
-        err = open_files(w, &from);
+        err = open_files(w, v, &from);
     if (err == DI_OK)
         err = v->route->write(v, &from, &out->page);
     if (from.is_indexing || err == DI_CORRUPT)

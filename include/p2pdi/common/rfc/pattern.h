@@ -6,8 +6,9 @@
 #include "p2pdi/common/rfc/rfc_set.h"
 
 /*
- * Does an RFC fit? The pattern is a set of RFCs (rfc_set.h), or words that the title has, in any
- * order. After "title" there are only words: "title 802" does not mean RFC 802.
+ * Does an RFC fit? The pattern is a set of RFCs (rfc_set.h), a bound such as ">8645", or words that
+ * the title has, in any order. A "*" in a word stands for any text.
+ * After "title" there are only words: "title 802" does not mean RFC 802.
  */
 bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title);
 /* The pattern of a command: empty, which fits everything, if it is blank, "all" or "RFCs". */

@@ -3,6 +3,7 @@
 #define P2PDI_CONSOLE_EVENT_FORMAT_H
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/library/search/briefs.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdbool.h>
@@ -58,9 +59,12 @@
 
 /* X(name, type, more, members...): what commands print. o is the struct of that type. */
 #define RESULT_EVENT_MAP(X)                                                                        \
-    X(entry, rfc_entry, "A line of index or ls.", M(u64, "rfc", o->rfc),                           \
-      M(text, "title", o->title), M(known_addr, "from", &o->holder), M(bool, "own", o->own),       \
-      M(u64, "ttl", o->ttl_s), M(u64, "bytes", o->size_bytes), M(hash, "sha256", &o->sha256))      \
+    X(entry, listed, "A line of index or ls. Only ls tells year, status and obsolete.",            \
+      M(u64, "rfc", o->entry->rfc), M(text, "title", o->entry->title),                             \
+      M(known_addr, "from", &o->entry->holder), M(bool, "own", o->entry->own),                     \
+      M(u64, "ttl", o->entry->ttl_s), M(u64, "bytes", o->entry->size_bytes),                       \
+      M(hash, "sha256", &o->entry->sha256), M(year, "year", o), M(status, "status", o),            \
+      M(obsolete, "obsolete", o))                                                                  \
     X(transfer, peer_transfer, "A line of transfers.", M(u64, "rfc", o->rfc),                      \
       M(addr, "from", &o->holder), M(u64, "bytes", o->size_bytes), M(u64, "have", o->have_bytes),  \
       M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
@@ -84,6 +88,8 @@
     X("hit",                                                                                       \
       "A result of search. current has the RFCs that are in force in place of an obsolete one.",   \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
+    X("obsolete", "get was asked for an RFC in whose place those of current are in force.",        \
+      "rfc, current")                                                                              \
     X("text", "What read prints. section and its title are empty for a whole RFC.",                \
       "rfc, section, title, text")                                                                 \
     X("info",                                                                                      \
@@ -98,6 +104,11 @@
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
     X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")
+
+struct listed {
+    const struct rfc_entry *entry;
+    const struct briefs *briefs; /* NULL: year and status were not looked up */
+};
 
 /* A file that is not offered. */
 struct left_out {

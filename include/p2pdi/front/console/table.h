@@ -9,6 +9,7 @@
 #include "p2pdi/front/console/events.h"
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/library/search/briefs.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdbool.h>
@@ -36,8 +37,9 @@ struct index_row {
 
 /* Begin with only pattern set. */
 struct index_table {
-    struct slice pattern;   /* only documents that fit are added; n 0: all. Borrowed */
-    struct index_row *rows; /* owned */
+    struct slice pattern;        /* only documents that fit are added; n 0: all. Borrowed */
+    const struct briefs *briefs; /* years and statuses; NULL: not shown. Borrowed */
+    struct index_row *rows;      /* owned */
     size_t count, cap;
     bool failed;
 };

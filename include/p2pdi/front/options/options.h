@@ -89,6 +89,7 @@ enum option_kind {
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_KEY,  /* a file, or OPTION_NO_KEY */
     KIND_WEB,
+    KIND_REFERENCES, /* --flag alone means the normative ones */
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
@@ -122,11 +123,13 @@ enum option_kind {
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
-      ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(DOCTOR) | ON_CONSULT,        \
+      ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(DOCTOR) |           \
+          ON_CONSULT,                                                                              \
       "directory of the documents")                                                                \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "a directory or rsync address (the RFC Editor)")                                             \
-    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE, ON_OPEN | ON(TOP) | ON(VERIFY) | ON_CONSULT,  \
+    X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
+      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON_CONSULT,                                        \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
@@ -149,6 +152,8 @@ enum option_kind {
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
     X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE, ON(PEER) | ON_CONSULT,                     \
       "no: keep no text index")                                                                    \
+    X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
+      "also what they cite as normative, or at all")                                               \
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
     X(LIMIT, 'n', "limit", COUNTED, "N", "10", ANYWHERE, ON(SEARCH),                               \
       "how many results, up to 100")                                                               \
@@ -303,6 +308,9 @@ bool options_parse_flag(const char *text, bool *out);
 bool options_parse_typed_flag(struct slice word, bool *out);
 /* "auto", "always" or "never". */
 bool options_parse_compress(const char *text, enum peer_compress *out);
+enum references { REFERENCES_NONE, REFERENCES_NORMATIVE, REFERENCES_ALL };
+/* "normative" or "all"; also as a flag. */
+bool options_parse_references(const char *text, enum references *out);
 /* "local", "all" or "off". */
 bool options_parse_web(const char *text, enum gate_web *out);
 

@@ -12,6 +12,8 @@
 #include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/library/search/briefs.h"
+#include "p2pdi/library/search/search.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,6 +44,13 @@ struct tui_line {
     enum { TUI_LINE_OTHER, TUI_LINE_QUIT, TUI_LINE_PEERS, TUI_LINE_INDEX, TUI_LINE_TRANSFERS } kind;
     struct slice arguments; /* of that command; points into the line */
     bool prints;            /* one of the line's commands prints a table */
+};
+
+/* How far a search of the texts is. */
+struct tui_found {
+    bool is_over;
+    struct search_results results;
+    char note[96]; /* what it is doing, or what the results may lack */
 };
 
 #define TUI_BELL_US INT64_C(10000000) /* a download that takes so long is a long one */
@@ -86,7 +95,16 @@ struct tui_config {
 
     /* Fills what is known about an RFC beside its text; the screen frees it. NULL: nothing is. */
     void (*notes)(void *library, uint32_t rfc, struct rfc_notes *out);
-    void *library; /* for that callback */
+    /*
+     * Replaces *out and returns true if years and statuses are known anew. They are looked up again
+     * when the number of documents changes. Does not wait; may be NULL, as the next two.
+     */
+    bool (*briefs)(void *library, size_t documents, struct briefs *out);
+    /* Begins a search of the texts, in place of the one before. Does not wait. */
+    void (*find)(void *library, const struct query *q);
+    /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
+    bool (*found)(void *library, struct tui_found *out);
+    void *library; /* for these four callbacks */
     /* Only the reader is shown, from this RFC and section ("": the top) on. 0: the dashboard. */
     uint32_t read_rfc;
     const char *read_section;

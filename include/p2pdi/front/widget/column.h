@@ -52,7 +52,8 @@ struct column {
     uint64_t (*key)(const void *row);   /* sorts by this number */
     unsigned (*style)(const void *row); /* NULL: the row's */
     void (*draw)(const void *row, int y, int x, int w, unsigned style);
-    const char *about; /* for the help; NULL: its title says enough */
+    bool (*is_unused)(void); /* is it left out, since no row has anything for it? NULL: never */
+    const char *about;       /* for the help; NULL: its title says enough */
 };
 #define FIELD(kind_, row_, field_)                                                                 \
     .kind = KIND_##kind_, .offset = offsetof(struct row_, field_),                                 \
@@ -91,6 +92,7 @@ struct table_type {
 /* Sets the columns of a table and their number. */
 #define TABLE_COLUMNS(list) (list), .column_count = sizeof(list) / sizeof((list)[0])
 
+bool column_is_unused(const struct column *c);
 /* Writes the cell's text. */
 void column_format(const struct column *c, const struct moment *m, const void *row,
                    char out[CELL_SIZE]);

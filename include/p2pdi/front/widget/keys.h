@@ -17,12 +17,17 @@ enum key_context {
     KEY_IN_RS = 2,   /* the RS's dashboard */
     KEY_IN_READER = 4,
     KEY_IN_HELP = 8,
-    KEY_IN_DEMO = 16
+    KEY_IN_DEMO = 16,
+    KEY_IN_HITS = 32 /* the results of a search of the texts */
 };
 #define KEY_IN_DASH (KEY_IN_PEER | KEY_IN_RS)
 #define KEY_IN_TEXT (KEY_IN_READER | KEY_IN_HELP)
 #define KEY_IN_ANY (KEY_IN_DASH | KEY_IN_TEXT)
-#define KEY_IN_EVERYWHERE (KEY_IN_ANY | KEY_IN_DEMO)
+#define KEY_IN_ANY_OR_HITS (KEY_IN_ANY | KEY_IN_HITS)
+#define KEY_IN_EVERYWHERE (KEY_IN_ANY_OR_HITS | KEY_IN_DEMO)
+#define KEY_IN_DASH_OR_HITS (KEY_IN_DASH | KEY_IN_HITS)
+#define KEY_IN_PEER_OR_HITS (KEY_IN_PEER | KEY_IN_HITS)
+#define KEY_IN_TEXT_OR_HITS (KEY_IN_TEXT | KEY_IN_HITS)
 #define KEY_IN_DASH_OR_DEMO (KEY_IN_DASH | KEY_IN_DEMO)
 #define KEY_IN_PEER_OR_READER (KEY_IN_PEER | KEY_IN_READER)
 
@@ -67,15 +72,18 @@ enum key_context {
     X(MARK_UP, TABLE, DASH, KEY_SR, 0, 0, "Shift-Up", "mark this row and the one above")           \
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
     X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark all rows that are shown, or unmark them")     \
-    X(OPEN, TABLE, DASH, '\r', '\n', KEY_ENTER, "Enter",                                           \
+    X(OPEN, TABLE, DASH_OR_HITS, '\r', '\n', KEY_ENTER, "Enter",                                   \
       "read an RFC, see what a peer holds; RS: details; log: whole line")                          \
+    X(FIND, PEER, PEER_OR_HITS, 'f', 0, 0, "f",                                                    \
+      "find words in the texts, here and at other peers")                                          \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
     X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the RS")                                           \
     X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "ask the RS for the peers")                              \
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i", "get the indexes of the marked peers, or of all")      \
-    X(GET, PEER, PEER, 'd', 0, 0, "d",                                                             \
+    X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
       "download the marked RFCs, or this one; on a peer: all it has; after x: undo that")          \
-    X(GET_ALL, PEER, PEER, 'D', 0, 0, "D", "download every RFC that pane 2 shows")                 \
+    X(GET_ALL, PEER, PEER_OR_HITS, 'D', 0, 0, "D",                                                 \
+      "download every RFC that pane 2 shows, or that f has found")                                 \
     X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x", "cancel the marked downloads, or this one")    \
     X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
@@ -91,13 +99,15 @@ enum key_context {
     X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "the next erratum")                            \
     X(PAGE_SPACE, READER, TEXT, ' ', 0, 0, "Space", "a page down")                                 \
     X(PAGER, READER, READER, 'P', 0, 0, "P", "read it in $PAGER")                                  \
-    X(CLOSE, READER, TEXT, 'q', 0, 0, "q", "close the reader or the help")                         \
+    X(CLOSE, READER, TEXT_OR_HITS, 'q', 0, 0, "q",                                                 \
+      "close the reader, the help, or what f has found")                                           \
     X(COMMAND, ALL, DASH, ':', 0, 0, ":", "type a command of the batch language (Tab completes)")  \
-    X(BACK, ALL, ANY, KEY_ESC, 0, 0, "Esc",                                                        \
+    X(BACK, ALL, ANY_OR_HITS, KEY_ESC, 0, 0, "Esc",                                                \
       "back: clears search, filter and marks, closes what is open")                                \
-    X(MOUSE, ALL, ANY, 'm', 0, 0, "m", "mouse on or off")                                          \
-    X(THEME, ALL, ANY, 'c', 0, 0, "c", "colours for a dark background, for a light one, or none")  \
-    X(HELP, ALL, ANY, '?', KEY_F(1), 0, "? F1", "this help")                                       \
+    X(MOUSE, ALL, ANY_OR_HITS, 'm', 0, 0, "m", "mouse on or off")                                  \
+    X(THEME, ALL, ANY_OR_HITS, 'c', 0, 0, "c",                                                     \
+      "colours for a dark background, for a light one, or none")                                   \
+    X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 0, "? F1", "this help")                               \
     X(REPAINT, ALL, EVERYWHERE, KEY_CTRL('l'), 0, 0, "^L", "redraw the screen")                    \
     X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), 0, 0, "^Z", "suspend; fg in the shell comes back")  \
     X(QUIT, ALL, DASH_OR_DEMO, 'q', 0, 0, "q", "quit (asks if others need it)")                    \

@@ -12,8 +12,15 @@
 #define PROMPT_SIZE 2049 /* of its text, with the NUL */
 #define PROMPT_HISTORY 100
 
-enum prompt_kind { PROMPT_CLOSED, PROMPT_COMMAND, PROMPT_SEARCH, PROMPT_FILTER, PROMPT_QUESTION };
-#define PROMPT_KINDS 5
+enum prompt_kind {
+    PROMPT_CLOSED,
+    PROMPT_COMMAND,
+    PROMPT_SEARCH,
+    PROMPT_FILTER,
+    PROMPT_FIND,
+    PROMPT_QUESTION
+};
+#define PROMPT_KINDS 6
 
 enum prompt_outcome {
     PROMPT_MORE,    /* the text is the same */

@@ -37,6 +37,8 @@ enum cards_part {
 
 struct cards;
 
+/* Does the library have an rfc-index.txt, its own or one from a peer? Opens nothing. */
+bool cards_have_index(const char *library);
 /* parts: a sum of enum cards_part. DI_NOT_FOUND: there is no such library. Makes nothing in it. */
 enum di_err cards_open(const struct search_place *place, unsigned parts, struct cards **out)
     DI_MUST_CHECK;

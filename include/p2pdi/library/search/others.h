@@ -8,6 +8,8 @@
 #include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/wire/rows.h"
 
+#define OTHERS_LATE_US INT64_C(800000) /* what the others get once there is any answer */
+
 struct others;
 
 /* trace: as in struct peer_config; may be NULL. */
@@ -15,6 +17,10 @@ enum di_err others_new(peer_trace_fn *trace, void *trace_arg, struct others **ou
 void others_free(struct others *o);
 /* Adds a peer, and returns whether there is room for more. A visitor for asker_peers; o is arg. */
 bool others_add(void *arg, const struct wire_peer_row *row);
+size_t others_count(const struct others *o);
+/* The caller has waited for that peer in vain, so it is not asked. */
+void others_give_up(struct others *o, const struct addr *peer);
+bool others_is_silent(const struct others *o, const struct addr *peer);
 /* Ends the questions under way, and all later ones. Any thread. */
 void others_cancel(struct others *o);
 

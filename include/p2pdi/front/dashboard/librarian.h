@@ -1,0 +1,25 @@
+/*
+ * Looks things up for a peer's dashboard: years and statuses for the index, searches of the texts, and
+ * notes for the reader. The first two run in a thread of their own, so the screen does not wait.
+ */
+#ifndef P2PDI_DASHBOARD_LIBRARIAN_H
+#define P2PDI_DASHBOARD_LIBRARIAN_H
+
+#include "p2pdi/front/tui/tui.h"
+
+struct librarian;
+struct peer;
+
+struct librarian_config {
+    const char *state; /* what --state names; NULL: there is none */
+    const char *library;
+    bool has_index;    /* false: the texts here are neither indexed nor searched */
+    struct peer *peer; /* knows the other peers; NULL: none are asked */
+    int wake_fd;       /* an eventfd, which tells the screen of news */
+};
+
+/* Sets the callbacks of cfg that take `library`. NULL: there is no memory, and they stay NULL. */
+struct librarian *librarian_new(const struct librarian_config *with, struct tui_config *cfg);
+void librarian_free(struct librarian *l);
+
+#endif

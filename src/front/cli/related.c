@@ -1,0 +1,273 @@
+/* See related.h. */
+#include "related.h"
+
+#include "consult.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/library/search/others.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FEW 32                          /* of more RFCs nobody reads the successors */
+#define ASKED_MAX 8                     /* peers that are asked for them */
+#define LATE_US (50 * CLOCK_US_PER_MS)  /* for the others, once one of them has answered */
+#define WAIT_US (500 * CLOCK_US_PER_MS) /* for the first answer, after the download */
+
+/* ---- series ---------------------------------------------------------------------------------- */
+
+/* Takes the line up to the end of its first series; *before is what precedes that. */
+static bool take_series(struct slice *line, struct slice *before, struct briefs_question *q)
+{
+    *before = *line;
+    for (struct slice rest = *line, word = typed_word(&rest); word.n > 0;
+         word = typed_word(&rest)) {
+        struct slice after = rest, next = typed_word(&after);
+        q->series = rfc_series_parse(word, &q->series_number);
+        if (q->series == RFC_SERIES_NONE && next.n > 0) {
+            q->series = rfc_series_parse((struct slice){word.p, (size_t)(next.p - word.p) + next.n},
+                                         &q->series_number);
+            rest = q->series != RFC_SERIES_NONE ? after : rest;
+        }
+        if (q->series != RFC_SERIES_NONE) {
+            before->n = (size_t)(word.p - line->p);
+            *line = rest;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool related_has_series(struct slice line)
+{
+    struct slice before;
+    return take_series(&line, &before, &(struct briefs_question){0});
+}
+
+struct expanding {
+    struct slice line;
+    struct buf *out;
+    enum cli_exit code;
+};
+
+static enum di_err expand(struct consult *c, void *arg)
+{
+    struct expanding *x = arg;
+    struct briefs_question q = {0};
+    struct slice rest = x->line, before;
+    while (x->code == CLI_EXIT_OK && take_series(&rest, &before, &q)) {
+        struct number_set parts = {0};
+        enum di_err err = consult_series(c, q.series, q.series_number, &parts, &x->code);
+        if (err != DI_OK)
+            return err;
+        buf_printf(x->out, "%.*s ", (int)before.n, before.p);
+        size_t start = x->out->len;
+        for (size_t i = 0; i < parts.count; i++)
+            buf_printf(x->out, "%u%s", parts.at[i], i + 1 < parts.count ? ", " : " ");
+        if (x->out->len > start)
+            events_say(c->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
+                       (int)(x->out->len - start - 1), buf_bytes(x->out) + start);
+        number_set_fini(&parts);
+        x->line = rest;
+    }
+    buf_append(x->out, rest.p, rest.n);
+    return DI_OK;
+}
+
+enum cli_exit related_expand_series(const struct options *o, struct events *e, struct slice line,
+                                    struct buf *out)
+{
+    struct expanding x = {line, out, CLI_EXIT_OK};
+    enum cli_exit code = consult_run(o, e, CARDS_INDEX, expand, &x);
+    return code != CLI_EXIT_OK ? code : x.code;
+}
+
+/* ---- references ------------------------------------------------------------------------------ */
+
+struct citing {
+    const struct batch_command *asked;
+    struct number_set rfcs; /* that were asked for, and are here */
+};
+
+static bool is_asked(const struct batch_command *c, uint32_t rfc)
+{
+    for (size_t i = 0; i < c->count; i++)
+        if (rfc >= c->ranges[i].first && rfc <= c->ranges[i].last)
+            return true;
+    return false;
+}
+
+static bool see_entry(void *arg, const struct rfc_entry *e)
+{
+    struct citing *citing = arg;
+    if (e->own && !e->withdrawn && is_asked(citing->asked, e->rfc))
+        (void)number_set_add(&citing->rfcs, e->rfc);
+    return true;
+}
+
+/* Adds what the text cites. *is_undivided: it calls some references neither normative nor not. */
+static enum di_err add_cited(struct peer *peer, uint32_t rfc, enum references which,
+                             struct number_set *cited, bool *is_undivided)
+{
+    struct rfc_text *t = NULL;
+    char *bytes = NULL;
+    size_t len = 0;
+    enum di_err err = peer_read(peer, rfc, &bytes, &len);
+    if (err == DI_OK)
+        err = rfc_text_new(rfc, (struct slice){bytes, len}, &t);
+    free(bytes);
+    for (size_t i = 0; t != NULL && i < t->reference_count; i++) {
+        const struct rfc_reference *r = &t->references[i];
+        if (r->rfc != 0 && (which == REFERENCES_ALL || r->kind == RFC_NORMATIVE))
+            (void)number_set_add(cited, r->rfc);
+        else if (r->rfc != 0 && r->kind != RFC_INFORMATIVE)
+            *is_undivided = true;
+    }
+    rfc_text_free(t);
+    return err == DI_NOT_FOUND ? DI_OK : err; /* it is here in another format */
+}
+
+enum di_err related_references(struct peer *peer, struct events *e, enum references which,
+                               const struct batch_command *asked, struct batch_command *out)
+{
+    struct citing citing = {.asked = asked};
+    struct number_set cited = {0};
+    bool is_undivided = false;
+    enum di_err err = DI_OK;
+    *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
+    peer_walk_index(peer, see_entry, &citing);
+    for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
+        err = add_cited(peer, citing.rfcs.at[i], which, &cited, &is_undivided);
+    for (size_t i = 0; i < cited.count && err == DI_OK; i++) {
+        if (!ARRAY_ROOM(out->ranges, out->count, out->cap))
+            err = DI_NOMEM;
+        else if (!is_asked(asked, cited.at[i]))
+            out->ranges[out->count++] = (struct rfc_range){cited.at[i], cited.at[i]};
+    }
+    if (err == DI_OK && citing.rfcs.count > 0)
+        events_say(e, "%zu more RFC%s cited%s%s", out->count, out->count == 1 ? " is" : "s are",
+                   which == REFERENCES_ALL ? "" : " as normative",
+                   is_undivided ? "; --with-references=all also gets the references that a text "
+                                  "calls neither normative nor informative"
+                                : "");
+    err = cited.failed || citing.rfcs.failed ? DI_NOMEM : err;
+    number_set_fini(&cited);
+    number_set_fini(&citing.rfcs);
+    return err;
+}
+
+/* ---- successors ------------------------------------------------------------------------------ */
+
+static bool is_stopped(void *arg)
+{
+    struct successors *s = arg;
+    lock_acquire(&s->lock);
+    bool stop = s->stop;
+    lock_release(&s->lock);
+    return stop;
+}
+
+void successors_init(struct successors *s, const struct options *o, const struct batch_command *c)
+{
+    *s = (struct successors){
+        .place = {options_text(o, OPT_STATE), options_text(o, OPT_SHARE), is_stopped, s}};
+    lock_init(&s->lock);
+    cond_init(&s->changed);
+    for (size_t i = 0; i < c->count && c->count <= FEW; i++)
+        if (c->ranges[i].first == c->ranges[i].last)
+            (void)number_set_add(&s->rfcs, c->ranges[i].first);
+    s->stop = s->rfcs.count == 0 || others_new(NULL, NULL, &s->others) != DI_OK;
+}
+
+static bool add_peer(void *arg, const struct wire_peer_row *row)
+{
+    return others_add(arg, row) && others_count(arg) < ASKED_MAX;
+}
+
+static void find_successors(void *arg)
+{
+    struct successors *s = arg;
+    const struct briefs_question q = {.rfcs = &s->rfcs};
+    struct cards *cards = NULL;
+    if (s->place.state != NULL && cards_have_index(s->place.library) &&
+        cards_open(&s->place, CARDS_INDEX, &cards) == DI_OK)
+        briefs_add_cards(&s->briefs, cards, &q);
+    cards_close(cards);
+    if (s->briefs.count < s->rfcs.count) {
+        peer_walk_peers(s->peer, add_peer, s->others);
+        briefs_add_others(&s->briefs, s->others, &q, LATE_US);
+    }
+    lock_acquire(&s->lock);
+    s->is_over = true;
+    cond_signal(&s->changed);
+    lock_release(&s->lock);
+}
+
+void successors_start(struct successors *s, struct peer *peer)
+{
+    lock_acquire(&s->lock);
+    if (!s->stop && !s->thread.started) {
+        s->peer = peer;
+        s->stop = thread_start(&s->thread, "successors", find_successors, s) != DI_OK;
+    }
+    lock_release(&s->lock);
+}
+
+static void tell_one(struct events *e, uint32_t rfc, const struct number_set *current)
+{
+    struct buf out;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&out, "obsolete", events_since_start_us(e));
+        json_u64(&out, "rfc", rfc);
+        json_array_begin(&out, "current");
+        for (size_t i = 0; i < current->count; i++)
+            json_u64(&out, NULL, current->at[i]);
+        json_array_end(&out);
+        event_json_end(&out);
+        (void)!events_table(e, &out, true); /* the download counts, not this hint */
+    } else {
+        for (size_t i = 0; i < current->count; i++)
+            buf_printf(&out, " %u", current->at[i]);
+        events_say(e, "RFC %u is obsolete. `p2pdi get%.*s` gets what is in force in its place", rfc,
+                   (int)out.len, buf_bytes(&out));
+    }
+    buf_fini(&out);
+}
+
+void successors_tell(struct successors *s, struct peer *peer, struct events *e)
+{
+    int64_t until_us = clock_mono_us() + WAIT_US;
+    if (signals_exit_code() == 0)
+        successors_start(s, peer);
+    lock_acquire(&s->lock);
+    while (!s->stop && !s->is_over && signals_exit_code() == 0)
+        s->stop = !cond_wait_until(&s->changed, &s->lock, until_us);
+    s->stop = true;
+    lock_release(&s->lock);
+    if (s->others != NULL)
+        others_cancel(s->others);
+    thread_join(&s->thread);
+    for (size_t i = 0; i < s->rfcs.count; i++) {
+        struct number_set current = {0};
+        lineage_current(&s->briefs.lineage, s->rfcs.at[i], &current);
+        if (current.count > 0)
+            tell_one(e, s->rfcs.at[i], &current);
+        number_set_fini(&current);
+    }
+}
+
+void successors_fini(struct successors *s)
+{
+    others_free(s->others);
+    briefs_fini(&s->briefs);
+    number_set_fini(&s->rfcs);
+    cond_fini(&s->changed);
+    lock_fini(&s->lock);
+}

@@ -1,0 +1,29 @@
+/* The page with the results of a search of the texts. In the thread of tui_run. */
+#ifndef P2PDI_TUI_HITS_H
+#define P2PDI_TUI_HITS_H
+
+#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/front/widget/column.h"
+#include "p2pdi/front/widget/keys.h"
+
+struct hits {
+    bool is_open;
+    struct query query;
+    struct tui_found found;
+    size_t at, top;   /* the chosen hit, and the first visible one */
+    size_t page;      /* how many are visible */
+    struct rect body; /* of the last drawing */
+};
+
+/* Opens the page without results. */
+void hits_open(struct hits *h, const struct query *q);
+void hits_close(struct hits *h);
+/* NULL: there are none. */
+const struct search_hit *hits_chosen(const struct hits *h);
+/* Carries out a key that moves. false: it is another key. */
+bool hits_key(struct hits *h, enum key_action action);
+/* Chooses the hit in that row of the screen. false: there is none. */
+bool hits_click(struct hits *h, int y);
+void hits_draw(struct hits *h, struct rect all, const struct moment *m);
+
+#endif
