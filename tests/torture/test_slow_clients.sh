@@ -22,9 +22,9 @@ document b.rfcs 8610 60000
 cp -r b.rfcs alone.rfcs
 start_rs rs
 # Another one, alone, for comparison: whatever else the machine does, it does to both.
-start_peer alone --workers 4
+start_peer alone --workers 4 --search=no
 alone=$at
-start_peer b --workers 4
+start_peer b --workers 4 --search=no # the memory for indexing is not that of clients
 for name in alone b; do
     say "$name" 'wait rfcs 2 timeout 60' register
     event "$name" registered

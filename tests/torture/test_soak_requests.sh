@@ -10,7 +10,7 @@ crowd_patience=7200
 
 for ((i = 0; i < 40; i++)); do document b.rfcs $((91000 + i)) $((50 + 40 * i)); done
 start_rs rs
-start_peer b --workers 4
+start_peer b --workers 4 --search=no # the memory for indexing is not that of requests
 offer b 40
 register 2000
 
