@@ -32,10 +32,11 @@ void site_search_box(struct buf *out, const struct site_page *page)
     html_put(out,
              "<form class=\"search\" role=\"search\" action=\"%s%s\">"
              "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
-             "aria-label=\"Search the RFCs\" placeholder=\"Words, or a number\">"
+             "aria-label=\"Search the RFCs\" placeholder=\"%s\">"
              "<button>Search</button></form>\n",
              page->root, page->is_of_rs ? "library" : "search",
-             page->words != NULL ? page->words : "");
+             page->words != NULL ? page->words : "",
+             page->is_front ? "Words, or a number" : "Words or 9110");
 }
 
 void site_begin(struct buf *out, const struct site_page *page)

@@ -10,6 +10,7 @@
 #define WIDTH_MIN 56 /* of a paragraph, with its next word */
 #define SLACK 8      /* columns that a filled line may leave unused */
 #define HANGING_MAX 24
+#define LEAD_IN_WORDS 6 /* in lower case */
 
 bool rfc_line_joins_next(const struct rfc_line *l)
 {
@@ -59,6 +60,16 @@ static bool is_words(const char *s, size_t gap_max, size_t *letters, size_t *oth
     return true;
 }
 
+/* Is it the beginning of a sentence that an example ends? */
+static bool is_lead_in(const char *s)
+{
+    size_t words = 0;
+
+    for (const char *blank = s; (blank = strchr(blank, ' ')) != NULL; blank++)
+        words += is_lower(blank[1]);
+    return is_upper(s[0]) && (is_lower(s[1]) || s[1] == ' ') && words >= LEAD_IN_WORDS;
+}
+
 static bool is_paragraph(const struct rfc_text *t, const struct rfc_block *b)
 {
     const struct rfc_line *first = &t->lines[b->line], *last = &t->lines[b->end - 1];
@@ -94,7 +105,7 @@ static bool is_paragraph(const struct rfc_text *t, const struct rfc_block *b)
 
     if (ends_sentence || b->marker > 0)
         return (first < last || *words == ' ' || b->marker > 0) && others * 2 <= letters;
-    return first < last && others * 8 <= letters;
+    return (first < last || is_lead_in(line_words(first))) && others * 8 <= letters;
 }
 
 /* Is the first line a term, and are the others a paragraph below it that explains it? */

@@ -288,6 +288,14 @@ static const struct {
      "texts. A peer keeps it up to date in the background. Without a peer these commands do, which "
      "takes a while the first time. `--search=no` turns it off.",
      NULL, NULL},
+    {"IN A BROWSER",
+     "The address of a peer is a web site: `/` has a search box and lists, `/read/9110` is that "
+     "RFC "
+     "with its status, errata and links, and `/rfc/` lists the files. A peer also shows what only "
+     "other peers hold, without storing it.\n"
+     "The address of the server shows the peers. Its `/library` leads to the peer with the most "
+     "documents, and is the address to bookmark. `--web` says who gets pages.",
+     NULL, NULL},
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
      "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "

@@ -49,6 +49,22 @@ static bool lacks_html(const struct serve *s, uint32_t rfc, enum library_format 
     return doc == NULL;
 }
 
+/*
+ * Does a browser ask for a path of another site, such as "/doc/html/rfc8609"? That may lead to the
+ * RFC's page, too. Scripts rely on getting the document there.
+ */
+static bool is_foreign_link(const struct service_request *q, struct slice path)
+{
+    if (path.n < 4 || memcmp(path.p, "/rfc", 4) == 0)
+        return false;
+    for (struct slice value, rest = q->message; rest.p != NULL;)
+        if (slice_equal_nocase(slice_split(slice_split(rest, '\n', &rest), ':', &value),
+                               SLICE("Accept")) &&
+            value.n > 0 && memmem(value.p, value.n, "text/html", strlen("text/html")) != NULL)
+            return true;
+    return false;
+}
+
 static bool serve_page(struct service_request *q)
 {
     const struct serve_events *events = &serve_of(q)->events;
@@ -70,7 +86,8 @@ void serve_http(struct service_request *q)
     STATS_ADD(q->service->stats, http_total, 1);
     if (wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
         parse_document(path, &rfc, &format)) {
-        if (!lacks_html(serve_of(q), rfc, format) || !serve_page(q))
+        bool may_lead = lacks_html(serve_of(q), rfc, format) || is_foreign_link(q, path);
+        if (!may_lead || !serve_page(q))
             serve_document(q, rfc, format);
     } else if (!serve_page(q)) {
         const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));

@@ -240,25 +240,41 @@ static void put_shape(const struct article *a, size_t line, size_t end, size_t i
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
+/* Leaves out empty lines at both ends. */
+static struct slice trimmed(const char *text)
+{
+    const char *first = text + strspn(text, " \r\n"), *end = first + strlen(first);
+
+    while (end > first && strchr(" \r\n", end[-1]) != NULL)
+        end--;
+    while (first < end && first > text && first[-1] == ' ')
+        first--;
+    return (struct slice){first, (size_t)(end - first)};
+}
+
 static void put_quote(struct buf *out, const char *caption, const char *text)
 {
-    if (text[strspn(text, " \r\n")] == '\0')
+    struct slice quote = trimmed(text);
+
+    if (quote.n == 0)
         return;
     html_put(out, "<p>%s</p>", caption);
-    begin_pre(out, strlen(text));
-    html_put(out, "%s</pre>", text);
+    begin_pre(out, quote.n);
+    html_put(out, "%.*s</pre>", (int)quote.n, quote.p);
 }
 
 static void put_erratum(struct buf *out, const struct rfc_erratum *e)
 {
+    struct slice notes = trimmed(e->notes);
+
     html_put(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
     html_put(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
     html_put(out, "<summary>Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
              e->technical ? "technical" : "editorial");
     put_quote(out, "The RFC says:", e->original);
     put_quote(out, "It should say:", e->corrected);
-    if (e->notes[0] != '\0')
-        html_put(out, "<p>%s</p>", e->notes);
+    if (notes.n > 0)
+        html_put(out, "<p>%.*s</p>", (int)notes.n, notes.p);
     html_put(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
              e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
 }

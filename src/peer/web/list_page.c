@@ -179,9 +179,9 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     html_put(out, "<p class=\"faint\">Type a number, some words, a <code>\"whole phrase\"</code> "
                   "or a <code>prefix*</code>.");
     if (s->here < s->count) {
-        html_put(out, " Other peers hold ");
+        html_put(out, " This peer shows ");
         site_count(out, s->count - s->here, "RFC");
-        html_put(out, " of these.");
+        html_put(out, " from other peers.");
     }
     html_put(out, "</p>\n");
     if (s->count == 0) {

@@ -188,7 +188,9 @@ static bool is_held(struct library *library, uint32_t rfc)
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     struct reading r = {.from = from};
-    enum di_err err = search_info(&from->search, v->rfc, &r.info);
+    struct search facts = from->search;
+    facts.skips_text = true;
+    enum di_err err = search_info(&facts, v->rfc, &r.info);
     if (err == DI_NOT_FOUND)
         err = DI_OK;
     if (err == DI_OK && from->text.p != NULL)

@@ -197,6 +197,7 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
 {
     static const char *const cases[][2] = {
         {PROSE, "P3"},
+        {"   An example of such a message to a loft is\n\n     To: loft\n", "P1S1"},
         {"   *  One item\n   *  Another one\n", "P1P1"},
         {"Term:\n" PROSE, "P1P3"},
         {"   +---+\n   | A |\n\n   +---+\n\n" PROSE, "S4P3"},

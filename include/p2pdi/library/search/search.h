@@ -17,6 +17,7 @@ struct search {
     struct cards *cards;
     struct fulltext *fulltext;
     struct others *others; /* others.h */
+    bool skips_text;       /* search_info does not read the text, because the caller has it */
 };
 
 /* The first failure of its cards or its index. */

@@ -1,0 +1,130 @@
+#!/bin/bash
+# The pages of peers and of the RS, as curl and wget get them. test_browser.sh looks at them in a browser.
+here=$(dirname "$(realpath "$0")")
+# shellcheck source=tests/integration/lib.sh
+. "$here/lib.sh"
+# shellcheck source=tests/integration/lib_web.sh
+. "$here/lib_web.sh"
+
+answers() { # STATUS URL ARGUMENT...
+    local want=$1 got
+    shift
+    got=$(get "$@")
+    [[ $got == "$want" ]] || fail "$1: $got, not $want"
+}
+leads() { # LOCATION URL ARGUMENT...
+    local want=$1
+    shift
+    answers 302 "$@"
+    has head "Location: $want"$'\r'
+}
+two_libraries
+
+# The page of an RFC.
+answers 200 "$a/read/10"
+has page 'This RFC is obsolete' '<a href="20">RFC 20: Pigeon Post, Revised</a>' 'June 2001' 'id="section-2"' \
+    '1 verified, 1 reported' 'href="../rfc/rfc10.txt"' 'id="erratum-8" class="erratum">'
+has_not page '[Page 1]' 'href="/'
+[[ $(<page) == *'one message.'*'class="erratum verified" open>'*'one letter.'*'id="section-3"'* ]] ||
+    fail 'the erratum is not at its place'
+has head "Content-Security-Policy: default-src 'none'"
+answers 304 "$a/read/10" -H "If-None-Match: $(sed -n 's/^ETag: \(.*\)\r/\1/p' head)"
+answers 200 "$a/read/20" -H 'Accept-Encoding: gzip'
+gunzip <page >plain
+has plain 'href="40#section-2"' 'href="#appendix-A"' 'id="appendix-A"' '<dt>Errata</dt><dd>none'
+has_not plain 'is obsolete'
+answers 200 "$a/read/10.txt?section=3"
+has page 'A loft has a roof.'
+has_not page pigeon
+answers 404 "$a/read/10.txt?section=9"
+answers 404 "$a/read/99"
+
+# A changed text has a new page.
+sed -i 's/has a roof/has a door/' a.rfcs/rfc10.txt
+shows "$a/read/10" 'has a door'
+
+# Other ways to it.
+leads read/10 "$a/search?q=rfc+10"
+leads ../read/10 "$a/rfc/rfc10.html"
+leads ../../read/10 "$a/doc/html/rfc10" -H 'Accept: text/html,*/*;q=0.8'
+answers 200 "$a/doc/html/rfc10"
+cmp page a.rfcs/rfc10.txt
+echo '<p>its own</p>' >a.rfcs/rfc20.html
+shows "$a/rfc/rfc20.html" 'its own'
+answers 200 "$a/opensearch.xml" -H 'Host: rfc.example' -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-Prefix: /a"b/'
+has page 'template="https://rfc.example/a&quot;b/search?q={searchTerms}"'
+xmllint --noout page
+
+# Lists and results.
+shows "$a/list?year=2001&status=informational&from=20" '2 to 3 of 3 RFCs'
+has page 'href="list?from=10&amp;year=2001&amp;status=Informational" rel="prev"'
+shows "$a/list?year=1999" 'There is none'
+answers 400 "$a/list?status=good"
+shows "$a/search?q=pigeon" '<mark>pigeon</mark>'
+has page 'replaced by <a href="read/20">'
+shows "$a/search?q=pigeon&current=1" 'read/20'
+has_not page read/10
+
+# What another peer holds is listed, found and shown, and is not stored.
+shows "$a/" 'href="read/40" rel=nofollow>Seeds'
+shows "$a/read/40" 'Millet is best.'
+has page 'from another peer' 'content="noindex, nofollow"' 'href="40.txt"'
+shows "$a/read/40.txt?section=2" 'Millet is best.'
+shows "$a/search.json?q=millet" '"rfc":40'
+shows "$a/info/40.json" '"title":"Seeds"'
+shows "$b/read/10" 'This RFC is obsolete'
+answers 404 "$a/rfc/40.txt"
+grep -rq Millet a.rfcs && fail 'a visitor has filled the disk'
+
+# Hostile words stay text.
+printf 'REGISTER P2P-DI/1.0\r\nHost: %s\r\nPort: %s\r\nConnection: close\r\n\r\n' "$hostile" "${rs#*:}" |
+    timeout "$patience" curl -s "telnet://$rs" >/dev/null
+for path in "$a/" "$a/rfc/" "$a/read/30" "$b/read/30" "$a/search?q=raven+%22%3E%3Cscript%3E" "$rs/"; do
+    shows "$path" '&lt;script&gt;'
+    has_not page '<script'
+done
+
+# A text in Latin-1 is not called UTF-8. A character may cross any offset.
+memo a.rfcs 50 Latin '' < <(printf '   F\xe4lt\n')
+memo a.rfcs 60 Unicode '' < <(printf '€%.0s' {1..20000})
+shows "$a/rfc/50.txt" Latin
+has head 'charset=windows-1252'
+shows "$a/rfc/60.txt" Unicode
+has head 'charset=utf-8'
+shows "$a/read/50" 'Fält'
+
+# A mirror of / has every file, and nothing of another peer.
+wget --no-proxy -q -m -nH -P copy "http://$a/"
+for file in a.rfcs/rfc*; do cmp "$file" "copy/rfc/${file#*/}"; done
+[[ ! -e copy/read ]] || fail 'a crawler gets pages'
+
+# The RS leads to the peer with the most documents among those that show the visitor their pages.
+shows "$rs/" '5 RFCs'
+has page "p2pdi peer --rs $rs" "href=\"http://$a/\""
+leads "http://$a/search?q=a%20b" "$rs/library?q=a%20b"
+for number in {1..9}; do document closed.rfcs "$number"; done
+start_peer closed --web off
+offer closed 9
+document far.rfcs 1
+start_peer far --listen 0.0.0.0:0 --search=no
+offer far 1
+far=$at
+shows "$rs/" "$far</a></td><td>1 RFC"
+leads "http://$a/" "$rs/library"
+leads "http://rs.example:${far#*:}/" "$rs/library" -H 'Host: rs.example' # the others listen only on loopback
+
+# A peer without an index shows its texts, and searches through the others.
+shows "$far/read/1" 'Line 200 of document 1'
+shows "$far/search?q=millet" 'read/40'
+
+# A silent holder delays no text that is here, and no end.
+kill -STOP "${pid[b]}"
+curl -s --noproxy '*' -o waited "$a/read/40" &
+answers 200 "$a/read/20"
+wait $!
+has waited 'no other peer has sent it'
+curl -s --noproxy '*' -o /dev/null "$a/read/40" &
+for name in a closed far; do
+    say $name quit
+    ended $name 0
+done
