@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
@@ -293,6 +294,8 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
         err = ask_everyone(p, RFC_SCOPE_OWN, &patience);
     if (err == DI_CANCELLED || err == DI_NOMEM) /* peer_silent tells of other errors */
         return err;
+    if (repair && trust_is_on())
+        travel_get(p->travel);
     return copies_check(p->copies, &(struct peer_get){.all = true},
                         repair ? COPIES_REPLACE_ALL : COPIES_REPLACE_NONE, out);
 }

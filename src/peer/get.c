@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/lookup.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
 #define ASKED_ABOUT_HELD 48 /* neighbours, besides the partners */
@@ -88,6 +89,41 @@ static void end_joining(struct peer *p)
 {
     enum di_err err = registrar_await(p->registrar, clock_mono_us() + PEER_CALL_US);
     (void)rs_report(p->rs, "registering failed", err);
+}
+
+/* ---- the signed list ------------------------------------------------------------------------- */
+
+/* Any answer to a request for an index names the peer's list, and the limit keeps the answer short. */
+static void ask_for_list(struct peer *p, size_t others, int64_t answer_us)
+{
+    int64_t now_us = clock_mono_us();
+    const struct query query = {.whom = {.others = others},
+                                .scope = RFC_SCOPE_OWN,
+                                .patience = {.deadline_us = now_us + answer_us,
+
+                                             .rows_max = 1}};
+    (void)query_many(&p->queries, &query);
+}
+
+/* Waits until the catalog agrees with the list: an own copy that differs then counts as missing. */
+static void await_list(struct peer *p)
+{
+    uint64_t seen = neighbours_news(p->neighbours);
+    while (p->list_serial < trust_serial() && !stop_is_requested(&p->env.stop)) {
+        (void)neighbours_wait_news(p->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
+        seen = neighbours_news(p->neighbours);
+    }
+}
+
+/* Gets the newest list that the neighbours have. Without any list it tries harder. */
+static void get_list(struct peer *p)
+{
+    ask_for_list(p, ASKED_ABOUT_HELD, PEER_PROMPT_US);
+    if (trust_serial() == 0) {
+        (void)ask_rs(p, false, PEER_PROMPT_US);
+        ask_for_list(p, SIZE_MAX, PEER_CALL_US);
+    }
+    await_list(p);
 }
 
 /* ---- peer_get -------------------------------------------------------------------------------- */
@@ -223,6 +259,10 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
 {
     struct numbers held = {0};
     struct copies_result checked = {0};
+    if (trust_is_on())
+        get_list(p);
+    if (trust_is_on() && trust_serial() == 0)
+        return stop_is_requested(&p->env.stop) ? DI_CANCELLED : DI_OK;
     if (!what->all) /* otherwise it gets the indexes anyway */
         select_held(p->catalog, what, &held);
     enum di_err err = get_documents(p, what, get);

@@ -45,6 +45,7 @@ struct peer {
     struct seeker *seeker;
     struct copies *copies;
 
+    _Atomic(uint64_t) list_serial;  /* of the signed list with which the catalog agrees */
     _Atomic(unsigned) library_told; /* see tell_library */
     size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */
 };

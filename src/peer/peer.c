@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
@@ -65,10 +66,26 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     indexer_start(p->indexer);
 }
 
+static void on_listed(void *arg, uint64_t serial)
+{
+    struct peer *p = arg;
+    struct sums *list = trust_list();
+    emit(&p->env, (struct peer_event){.kind = PEER_EV_LIST,
+                                      .serial = list->serial,
+                                      .files = list->count,
+                                      .sha256 = list->signer});
+    sums_unref(list);
+    p->list_serial = serial;
+    neighbours_tell_news(p->neighbours);
+    if (downloads_wants_all(p->downloads))
+        seeker_look(p->seeker);
+}
+
 static const struct library_events library_events = {
     .added = on_added,
     .removed = on_removed,
     .scanned = on_scanned,
+    .listed = on_listed,
 };
 
 /* ---- events that modules send each other ----------------------------------------------------- */

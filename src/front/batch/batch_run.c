@@ -4,6 +4,8 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/peer/catalog/catalog.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,6 +89,54 @@ static enum cli_exit report_failures(struct batch_session *s, const struct batch
     return code;
 }
 
+/*
+ * Reports what the signed list has kept out. An unlisted RFC is an error only if it was asked for by
+ * its number.
+ */
+static enum cli_exit report_refused(struct batch_session *s, const struct peer_get *get)
+{
+    struct catalog *catalog = peer_modules(s->peer).catalog;
+    struct numbers refused = {0};
+    size_t unlisted = 0, wrong = 0;
+    uint32_t first_wrong = 0;
+    char date[SUMS_DATE_SIZE], why[128];
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (trust_serial() == 0)
+        return events_fail(s->events, CLI_EXIT_NOBODY, "p2pdi sign, on the signer's machine",
+                           "no peer that answers has a list by a signer of --trust",
+                           "nothing is downloaded");
+    sums_format_date(trust_serial(), date);
+    snprintf(why, sizeof(why), "it is not in the signed list of %s", date);
+    for (const struct rfc_range *r = get->ranges; r < get->ranges + get->count; r++)
+        if (r->first == r->last && !trust_allows(r->first, NULL) && !catalog_has(catalog, r->first))
+            code = events_fail(s->events, CLI_EXIT_NOBODY, "the same command with --unlisted", why,
+                               "cannot get RFC %" PRIu32, r->first);
+    select_refused(catalog, get, &refused);
+    for (size_t i = 0; i < refused.count; i++) {
+        if (!trust_allows(refused.n[i], NULL))
+            unlisted++;
+        else if (wrong++ == 0)
+            first_wrong = refused.n[i];
+    }
+    numbers_fini(&refused);
+    if (unlisted > 0 && code == CLI_EXIT_OK)
+        events_say(s->events,
+                   "%zu left out, since the signed list of %s lacks them; --unlisted takes them",
+                   unlisted, date);
+    if (wrong == 0)
+        return code;
+    char more[32] = "";
+    if (wrong > 1)
+        snprintf(more, sizeof(more), " and %zu more", wrong - 1);
+    snprintf(why, sizeof(why),
+             "the peers that answer have only versions that differ from the signed list of %s",
+             date);
+    return events_fail(s->events, CLI_EXIT_MISMATCH,
+                       "the same command again, when the signer's peer runs", why,
+                       "cannot get RFC %" PRIu32 "%s", first_wrong, more);
+}
+
 /* Finds a peer by id or HOST:PORT. Gets the list of peers if it does not know the id yet. */
 static enum cli_exit find_peer(struct batch_session *s, struct slice word, struct addr *out)
 {
@@ -133,8 +183,10 @@ static void say_why_nothing(struct batch_session *s, const struct batch_command 
     const char *why = "no other peer has anything";
 
     peer_status(s->peer, &status);
-    if (!c->all)
+    if (!c->all && !trust_is_on())
         why = "it is here already";
+    else if (trust_is_on())
+        why = "what others have of the signed list is here already";
     else if (status.saw_too_large)
         why = "what others have is here already, or too large";
     else if (batch_knows(s, (struct batch_search){.others = true}))
@@ -159,6 +211,8 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
     enum di_err err = peer_get(s->peer, &get, &result);
     if (err != DI_OK)
         return code_of(err);
+    if (trust_is_on() && !result.cancelled && (code = report_refused(s, &get)) != CLI_EXIT_OK)
+        return code;
     if (result.failed > 0)
         return report_failures(s, c, &result);
     if (result.done == 0 && !result.cancelled && c->count > 0 && result.silent_count == 0 &&

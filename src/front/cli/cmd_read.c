@@ -11,6 +11,7 @@
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/search/notes_of.h"
 #include "p2pdi/library/search/others.h"
 
@@ -46,6 +47,16 @@ static enum di_err read_far(struct reading *r, uint32_t rfc, struct buf *out)
     return err != DI_OK ? err : buf_status(out);
 }
 
+static bool differs_from_list(uint32_t rfc, const struct buf *text)
+{
+    struct sha256 digest;
+
+    if (!trust_is_on())
+        return false;
+    sha256_of(buf_bytes(text), text->len, &digest);
+    return trust_judge(rfc, &digest) == TRUST_DIFFERS;
+}
+
 /*
  * Every text comes from here, for printing and for the reader; *bytes are for free(). DI_NOT_FOUND:
  * neither the library nor a peer has it.
@@ -61,6 +72,12 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
     enum di_err err = cards == NULL ? DI_NOT_FOUND : cards_read_text(cards, rfc, &text);
 
+    if (err == DI_OK && differs_from_list(rfc, &text)) {
+        if (!r->consult->has_screen)
+            log_write(LOG_WARN, "RFC %u here differs from the signed list, and is not shown", rfc);
+        buf_clear(&text);
+        err = DI_NOT_FOUND;
+    }
     if (err == DI_NOT_FOUND && search_status(&r->consult->search) == DI_OK)
         err = read_far(r, rfc, &text);
     *bytes = err == DI_OK ? buf_detach(&text, &start, len) : NULL;
@@ -110,6 +127,23 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
     return CLI_EXIT_OK;
 }
 
+/* With --trust, and no text was found. */
+static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
+{
+    const bool is_wanted = trust_allows(rfc, NULL);
+
+    if (trust_serial() == 0)
+        return events_fail(e, CLI_EXIT_NOBODY,
+                           "p2pdi get N, with the same --trust: it brings the list",
+                           "no signed list is here", "cannot read RFC %u", rfc);
+    return events_fail(
+        e, CLI_EXIT_NOBODY, is_wanted ? "p2pdi peers" : "the same command with --unlisted",
+        is_wanted
+            ? "neither the library nor a peer that answers has a text that the signed list allows"
+            : "it is not in the signed list",
+        "cannot read RFC %u", rfc);
+}
+
 static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enum di_err err)
 {
     struct consult *c = r->consult;
@@ -125,6 +159,8 @@ static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enu
                            r->rfc);
     if (!c->has_texts && c->server.what[0] != '\0')
         return consult_nobody(c, "nothing to read");
+    if (trust_is_on())
+        return fail_by_list(e, r->rfc);
     snprintf(hint, sizeof(hint), "p2pdi %s %u", c->search.others != NULL ? "ls" : "get", r->rfc);
     snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&c->options, OPT_SHARE),
              c->search.others != NULL ? ", and no active peer that answers has it" : "");

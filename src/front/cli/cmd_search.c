@@ -65,6 +65,8 @@ static void append_hit(struct buf *out, const struct query *q, const struct sear
     else if (hit->section_title[0] != '\0')
         buf_append_str(out, "; ");
     append_marked(out, q, slice_of(hit->section_title));
+    if (hit->is_unchecked)
+        buf_append_str(out, " (from a peer, unchecked)");
     buf_append_char(out, '\n');
     append_context(out, q, slice_of(hit->text));
 }

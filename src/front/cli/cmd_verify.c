@@ -1,19 +1,24 @@
 /*
- * `p2pdi verify`: hashes the library anew, and compares it with what the other peers hold. Main
- * thread; events come from the peer's threads.
+ * `p2pdi verify`: hashes the library anew, and compares it with the signed list, or else with what the
+ * other peers hold. Main thread; events come from the peer's threads.
  */
 #include "commands.h"
 #include "nearby.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
 #include "setup.h"
+#include "vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/pace.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/survey.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* What differs and what was replaced is the command's result. Errors are told as always. */
 static void on_event(void *arg, const struct peer_event *ev)
@@ -155,12 +160,152 @@ static enum cli_exit verify(const struct options *o, struct events *e, struct pe
     return code == CLI_EXIT_OK ? conclude(o, e, peer, &v) : code;
 }
 
+/* ---- with --trust ---------------------------------------------------------------------------- */
+
+/* The library, compared with the list. */
+struct comparison {
+    struct events *events;          /* NULL: nothing is printed */
+    struct numbers here, differing; /* ascending; see SUMS_COMPANION */
+    size_t unlisted;
+};
+
+static bool compare_file(void *arg, const struct surveyed *f)
+{
+    struct comparison *c = arg;
+    const enum trust_verdict verdict = trust_judge(f->file, &f->sha256);
+
+    numbers_add(&c->here, f->file);
+    if (verdict == TRUST_DIFFERS)
+        numbers_add(&c->differing, f->file);
+    c->unlisted += verdict == TRUST_UNLISTED;
+    if (verdict != TRUST_RIGHT && c->events != NULL)
+        vouched_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted", f->file,
+                           f->err != DI_OK ? di_err_text(f->err) : f->doubt);
+    return signals_exit_code() == 0;
+}
+
+static enum cli_exit compare(const struct options *o, struct events *e, struct comparison *c)
+{
+    const char *dir = options_text(o, OPT_SHARE);
+    uint64_t serial = 0;
+    int dir_fd = -1;
+    enum cli_exit code = vouched_open_library(o, e, &dir_fd);
+
+    if (code != CLI_EXIT_OK)
+        return code;
+    if (trust_serial() == 0) {
+        code = events_fail(
+            e,
+            sums_read_serial(dir_fd, &serial) == DI_NOT_FOUND ? CLI_EXIT_NOBODY : CLI_EXIT_MISMATCH,
+            "p2pdi verify --repair, with the same options: it asks the peers for one",
+            "no list by a signer of --trust is here", "nothing was compared");
+    } else {
+        enum di_err err = library_survey(dir, dir_fd, compare_file, c);
+        if (err == DI_OK)
+            err = c->here.err != DI_OK ? c->here.err : c->differing.err;
+        if (err != DI_OK)
+            code = events_fail(e, CLI_EXIT_INCOMPLETE, "p2pdi doctor, with the same options",
+                               di_err_text(err), "cannot read library %.150s", dir);
+    }
+    (void)close(dir_fd);
+    return code;
+}
+
+static enum cli_exit print_totals(struct events *e, const struct comparison *c, size_t replaced)
+{
+    struct sums *list = trust_list();
+    struct numbers missing = {0};
+    struct verified v = {.held = c->here.count,
+                         .copies = {.compared = c->here.count - c->unlisted,
+                                    .differing = c->differing.count,
+                                    .replaced = replaced}};
+    char date[SUMS_DATE_SIZE];
+    struct buf out;
+
+    for (size_t i = 0; i < list->count; i++)
+        numbers_add(&missing, list->entries[i].file);
+    numbers_remove(&missing, &c->here);
+    v.missing = missing.count;
+    while (missing.count > 0 && missing.n[missing.count - 1] >= SUMS_COMPANION(0))
+        vouched_print_file(e, "missing", missing.n[--missing.count], NULL);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    print_missing(e, &missing, &out);
+    if (e->json)
+        event_format_verified(&out, &v, events_since_start_us(e));
+    enum cli_exit code = events_table(e, &out, missing.err == DI_OK);
+    sums_format_date(list->serial, date);
+    if (!e->json)
+        events_say(e,
+                   "by the signed list of %s: %zu right, %zu different, %zu missing, %zu unlisted",
+                   date, v.copies.compared - v.copies.differing, v.copies.differing, v.missing,
+                   c->unlisted);
+    buf_fini(&out);
+    numbers_fini(&missing);
+    sums_unref(list);
+    return code;
+}
+
+/* Needs no network. replaced: what a repair has done before. */
+static enum cli_exit verify_by_list(const struct options *o, struct events *e, size_t replaced)
+{
+    struct comparison c = {.events = e};
+    enum cli_exit code = compare(o, e, &c);
+
+    if (code == CLI_EXIT_OK)
+        code = print_totals(e, &c, replaced);
+    if (code == CLI_EXIT_OK && c.differing.count > 0)
+        code = events_fail(e, CLI_EXIT_MISMATCH,
+                           options_flag(o, OPT_REPAIR)
+                               ? "the same command again, when the signer's peer runs"
+                               : "p2pdi verify --repair, with the same options",
+                           "", "the library differs from the signed list");
+    numbers_fini(&c.here);
+    numbers_fini(&c.differing);
+    return code;
+}
+
+/* The peer does not count a text that differs as held, so a get replaces it. */
+static size_t replace(struct peer *peer, const struct numbers *files)
+{
+    struct rfc_range *ranges = calloc(files->count + 1, sizeof(*ranges));
+    struct peer_get get = {.ranges = ranges};
+    struct peer_result result = {0};
+
+    for (size_t i = 0; ranges != NULL && i < files->count && files->n[i] < SUMS_COMPANION(0); i++)
+        ranges[get.count++] = (struct rfc_range){files->n[i], files->n[i]};
+    if (get.count > 0)
+        (void)!peer_get(peer, &get, &result); /* the next comparison shows what has failed */
+    free(ranges);
+    return result.done;
+}
+
+static enum cli_exit repair_by_list(const struct options *o, struct events *e, struct peer *peer)
+{
+    struct copies_result unlisted = {0};
+    struct comparison c = {0};
+
+    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+        return CLI_EXIT_RS;
+    if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
+        return CLI_EXIT_INCOMPLETE;
+    enum cli_exit code = compare(o, e, &c);
+    if (code == CLI_EXIT_OK)
+        code = verify_by_list(o, e, unlisted.replaced + replace(peer, &c.differing));
+    numbers_fini(&c.here);
+    numbers_fini(&c.differing);
+    return code;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
 enum cli_exit cmd_verify(const struct options *o, struct events *e)
 {
     struct setup_peer own;
     struct nearby nearby;
     struct problem p;
 
+    if (trust_is_on() && !options_flag(o, OPT_REPAIR))
+        return signals_exit_or(verify_by_list(o, e, 0));
     o = nearby_server(o, e, &nearby);
     enum cli_exit code = setup_peer_open(o, on_event, events_trace, e, &own, &p);
     if (code != CLI_EXIT_OK) {
@@ -171,7 +316,7 @@ enum cli_exit cmd_verify(const struct options *o, struct events *e)
         code = events_fail(e, CLI_EXIT_OPEN, "p2pdi verify --share OTHER-DIR",
                            di_err_text(DI_NOT_FOUND), "cannot open library %.150s", own.made);
     else
-        code = verify(o, e, own.peer);
+        code = trust_is_on() ? repair_by_list(o, e, own.peer) : verify(o, e, own.peer);
     setup_peer_close(&own);
     return signals_exit_or(code);
 }

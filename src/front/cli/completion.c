@@ -23,7 +23,7 @@ static bool is_optional(enum option_kind k)
 
 static bool is_file(enum option_kind k)
 {
-    return k == KIND_FILE || k == KIND_KEY;
+    return k == KIND_FILE || k == KIND_KEY || k == KIND_SSH_KEY;
 }
 
 #define KEY_WORDS "new add show drop"

@@ -27,8 +27,8 @@ void help_program(struct buf *out)
         snprintf(left, sizeof(left), "%s %s", c->name, c->arguments);
         explain(out, left, c->summary);
     }
-    buf_append_str(out, "`p2pdi help COMMAND` lists its options, `p2pdi help batch` the "
-                        "batch language.\n\nExamples:\n  p2pdi demo\n  p2pdi get 8609\n");
+    buf_append_str(out, "Examples:\n  p2pdi demo\n  p2pdi help COMMAND         Lists its options; "
+                        "`help batch` the batch language.\n");
 }
 
 void help_batch(struct buf *out)
@@ -71,7 +71,7 @@ static void explain_option(struct buf *out, enum option_id id)
 static bool may_share_line(enum option_kind kind)
 {
     return kind == KIND_PORT || kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS ||
-           kind == KIND_KEY || kind == KIND_WEB;
+           kind == KIND_KEY || kind == KIND_SIGNERS || kind == KIND_WEB;
 }
 
 /* Two options share a line if they are short, so that the help fits a screen. */
@@ -107,7 +107,7 @@ void help_command(struct buf *out, enum command c)
     buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n", info->name,
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
     explain_options(out, c);
-    buf_printf(out, "\nExamples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
+    buf_printf(out, "Examples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 
 void help_settings(struct buf *out, const struct options *o)

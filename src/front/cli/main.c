@@ -6,6 +6,7 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/options/options.h"
+#include "vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"
@@ -158,6 +159,8 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
         code = membership_begin(&o, e);
+        if (code == CLI_EXIT_OK)
+            code = vouched_begin(&o, e);
         if (code == CLI_EXIT_OK)
             code = run[c](&o, e);
         net_keys_close();

@@ -237,6 +237,19 @@ static const struct {
      "can read pages, lists and documents. With `--web off` nobody can.\n"
      "A program with a key uses a server of its network that has the key, without asking its user.",
      NULL, NULL},
+    {"A SIGNED LIST",
+     "Without a list, the holders of an RFC decide which text is right. `p2pdi sign --with KEY` "
+     "writes the SHA-256 of each RFC, of `rfc-index.txt` and of `errata.json` into `SHA256SUMS`, "
+     "and has ssh-keygen(1) sign that with an Ed25519 key. It asks before it signs changed or "
+     "doubtful texts. It prints the fingerprint of the key. Use one key for one library.\n"
+     "With `--trust FINGERPRINT` a program gets the newest list of that signer from its peers, and "
+     "takes only the listed bytes. Several fingerprints stand between commas, and `none` trusts "
+     "nobody. Without a list nothing is downloaded. An RFC that the list lacks is refused, unless "
+     "`--unlisted` is given. A file that differs from the list is not offered; `get`, `mirror` and "
+     "`verify --repair` replace it and keep the old file. A list that is older than one that was "
+     "seen is refused.\n"
+     "`p2pdi verify --trust FINGERPRINT` needs no network. `experiment` and `demo` trust nobody.",
+     NULL, NULL},
     {"BATCH LANGUAGE",
      "Commands stand one a line, or several with `;` between them. `#` starts a comment. A command "
      "that fails ends the script with its exit code, unless `-` stands before it. A `wait` that "

@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/library/companion/sums.h"
 
 #include <inttypes.h>
 
@@ -294,6 +295,16 @@ static void text_replaced(struct buf *out, const struct peer_event *ev, const ch
     buf_append_char(out, '\n');
 }
 
+static void text_list(struct buf *out, const struct peer_event *ev)
+{
+    char date[SUMS_DATE_SIZE], signer[SSHSIG_SIGNER_SIZE];
+
+    sums_format_date(ev->serial, date);
+    sshsig_format_signer(&ev->sha256, signer);
+    buf_printf(out, "signed list of %s: %zu %s, by %.19s...\n", date, ev->files,
+               plural(ev->files, "file", "files"), signer);
+}
+
 static void text_disputes(struct buf *out, const struct peer_event *ev)
 {
     if (ev->voted > 0)
@@ -394,6 +405,9 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
         break;
     case PEER_EV_REPLACED:
         text_replaced(out, ev, at);
+        break;
+    case PEER_EV_LIST:
+        text_list(out, ev);
         break;
     case PEER_EV_COMPLETE:
         buf_printf(out, "%zu %s, %s, in %s", ev->files, plural(ev->files, "file", "files"), size,

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/experiment.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <ctype.h>
 #include <pwd.h>
@@ -90,7 +91,7 @@ static void tidy_servers(char *text)
 
 enum di_err option_value_copy(enum option_kind kind, const char *text, char **out)
 {
-    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY)
+    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY || kind == KIND_SSH_KEY)
         return expand_home(text, out);
     *out = strdup(text);
     if (*out == NULL)
@@ -207,6 +208,9 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_DIR] = "the name of a directory",
         [KIND_FILE] = "the name of a file",
         [KIND_KEY] = "the name of a file, or none",
+        [KIND_SSH_KEY] = "the name of a file",
+        [KIND_SIGNERS] =
+            "a fingerprint, SHA256:..., as p2pdi sign prints it; at most 8 between commas",
         [KIND_WEB] = "local, all or off",
         [KIND_REFERENCES] = "normative or all",
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
@@ -244,6 +248,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return options_parse_web(text, &web);
     case KIND_REFERENCES:
         return options_parse_references(text, &references);
+    case KIND_SIGNERS:
+        return trust_parse_signers(text, &(struct trust_config){0});
     case KIND_TASK:
         return experiment_parse_tasks(slice_of(text), &tasks);
     case KIND_COMPRESS:

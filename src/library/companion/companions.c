@@ -8,10 +8,9 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/hidden.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -140,21 +139,7 @@ static void set_file(struct companions *all, enum companion c, const struct comp
 enum di_err companion_read(int dir_fd, const char *path, enum companion c, char **bytes,
                            struct file_id *id)
 {
-    int fd = -1;
-    size_t len = 0;
-    enum di_err err = beneath_open(dir_fd, path, &fd, id);
-    *bytes = NULL;
-    if (err != DI_OK)
-        return err;
-    file_id_settle(id);
-    if (id->size_bytes > companion_max_bytes(c))
-        err = DI_LIMIT;
-    else if ((*bytes = calloc(1, id->size_bytes + 1)) == NULL)
-        err = DI_NOMEM;
-    else
-        err = file_read(fd, 0, *bytes, id->size_bytes, &len);
-    (void)close(fd);
-    return err;
+    return beneath_read(dir_fd, path, companion_max_bytes(c), bytes, id);
 }
 
 static void judge(enum companion c, struct slice bytes, struct companion_file *f)
@@ -193,6 +178,7 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
 void companions_look(struct companions *all)
 {
     bool has_read = false;
+    trust_look(all->dir_fd);
     for (size_t i = 0; i < FILES; i++)
         has_read = look_at(all, (enum companion)(i / 2), i % 2 == 1) || has_read;
     if (has_read)
@@ -204,12 +190,23 @@ uint64_t companions_changes(struct companions *all)
     lock_acquire(&all->lock);
     const uint64_t changes = all->changes;
     lock_release(&all->lock);
-    return changes;
+    return changes + trust_serial();
+}
+
+/* A file does not count while the signed list names another one. */
+static struct companion_file get_unless_refused(struct companions *all, enum companion c,
+                                                bool is_received)
+{
+    struct companion_file f = get_file(all, c, is_received);
+    if (trust_judge(SUMS_COMPANION(c), &f.sha256) == TRUST_DIFFERS)
+        f.edition = (struct companion_edition){0};
+    return f;
 }
 
 bool companions_newest(struct companions *all, enum companion c, struct companion_file *out)
 {
-    const struct companion_file own = get_file(all, c, false), received = get_file(all, c, true);
+    const struct companion_file own = get_unless_refused(all, c, false);
+    const struct companion_file received = get_unless_refused(all, c, true);
     *out = companion_is_newer(received.edition, own.edition) ? received : own;
     return out->edition.count > 0;
 }
@@ -231,34 +228,14 @@ enum di_err companions_open(struct companions *all, const struct companion_file 
 
 /* ---- receiving ------------------------------------------------------------------------------- */
 
-/* The lock on the unfinished file keeps other processes away. After a kill the next one reuses it. */
-static enum di_err store(int hidden_fd, const char *name, struct slice bytes, struct file_id *id)
-{
-    char unfinished[48];
-    int fd = -1;
-    (void)snprintf(unfinished, sizeof unfinished, "%s.%u.part", name, (unsigned)geteuid());
-    enum di_err err = beneath_open_write(hidden_fd, unfinished, &fd, id);
-    if (err != DI_OK)
-        return err;
-    err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
-    if (err == DI_OK)
-        err = disk_sync(fd, fdatasync, NULL);
-    if (err == DI_OK && renameat(hidden_fd, unfinished, hidden_fd, name) != 0)
-        err = di_err_from_errno(errno);
-    if (err != DI_OK)
-        (void)unlinkat(hidden_fd, unfinished, 0);
-    else if ((err = disk_sync(hidden_fd, fsync, NULL)) == DI_OK)
-        err = beneath_stat(hidden_fd, name, id);
-    (void)close(fd);
-    return err;
-}
-
 enum di_err companions_receive(struct companions *all, enum companion c, struct slice bytes,
                                const char **why)
 {
     struct companion_file newest, f = get_file(all, c, true);
     int hidden_fd = -1;
     judge(c, bytes, &f);
+    if (f.why == NULL && !trust_allows(SUMS_COMPANION(c), &f.sha256))
+        f.why = "it is not the one of the signed list";
     *why = f.why;
     if (f.why != NULL)
         return DI_INVALID;
@@ -268,7 +245,7 @@ enum di_err companions_receive(struct companions *all, enum companion c, struct 
     enum di_err err = hidden_open(all->dir_fd, &hidden_fd);
     if (err != DI_OK)
         return err;
-    err = store(hidden_fd, companion_name(c), bytes, &f.id);
+    err = beneath_store(hidden_fd, hidden_fd, companion_name(c), bytes, &f.id);
     (void)close(hidden_fd);
     if (err == DI_OK) {
         set_file(all, c, &f);

@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/file.h>
@@ -365,4 +366,49 @@ enum di_err linked_open(int dir_fd, const char *path, int *out_fd, struct file_i
 {
     enum di_err err = beneath_open(dir_fd, path, out_fd, id);
     return err == DI_INVALID ? open_target(dir_fd, path, out_fd, id) : err;
+}
+
+/* ---- whole files ----------------------------------------------------------------------------- */
+
+enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char **bytes,
+                         struct file_id *id)
+{
+    int fd = -1;
+    size_t len = 0;
+    enum di_err err = beneath_open(dir_fd, path, &fd, id);
+    *bytes = NULL;
+    if (err != DI_OK)
+        return err;
+    file_id_settle(id);
+    if (id->size_bytes > max_bytes)
+        err = DI_LIMIT;
+    else if ((*bytes = calloc(1, id->size_bytes + 1)) == NULL)
+        err = DI_NOMEM;
+    else
+        err = file_read(fd, 0, *bytes, id->size_bytes, &len);
+    (void)close(fd);
+    return err;
+}
+
+/* The lock on the unfinished file keeps other processes away. After a kill the next one reuses it. */
+enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
+                          struct file_id *id)
+{
+    char unfinished[NAME_MAX + 1];
+    int fd = -1;
+    (void)snprintf(unfinished, sizeof unfinished, "%s.%u.part", name, (unsigned)geteuid());
+    enum di_err err = beneath_open_write(work_fd, unfinished, &fd, id);
+    if (err != DI_OK)
+        return err;
+    err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
+    if (err == DI_OK)
+        err = disk_sync(fd, fdatasync, NULL);
+    if (err == DI_OK && renameat(work_fd, unfinished, dir_fd, name) != 0)
+        err = di_err_from_errno(errno);
+    if (err != DI_OK)
+        (void)unlinkat(work_fd, unfinished, 0);
+    else if ((err = disk_sync(dir_fd, fsync, NULL)) == DI_OK)
+        err = beneath_stat(dir_fd, name, id);
+    (void)close(fd);
+    return err;
 }

@@ -4,6 +4,8 @@
  */
 #include "others_impl.h"
 
+#include "p2pdi/library/companion/trust.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,8 +73,10 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
             o->at[i].state = OTHER_SILENT;
         for (size_t k = 0; k < r->count; k++)
             for (size_t h = 0; h < theirs.count && r->best[k].library == 1 + i; h++)
-                if (theirs.hits[h].rfc == hits[k].rfc)
+                if (theirs.hits[h].rfc == hits[k].rfc) {
                     hits[k] = theirs.hits[h];
+                    hits[k].is_unchecked = trust_is_on();
+                }
         free(theirs.hits);
     }
 }

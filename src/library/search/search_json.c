@@ -135,6 +135,8 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_text(out, "section", hit->section);
     json_text(out, "section_title", hit->section_title);
     json_text(out, "text", hit->text);
+    if (hit->is_unchecked)
+        json_bool(out, "unchecked", true);
 }
 
 void search_json_results(struct buf *out, const struct query *q, const struct search_results *r)

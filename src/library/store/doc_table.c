@@ -2,6 +2,7 @@
 #include "library_impl.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,22 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
 
 /* ---- telling the owner ---------------------------------------------------------------------- */
 
+/* A text that differs from the signed list stays in the table, since another list may name it. */
+static bool is_withheld(const struct library_doc *doc)
+{
+    return doc->format == LIBRARY_TXT && trust_judge(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
+}
+
+static void tell(struct library *lib, const struct doc *d)
+{
+    if (!is_withheld(&d->shown)) {
+        lib->events.added(lib->arg, &d->shown);
+        return;
+    }
+    log_write(LOG_WARN, "%s is not offered: it differs from the signed list", d->name);
+    lib->events.removed(lib->arg, d->shown.rfc);
+}
+
 /* The document that stands in the index for that number; NULL: none. */
 static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
 {
@@ -70,7 +87,7 @@ static void tell_put(struct library *lib, const struct doc *old, const struct do
     bool is_known = old != NULL && sha256_equal(&old->shown.sha256, &d->shown.sha256) &&
                     strcmp(old->shown.title, d->shown.title) == 0;
     if (!is_known && (d->shown.format == LIBRARY_TXT || find_indexed(lib, d->shown.rfc) == d))
-        lib->events.added(lib->arg, &d->shown);
+        tell(lib, d);
 }
 
 /* Another format may take the place of the one that is gone. */
@@ -80,7 +97,15 @@ static void tell_gone(struct library *lib, const struct doc *gone)
     if (d == NULL)
         lib->events.removed(lib->arg, gone->shown.rfc);
     else if (d->shown.format > gone->shown.format)
-        lib->events.added(lib->arg, &d->shown);
+        tell(lib, d);
+}
+
+void doc_table_tell_anew(struct library *lib)
+{
+    /* No lock: only this thread changes the table. */
+    for (const struct doc *d = lib->table.docs; d != NULL; d = d->hh.next)
+        if (d->shown.format == LIBRARY_TXT)
+            tell(lib, d);
 }
 
 /* ---- changing ------------------------------------------------------------------------------- */
@@ -139,6 +164,8 @@ const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum li
         return NULL;
     lock_acquire(&lib->table.lock);
     struct doc *d = find_locked(&lib->table, doc_key(rfc, f));
+    if (d != NULL && is_withheld(&d->shown))
+        d = NULL;
     if (d != NULL)
         (void)doc_ref(d);
     lock_release(&lib->table.lock);

@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,6 +40,20 @@ static int64_t next_due_us(struct library *lib)
     return scans_again(lib) ? earlier(due_us, lib->next_scan_us) : due_us;
 }
 
+/* Another signed list may refuse texts that were offered, and allow others. */
+static void follow_list(struct library *lib)
+{
+    const uint64_t serial = trust_serial();
+    if (!trust_is_on() || serial == lib->list_serial)
+        return;
+    lib->list_serial = serial;
+    if (lib->write && !lib->gone)
+        trust_keep(lib->dir_fd);
+    doc_table_tell_anew(lib);
+    if (lib->events.listed != NULL)
+        lib->events.listed(lib->arg, serial);
+}
+
 static void run(void *arg)
 {
     struct library *lib = arg;
@@ -46,6 +61,7 @@ static void run(void *arg)
         log_write(LOG_WARN, "no hash cache in %s: documents are hashed at every start",
                   lib->state_path);
     watch_start(lib); /* before the scan, so that no change is missed */
+    follow_list(lib);
     library_scan(lib);
     if (!atomic_load(&lib->stop)) /* else it may have ended early */
         lib->events.scanned(lib->arg, library_count(lib), lib->left_out);
@@ -67,6 +83,7 @@ static void run(void *arg)
             watch_check_directory(lib);
         if (lib->rescan || (scans_again(lib) && now_us >= lib->next_scan_us))
             library_scan(lib);
+        follow_list(lib);
         if (now_us >= hash_cache_due_us(lib->cache))
             hash_cache_save(lib->cache);
         /* Each download causes several events. They wait until the next offer is due. */

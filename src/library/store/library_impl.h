@@ -95,6 +95,7 @@ struct library {
     struct file_id titles_id;  /* of it, as it was read; all 0: there is none */
     struct rfc_titles *received; /* a newer one from a peer, or NULL; it never confirms a number */
     struct file_id received_id;
+    uint64_t list_serial;     /* of the signed list by which the owner was told */
     struct hash_cache *cache; /* NULL: could not be opened, files are hashed at each start */
 };
 
@@ -115,6 +116,8 @@ void doc_table_fini(struct doc_table *t);
 void doc_table_put(struct library *lib, struct doc *d);
 /* Takes the document of that key out, and tells; nothing if there is none. */
 void doc_table_remove(struct library *lib, uint32_t key);
+/* Tells the owner of each text whether it is offered: another signed list is in force. */
+void doc_table_tell_anew(struct library *lib);
 /* The document of that key without a reference: only this thread takes it away. NULL: none. */
 struct doc *doc_table_peek(struct library *lib, uint32_t key);
 

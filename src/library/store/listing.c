@@ -5,6 +5,7 @@
 #include "hash_file.h"
 
 #include "p2pdi/common/rfc/head.h"
+#include "p2pdi/library/companion/sums.h"
 
 #include "p2pdi/common/index/rfc_index.h"
 
@@ -246,7 +247,8 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
     enum companion companion;
     const bool is_companion = companion_find(slice_of(e->d_name), &companion);
     /* A disk's own directory has lost+found, which only root can read. */
-    if ((is_companion && dir[0] == '\0') || strcmp(e->d_name, "lost+found") == 0)
+    if (((is_companion || sums_is_file_name(e->d_name)) && dir[0] == '\0') ||
+        strcmp(e->d_name, "lost+found") == 0)
         return;
     if (dir[0] != '\0') {
         int n = snprintf(below, sizeof below, "%s/%s", dir, e->d_name);

@@ -13,6 +13,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/sums.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -248,7 +249,7 @@ static void on_entry(struct library *lib, const char *dir, const struct inotify_
         watch_directory(lib, path);
     enum companion companion;
     const bool is_hidden = strcmp(dir, HIDDEN_FOLDER) == 0;
-    if (strcmp(path, HIDDEN_FOLDER) == 0 ||
+    if (strcmp(path, HIDDEN_FOLDER) == 0 || sums_is_file_name(path) ||
         ((is_hidden || dir[0] == '\0') && companion_find(slice_of(ev->name), &companion))) {
         atomic_store(&lib->companions_due, true);
         return;

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/wire/message.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdlib.h>
@@ -73,6 +74,8 @@ static bool select_row(void *arg, const struct rfc_entry *e)
         return false;
     if (e->own)
         s->own = e->rfc;
+    else if (!trust_allows(e->rfc, &e->sha256))
+        return true;
     if (e->rfc >= s->first && e->rfc != s->seen)
         s->known++;
     s->seen = e->rfc;
@@ -141,10 +144,38 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
         const struct rfc_range *r = &what->ranges[i];
         if (known_only || r->first != r->last)
             select_known(c, r->first, r->last, from, out);
-        else if (!catalog_has(c, r->first))
+        else if (!catalog_has(c, r->first) && trust_allows(r->first, NULL))
             numbers_add(out, r->first);
     }
     return out->err;
+}
+
+struct refusals {
+    const struct peer_get *what;
+    struct numbers *numbers;
+    uint32_t allowed; /* the last document that is here, or of which a version is allowed */
+};
+
+static bool refuse_row(void *arg, const struct rfc_entry *e)
+{
+    struct refusals *r = arg;
+    struct numbers *to = r->numbers;
+    const bool is_noted = to->count > 0 && to->n[to->count - 1] == e->rfc;
+    if (e->format != 0 || e->rfc == r->allowed || !select_means(r->what, e->rfc) ||
+        (!e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from)))
+        return true;
+    if (e->own || trust_allows(e->rfc, &e->sha256)) {
+        r->allowed = e->rfc;
+        to->count -= is_noted;
+    } else if (!is_noted) {
+        numbers_add(to, e->rfc);
+    }
+    return true;
+}
+
+void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out)
+{
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, refuse_row, &(struct refusals){what, out, 0});
 }
 
 /* ---- offers ---------------------------------------------------------------------------------- */
@@ -165,7 +196,9 @@ struct collection {
 static bool collect_row(void *arg, const struct rfc_entry *e)
 {
     struct collection *c = arg;
-    if (e->own || bsearch(&e->rfc, c->of->n, c->of->count, sizeof(e->rfc), numbers_compare) == NULL)
+    if (e->own ||
+        bsearch(&e->rfc, c->of->n, c->of->count, sizeof(e->rfc), numbers_compare) == NULL ||
+        !trust_allows(e->rfc, &e->sha256))
         return true;
     if (!ARRAY_ROOM(c->offers, c->count, c->cap)) {
         c->err = DI_NOMEM;

@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/download/download.h"
 
@@ -98,7 +99,7 @@ static bool compare_row(void *arg, const struct rfc_entry *e)
         w->sha256 = e->sha256;
         w->has_twin = w->is_compared = w->differs = false;
     }
-    if (e->own || e->rfc != w->rfc || w->differs)
+    if (e->own || e->rfc != w->rfc || w->differs || !trust_allows(e->rfc, &e->sha256))
         return true;
     const struct holding h = holding_of(e);
     if (trial_is_twin(w->env, &h, &w->sha256, &w->has_twin))

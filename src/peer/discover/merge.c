@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/wire/rows.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -63,7 +64,8 @@ static enum di_err merge_some(const struct merge *m, const struct rfc_entry *ent
     if (err != DI_OK)
         return err;
     for (size_t i = 0; i < count; i++) {
-        if (!entries[i].withdrawn && believed[i])
+        if (!entries[i].withdrawn && believed[i] &&
+            trust_allows(entries[i].rfc, &entries[i].sha256))
             offers[offered++] = holding_of(&entries[i]);
     }
     neighbours_tell_news(m->q->neighbours);

@@ -59,7 +59,11 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     char now[CHANGES_VERSION_SIZE];
     changes_copy_version(now, reply.head.index_version);
     if (reply.head.companions.p != NULL)
-        travel_on_heard(q->travel, from, reply.head.companions);
+        err = travel_on_heard(q->travel, from, reply.head.companions, patience->waker);
+    if (err != DI_OK) {
+        reply_fini(&reply);
+        return err;
+    }
     if (kept == NULL) /* the downloads will ask for the documents that are merged below */
         downloads_keep(q->downloads, reply_release(&reply));
     net_limit_spend(q->env->down, reply.head.content_length);

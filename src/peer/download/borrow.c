@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/sched/verdict.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ static size_t list_editions(const struct holding *offers, size_t count,
         while (c < all + editions && !sha256_equal(&c->sha256, &o->sha256))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
-        if (other.holders > 0 && o->size_bytes <= BORROW_MAX)
+        if (other.holders > 0 && o->size_bytes <= BORROW_MAX && trust_allows(o->rfc, &o->sha256))
             editions = candidates_add(all, editions, &other);
     }
     return editions;

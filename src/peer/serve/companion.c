@@ -1,6 +1,8 @@
 /* GET Companion, and the field that tells which companions are here. Worker threads and the listener. */
 #include "internal.h"
 
+#include "p2pdi/library/companion/trust.h"
+
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -43,13 +45,42 @@ static bool encode(struct sending *s, enum coding c, struct buf *out)
     return is_done;
 }
 
+static void send_head(struct service_request *q, const struct sha256 *sha256, uint64_t len,
+                      enum coding coding)
+{
+    char hex[SHA256_HEX_SIZE];
+    struct buf head;
+    sha256_format(sha256, hex);
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, 200);
+    wire_head_field(&head, "SHA-256", hex);
+    wire_head_field_u64(&head, "Content-Length", len);
+    service_coding_fields(&head, WIRE_FRAMED, coding);
+    wire_head_end(&head);
+    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
+                  NULL, 0);
+    net_conn_send_buf(q->conn, &head);
+}
+
+/* Takes the list. */
+static void send_list(struct service_request *q, struct sums *list)
+{
+    send_head(q, &list->sha256, list->body.n, CODING_IDENTITY);
+    net_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
+    service_close_if_asked(q->conn, q->wire);
+}
+
 void serve_companion(struct service_request *q)
 {
     struct library *lib = serve_of(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
-    char hex[SHA256_HEX_SIZE];
-    struct buf head, coded;
+    struct buf coded;
+    struct sums *list = slice_equal(q->wire->target, SLICE(SUMS_FILE)) ? trust_list() : NULL;
+    if (list != NULL) {
+        send_list(q, list);
+        return;
+    }
     if (lib == NULL || !companion_find(q->wire->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
         service_send_error(q, 404, "that companion is not held here");
@@ -69,17 +100,7 @@ void serve_companion(struct service_request *q)
     enum coding coding = coded_list(q);
     if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
         coding = CODING_IDENTITY;
-    sha256_format(&f.sha256, hex);
-    buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->wire, 200);
-    wire_head_field(&head, "SHA-256", hex);
-    wire_head_field_u64(&head, "Content-Length",
-                        coding == CODING_IDENTITY ? f.id.size_bytes : coded.len);
-    service_coding_fields(&head, WIRE_FRAMED, coding);
-    wire_head_end(&head);
-    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
-                  NULL, 0);
-    net_conn_send_buf(q->conn, &head);
+    send_head(q, &f.sha256, coding == CODING_IDENTITY ? f.id.size_bytes : coded.len, coding);
     if (coding == CODING_IDENTITY) {
         net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
@@ -95,11 +116,15 @@ void serve_tell_companions(const struct serve *s, struct buf *head)
     struct library *lib = s->env->library;
     struct companion_edition editions[COMPANION_COUNT] = {0};
     struct companion_file f;
-    char value[COMPANION_FIELD_SIZE];
+    struct sums *list = trust_list();
+    char value[SUMS_FIELD_SIZE];
     for (enum companion c = 0; lib != NULL && c < COMPANION_COUNT; c++)
         if (companions_newest(library_companions(lib), c, &f))
             editions[c] = f.edition;
     companion_format_field(editions, value);
+    if (list != NULL)
+        sums_append_item(list, value);
+    sums_unref(list);
     if (value[0] != '\0')
         wire_head_field(head, "Companions", value);
 }

@@ -6,6 +6,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <string.h>
 
@@ -114,6 +115,22 @@ static bool holds_more(struct serve *s, uint64_t limit)
     return !is_scanned || n.owned > limit;
 }
 
+/* A client that wants only to hear of the signed list asks with a low limit. */
+static void decline(struct service_request *q)
+{
+    struct buf head;
+    if (trust_serial() == 0) {
+        service_send_error(q, 416, "more documents than Limit");
+        return;
+    }
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, 416);
+    serve_tell_companions(serve_of(q), &head);
+    wire_head_field_u64(&head, "Content-Length", 0);
+    wire_head_end(&head);
+    service_send(q, &head, NULL);
+}
+
 void serve_index(struct service_request *q)
 {
     struct serve *s = serve_of(q);
@@ -139,7 +156,7 @@ void serve_index(struct service_request *q)
     STATS_ADD(&s->env->stats, rfcquery_total, 1);
     s->events.reached_at(s->events.arg, local);
     if (w->limit > 0 && w->scope_own && holds_more(s, w->limit)) {
-        service_send_error(q, 416, "more documents than Limit");
+        decline(q);
         return;
     }
     /* A peer that has just started would seem to hold less than it does. */

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdlib.h>
@@ -12,6 +13,8 @@
 /* A holder that has failed is asked again after so long, then after twice as long, and so on. */
 #define AGAIN_US (15 * CLOCK_US_PER_S)
 #define DOUBLINGS_MAX 10
+/* While a signed list comes, a second holder is asked after so long, a third after twice as long. */
+#define LIST_GAP_US (2 * CLOCK_US_PER_S)
 
 struct offer {
     struct addr holder;
@@ -31,6 +34,8 @@ struct travel {
     bool syncs;
     size_t gets; /* calls of travel_get that wait */
     bool is_busy;
+    unsigned lists;       /* downloads of signed lists that are under way */
+    int64_t next_list_us; /* when one more may begin */
 };
 
 enum di_err travel_new(struct peer_env *env, struct travel **out)
@@ -94,7 +99,7 @@ static enum di_err decode(struct buf *body)
     return err;
 }
 
-static enum di_err request(struct client *client, enum companion c, unsigned accept,
+static enum di_err request(struct client *client, const char *name, unsigned accept,
                            int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];
@@ -102,7 +107,7 @@ static enum di_err request(struct client *client, enum companion c, unsigned acc
     addr_format_host(client_remote(client), host);
     buf_init(&message, WIRE_HEAD_MAX);
     wire_request_format(&message, &(struct wire_request){.method = WIRE_GET_COMPANION,
-                                                         .target = slice_of(companion_name(c)),
+                                                         .target = slice_of(name),
                                                          .host = slice_of(host),
                                                          .accept = accept,
                                                          .close = true});
@@ -113,25 +118,26 @@ static enum di_err request(struct client *client, enum companion c, unsigned acc
     return err;
 }
 
-static enum di_err download(struct peer_env *env, const struct addr *holder, enum companion c,
-                            struct buf *out)
+/* out has the limit for that file. */
+static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
+                            struct net_waker *waker, struct buf *out)
 {
     const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
     struct client *client = NULL;
     struct wire_response head = {0};
     struct sha256 digest;
-    enum di_err err =
-        client_open(&env->sink, holder, CLIENT_BUFFER, env->stop.waker, deadline_us, &client);
+    enum di_err err = client_open(&env->sink, holder, CLIENT_BUFFER, waker, deadline_us, &client);
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = request(client, c, env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0, deadline_us);
+    err = request(client, name, env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0,
+                  deadline_us);
     if (err == DI_OK)
         err = client_head(client, &head, deadline_us);
     if (err == DI_OK && head.status != 200)
         err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;
-    else if (err == DI_OK && (!head.has_sha256 || head.content_length == 0 ||
-                              head.content_length > companion_max_bytes(c)))
+    else if (err == DI_OK &&
+             (!head.has_sha256 || head.content_length == 0 || head.content_length > out->max))
         err = DI_PROTOCOL;
     if (err == DI_OK)
         err = receive_body(client, head.content_length, out);
@@ -153,7 +159,7 @@ static void bring(struct peer_env *env, const struct addr *holder, enum companio
     const char *why = NULL;
     addr_format(holder, from);
     buf_init(&bytes, companion_max_bytes(c));
-    enum di_err err = download(env, holder, c, &bytes);
+    enum di_err err = download(env, holder, companion_name(c), env->stop.waker, &bytes);
     if (err == DI_OK)
         err = companions_receive(all, c, (struct slice){buf_bytes(&bytes), bytes.len}, &why);
     buf_fini(&bytes);
@@ -165,6 +171,52 @@ static void bring(struct peer_env *env, const struct addr *holder, enum companio
         log_write(LOG_WARN, "%s from %s is not taken: %s", companion_name(c), from,
                   why != NULL ? why : di_err_text(err));
     }
+}
+
+/* ---- the signed list ------------------------------------------------------------------------- */
+
+static enum di_err bring_list(struct peer_env *env, const struct addr *holder, uint64_t serial,
+                              struct net_waker *waker)
+{
+    char from[ADDR_TEXT_SIZE];
+    struct buf body;
+    buf_init(&body, SUMS_MAX);
+    const enum di_err err = download(env, holder, SUMS_FILE, waker, &body);
+    const char *why =
+        err == DI_OK ? trust_receive((struct slice){buf_bytes(&body), body.len}) : di_err_text(err);
+    buf_fini(&body);
+    library_look_at_companions(env->library);
+    if (trust_serial() >= serial)
+        return DI_OK;
+    addr_format(holder, from);
+    if (err != DI_CANCELLED)
+        log_write(LOG_WARN, "the signed list from %s is refused: %s", from,
+                  why != NULL ? why : "it is older than the peer had said");
+    return err != DI_OK ? err : DI_PROTOCOL;
+}
+
+/* Many neighbours name a new list at the same time, and one of them is enough if it delivers. */
+static enum di_err get_list(struct travel *t, const struct addr *holder, uint64_t serial,
+                            struct net_waker *waker)
+{
+    struct stop *stop = &t->env->stop;
+    enum di_err err = DI_OK;
+    lock_acquire(&t->lock);
+    while (t->lists > 0 && clock_mono_us() < t->next_list_us && serial > trust_serial() &&
+           !stop_is_requested(stop))
+        (void)cond_wait_until(&t->changed, &t->lock, t->next_list_us);
+    if (serial > trust_serial() && !stop_is_requested(stop)) {
+        t->next_list_us = clock_mono_us() +
+                          (LIST_GAP_US << (t->lists < DOUBLINGS_MAX ? t->lists : DOUBLINGS_MAX));
+        t->lists++;
+        lock_release(&t->lock);
+        err = bring_list(t->env, holder, serial, waker);
+        lock_acquire(&t->lock);
+        t->lists--;
+        cond_broadcast(&t->changed);
+    }
+    lock_release(&t->lock);
+    return err;
 }
 
 /* ---- which one ------------------------------------------------------------------------------- */
@@ -247,15 +299,24 @@ static void note_offer(struct offer offers[OFFERS_MAX], const struct addr *holde
         *worst = (struct offer){.holder = *holder, .edition = edition};
 }
 
-void travel_on_heard(struct travel *t, const struct addr *holder, struct slice value)
+enum di_err travel_on_heard(struct travel *t, const struct addr *holder, struct slice value,
+                            struct net_waker *waker)
 {
+    struct sha256 signer;
+    uint64_t serial = 0;
+    enum di_err err = DI_OK;
     struct companion_edition editions[COMPANION_COUNT];
+    if (trust_is_on() && sums_find_item(value, &serial, &signer) && trust_has_signer(&signer))
+        err = get_list(t, holder, serial, waker);
     companion_parse_field(value, clock_wall_s(), editions);
     lock_acquire(&t->lock);
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
-        note_offer(t->offers[c], holder, editions[c]);
+        note_offer(t->offers[c], holder,
+                   trust_allows_edition(c, editions[c]) ? editions[c]
+                                                        : (struct companion_edition){0});
     (void)stir_locked(t);
     lock_release(&t->lock);
+    return err;
 }
 
 void travel_sync(struct travel *t, bool on)

@@ -36,6 +36,8 @@ static void put_hit(struct buf *out, const struct query *q, const struct search_
                  hit->section_title[0] != '\0' ? ": " : "", hit->section_title);
     }
     put_marked(out, q, hit->text);
+    if (hit->is_unchecked)
+        html_put(out, " <span class=\"about\">(from a peer, unchecked)</span>");
     html_put(out, "</p></li>\n");
 }
 

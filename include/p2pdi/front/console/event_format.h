@@ -48,6 +48,10 @@
     X(REPLACED, "replaced", "kept is where the old file has moved.", M(u64, "rfc", ev->rfc),       \
       M(addr, "from", &ev->addr), M(known_text, "flaw", flaw_word(ev->flaw)),                      \
       M(known_text, "kept", ev->what))                                                             \
+    X(LIST, "list",                                                                                \
+      "With --trust: that signed list is in force. serial is when it was signed, in seconds "      \
+      "since 1970.",                                                                               \
+      M(u64, "serial", ev->serial), M(u64, "files", ev->files))                                    \
     X(COMPLETE, "complete", "", M(u64, "files", ev->files), M(u64, "bytes", ev->bytes),            \
       M(i64, "us", ev->us), M(u64, "voted", ev->voted), M(u64, "differing", ev->differing),        \
       M(u64, "replaced", ev->replaced))                                                            \
@@ -86,7 +90,8 @@
     X("check", "A line of doctor.", "name, result, what, hint")                                    \
     X("key", "A line of key. Only new and show tell the key itself.", "name, key")                 \
     X("hit",                                                                                       \
-      "A result of search. current has the RFCs that are in force in place of an obsolete one.",   \
+      "A result of search. current has the RFCs that are in force in place of an obsolete one. "   \
+      "With --trust, unchecked marks a text from another peer.",                                   \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
     X("obsolete", "get was asked for an RFC in whose place those of current are in force.",        \
       "rfc, current")                                                                              \
@@ -101,6 +106,11 @@
     X("change", "What update did with a file: new, replaced or refused.",                          \
       "change, file, rfc, title, kept, why")                                                       \
     X("updated", "The totals of update.", "files, new, replaced, refused")                         \
+    X("file",                                                                                      \
+      "A line of sign (added, changed, removed), or of verify with --trust (differs, missing, "    \
+      "unlisted).",                                                                                \
+      "file, state, why")                                                                          \
+    X("signed", "The totals of sign.", "serial, signer, files")                                    \
     X("service", "A line of top.", "kind, host, port, directory, version")                         \
     X("invitation", "What other computers give to experiment --join.", "join")                     \
     X("experiment", "The whole report of experiment or demo.", "")

@@ -56,6 +56,8 @@
       "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
       "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
+    X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
+      "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
     X(DOCTOR, doctor, "", 0, 0, "Finds common problems and says how to fix them.", "p2pdi doctor", \
       "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")
 
@@ -89,6 +91,8 @@ enum option_kind {
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_KEY,  /* a file, or OPTION_NO_KEY */
     KIND_WEB,
+    KIND_SIGNERS,    /* as trust_parse_signers takes them */
+    KIND_SSH_KEY,    /* a file */
     KIND_REFERENCES, /* --flag alone means the normative ones */
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
@@ -106,7 +110,8 @@ enum option_kind {
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
-#define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY)))
+#define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY) | ON(SIGN)))
+#define ON_TRUST (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(DOCTOR))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -123,8 +128,8 @@ enum option_kind {
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
-      ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(DOCTOR) |           \
-          ON_CONSULT,                                                                              \
+      ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
+          ON(DOCTOR) | ON_CONSULT,                                                                 \
       "directory of the documents")                                                                \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "a directory or rsync address (the RFC Editor)")                                             \
@@ -143,6 +148,12 @@ enum option_kind {
     X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
       "a router's outer port")                                                                     \
     X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED, "network's key, or none")              \
+    X(TRUST, 0, "trust", SIGNERS, "SIGNER", NULL, ANYWHERE, ON_TRUST, "only what it signed")       \
+    X(UNLISTED, 0, "unlisted", FLAG, NULL, "no", ANYWHERE, ON_TRUST, "also what it did not")       \
+    X(WITH, 0, "with", SSH_KEY, "FILE", NULL, ANYWHERE, ON(SIGN),                                  \
+      "the signer's SSH key, of type Ed25519")                                                     \
+    X(YES, 0, "yes", FLAG, NULL, "no", LINE, ON(SIGN),                                             \
+      "sign changed and doubtful texts without a question")                                        \
     X(BATCH, 0, "batch", FILE, "[FILE]", NULL, LINE, ON(PEER),                                     \
       "run commands from FILE or standard input")                                                  \
     X(COMMAND, 'c', "command", SCRIPT, "'CMD; CMD'", NULL, LINE, ON(PEER),                         \
@@ -202,6 +213,9 @@ enum option_kind {
     X("j", JSON, ON(EXPERIMENT))                                                                   \
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
     X("w", WORKERS, ON_RUN)                                                                        \
+    X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                 \
+    X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                \
+    X("u", UP, ON(PEER) | ON(GET))                                                                 \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {

@@ -1,7 +1,7 @@
 /*
  * The companions of one library. Each may be there twice: the user's own in the library's directory,
- * and a received one in the hidden folder. The newer of the two counts. No running peer is needed.
- * Any thread.
+ * and a received one in the hidden folder. The newer of the two counts, unless the signed list
+ * (trust.h) names the other one or neither. No running peer is needed. Any thread.
  */
 #ifndef P2PDI_COMPANION_COMPANIONS_H
 #define P2PDI_COMPANION_COMPANIONS_H
@@ -30,9 +30,9 @@ struct companion_file {
 enum di_err companions_new(int dir_fd, const char *state, struct companions **out) DI_MUST_CHECK;
 void companions_free(struct companions *all);
 
-/* Reads the files that have changed since the last call. One thread at a time. */
+/* Reads the files that have changed since the last call, and the signed list. One thread at a time. */
 void companions_look(struct companions *all);
-/* How often one of the files has changed. */
+/* A number that changes when one of the files or the signed list does. */
 uint64_t companions_changes(struct companions *all);
 
 /* Tells the newest edition that counts. False: there is none, and out->edition is all 0. */

@@ -6,6 +6,7 @@
 #define P2PDI_FOLDER_BENEATH_H
 
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -66,6 +67,15 @@ enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct
     DI_MUST_CHECK;
 /* The state of the file without opening it. DI_INVALID as above, DI_LIMIT: too large. */
 enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id) DI_MUST_CHECK;
+/* Reads a whole file; free *bytes in any case. Errors as above, DI_LIMIT: it has more than max_bytes. */
+enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char **bytes,
+                         struct file_id *id) DI_MUST_CHECK;
+/*
+ * Writes a file into the directory work_fd, syncs it, and renames it to `name` in dir_fd, in place of
+ * what is there. *id: its state then. DI_IN_USE: another process is doing the same.
+ */
+enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
+                          struct file_id *id) DI_MUST_CHECK;
 /*
  * Deletes the name, whatever it is, unless it is a file that somebody has locked (flock):
  * DI_IN_USE. If we cannot tell, for want of descriptors say, it stays.

@@ -25,6 +25,8 @@ struct search_hit {
     char section[RFC_SECTION_SIZE]; /* "": the best place has no number */
     char section_title[RFC_TITLE_SIZE];
     char text[HIT_TEXT_SIZE]; /* a line from there; query_find tells which words to mark */
+    bool
+        is_unchecked; /* with --trust: another peer has sent the line, and the list cannot vouch for it */
 };
 
 struct fulltext;

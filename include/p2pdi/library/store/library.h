@@ -55,6 +55,8 @@ struct library_events {
     void (*removed)(void *arg, uint32_t rfc);
     /* The first scan is complete: so many documents are offered, and so many files are not. */
     void (*scanned)(void *arg, size_t documents, size_t left_out);
+    /* That signed list is in force (companion/trust.h), and the calls above agree with it. May be NULL. */
+    void (*listed)(void *arg, uint64_t serial);
 };
 
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:
@@ -67,7 +69,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
  */
 void library_close(struct library *lib);
 
-/* A reference to the document, NULL if it is not listed. Any thread. */
+/* A reference to the document, NULL if it is not listed, or differs from the signed list. Any thread. */
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f);
 void library_doc_unref(const struct library_doc *doc);
 /* Like library_format_mime, but a text that is not UTF-8 is called Windows-1252. Any thread. */

@@ -1,4 +1,7 @@
-/* Which documents a request means, and which peers offer them. Any thread. */
+/*
+ * Which documents a request means, and which peers offer them. An offer that the signed list does not
+ * allow (companion/trust.h) counts as none. Any thread.
+ */
 #ifndef P2PDI_CATALOG_SELECT_H
 #define P2PDI_CATALOG_SELECT_H
 
@@ -59,6 +62,8 @@ bool select_is_final(struct catalog *c, const struct peer_get *what);
  */
 enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool known_only,
                           struct numbers *out) DI_MUST_CHECK;
+/* Adds those of its documents that are not here, and are offered only in versions that are not allowed. */
+void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* All offers of these documents, which are ascending, in a heap array. */
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;

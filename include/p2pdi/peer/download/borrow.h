@@ -17,7 +17,7 @@ struct borrowed {
 /*
  * Asks one holder after another until the deadline. All offers are of one RFC. If they differ, the
  * edition is chosen as for a download (sched/verdict.h). The bytes have the SHA-256 of their offer.
- * DI_NOT_FOUND: nobody offers a sound text. Otherwise the error of the last holder that was asked.
+ * DI_NOT_FOUND: nobody offers a sound text that the signed list allows. Otherwise the error of the last holder that was asked.
  */
 enum di_err borrow_text(struct asker *asker, const struct holding *offers, size_t count,
                         int64_t deadline_us, struct borrowed *out) DI_MUST_CHECK;

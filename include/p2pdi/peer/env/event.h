@@ -31,6 +31,7 @@ enum peer_event_kind {
     PEER_EV_DIFFERS,   /* rfc, flaw; candidates, count: the first one is the own copy, which loses;
                       * why: it could not be replaced, NULL if that was not tried */
     PEER_EV_REPLACED, /* rfc, addr = holder, flaw of the old file; what: where that is kept, or NULL */
+    PEER_EV_LIST,     /* serial, files, sha256 = the signer: that signed list is in force */
     PEER_EV_COMPLETE, /* files, bytes, us, voted, differing, replaced: once for each get */
     PEER_EV_ERROR     /* what, why, hint */
 };
@@ -42,6 +43,7 @@ struct peer_event {
     struct addr addr;
     uint32_t rfc;
     uint64_t bytes, wire_bytes, here;
+    uint64_t serial;
     int64_t us;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;

@@ -1,5 +1,5 @@
 /*
- * Brings the newest companions (companion/kind.h) from other peers. Neighbours name their editions in
+ * Brings the newest companions (companion/kind.h) and signed lists from other peers. Neighbours name their editions in
  * each answer with their index, so nobody has to ask for them. The thread "companions" downloads; any
  * thread may call.
  */
@@ -19,8 +19,13 @@ void travel_free(struct travel *t);
 /* Wakes all that wait, once a stop was requested. */
 void travel_wake(struct travel *t);
 
-/* That neighbour has sent the field Companions. */
-void travel_on_heard(struct travel *t, const struct addr *holder, struct slice value);
+/*
+ * That neighbour has sent the field Companions. If it names a newer list of a trusted signer, the
+ * caller's thread downloads that first, until the waker ends it. An error tells why the neighbour has
+ * not delivered it.
+ */
+enum di_err travel_on_heard(struct travel *t, const struct addr *holder, struct slice value,
+                            struct net_waker *waker) DI_MUST_CHECK;
 /* While this is on, every newer edition is downloaded as soon as it is heard of. */
 void travel_sync(struct travel *t, bool on);
 /* Downloads the newer editions that were heard of, and waits for that. A failure is logged. */

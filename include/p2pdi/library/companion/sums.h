@@ -1,0 +1,77 @@
+/*
+ * The signed list of a library: the SHA-256 of each RFC and companion (docs/FILES.md). A list is
+ * immutable and reference-counted. Any thread.
+ */
+#ifndef P2PDI_COMPANION_SUMS_H
+#define P2PDI_COMPANION_SUMS_H
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/sshsig.h"
+#include "p2pdi/library/companion/kind.h"
+
+#include <stdatomic.h>
+
+#define SUMS_FILE "SHA256SUMS"
+#define SUMS_SIGNATURE_FILE SUMS_FILE ".sig"
+#define SUMS_NAMESPACE "p2pdi-library"
+#define SUMS_MAX ((size_t)16 << 20) /* signature and list together */
+
+/* A file is known by its RFC's number, or by this one. */
+#define SUMS_COMPANION(c) (UINT32_MAX - COMPANION_COUNT + 1 + (uint32_t)(c))
+#define SUMS_NAME_SIZE 24
+void sums_format_name(uint32_t file, char out[SUMS_NAME_SIZE]); /* "rfc791.txt" */
+
+struct sums_entry {
+    uint32_t file;
+    struct sha256 sha256;
+};
+
+struct sums {
+    uint64_t serial;            /* the time of signing in seconds since 1970, or a little more */
+    struct sums_entry *entries; /* ascending */
+    size_t count;
+    struct companion_edition editions[COMPANION_COUNT]; /* of the listed companions */
+    struct sha256 signer;
+    struct slice body; /* the signature, then the text: so a list travels and is remembered */
+    struct slice text;
+    struct sha256 sha256; /* of body */
+
+    /* Private. */
+    char *owned;
+    atomic_uint references;
+};
+
+/* Checks the signature, then reads the text. Copies body. Returns why it is no list; NULL: it is. */
+const char *sums_new(struct slice body, struct sums **out);
+/* Reads a text alone. Free out->entries in any case. Returns why it is no list; NULL: it is. */
+const char *sums_parse(struct slice text, struct sums *out);
+/* Takes void * so that it serves as a release callback of net. NULL is fine. */
+void sums_unref(void *list);
+/* Writes the text for the serial, the entries and the editions. */
+void sums_format(const struct sums *s, struct buf *out);
+
+/* NULL: the file is not listed. */
+const struct sha256 *sums_find(const struct sums *s, uint32_t file);
+#define SUMS_DATE_SIZE 24
+void sums_format_date(uint64_t serial, char out[SUMS_DATE_SIZE]); /* "2026-01-02 03:04:05 UTC" */
+
+/* Appends the list's item to the value of the field Companions (PROTOCOL.md, "The signed list"). */
+#define SUMS_FIELD_SIZE (COMPANION_FIELD_SIZE + 128)
+void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE]);
+/* Has the value such an item? */
+bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer);
+
+/* ---- the two files in a library's directory -------------------------------------------------- */
+
+bool sums_is_file_name(const char *name);
+/* Reads the two. Returns why they are no list; NULL: they are. */
+const char *sums_read(int dir_fd, struct sums **out);
+/*
+ * Tells the serial that SUMS_FILE claims to have. DI_NOT_FOUND. DI_INVALID: the file is none of
+ * p2pdi's, and must be left alone.
+ */
+enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
+/* Replaces the two. If that is interrupted, SUMS_FILE is still the old one. */
+enum di_err sums_write(int dir_fd, const struct sums *s) DI_MUST_CHECK;
+
+#endif

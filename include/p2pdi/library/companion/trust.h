@@ -1,0 +1,54 @@
+/*
+ * The signed list that is in force, and what it allows (docs/SECURITY.md). Like the keys it belongs to
+ * the process, so no module has to pass it on. A process that trusts nobody allows everything, and
+ * only serves the list that its library has. Any thread, also with a lock held, unless a function
+ * reads or writes files.
+ */
+#ifndef P2PDI_COMPANION_TRUST_H
+#define P2PDI_COMPANION_TRUST_H
+
+#include "p2pdi/library/companion/sums.h"
+
+#define TRUST_SIGNERS_MAX 8
+#define TRUST_NOBODY "none"
+
+struct trust_config {
+    struct sha256 signers[TRUST_SIGNERS_MAX];
+    size_t count;
+    bool takes_unlisted;
+    const char *state; /* a directory in which the newest lists are remembered; may be NULL */
+};
+
+/* Reads fingerprints between commas, or TRUST_NOBODY. False: the text is neither. */
+bool trust_parse_signers(const char *text, struct trust_config *out);
+/* Call it before other threads use this module. Takes the newest list that is remembered. */
+void trust_begin(const struct trust_config *cfg);
+bool trust_is_on(void);
+bool trust_has_signer(const struct sha256 *signer);
+
+/* Takes the list in a library's directory if its files have changed. Logs why it does not. */
+void trust_look(int dir_fd);
+/* Takes a list from a peer. Returns why it does not, for people; NULL: it is in force. */
+const char *trust_receive(struct slice body);
+/* Writes a trusted list into a library that has none, or an older one. Logs a failure. */
+void trust_keep(int dir_fd);
+
+/* The list that is in force, for sums_unref; NULL: there is none. */
+struct sums *trust_list(void);
+/* Its serial; 0: there is none. Takes no lock. */
+uint64_t trust_serial(void);
+
+enum trust_verdict {
+    TRUST_RIGHT, /* also everything while nobody is trusted */
+    TRUST_DIFFERS,
+    TRUST_UNLISTED,
+    TRUST_NO_LIST,
+};
+/* file: see SUMS_COMPANION. sha256 NULL: the listed version, if there is one. */
+enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256);
+/* May that version be taken from another peer? */
+bool trust_allows(uint32_t file, const struct sha256 *sha256);
+/* Can that edition of a companion be one that is allowed? */
+bool trust_allows_edition(enum companion c, struct companion_edition edition);
+
+#endif

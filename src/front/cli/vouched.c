@@ -1,0 +1,79 @@
+/* From --trust to the list of the process. Main thread. */
+#include "vouched.h"
+
+#include "p2pdi/front/console/event_format.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/library/companion/trust.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static int open_share(const struct options *o)
+{
+    return open(options_text(o, OPT_SHARE), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+enum cli_exit vouched_begin(const struct options *o, struct events *e)
+{
+    if (!option_applies(OPT_TRUST, o->command))
+        return setenv("P2PDI_TRUST", TRUST_NOBODY, 1) == 0
+                   ? CLI_EXIT_OK
+                   : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
+                                 "cannot start");
+
+    struct trust_config cfg = {.takes_unlisted = options_flag(o, OPT_UNLISTED),
+                               .state = options_text(o, OPT_STATE)};
+
+    if (options_text(o, OPT_TRUST) != NULL)
+        (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
+    trust_begin(&cfg);
+
+    const int dir_fd = trust_is_on() ? open_share(o) : -1; /* a peer may yet make it */
+
+    if (dir_fd >= 0) {
+        trust_look(dir_fd);
+        (void)close(dir_fd);
+    }
+    if (trust_is_on() && trust_serial() == 0 && options_run_peer(o))
+        events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
+    return CLI_EXIT_OK;
+}
+
+enum cli_exit vouched_open_library(const struct options *o, struct events *e, int *out_fd)
+{
+    struct problem p;
+
+    *out_fd = open_share(o);
+    if (*out_fd >= 0)
+        return CLI_EXIT_OK;
+    problem_set(&p, "", di_err_text(di_err_from_errno(errno)), "cannot open library %.150s",
+                options_text(o, OPT_SHARE));
+    problem_hint(&p, "p2pdi %s --share OTHER-DIR", command_info(o->command)->name);
+    events_problem(e, &p);
+    return CLI_EXIT_OPEN;
+}
+
+void vouched_print_file(struct events *e, const char *state, uint32_t file, const char *why)
+{
+    char name[SUMS_NAME_SIZE];
+    struct buf out;
+
+    sums_format_name(file, name);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&out, "file", events_since_start_us(e));
+        json_text(&out, "file", name);
+        json_text(&out, "state", state);
+        if (why != NULL)
+            json_text(&out, "why", why);
+        event_json_end(&out);
+    } else {
+        buf_printf(&out, "%-9s %s%s%s\n", state, name, why != NULL ? ": " : "",
+                   why != NULL ? why : "");
+    }
+    events_result(e, &out);
+    buf_fini(&out);
+}

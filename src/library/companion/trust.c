@@ -1,0 +1,259 @@
+/*
+ * The signed list that is in force. Any thread.
+ *
+ * A list never expires, since offline clocks are wrong. Against an old list with a good signature, the
+ * state directory remembers the newest one of each signer (docs/FILES.md).
+ */
+#include "p2pdi/library/companion/trust.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/state/state.h"
+#include "p2pdi/library/folder/beneath.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static struct {
+    struct trust_config cfg; /* constant after trust_begin, as memory_fd */
+    int memory_fd;           /* the directory of remembered lists; -1: there is none */
+
+    struct lock changing;     /* held while a list is read or stored, and so during I/O */
+    struct file_id seen[2];   /* guarded by changing: the library's two files at the last look */
+    struct lock lock;         /* taken after all others */
+    struct sums *list;        /* changed with both locks, read with either */
+    _Atomic(uint64_t) serial; /* of that list */
+} trust = {.memory_fd = -1, .changing = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
+
+bool trust_parse_signers(const char *text, struct trust_config *out)
+{
+    struct slice rest = slice_of(text);
+    out->count = 0;
+    if (slice_equal(rest, SLICE(TRUST_NOBODY)))
+        return true;
+    while (rest.p != NULL)
+        if (out->count == TRUST_SIGNERS_MAX ||
+            !sshsig_parse_signer(slice_trim(slice_split(rest, ',', &rest)),
+                                 &out->signers[out->count++]))
+            return false;
+    return true;
+}
+
+bool trust_is_on(void)
+{
+    return trust.cfg.count > 0;
+}
+
+bool trust_has_signer(const struct sha256 *signer)
+{
+    for (size_t i = 0; i < trust.cfg.count; i++)
+        if (sha256_equal(signer, &trust.cfg.signers[i]))
+            return true;
+    return false;
+}
+
+/* ---- which list is in force ------------------------------------------------------------------ */
+
+/* Takes the list, which may be NULL. */
+static void set_list_locked(struct sums *list)
+{
+    lock_assert_held(&trust.changing);
+    lock_acquire(&trust.lock);
+    struct sums *old = trust.list;
+    trust.list = list;
+    trust.serial = list != NULL ? list->serial : 0;
+    lock_release(&trust.lock);
+    sums_unref(old);
+}
+
+/* Takes a newer list if this process or another one has remembered one. */
+static void recall_locked(void)
+{
+    for (size_t i = 0; i < trust.cfg.count && trust.memory_fd >= 0; i++) {
+        char name[SHA256_HEX_SIZE], *body = NULL;
+        struct sums *list = NULL;
+        struct file_id id;
+        sha256_format(&trust.cfg.signers[i], name);
+        const enum di_err err = beneath_read(trust.memory_fd, name, SUMS_MAX, &body, &id);
+        const char *why =
+            err == DI_OK ? sums_new((struct slice){body, id.size_bytes}, &list) : di_err_text(err);
+        if (why != NULL && err != DI_NOT_FOUND)
+            log_write(LOG_WARN, "the remembered list trust/%s is not used: %s", name, why);
+        if (why == NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)
+            set_list_locked(list);
+        else
+            sums_unref(list);
+        free(body);
+    }
+}
+
+static void remember(const struct sums *list)
+{
+    char name[SHA256_HEX_SIZE];
+    struct file_id id;
+    sha256_format(&list->signer, name);
+    const enum di_err err = trust.memory_fd >= 0 ? beneath_store(trust.memory_fd, trust.memory_fd,
+                                                                 name, list->body, &id)
+                                                 : DI_ACCESS;
+    if (err != DI_OK && err != DI_IN_USE)
+        log_write(LOG_WARN,
+                  "the signed list cannot be kept in the state directory (%s), so the next run "
+                  "would not notice an older one",
+                  di_err_text(err));
+}
+
+static bool is_in_force_locked(const struct sums *list)
+{
+    return trust.list != NULL && slice_equal(list->text, trust.list->text);
+}
+
+/* Takes the list. Returns why it does not come into force; NULL: it is in force. */
+static const char *adopt_locked(struct sums *list)
+{
+    const char *why = NULL;
+    if (!trust_has_signer(&list->signer)) {
+        sums_unref(list);
+        return "its signer is not one of --trust";
+    }
+    if (!is_in_force_locked(list))
+        recall_locked();
+    if (list->serial > trust.serial) {
+        remember(list);
+        set_list_locked(list);
+        return NULL;
+    }
+    if (!is_in_force_locked(list))
+        why = list->serial < trust.serial
+                  ? "it is older than a list that this machine has seen"
+                  : "this machine has seen another list with the same serial";
+    sums_unref(list);
+    return why;
+}
+
+void trust_begin(const struct trust_config *cfg)
+{
+    struct state_dir memory;
+    char why[256];
+    trust.cfg = *cfg;
+    if (cfg->count == 0 || cfg->state == NULL)
+        return;
+    /* This only makes the directory: all processes share it. */
+    const enum di_err err = state_dir_open(cfg->state, "trust", &memory, why);
+    if (err == DI_OK || err == DI_IN_USE)
+        trust.memory_fd = open(memory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (err == DI_OK)
+        state_dir_close(&memory);
+    lock_acquire(&trust.changing);
+    recall_locked();
+    lock_release(&trust.changing);
+}
+
+const char *trust_receive(struct slice body)
+{
+    struct sums *list = NULL;
+    const char *why = sums_new(body, &list);
+    if (why != NULL)
+        return why;
+    lock_acquire(&trust.changing);
+    why = adopt_locked(list);
+    lock_release(&trust.changing);
+    return why;
+}
+
+/* ---- the library's files --------------------------------------------------------------------- */
+
+static void read_library_locked(int dir_fd)
+{
+    struct sums *list = NULL;
+    uint64_t serial = 0;
+    const enum di_err err = sums_read_serial(dir_fd, &serial);
+    const bool reads = err == DI_OK || (trust_is_on() && err != DI_NOT_FOUND);
+    const char *why = reads ? sums_read(dir_fd, &list) : NULL;
+    if (!trust_is_on())
+        set_list_locked(list);
+    else if (list != NULL)
+        why = adopt_locked(list);
+    if (why != NULL)
+        log_write(LOG_WARN, SUMS_FILE " in the library is refused: %s", why);
+}
+
+void trust_look(int dir_fd)
+{
+    struct file_id now[2] = {0};
+    if (beneath_stat(dir_fd, SUMS_FILE, &now[0]) == DI_NOT_FOUND && trust.serial == 0)
+        return;
+    (void)!beneath_stat(dir_fd, SUMS_SIGNATURE_FILE, &now[1]);
+    lock_acquire(&trust.changing);
+    if (!file_id_equal(&now[0], &trust.seen[0]) || !file_id_equal(&now[1], &trust.seen[1]))
+        read_library_locked(dir_fd);
+    trust.seen[0] = now[0];
+    trust.seen[1] = now[1];
+    lock_release(&trust.changing);
+}
+
+void trust_keep(int dir_fd)
+{
+    struct sums *list = trust_is_on() ? trust_list() : NULL;
+    uint64_t serial = 0;
+    if (list == NULL)
+        return;
+    enum di_err err = sums_read_serial(dir_fd, &serial);
+    if (err == DI_NOT_FOUND || (err == DI_OK && serial < list->serial))
+        err = sums_write(dir_fd, list);
+    if (err != DI_OK && err != DI_INVALID && err != DI_IN_USE)
+        log_write(LOG_WARN, SUMS_FILE " cannot be written into the library: %s", di_err_text(err));
+    sums_unref(list);
+}
+
+/* ---- what it allows -------------------------------------------------------------------------- */
+
+struct sums *trust_list(void)
+{
+    if (trust.serial == 0)
+        return NULL;
+    lock_acquire(&trust.lock);
+    struct sums *list = trust.list;
+    if (list != NULL)
+        list->references++;
+    lock_release(&trust.lock);
+    return list;
+}
+
+uint64_t trust_serial(void)
+{
+    return trust.serial;
+}
+
+enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256)
+{
+    if (!trust_is_on())
+        return TRUST_RIGHT;
+    struct sums *list = trust_list();
+    if (list == NULL)
+        return TRUST_NO_LIST;
+    const struct sha256 *listed = sums_find(list, file);
+    const enum trust_verdict verdict = listed == NULL ? TRUST_UNLISTED
+                                       : sha256 == NULL || sha256_equal(sha256, listed)
+                                           ? TRUST_RIGHT
+                                           : TRUST_DIFFERS;
+    sums_unref(list);
+    return verdict;
+}
+
+bool trust_allows(uint32_t file, const struct sha256 *sha256)
+{
+    const enum trust_verdict verdict = trust_judge(file, sha256);
+    return verdict == TRUST_RIGHT || (verdict == TRUST_UNLISTED && trust.cfg.takes_unlisted);
+}
+
+bool trust_allows_edition(enum companion c, struct companion_edition edition)
+{
+    if (!trust_is_on() || trust_judge(SUMS_COMPANION(c), NULL) != TRUST_RIGHT)
+        return trust_allows(SUMS_COMPANION(c), NULL);
+    struct sums *list = trust_list();
+    const bool is_listed =
+        list->editions[c].date_s == edition.date_s && list->editions[c].count == edition.count;
+    sums_unref(list);
+    return is_listed;
+}

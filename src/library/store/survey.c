@@ -1,0 +1,81 @@
+/* Reads a whole library for `sign` and `verify`. The caller's thread. */
+#include "p2pdi/library/store/survey.h"
+
+#include "p2pdi/common/rfc/no_text.h"
+#include "p2pdi/library/store/library.h"
+
+#include <string.h>
+#include <unistd.h>
+
+struct survey {
+    int dir_fd;
+    survey_fn *visit;
+    void *arg;
+    bool goes_on;
+};
+
+static enum di_err read_file(int dir_fd, struct surveyed *s)
+{
+    char bytes[1 << 16];
+    struct sha256_stream hash;
+    struct no_text text = {0};
+    struct file_id id;
+    bool has_crlf = false;
+    int fd = -1;
+    enum di_err err = linked_open(dir_fd, s->path, &fd, &id);
+    if (err != DI_OK)
+        return err;
+    sha256_start(&hash);
+    for (size_t at = 0, got = sizeof bytes; err == DI_OK && got == sizeof bytes; at += got) {
+        got = 0;
+        err = file_read(fd, at, bytes, sizeof bytes, &got);
+        sha256_add(&hash, bytes, got);
+        no_text_add(&text, (struct slice){bytes, got});
+        const char *end = at == 0 ? memchr(bytes, '\n', got) : NULL; /* the first line tells */
+        has_crlf = has_crlf || (end != NULL && end > bytes && end[-1] == '\r');
+    }
+    (void)close(fd);
+    if (err != DI_OK)
+        return err;
+    sha256_finish(&hash, &s->sha256);
+    if (s->file < SUMS_COMPANION(0) && (s->doubt = no_text_why(&text)) == NULL && has_crlf)
+        s->doubt = "it has CRLF line ends";
+    return DI_OK;
+}
+
+static void visit_file(struct survey *v, struct surveyed *s)
+{
+    if (!v->goes_on)
+        return;
+    s->err = read_file(v->dir_fd, s);
+    v->goes_on = v->visit(v->arg, s);
+}
+
+static void on_text(void *arg, uint32_t rfc, const char *name)
+{
+    visit_file(arg, &(struct surveyed){.file = rfc, .path = name});
+}
+
+enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
+{
+    struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .goes_on = true};
+    struct companions *all = NULL;
+    struct companion_file f;
+    enum di_err err = library_texts(dir, on_text, &v);
+    if (err == DI_OK)
+        err = companions_new(dir_fd, NULL, &all);
+    if (err != DI_OK)
+        return err;
+    companions_look(all);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (!companions_newest(all, c, &f))
+            companions_own(all, c, &f);
+        if (f.edition.count > 0 || f.why != NULL)
+            visit_file(&v, &(struct surveyed){.file = SUMS_COMPANION(c),
+                                              .path = f.path,
+                                              .doubt = f.why,
+                                              .edition = f.edition});
+    }
+    companions_free(all);
+    return v.goes_on ? DI_OK : DI_CANCELLED;
+}
