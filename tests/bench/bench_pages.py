@@ -13,7 +13,7 @@ import time
 import urllib.parse
 
 NEAR = 4  # so many lines with words on each side of a page break may be its header or footer
-PAGE_NUMBER = re.compile(r"\[ ?page *[\w-]+ ?\]|\bpage +[\divx]+\s*$|^\s*[-\[ ]*[\divx-]+[-\] ]*$", re.I)
+PAGE_NUMBER = re.compile(r"\[ ?page *[\w-]+ ?\]|\b(page|p\.)[ \[]*[\divx]+\b|^\s*[-\[ ]*[\divx-]+[-\] ]*$", re.I)
 NO_LETTER = re.compile(r"[^A-Za-z0-9\n]+")
 
 
@@ -40,7 +40,7 @@ def is_furniture(lines, index, rfc):
     around = lines[max(index - NEAR, 0):index + NEAR + 1]
     if index < len(lines) - NEAR and not any("\f" in other or PAGE_NUMBER.search(other) for other in around):
         return False
-    return (PAGE_NUMBER.search(line) or re.search(rf"(RFC|Comments)\W*0*{rfc}\b", line, re.I)
+    return (PAGE_NUMBER.search(line) or re.search(rf"^RFC \d+  |(RFC|Comments)\W*0*{rfc}\b", line, re.I)
             or sum(shape(other) == shape(line) for other in lines) > 1)
 
 

@@ -38,6 +38,7 @@ has page 'A loft has a roof.'
 has_not page pigeon
 answers 404 "$a/read/10.txt?section=9"
 answers 404 "$a/read/99"
+answers 200 "$a/read/" # for lftp
 
 # A changed text has a new page.
 sed -i 's/has a roof/has a door/' a.rfcs/rfc10.txt
@@ -72,7 +73,8 @@ has page 'from another peer' 'content="noindex, nofollow"' 'href="40.txt"'
 shows "$a/read/40.txt?section=2" 'Millet is best.'
 shows "$a/search.json?q=millet" '"rfc":40'
 shows "$a/info/40.json" '"title":"Seeds"'
-shows "$b/read/10" 'This RFC is obsolete'
+shows "$b/read/10" 'A pigeon carries one letter.'
+has page 'This RFC is obsolete'
 answers 404 "$a/rfc/40.txt"
 grep -rq Millet a.rfcs && fail 'a visitor has filled the disk'
 

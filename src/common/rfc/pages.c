@@ -37,15 +37,16 @@ static bool is_standard_header(const struct rfc_line *l)
 static uint64_t letters_of(const struct rfc_line *l)
 {
     uint64_t sum = 0;
-    bool has_digit = false;
+    unsigned numbers = 0;
 
     for (const char *s = line_words(l); *s != '\0'; s++) {
         uint64_t x = (uint64_t)*s * 0x9e3779b97f4a7c15U;
 
         sum += is_upper(*s) || is_lower(*s) ? x * (x >> 32) : 0;
-        has_digit |= text_is_digit(*s);
+        numbers += text_is_digit(*s) && !text_is_digit(s[1]);
     }
-    return sum + has_digit;
+    /* A telephone number is no page number. */
+    return sum == 0 ? numbers : sum + (numbers > 0);
 }
 
 /* Returns the next page break in a direction, +1 or -1; count if there is none. */

@@ -74,7 +74,6 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
     return err;
 }
 
-/* Crawlers get the files in /rfc/. They are kept from the pages that take work. */
 static enum di_err write_cards(const struct visit *v, const struct page_source *from,
                                struct buf *out)
 {
@@ -104,6 +103,7 @@ static enum di_err write_notes(const struct visit *v, const struct page_source *
     return search_status(&from->search);
 }
 
+/* Crawlers get the files in /rfc/. They are kept from the pages that take work. */
 static enum di_err write_robots(const struct visit *v, const struct page_source *from,
                                 struct buf *out)
 {
@@ -114,12 +114,23 @@ static enum di_err write_robots(const struct visit *v, const struct page_source 
     return DI_OK;
 }
 
+/* lftp asks for the folder of each link, and fails if there is none. */
+static enum di_err write_read_hint(const struct visit *v, const struct page_source *from,
+                                   struct buf *out)
+{
+    (void)v;
+    (void)from;
+    buf_append_str(out, "Add the number of an RFC to this address, as in read/9110.\n");
+    return DI_OK;
+}
+
 static const struct route routes[] = {
     {"/", NULL, SITE_TYPE, NEEDS_OTHERS, front_page},
     {"/list", NULL, SITE_TYPE, NEEDS_OTHERS, list_page},
     {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, search_page},
     {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
     {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
+    {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
     {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},
     {"/info/", ".json", JSON, NEEDS_OTHERS, write_info},
     {"/holdings.json", NULL, JSON, NEEDS_INDEX, write_holdings},

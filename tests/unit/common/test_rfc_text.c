@@ -58,6 +58,17 @@ TEST(page_breaks_are_folded)
     rfc_text_free(d);
 }
 
+TEST(a_telephone_number_is_no_page_number)
+{
+    struct rfc_text *d =
+        read_text(1, "Title\n\n   555-0100\n\f\n   One.\n\n   2\n\f\n   Two.\n\n   3\n\f\n"
+                     "   Three.\n\n   4\n\f\n");
+
+    assert_string_equal(d->lines[2].text, "   555-0100");
+    assert_string_equal(d->lines[d->count - 1].text, "   Three.");
+    rfc_text_free(d);
+}
+
 TEST(what_is_not_text_goes)
 {
     struct rfc_text *d = read_text(1, "\xef\xbb\xbf"
