@@ -36,6 +36,19 @@ static void try_scores(struct slice bytes, const struct query *q)
     holdings_fini(&holdings);
 }
 
+static void try_facts(struct slice bytes)
+{
+    struct briefs briefs = {0};
+    struct rfc_notes notes = {0};
+    (void)search_json_read_briefs(bytes, &briefs);
+    for (size_t i = 0; i < briefs.count; i++)
+        if (briefs_get(&briefs, briefs.at[i].rfc).rfc != briefs.at[i].rfc)
+            abort();
+    briefs_fini(&briefs);
+    (void)search_json_read_notes(bytes, 1, &notes);
+    rfc_notes_fini(&notes);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice bytes = {(const char *)data, size};
@@ -46,6 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct query q;
     try_words(bytes, &q);
     try_scores(bytes, &q);
+    try_facts(bytes);
     (void)route_find(SLICE("/search.json"), bytes, &visit, &fault);
     number_set_fini(&visit.rfcs);
     (void)search_json_read_results(bytes, &results);

@@ -484,6 +484,47 @@ static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out)
     (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));
 }
 
+/* The library's answers. Years are known once the user has searched; "slow" never ends. */
+static struct {
+    bool has_hits, has_briefs;
+} answers;
+
+static void child_find(void *library, const struct query *q)
+{
+    (void)library;
+    answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;
+}
+
+static bool child_found(void *library, struct tui_found *out)
+{
+    static const struct search_hit hits[] = {
+        {8600, "Pigeon Post", RFC_STATUS_HISTORIC, 2020, false, {0}, 0, "1", "Birds", "a needle"},
+        {8645, "Lofts", RFC_STATUS_UNKNOWN, 0, true, {8600}, 1, "", "", "no needle"},
+        {8641, "Seeds", RFC_STATUS_UNKNOWN, 0, false, {0}, 0, "", "", ""}};
+
+    (void)library;
+    if (!answers.has_hits || (out->results.hits = malloc(sizeof(hits))) == NULL)
+        return false;
+    memcpy(out->results.hits, hits, sizeof(hits));
+    out->results.count = sizeof(hits) / sizeof(hits[0]);
+    out->is_over = true;
+    answers.has_hits = false;
+    return true;
+}
+
+static bool child_briefs(void *library, size_t documents, struct briefs *out)
+{
+    (void)library;
+    (void)documents;
+    if (!answers.has_briefs)
+        return false;
+    briefs_add(out, (struct brief){8586, 2019, RFC_STATUS_PROPOSED_STANDARD});
+    briefs_add(out, (struct brief){8587, 2018, RFC_STATUS_PROPOSED_STANDARD});
+    lineage_add(&out->lineage, 8587, 8600);
+    answers.has_briefs = false;
+    return true;
+}
+
 static void child_fetch(void *ctx, uint32_t rfc)
 {
     char line[32];
@@ -567,6 +608,9 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .choose = child_choose,
         .open = child_open,
         .notes = child_notes,
+        .briefs = child_briefs,
+        .find = child_find,
+        .found = child_found,
         .fetch = child_fetch,
         .fetched = child_fetched,
         .keeper = &child,

@@ -251,6 +251,23 @@ static const struct vt_step the_reader_shows_successors_and_errata[] = {
     {0},
 };
 
+static const struct vt_step hits_of_a_search_are_read_and_downloaded[] = {
+    {KEY_DO_FIND, "fslow" ENTER, SHOWS, "Searching ..."},
+    {0, "q", SHOWS, "RFC index"}, /* the screen does not wait */
+    {0, "f++" ENTER, SHOWS, "only letters and digits"},
+    {0, "fneedle" ENTER, SELECTS, "8600  Pigeon Post"},
+    {0, NULL, SHOWS, "Historic  2020  1 Birds"},
+    {0, NULL, SHOWS, "OBSOLETE, see 8600"},
+    {0, ENTER, SHOWS, "RFC 8600"},
+    {0, NULL, HIDES, "Request for Comments: 8600"}, /* it opens at the section */
+    {0, "qj", SELECTS, "8645  Lofts"},
+    {0, "d", RUNS, "get 8645"},
+    {0, "D", RUNS, "get 8645 8641"},
+    {0, ESC, SHOWS, "2019 PS"},
+    {0, NULL, SHOWS, "2018 obsol."},
+    {0},
+};
+
 static const struct vt_step a_typed_number_selects_that_rfc[] = {
     {0, "/rfc8609" ENTER, SELECTS, "8609"},
     {0, NULL, SHOWS, "/rfc8609: 1 of 1"},
@@ -459,6 +476,7 @@ static const struct vt_play plays[] = {
 #steps, steps, scene, 0, 0, NULL                                                           \
     }
     PLAY(the_cursor_moves_by_rows_and_pages, SCENE_PEER, 24, 80),
+    PLAY(hits_of_a_search_are_read_and_downloaded, SCENE_PEER, 24, 80),
     PLAY(the_focus_moves_between_panes, SCENE_PEER, 24, 80),
     PLAY(panes_beside_each_other_are_reached_with_arrows, SCENE_PEER, 50, 160),
     PLAY(columns_of_the_server_scroll, SCENE_RS, 24, 80),

@@ -202,7 +202,7 @@ static void cancel_others(void *arg)
     others_cancel(arg);
 }
 
-/* Asks the peers that have answered about what this machine's library has no card for. */
+/* Asks the peers that have answered about what this machine's rfc-index.txt lacks. */
 static void find_briefs(const struct options *o, const struct survey *s, struct briefs *out)
 {
     struct number_set rfcs = {0}, lacking = {0};
@@ -210,10 +210,10 @@ static void find_briefs(const struct options *o, const struct survey *s, struct 
 
     for (size_t i = 0; i < s->all.count; i++)
         (void)number_set_add(&rfcs, s->all.rows[i].entry.rfc);
-    if (rfcs.count > 0)
-        consult_own_briefs(o, &(struct briefs_question){.rfcs = &rfcs}, out);
+    bool has_index =
+        rfcs.count > 0 && consult_own_briefs(o, &(struct briefs_question){.rfcs = &rfcs}, out);
     for (size_t i = 0; i < rfcs.count; i++)
-        if (briefs_get(out, rfcs.at[i]).rfc == 0)
+        if (!has_index || briefs_get(out, rfcs.at[i]).rfc == 0)
             (void)number_set_add(&lacking, rfcs.at[i]);
     if (lacking.count > 0 &&
         others_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, s->events, &others) == DI_OK) {

@@ -47,7 +47,9 @@ static enum di_err open_cards(struct consult *c, unsigned parts)
                                        .library = options_text(o, OPT_SHARE),
                                        .is_cancelled = is_interrupted};
     if (access(place.library, F_OK) != 0)
-        return o->set[OPT_SHARE].source == SOURCE_LINE ? DI_NOT_FOUND : DI_OK;
+        return o->set[OPT_SHARE].source == SOURCE_LINE && o->command != COMMAND_GET
+                   ? DI_NOT_FOUND
+                   : DI_OK; /* get will make it */
     enum di_err err =
         place.state == NULL ? DI_INVALID : cards_open(&place, parts, &c->search.cards);
     if (err != DI_OK)
@@ -101,7 +103,7 @@ enum cli_exit consult_run(const struct options *o, struct events *e, unsigned pa
     return signals_exit_or(err == DI_OK || is_interrupted(NULL) ? CLI_EXIT_OK : report(&c, err));
 }
 
-void consult_own_briefs(const struct options *o, const struct briefs_question *q, struct briefs *to)
+bool consult_own_briefs(const struct options *o, const struct briefs_question *q, struct briefs *to)
 {
     struct consult c = {.options = *o};
     follow_running_peer(&c);
@@ -111,6 +113,7 @@ void consult_own_briefs(const struct options *o, const struct briefs_question *q
     if (place.state != NULL && cards_open(&place, CARDS_INDEX, &c.search.cards) == DI_OK)
         briefs_add_cards(to, c.search.cards, q);
     cards_close(c.search.cards);
+    return cards_have_index(place.library);
 }
 
 /* ---- the index ------------------------------------------------------------------------------- */

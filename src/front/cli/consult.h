@@ -44,8 +44,11 @@ void consult_find_peers(struct consult *c);
 /* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */
 enum di_err consult_series(struct consult *c, enum rfc_series series, uint32_t number,
                            struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
-/* Adds what the library's cards tell, if they can be opened. Outside of consult_run; says nothing. */
-void consult_own_briefs(const struct options *o, const struct briefs_question *q,
+/*
+ * Adds what the library's cards tell, if they can be opened. Returns whether that is from an
+ * rfc-index.txt. Outside of consult_run; says nothing.
+ */
+bool consult_own_briefs(const struct options *o, const struct briefs_question *q,
                         struct briefs *to);
 /* Says which peers the last answer lacks. */
 void consult_tell_gaps(struct consult *c);

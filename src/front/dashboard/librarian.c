@@ -88,7 +88,7 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-/* Asks the other peers once about each document for which this library has no card. */
+/* Asks the other peers once about each document that is not known. */
 static void ask_for_briefs(struct librarian *l, const struct briefs *known)
 {
     struct lacking lacking = {.known = known, .asked = &l->asked};
@@ -112,7 +112,7 @@ static void look_at_cards(struct librarian *l)
         briefs_add_cards(&b, cards, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX});
     cards_close(cards);
     if (l->peer != NULL)
-        ask_for_briefs(l, &b);
+        ask_for_briefs(l, cards_have_index(l->place.library) ? &b : &(struct briefs){0});
     briefs_add_all(&b, &l->heard);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;

@@ -81,8 +81,10 @@ static const char *visible_part(const struct hits *h, const char *text)
     return text;
 }
 
-static void draw_facts(const struct hits *h, int y, const struct search_hit *hit)
+static void draw_facts(const struct hits *h, int y, const struct search_hit *hit,
+                       const struct briefs *b)
 {
+    enum rfc_status status = briefs_better_status(hit->status, briefs_get(b, hit->rfc).status);
     int x = h->body.x + MARGIN, end = h->body.x + h->body.w;
     char text[CELL_SIZE];
 
@@ -94,8 +96,8 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
                           hit->current[i]);
         x += draw_text(y, x, end - x, STYLE_BAD, text) + 2;
     }
-    if (hit->status != RFC_STATUS_UNKNOWN)
-        x += draw_text(y, x, end - x, STYLE_DIM, rfc_status_text(hit->status)) + 2;
+    if (status != RFC_STATUS_UNKNOWN)
+        x += draw_text(y, x, end - x, STYLE_DIM, rfc_status_text(status)) + 2;
     snprintf(text, sizeof(text), "%u", hit->year);
     if (hit->year != 0)
         x += draw_text(y, x, end - x, STYLE_DIM, text) + 2;
@@ -104,7 +106,7 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
     draw_marked(h, y, x, STYLE_TEXT, text);
 }
 
-static void draw_hit(const struct hits *h, size_t i, const struct moment *m)
+static void draw_hit(const struct hits *h, size_t i, const struct moment *m, const struct briefs *b)
 {
     const struct search_hit *hit = &h->found.results.hits[i];
     const struct snap_rfc *row = view_index_row(m, hit->rfc);
@@ -123,7 +125,7 @@ static void draw_hit(const struct hits *h, size_t i, const struct moment *m)
         screen_cursor(y, x);
     if (h->body.h < HIT_ROWS - 1)
         return;
-    draw_facts(h, y + 1, hit);
+    draw_facts(h, y + 1, hit, b);
     draw_marked(h, y + 2, x + MARGIN, STYLE_TEXT, visible_part(h, hit->text));
 }
 
@@ -143,7 +145,7 @@ static void draw_header(const struct hits *h, struct rect r)
     parts_draw(&p, r, 2);
 }
 
-void hits_draw(struct hits *h, struct rect all, const struct moment *m)
+void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b)
 {
     const struct tui_found *f = &h->found;
 
@@ -155,7 +157,7 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m)
         h->top = h->at + 1 - h->page;
     draw_header(h, (struct rect){all.y, all.x, 1, all.w});
     for (size_t i = h->top; i < f->results.count && i < h->top + h->page; i++)
-        draw_hit(h, i, m);
+        draw_hit(h, i, m, b);
     if (f->results.count == 0) {
         draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
                   f->is_over ? "Nothing was found." : "Searching ...");

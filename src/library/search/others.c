@@ -119,6 +119,8 @@ static enum di_err fetch(struct others *o, struct other *p, struct slice path, i
 
 static bool is_needed_locked(const struct others *o, const struct other *peer)
 {
+    if (peer->holdings.is_indexing && !o->has_answer) /* its cards are ahead of its index */
+        return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.at[i];
         size_t holders = number_set_has(o->held, rfc) ? HOLDERS_ENOUGH : 0;

@@ -32,6 +32,21 @@ TEST(patterns_are_numbers_ranges_or_words)
     assert_false(pattern_fits(slice_of("x"), 1, ""));
 }
 
+TEST(stars_and_bounds_are_understood)
+{
+    static const struct {
+        const char *pattern;
+        bool fits;
+    } cases[] = {{"*avian*", true}, {"avi*", true},   {"data*carr", true}, {"carr*data", false},
+                 {"*", true},       {"86*", false},   {">1148", true},     {">1149", false},
+                 {">= 1149", true}, {"<1149", false}, {"<=1149", true},    {"<2000", true}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        if (pattern_fits(slice_of(cases[i].pattern), 1149, "Datagrams on 86 Avian Carriers") !=
+            cases[i].fits)
+            fail_msg("%s", cases[i].pattern);
+}
+
 TEST(all_is_no_word_in_a_command)
 {
     assert_int_equal(pattern_of_command(slice_of(" ALL ")).n, 0);
