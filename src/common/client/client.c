@@ -186,7 +186,7 @@ enum di_err client_bytes(struct client *c, uint64_t max, const char **bytes, siz
     return DI_OK;
 }
 
-enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us)
+enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t deadline_us)
 {
     struct pace pace = pace_begin(deadline_us);
     while (len > 0) {
@@ -195,10 +195,30 @@ enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us)
         enum di_err err = client_bytes(c, len, &bytes, &got, pace.deadline_us);
         if (err != DI_OK)
             return err;
+        if (out != NULL)
+            buf_append(out, bytes, got);
         len -= got;
         pace_on_bytes(&pace, got);
     }
-    return DI_OK;
+    return out != NULL ? buf_status(out) : DI_OK;
+}
+
+enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us)
+{
+    return client_read(c, len, NULL, deadline_us);
+}
+
+enum di_err client_request(struct client *c, struct wire_request request, int64_t deadline_us)
+{
+    char host[ADDR_HOST_SIZE];
+    struct buf message;
+    addr_format_host(&c->remote, host);
+    request.host = slice_of(host);
+    buf_init(&message, WIRE_HEAD_MAX);
+    wire_request_format(&message, &request);
+    const enum di_err err = client_send(c, &message, deadline_us);
+    buf_fini(&message);
+    return err;
 }
 
 /* ---- one request, one answer ----------------------------------------------------------------- */

@@ -43,21 +43,6 @@ bool copies_look_whole(struct peer_env *env, uint32_t rfc)
     return end[0] != '\r' && (end[1] == '\n' || end[1] == '\f');
 }
 
-/* Asks without Port, so that the holder names no other one. */
-static enum di_err ask(struct client *link, uint32_t rfc)
-{
-    char host[ADDR_HOST_SIZE];
-    struct buf out;
-
-    addr_format_host(client_remote(link), host);
-    buf_init(&out, WIRE_HEAD_MAX);
-    wire_request_format(
-        &out, &(struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc, .host = slice_of(host)});
-    enum di_err err = client_send(link, &out, clock_mono_us() + PEER_CALL_US);
-    buf_fini(&out);
-    return err;
-}
-
 static enum di_err receive(struct client *link, const struct candidate *c, struct fetched *out)
 {
     struct pace pace = pace_begin(0);
@@ -97,7 +82,9 @@ static enum di_err fetch_from(struct peer_env *env, struct downloads *d, uint32_
     }
     if (err == DI_OK) {
         client_limit(link, env->down);
-        err = ask(link, rfc);
+        /* Without Port, so that the holder names no other one. */
+        err = client_request(link, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc},
+                             clock_mono_us() + PEER_CALL_US);
     }
     if (err == DI_OK)
         err = receive(link, c, out);

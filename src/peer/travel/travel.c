@@ -74,22 +74,6 @@ void travel_free(struct travel *t)
 
 /* ---- one download ---------------------------------------------------------------------------- */
 
-static enum di_err receive_body(struct client *client, uint64_t size_bytes, struct buf *out)
-{
-    struct pace pace = pace_begin(0);
-    while (out->len < size_bytes && buf_status(out) == DI_OK) {
-        const char *bytes = NULL;
-        size_t len = 0;
-        const enum di_err err =
-            client_bytes(client, size_bytes - out->len, &bytes, &len, pace.deadline_us);
-        if (err != DI_OK)
-            return err;
-        buf_append(out, bytes, len);
-        pace_on_bytes(&pace, len);
-    }
-    return buf_status(out);
-}
-
 static enum di_err decode(struct buf *body)
 {
     struct buf coded = *body;
@@ -99,30 +83,16 @@ static enum di_err decode(struct buf *body)
     return err;
 }
 
-static enum di_err request(struct client *client, const char *name, unsigned accept,
-                           int64_t deadline_us)
-{
-    char host[ADDR_HOST_SIZE];
-    struct buf message;
-    addr_format_host(client_remote(client), host);
-    buf_init(&message, WIRE_HEAD_MAX);
-    wire_request_format(&message, &(struct wire_request){.method = WIRE_GET_COMPANION,
-                                                         .target = slice_of(name),
-                                                         .host = slice_of(host),
-                                                         .accept = accept,
-                                                         .close = true});
-    enum di_err err = buf_status(&message);
-    if (err == DI_OK)
-        err = client_send(client, &message, deadline_us);
-    buf_fini(&message);
-    return err;
-}
-
 /* out has the limit for that file. */
 static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
                             struct net_waker *waker, struct buf *out)
 {
     const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
+    const struct wire_request request = {
+        .method = WIRE_GET_COMPANION,
+        .target = slice_of(name),
+        .accept = env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0,
+        .close = true};
     struct client *client = NULL;
     struct wire_response head = {0};
     struct sha256 digest;
@@ -130,8 +100,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = request(client, name, env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0,
-                  deadline_us);
+    err = client_request(client, request, deadline_us);
     if (err == DI_OK)
         err = client_head(client, &head, deadline_us);
     if (err == DI_OK && head.status != 200)
@@ -140,7 +109,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
              (!head.has_sha256 || head.content_length == 0 || head.content_length > out->max))
         err = DI_PROTOCOL;
     if (err == DI_OK)
-        err = receive_body(client, head.content_length, out);
+        err = client_read(client, head.content_length, out, 0);
     client_close(client);
     if (err == DI_OK && head.encoding != WIRE_IDENTITY)
         err = decode(out);

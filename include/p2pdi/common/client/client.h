@@ -46,13 +46,19 @@ bool client_is_idle_alive(struct client *c);
 /* Sends a message made by wire_request_format. */
 enum di_err client_send(struct client *c, const struct buf *message, int64_t deadline_us)
     DI_MUST_CHECK;
+/* Sends one request, with the Host of this connection. */
+enum di_err client_request(struct client *c, struct wire_request request, int64_t deadline_us)
+    DI_MUST_CHECK;
 /* Waits for the next answer's head. out's slices are valid until the next call. */
 enum di_err client_head(struct client *c, struct wire_response *out, int64_t deadline_us)
     DI_MUST_CHECK;
 /* Waits for the next bytes, at least one and at most max. They are valid until the next call. */
 enum di_err client_bytes(struct client *c, uint64_t max, const char **bytes, size_t *len,
                          int64_t deadline_us) DI_MUST_CHECK;
-/* Reads len bytes and throws them away. A slow line gets more time (struct pace). */
+/* Reads len bytes and appends them to out. A slow line gets more time (struct pace). */
+enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t deadline_us)
+    DI_MUST_CHECK;
+/* The same, but throws them away. */
 enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us) DI_MUST_CHECK;
 
 /* A whole answer. */
