@@ -65,7 +65,7 @@ void json_slice(struct buf *b, const char *key, struct slice value)
         if (cp == '"' || cp == '\\') {
             buf_append_char(b, '\\');
             buf_append_char(b, (char)cp);
-        } else if (cp < 0x20 || cp == 0x7f) {
+        } else if (cp < 0x20 || (cp >= 0x7f && cp <= 0x9f)) { /* a terminal obeys these, too */
             buf_printf(b, "\\u%04x", (unsigned)cp);
         } else if (cp == 0xfffd) {
             buf_append_str(b, "\xef\xbf\xbd");

@@ -102,6 +102,12 @@ TEST_WITH(special_characters_are_escaped, set_up, tear_down)
                 "a\xef\xbf\xbd\"]");
 }
 
+TEST_WITH(c1_controls_are_escaped, set_up, tear_down)
+{
+    json_text(&out, NULL, "\xc2\x80\xc2\x9b[\xc2\x9f\xc2\xa0");
+    assert_json("\"\\u0080\\u009b[\\u009f\xc2\xa0\"");
+}
+
 TEST_WITH(random_strings_are_read_back_by_another_parser, set_up, tear_down)
 {
     struct prng p;
