@@ -6,6 +6,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/wait.h>
 
 #define PROGRESS_US (33 * CLOCK_US_PER_MS)
@@ -148,7 +149,11 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         return on_failed(r, i, ev);
     case LAB_EV_ERROR:
         snprintf(t->complaint, sizeof(t->complaint), "%s", ev->text);
-        break;
+        if (strstr(ev->text, LAB_UNSTORED) == NULL)
+            break;
+        /* The event `failed` follows and names a holder, which is not to blame. */
+        snprintf(r->why, 512, "%s has failed: %s", t->name, ev->text);
+        return DI_PROTOCOL;
     default:
         break;
     }

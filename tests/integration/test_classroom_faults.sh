@@ -29,6 +29,20 @@ gone 1 2
 clean 1 2 3 6
 has leader.err 'pc3 (10.9.0.3) has left: its user interrupted it'
 
+echo 'the disk of a guest is full, and its holder is not blamed'
+cat >p2pdi5 <<END
+#!/bin/bash
+TMPDIR=$work/tmp5 exec nsenter -t ${pid[host5]} -n -u unshare -m \\
+    sh -c 'mount -t tmpfs -o size=1500k small "\$TMPDIR" && exec "\$@"' - $P2PDI "\$@"
+END
+lead --machines 3 --peers 3 --task best --files 40
+come 4 5
+says leader.err 'Repeat the experiment without pc5'
+has leader.err 'pc5 (10.9.0.5) has failed: a download cannot be stored: no space left'
+say leader n
+ended leader 1
+gone 1 4 5
+
 echo 'a guest is killed'
 lead --machines 2 --up 10k
 come 4

@@ -10,6 +10,8 @@
 #include "p2pdi/common/stats/experiment.h"
 
 #define LAB_FILES_MAX 1000000
+/* What a peer says if its own disk fails. Then lab_run's why has these words. */
+#define LAB_UNSTORED "a download cannot be stored"
 
 /* Called when something has changed, at most 30 times a second. */
 typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);

@@ -10,7 +10,6 @@
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/lab/report/report.h"
-#include "p2pdi/peer/sched/sched.h"
 
 #include <errno.h> /* program_invocation_name */
 #include <stdio.h>
@@ -92,7 +91,7 @@ static void hint_at_directory(const struct options *o, enum di_err err, const ch
     const char *dir = getenv("TMPDIR");
 
     /* A peer that runs out of space says so in its own words. */
-    if (err == DI_NO_SPACE || strstr(why, sched_why_text(SCHED_LOCAL)) != NULL)
+    if (err == DI_NO_SPACE || strstr(why, LAB_UNSTORED) != NULL)
         problem_hint(p, "df -h '%.150s', or TMPDIR=OTHER-DIR p2pdi %s",
                      dir != NULL && *dir == '/' ? dir : "/tmp", command);
     else if (err == DI_READ_ONLY || strncmp(why, unmade, strlen(unmade)) == 0)
