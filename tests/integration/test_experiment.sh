@@ -68,7 +68,7 @@ has files.log 'Cumulative'
 
 # Links as they were asked for, and nothing else: what the environment holds for peers limits nobody unsaid.
 # P0 sends four documents to each of two, whose first bytes come at once.
-P2PDI_DOWN=1k expect 0 limited experiment --task 1 --peers 3 --files 4 --up 100k --json
+P2PDI_ANNOUNCE=1024 P2PDI_DOWN=1k expect 0 limited experiment --task 1 --peers 3 --files 4 --up 100k --json
 [[ $(<limited.log) == *'"up_bytes_per_s":100000,'* ]] || fail 'JSON does not say what limited the links'
 number() { grep -o "\"$1\":[0-9]*" "$2" | head -n 1 | cut -d: -f2; }
 least=$(($(number wire_bytes limited.log) * 10 * 8 / 10)) # microseconds, less a fifth

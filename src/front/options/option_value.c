@@ -204,7 +204,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_RATE] = "a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, 0 for no limit",
         [KIND_SERVERS] = "HOST or HOST:PORT with a port from 1 to 65535, at most 8 between commas",
         [KIND_LISTEN] = "ADDR, PORT or ADDR:PORT with a port up to 65535",
-        [KIND_PORT] = "a port from 1024 to 65535",
+        [KIND_PORT] = "a port from 1024 to 65535, or 0 for the one it listens on",
         [KIND_DIR] = "the name of a directory",
         [KIND_FILE] = "the name of a file",
         [KIND_KEY] = "the name of a file, or none",
@@ -235,7 +235,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     case KIND_COUNTED:
         return is_number(text, 1, 100000);
     case KIND_PORT:
-        return is_number(text, 1024, UINT16_MAX);
+        return is_number(text, 0, 0) || is_number(text, 1024, UINT16_MAX);
     case KIND_SEED:
         return is_number(text, 0, UINT64_MAX);
     case KIND_RATE:
