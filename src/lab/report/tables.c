@@ -41,6 +41,14 @@ static int64_t largest_skew_us(const struct experiment *e)
     return most;
 }
 
+/* "-" if the experiment failed before that link was measured. */
+static struct value_text speed_text(uint64_t bps)
+{
+    if (bps == 0)
+        return (struct value_text){"-"};
+    return digits_text((int64_t)bps, 1000000);
+}
+
 void put_computers(struct page *p, const struct experiment *e)
 {
     bool is_wide = p->format == PAGE_HTML;
@@ -57,8 +65,7 @@ void put_computers(struct page *p, const struct experiment *e)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
             page_say(p, "%sP%zu", i == c ? "" : " ", i);
-        page_say(p, "\t%s\t%s\n", digits_text((int64_t)it->up_bps, 1000000).s,
-                 digits_text((int64_t)it->down_bps, 1000000).s);
+        page_say(p, "\t%s\t%s\n", speed_text(it->up_bps).s, speed_text(it->down_bps).s);
     }
     page_table(p, is_wide ? 3 : 2);
     page_say(p,
@@ -66,10 +73,11 @@ void put_computers(struct page *p, const struct experiment *e)
              "the start. No link can seem faster than the leader's. ");
     if (e->computers < e->peers)
         page_say(p, "Peers of one computer share its link, but do not need it for each other. ");
-    page_say(p,
-             "Each computer measures by its own clock, from its start signal. These signals "
-             "arrived at most %s apart.",
-             seconds_text_short(largest_skew_us(e)).s);
+    if (largest_skew_us(e) > 0)
+        page_say(p,
+                 "Each computer measures by its own clock, from its start signal. These signals "
+                 "arrived at most %s apart.",
+                 seconds_text_short(largest_skew_us(e)).s);
     page_legend(p);
 }
 
@@ -177,10 +185,11 @@ void put_interrupted(struct page *p, const struct experiment *e)
 
 void put_summary(struct page *p, const struct experiment *e)
 {
-    bool has_range = false, has_bound = false;
+    bool has_range = false, has_two_medians = false, has_bound = false;
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         has_range = has_range || e->repeats[t] > 1;
+        has_two_medians = has_two_medians || (e->repeats[t] > 0 && e->repeats[t] % 2 == 0);
         has_bound = has_bound || (e->runs[t] != NULL && e->runs[t]->bound_us > 0);
     }
     page_say(p, "Arrangement\tTime%s%s\tMoved\tSum\n", has_range ? "\tRange" : "",
@@ -201,8 +210,11 @@ void put_summary(struct page *p, const struct experiment *e)
         page_say(p, "\t%s\t%s\n", bytes_text(it.wire_bytes).s, seconds_digits(it.sum_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds until the slowest peer had everything%s. ",
-             has_range ? ", the median of the runs. Range: the fastest and the slowest run" : "");
+    page_say(p, "Time: seconds until the slowest peer had everything%s%s. ",
+             has_range ? ", the median of the runs" : "",
+             has_two_medians ? " (the faster of the two in the middle)" : "");
+    if (has_range)
+        page_say(p, "Range: the fastest and the slowest run. ");
     if (has_bound)
         page_say(p, "Bound: the least time that the links allowed (the fluid bound). Ratio: Time "
                     "divided by Bound. ");

@@ -241,6 +241,22 @@ TEST_HERE(a_difference_within_the_range_is_none)
     assert_result_says("(best case) and centralised showed no difference");
 }
 
+TEST_HERE(the_legend_says_what_the_median_of_an_even_number_is)
+{
+    make_small();
+    sample.repeats[EXPERIMENT_CENTRALISED] = 2;
+    assert_result_says("middle).");
+}
+
+TEST_HERE(a_link_that_was_not_measured_has_no_speed)
+{
+    make_small();
+    sample.computers = 2;
+    sample.computer[0] = (struct experiment_computer){.name = "a", .up_bps = 2500000};
+    sample.computer[1] = (struct experiment_computer){.name = "b"};
+    assert_result_says("2.50     -");
+}
+
 TEST_HERE(the_links_explain_only_a_time_near_their_bound)
 {
     static const struct {
