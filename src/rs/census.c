@@ -13,7 +13,6 @@
 #define FRESH_US (2 * CLOCK_US_PER_S) /* so long the answers are used */
 #define ASK_US CLOCK_US_PER_S
 #define WAITING_MAX 64
-#define METRICS_MAX ((size_t)256 << 10)
 
 struct waiting {
     struct net_token token;
@@ -49,30 +48,18 @@ static bool add_peer(void *arg, const struct peer_record *r)
     return a->count < CENSUS_MAX;
 }
 
-/* Reads the number behind a line's start, such as "\nname{labels} ". */
-static bool read_metric(const struct buf *text, const char *start, uint32_t *out)
-{
-    const char *all = buf_bytes(text), *at = memmem(all, text->len, start, strlen(start));
-    if (at == NULL)
-        return false;
-    struct slice rest = {at + strlen(start), text->len - (size_t)(at - all) - strlen(start)};
-    return text_parse_u32(slice_split(rest, '\n', &rest), UINT32_MAX, out);
-}
-
 static void ask(void *arg, size_t i)
 {
     struct round *r = arg;
     struct census_answer *a = &r->answers.at[i];
-    uint32_t web = GATE_WEB_ALL;
-    struct buf text;
-    buf_init(&text, METRICS_MAX);
-    if (asker_page(r->asker, &a->addr, SLICE("/metrics"), r->deadline_us, &text) == DI_OK) {
-        a->has_answered =
-            read_metric(&text, "\np2pdi_documents_held{role=\"peer\"} ", &a->documents);
-        a->has_library = read_metric(&text, "\np2pdi_pages_for{role=\"peer\"} ", &web);
-        a->web = web < GATE_WEB_OFF ? (enum gate_web)web : GATE_WEB_OFF;
-    }
-    buf_fini(&text);
+    struct asker_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
+                               {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
+    if (asker_metrics(r->asker, &a->addr, r->deadline_us, m, 2) != DI_OK)
+        return;
+    a->has_answered = m[0].is_told;
+    a->documents = m[0].value;
+    a->has_library = m[1].is_told;
+    a->web = m[1].value < GATE_WEB_OFF ? (enum gate_web)m[1].value : GATE_WEB_OFF;
 }
 
 static void ask_all(struct census *c, struct round *r)

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define METRICS_MAX ((size_t)256 << 10)
+
 struct asker {
     struct sink sink;
     struct net_waker *waker;
@@ -252,4 +254,20 @@ enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice pa
            : status == 401 || status == 403
                ? DI_ACCESS
                : reply_fault(&(struct reply){.head.status = (int)status});
+}
+
+enum di_err asker_metrics(struct asker *a, const struct addr *to, int64_t deadline_us,
+                          struct asker_metric *metrics, size_t count)
+{
+    struct buf text;
+    buf_init(&text, METRICS_MAX);
+    enum di_err err = asker_page(a, to, SLICE("/metrics"), deadline_us, &text);
+    for (struct slice rest = {buf_bytes(&text), text.len}; err == DI_OK && rest.n > 0;) {
+        struct slice value, name = slice_split(slice_split(rest, '\n', &rest), ' ', &value);
+        for (struct asker_metric *m = metrics; m < metrics + count; m++)
+            if (slice_equal(name, slice_of(m->name)))
+                m->is_told = text_parse_u32(value, UINT32_MAX, &m->value);
+    }
+    buf_fini(&text);
+    return err;
 }

@@ -456,6 +456,18 @@ static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
                ahead_s < 0 ? "behind" : "ahead of");
 }
 
+/* A peer without a tether (net/tether.h) notices late that its server has ended. */
+static void check_tethers(struct doctor *d, const struct addr *rs)
+{
+    struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},
+                               {.name = "p2pdi_tethers_possible{role=\"rs\"}"}};
+
+    if (asker_metrics(d->asker, rs, clock_mono_us() + ASK_US, m, 2) == DI_OK && m[1].is_told)
+        report(d, m[0].value < m[1].value ? CLI_EXIT_OK : NOTE, "tethers",
+               m[0].value < m[1].value ? "" : "a higher ulimit -Hn for the server",
+               "the server holds connections to peers: %u of %u possible", m[0].value, m[1].value);
+}
+
 /* Says where the peer is registered, if it should be with several servers. */
 static void check_registered(struct doctor *d, const struct peer_status *status)
 {
@@ -509,6 +521,7 @@ static void check_as_peer(struct doctor *d)
         first++;
     check_reachable(d, &status.servers[first]);
     check_clock(d, &status.rs, status.peer_id);
+    check_tethers(d, &status.rs);
 }
 
 /* ---- the screen ------------------------------------------------------------------------------ */

@@ -70,4 +70,13 @@ enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rf
 enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice path,
                        int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 
+struct asker_metric {
+    const char *name; /* with its labels */
+    bool is_told;
+    uint32_t value; /* stays as it is unless is_told */
+};
+/* Reads these numbers from the /metrics of a peer or server. Errors as for asker_page. */
+enum di_err asker_metrics(struct asker *a, const struct addr *to, int64_t deadline_us,
+                          struct asker_metric *metrics, size_t count) DI_MUST_CHECK;
+
 #endif
