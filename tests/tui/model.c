@@ -498,9 +498,19 @@ static void child_find(void *library, const struct query *q)
 static bool child_found(void *library, struct tui_found *out)
 {
     static const struct search_hit hits[] = {
-        {8600, "Pigeon Post", RFC_STATUS_HISTORIC, 2020, false, {0}, 0, "1", "Birds", "a needle"},
-        {8645, "Lofts", RFC_STATUS_UNKNOWN, 0, true, {8600}, 1, "", "", "no needle"},
-        {8641, "Seeds", RFC_STATUS_UNKNOWN, 0, false, {0}, 0, "", "", ""}};
+        {8600,
+         "Pigeon Post",
+         RFC_STATUS_HISTORIC,
+         2020,
+         false,
+         {0},
+         0,
+         "1",
+         "Birds",
+         "a needle",
+         false},
+        {8645, "Lofts", RFC_STATUS_UNKNOWN, 0, true, {8600}, 1, "", "", "no needle", false},
+        {8641, "Seeds", RFC_STATUS_UNKNOWN, 0, false, {0}, 0, "", "", "", false}};
 
     (void)library;
     if (!answers.has_hits || (out->results.hits = malloc(sizeof(hits))) == NULL)
