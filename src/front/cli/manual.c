@@ -91,7 +91,7 @@ static void item(struct buf *out, const char *macro, const char *name, const cha
 {
     buf_printf(out, ".It %s %s", macro, name);
     if (*arguments != '\0') {
-        buf_append_str(out, " Ar ");
+        buf_append_str(out, strncmp(arguments, "[=", 2) == 0 ? " Ns Ar " : " Ar ");
         quoted(out, slice_of(arguments));
     }
     buf_append_char(out, '\n');
@@ -299,7 +299,17 @@ static const struct {
      "only to the peers of a server that runs here, that you named, or that you agreed to.\n"
      "The full-text index is kept in the state directory, and takes a third of the size of the "
      "texts. A peer keeps it up to date in the background. Without a peer these commands do, which "
-     "takes a while the first time. `--search=no` turns it off.",
+     "takes a while the first time. `--search=no` turns it off. In a peer's dashboard, `f` "
+     "searches the texts.\n"
+     "`p2pdi read` takes a text that is not here from the peers. It checks the text and does not "
+     "store it. `p2pdi ls` shows year and status, and marks obsolete RFCs. Its words may have a "
+     "`*`, "
+     "and `>9000` lists the RFCs after that one.\n"
+     "`p2pdi get` names the successors of an obsolete RFC. It takes `bcp14`, `std97` and `fyi36` "
+     "for "
+     "their parts. With `--with-references` it also gets what the texts cite as normative, one "
+     "step "
+     "deep. `--with-references=all` gets all that they cite.",
      NULL, NULL},
     {"IN A BROWSER",
      "The address of a peer is a web site: `/` has a search box and lists, `/read/9110` is that "

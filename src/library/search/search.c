@@ -85,7 +85,7 @@ static bool copy_brief(void *arg, const struct card_brief *brief)
 {
     struct search_hit *hit = arg;
     (void)text_clean(hit->title, sizeof hit->title, slice_of(brief->title));
-    hit->status = brief->status;
+    hit->status = briefs_better_status(brief->status, hit->status);
     hit->year = brief->year;
     return false;
 }
