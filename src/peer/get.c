@@ -101,7 +101,8 @@ static void ask_for_list(struct peer *p, size_t others, int64_t answer_us)
                                 .scope = RFC_SCOPE_OWN,
                                 .patience = {.deadline_us = now_us + answer_us,
 
-                                             .rows_max = 1}};
+                                             .rows_max = 1,
+                                             .is_glance = true}};
     (void)query_many(&p->queries, &query);
 }
 

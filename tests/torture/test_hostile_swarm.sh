@@ -63,6 +63,7 @@ for ((r = 0; r < rounds; r++)); do
     trust=(--trust "$signer")
     download trusting "${behaviours[@]/%/=$each}"
     trust=()
+    has_not a.log '"event":"voted"'
     echo "$took" >>took.trusting
 done
 

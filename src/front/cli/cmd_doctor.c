@@ -20,6 +20,7 @@
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/join/firewall.h"
 
@@ -112,6 +113,18 @@ static void check_key(struct doctor *d)
 
     if (membership_describe(text))
         report(d, CLI_EXIT_OK, "key", "", "%s", text);
+}
+
+static void check_trust(struct doctor *d)
+{
+    char date[SUMS_DATE_SIZE];
+
+    sums_format_date(trust_serial(), date);
+    if (trust_is_on() && trust_serial() > 0)
+        report(d, CLI_EXIT_OK, "trust", "", "the signed list of %s is in force", date);
+    else if (trust_is_on())
+        report(d, CLI_EXIT_OK, "trust", "p2pdi get N, with the same --trust",
+               "no signed list is here yet");
 }
 
 /* ---- directories ----------------------------------------------------------------------------- */
@@ -567,6 +580,7 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     if (e->level == EVENTS_NORMAL)
         log_set_level(LOG_ERROR); /* the results tell the same */
     check_key(&d);
+    check_trust(&d);
     check_state(&d);
     check_library(&d);
     d.options = nearby_server(o, e, &nearby);

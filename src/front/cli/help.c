@@ -28,7 +28,7 @@ void help_program(struct buf *out)
         explain(out, left, c->summary);
     }
     buf_append_str(out, "Examples:\n  p2pdi demo\n  p2pdi help COMMAND         Lists its options; "
-                        "`help batch` the batch language.\n");
+                        "`help batch` the language.\n");
 }
 
 void help_batch(struct buf *out)

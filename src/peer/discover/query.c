@@ -109,7 +109,8 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + PEER_PROMPT_US;
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
-    bool is_declined = err == DI_LIMIT && now.rows_max > 0; /* that is no failure of the peer */
+    /* These are no failures of the peer. */
+    bool is_declined = (err == DI_LIMIT && now.rows_max > 0) || (err != DI_OK && now.is_glance);
     neighbours_unclaim(q->neighbours, from, is_declined ? DI_CANCELLED : err, &claim);
     return err;
 }

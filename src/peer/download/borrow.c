@@ -16,7 +16,8 @@ static size_t list_editions(const struct holding *offers, size_t count,
     all[0] = (struct candidate){.evidence.flaw = FLAW_NO_TEXT};
     for (const struct holding *o = offers; o < offers + count; o++) {
         struct candidate other = {.size_bytes = o->size_bytes, .sha256 = o->sha256}, *c = all + 1;
-        while (c < all + editions && !sha256_equal(&c->sha256, &o->sha256))
+        while (c < all + editions &&
+               (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
         if (other.holders > 0 && o->size_bytes <= BORROW_MAX && trust_allows(o->rfc, &o->sha256))

@@ -1,6 +1,7 @@
 /* Gets the verdict on a document that has come. Runs on a session's thread. */
 #include "dispute.h"
 
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/sched/verdict.h"
 
 #include <stdlib.h>
@@ -31,7 +32,8 @@ bool dispute_is_won(struct session *s, const struct transfer *t)
     struct downloads *d = s->owner;
     struct candidate all[VERDICT_CANDIDATES_MAX];
 
-    if (has_named_holder(s, t))
+    if (has_named_holder(s, t) ||
+        (trust_is_on() && trust_judge(t->request.rfc, &t->request.edition) == TRUST_RIGHT))
         return true;
     d->events.hear_others(d->events.arg, t->start_us);
     lock_acquire(&d->lock);

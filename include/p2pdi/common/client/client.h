@@ -28,6 +28,7 @@ struct patience {
     unsigned wait_s;         /* of a long poll: how long the server may wait for news */
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
+    bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
 };
 
 /* One thread at a time. */
