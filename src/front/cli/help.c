@@ -16,19 +16,22 @@ static void explain(struct buf *out, const char *left, const char *right)
     buf_printf(out, "  %-*s%s\n", COLUMN - 2, left, right);
 }
 
+/* The commands that begin a group. */
+static const char *const tasks[COMMAND_COUNT] = {
+    [COMMAND_UPDATE] = "Get RFCs", [COMMAND_SEARCH] = "Look up", [COMMAND_RS] = "Run a network",
+    [COMMAND_KEY] = "Protect it",  [COMMAND_VERIFY] = "Check",   [COMMAND_DEMO] = "Teach",
+};
+
 void help_program(struct buf *out)
 {
     buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-                        "Shares RFCs between peers that find each other through a registration "
-                        "server.\n");
-    for (enum command i = 0; i < COMMAND_COUNT; i++) {
-        const struct command_info *c = command_info(i);
-        char left[64];
-        snprintf(left, sizeof(left), "%s %s", c->name, c->arguments);
-        explain(out, left, c->summary);
-    }
-    buf_append_str(out, "Examples:\n  p2pdi demo\n  p2pdi help COMMAND         Lists its options; "
-                        "`help batch` the language.\n");
+                        "An RFC library that the computers of a team share with each other.\n");
+    for (enum command c = 0; c < COMMAND_COUNT; c++)
+        buf_printf(out, "%-15s%-12s%s\n", tasks[c] != NULL ? tasks[c] : "", command_info(c)->name,
+                   command_info(c)->summary);
+    buf_append_str(
+        out, "Examples:\n  p2pdi demo\n"
+             "  p2pdi help get           Lists its options; `help batch` the batch language.\n");
 }
 
 void help_batch(struct buf *out)

@@ -16,25 +16,17 @@
 #include <stdint.h>
 
 /*
- * A new command is a row here and a function cmd_<name>.
+ * A new command is a row here and a function cmd_<name>. The help groups the rows by task.
  * X(ID, name, arguments, fewest, most, summary, first example, second example)
  */
 #define COMMAND_MAP(X)                                                                             \
-    X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
-      "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
-    X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
-      "p2pdi peer --rs rs.example.org --share ~/rfcs --up 2m",                                     \
-      "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
-    X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
-      "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
+    X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
+      "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
     X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
       "Joins, downloads and checks RFCs, then leaves.", "p2pdi get 8609 8620-8650",                \
       "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
-    X(VERIFY, verify, "", 0, 0, "Compares the library with what others have.", "p2pdi verify",     \
-      "p2pdi verify --repair --share ~/rfcs")                                                      \
-    X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
-      "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
-      "p2pdi ls title year 2000")                                                                  \
+    X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
+      "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
     X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
       "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
     X(READ, read, "N[#SECTION] | LINK", 1, INT_MAX, "Shows an RFC, or a section of it.",           \
@@ -42,24 +34,32 @@
     X(INFO, info, "N... | bcpN | stdN", 1, INT_MAX,                                                \
       "Tells an RFC's status, relatives and errata.", "p2pdi info 2616",                           \
       "p2pdi info bcp14 --json")                                                                   \
+    X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
+      "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
+      "p2pdi ls title year 2000")                                                                  \
+    X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
+      "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
+    X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
+      "p2pdi peer --rs rs.example.org --share ~/rfcs --up 2m",                                     \
+      "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
     X(PEERS, peers, "", 0, 0, "Lists the active peers.", "p2pdi peers",                            \
       "p2pdi peers --rs rs.example.org --json")                                                    \
     X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows a peer or server without a terminal.",          \
       "p2pdi top", "p2pdi top rs.example.org:65423")                                               \
-    X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
-      "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")     \
-    X(DEMO, demo, "", 0, 0, "Shows a server and six peers at work, here.", "p2pdi demo",           \
-      "p2pdi demo --seed 7")                                                                       \
-    X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
-      "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
-    X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
-      "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
       "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
     X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
       "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
+    X(VERIFY, verify, "", 0, 0, "Compares the library with what others have.", "p2pdi verify",     \
+      "p2pdi verify --repair --share ~/rfcs")                                                      \
+    X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
+      "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(DOCTOR, doctor, "", 0, 0, "Finds common problems and says how to fix them.", "p2pdi doctor", \
-      "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")
+      "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")                           \
+    X(DEMO, demo, "", 0, 0, "Shows a server and six peers at work, here.", "p2pdi demo",           \
+      "p2pdi demo --seed 7")                                                                       \
+    X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
+      "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")
 
 enum command {
 #define X(ID, ...) COMMAND_##ID,
