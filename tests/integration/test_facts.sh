@@ -67,7 +67,8 @@ expect 4 nobody read 99 "${far[@]}"
 has nobody.err 'no active peer'
 [[ ! -e rfcs ]] || fail 'a library was made'
 
-tells 'RFC 10 is obsolete. `p2pdi get 20`' old "${get[@]}" 10 --share one
+tells 'RFC 10 is obsolete' old "${get[@]}" 10 --share one
+has old.err 'p2pdi get 20'
 tells '"rfc":10,"current":[20]' old_json "${get[@]}" 10 --share one --json
 tells '[obsolete, see 20]' own_text ls 10 --share one "${far[@]}"
 held() { [[ $(cd "$1" && echo rfc*.txt) == "$2" ]] || fail "$1 has $(ls "$1")"; }
