@@ -88,10 +88,12 @@ ended right 0
 get 0 a all
 cmp right.rfcs/rfc8602.txt a.rfcs/rfc8602.txt
 
-# A copy that goes wrong is not served, and the nine do not replace it.
+# A copy that goes wrong is not served, no page shows a wrong text, and the nine do not replace it.
 cp wrong/rfc8603.txt m.rfcs
 says mirror.err 'rfc8603.txt is not offered'
 [[ $(curl -s -o /dev/null -w '%{http_code}' "http://$mirror/rfc8603.txt") == 404 ]] || fail "the wrong copy is served"
+curl -s "http://$mirror/read/8603" >page.log
+has_not page.log 'of document 8603'
 get 5 c 8603
 has get.err 'only versions that differ'
 [[ ! -e c.rfcs/rfc8603.txt ]] || fail "a wrong text came"

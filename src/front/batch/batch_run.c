@@ -183,7 +183,7 @@ static void say_why_nothing(struct batch_session *s, const struct batch_command 
     const char *why = "no other peer has anything";
 
     peer_status(s->peer, &status);
-    if (!c->all && !trust_is_on())
+    if (!c->all && (!trust_is_on() || (c->count == 1 && c->ranges[0].first == c->ranges[0].last)))
         why = "it is here already";
     else if (trust_is_on())
         why = "what others have of the signed list is here already";

@@ -262,10 +262,12 @@ enum cli_exit cmd_sign(const struct options *o, struct events *e)
     struct signing s = {.events = e};
     struct sums *last = NULL;
 
-    if (key == NULL || access(key, R_OK) != 0)
-        return events_fail(e, CLI_EXIT_USAGE, VOUCHED_KEY_HINT,
-                           key == NULL ? "--with is missing" : strerror(errno),
-                           "cannot sign with %.150s", key == NULL ? "no key" : key);
+    if (key == NULL)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi sign --with ~/.ssh/id_ed25519",
+                           "--with must name an SSH key", "sign");
+    if (access(key, R_OK) != 0)
+        return events_fail(e, CLI_EXIT_USAGE, VOUCHED_KEY_HINT, strerror(errno),
+                           "cannot sign with %.150s", key);
 
     enum cli_exit code = vouched_open_library(o, e, &s.dir_fd);
 
