@@ -58,9 +58,10 @@ static void put_peer(struct buf *out, const struct peer_record *r, const struct 
 
 static void put_joining(struct buf *out, const struct rs *rs, const struct addr *local)
 {
-    struct addr server = addr_is_any(local) ? *rs_addr(rs) : *local;
+    const struct addr *listens = net_server_addr(rs->service.server);
+    struct addr server = addr_is_any(local) ? *listens : *local;
     char at[ADDR_TEXT_SIZE];
-    server.port = rs_addr(rs)->port;
+    server.port = listens->port;
     if (addr_is_any(&server))
         (void)snprintf(at, sizeof(at), "localhost:%u", server.port);
     else

@@ -46,7 +46,7 @@ def is_furniture(lines, index, rfc):
 
 def lost_lines(path, rfc, page):
     """The lines of the file whose letters and digits the page does not have, in their order."""
-    text = re.sub(r"[^\n]\x08", "", re.sub("\x08_+", "", path.read_bytes().decode("latin-1")))
+    text = re.sub(r"[^\n]\x08(?!_)", "", path.read_bytes().decode("latin-1"))  # printed over each other
     lines = [line for line in text.split("\n") if line.strip(" \t\r\0")]
     article = page[page.index("</dl>"):page.index("</article>")].replace(">Contents</a>", ">", 1)
     article = re.sub(r'<details id="erratum.*?</details>|<summary>.*?</summary>|<[^>]*>', "", article, flags=re.S)

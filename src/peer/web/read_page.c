@@ -165,6 +165,8 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
                    r->info.lists[INFO_OBSOLETED_BY].count > 0 ? " (obsolete)" : "",
                    r->info.card.title);
     const struct site_page page = {.title = title, .root = "../"};
+    /* A buffer that grows step by step would need twice the memory. */
+    (void)buf_reserve(out, r->from->text.n < out->max / 2 ? r->from->text.n * 3 / 2 + 1 : 1);
     site_begin(out, &page);
     html_put(out, "<main id=\"main\" class=\"reader\"><article>\n");
     put_title(out, r);

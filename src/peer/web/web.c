@@ -206,10 +206,11 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
         service_close_if_asked(q->conn, q->wire);
         job->token = net_conn_park(q->conn);
         l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
+        job = NULL;
         cond_signal(&l->wake);
     }
     lock_release(&w->lock);
-    if (fault->status != 0 && job != NULL)
+    if (job != NULL)
         free_job(job);
 }
 
