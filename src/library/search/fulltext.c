@@ -6,14 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_COMPLETE "complete"         /* for which state of the cards */
+#define NOTE_COMPLETE "complete" /* for which state of the cards */
+#define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
+#define NOTE_RESTARTS "restarts" /* how often the index was emptied */
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
 #define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
 
 /* Give it a new version when rfc_text finds other sections or parts, too. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 1,
+    .version = 2,
     .is_cache = true,
     .is_shared = true,
     .create =
@@ -70,7 +72,10 @@ bool fulltext_is_complete(struct fulltext *f)
 
 void fulltext_held(struct fulltext *f, struct number_set *out)
 {
-    db_numbers(&f->db, db_ask(&f->db, "SELECT rfc FROM doc ORDER BY rfc", ""), out);
+    sqlite3_stmt *row = db_ask(&f->db, "SELECT value FROM note WHERE name = ?", "s", NOTE_HELD);
+    while (db_next(&f->db, row))
+        if (!number_set_parse(out, slice_of(db_text(row, 0))))
+            db_fail(&f->db, out->failed ? DI_NOMEM : DI_CORRUPT);
 }
 
 void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out)
@@ -89,6 +94,7 @@ struct update {
     struct number_set pending;
     size_t done;
     uint64_t bytes;
+    int64_t restarts;
     struct buf text, passages;
 };
 
@@ -123,10 +129,15 @@ static void find_pending(struct update *u)
     struct number_set all = {0};
     char title[RFC_TITLE_SIZE];
     if (db_run(db, "SELECT (SELECT count(*) FROM dead) > ? + (SELECT count(*) FROM doc) / 4", "u",
-               DEAD_FEW) != 0)
+               DEAD_FEW) != 0) {
         db_script(db, "INSERT INTO texts (texts) VALUES ('delete-all'); DELETE FROM doc;"
                       "INSERT INTO called (called) VALUES ('delete-all'); DELETE FROM cite;"
                       "DELETE FROM passages; DELETE FROM dead");
+        db_set_note(db, NOTE_RESTARTS, db_note(db, NOTE_RESTARTS) + 1);
+    }
+    u->restarts = db_note(db, NOTE_RESTARTS);
+    u->done = 0;
+    number_set_fini(&u->pending);
     db_set_note(db, NOTE_COMPLETE, 0);
     cards_texts(u->f->cards, &all);
     fulltext_held(u->f, &all);
@@ -194,6 +205,21 @@ static enum di_err index_batch(struct update *u)
     return DI_OK;
 }
 
+static void end_batch(struct db *db)
+{
+    struct number_set held = {0};
+    struct buf ranges;
+    buf_init(&ranges, SIZE_MAX / 2);
+    db_numbers(db, db_ask(db, "SELECT rfc FROM doc ORDER BY rfc", ""), &held);
+    number_set_format(&held, &ranges);
+    db_fail(db, buf_status(&ranges));
+    (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD,
+                 (struct slice){buf_bytes(&ranges), ranges.len});
+    db_end(db);
+    buf_fini(&ranges);
+    number_set_fini(&held);
+}
+
 enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work)
 {
     struct update u = {.f = f, .work = work};
@@ -210,14 +236,16 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     int64_t state = cards_state(f);
     find_pending(&u);
     while ((ended = index_batch(&u)) == DI_OK && u.done < u.pending.count && f->db.err == DI_OK) {
-        db_end(&f->db);
+        end_batch(&f->db);
         db_begin(&f->db);
+        if (db_note(&f->db, NOTE_RESTARTS) != u.restarts) /* by another process, meanwhile */
+            find_pending(&u);
     }
     db_script(&f->db, "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
                       "INSERT INTO cited SELECT cited, count(*) FROM cite GROUP BY cited");
     if (ended == DI_OK)
         db_set_note(&f->db, NOTE_COMPLETE, state);
-    db_end(&f->db);
+    end_batch(&f->db);
     tell(&u);
     buf_fini(&u.text);
     buf_fini(&u.passages);

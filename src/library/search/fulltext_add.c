@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLING_WORDS 4 /* so many before a citation tell what the text calls the RFC */
+/* So many words around a citation tell what the text calls the RFC. "TCP/IP" or "4.2.1" is one. */
+#define WORDS_BEFORE 4
+#define WORDS_AFTER 2
 
 static void append_folded(struct buf *out, struct slice text, uint32_t *words)
 {
@@ -33,7 +35,7 @@ static void add_passage(const struct rfc_text *t, size_t number, struct buf colu
                         struct buf *passages)
 {
     const struct rfc_section *section = number == 0 ? NULL : &t->sections[number - 1];
-    size_t first = section == NULL ? 0 : section->line;
+    size_t first = number == 0 ? 0 : section->line;
     size_t end = number < t->section_count ? t->sections[number].line : t->count;
     uint32_t words[TEXT_COLUMNS] = {0};
     for (size_t i = first; i < end; i++) {
@@ -43,11 +45,11 @@ static void add_passage(const struct rfc_text *t, size_t number, struct buf colu
                       (struct slice){line->text + line->indent, (size_t)(line->len - line->indent)},
                       &words[c]);
     }
-    uint32_t from = section == NULL ? 1 : t->lines[first].source;
+    uint32_t from = number == 0 ? 1 : t->lines[first].source;
     uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
     buf_printf(passages, "%u\t%u\t%u\t%u\t%u\t%s\t%s\n", words[TEXT_ABSTRACT], words[TEXT_HEADINGS],
-               words[TEXT_BODY], words[TEXT_REST], to - from,
-               section == NULL ? "" : section->number, section == NULL ? "" : section->title);
+               words[TEXT_BODY], words[TEXT_REST], to - from, number == 0 ? "" : section->number,
+               number == 0 ? "" : section->title);
 }
 
 static void add_text(struct fulltext *f, int64_t row, const char *title, const struct rfc_text *t,
@@ -77,19 +79,33 @@ static void add_text(struct fulltext *f, int64_t row, const char *title, const s
 
 /* ---- citations ------------------------------------------------------------------------------- */
 
-/* Appends the last words before a citation, and its label if that is a name such as [SMTP]. */
+/* Returns the last words of a text, and takes their number off *wanted. */
+static struct slice last_words(struct slice text, unsigned *wanted)
+{
+    size_t from = text.n;
+    for (; from > 0 && *wanted > 0; from--)
+        *wanted -= text.p[from - 1] != ' ' && (from == 1 || text.p[from - 2] == ' ');
+    return (struct slice){text.p + from, text.n - from};
+}
+
+static struct slice first_words(struct slice text, unsigned wanted)
+{
+    struct slice rest = text;
+    for (; wanted > 0 && rest.n > 0; wanted--)
+        (void)slice_split(slice_trim(rest), ' ', &rest);
+    return (struct slice){text.p, text.n - rest.n};
+}
+
+/* Appends the words around a citation, and its label if that is a name such as [SMTP]. */
 static void append_calling(const struct rfc_text *t, const struct rfc_link *link, struct buf *out)
 {
-    char before[2 * RFC_LINE_SIZE + 2];
+    const struct rfc_line *line = &t->lines[link->line];
+    unsigned before = WORDS_BEFORE;
     uint32_t words = 0;
-    size_t len = 0;
+    append_folded(out, last_words((struct slice){line->text, link->from}, &before), &words);
     if (link->line > 0)
-        len = query_fold(slice_of(t->lines[link->line - 1].text), before, &words);
-    len += query_fold((struct slice){t->lines[link->line].text, link->from}, before + len, &words);
-    const char *from = before;
-    for (; words > CALLING_WORDS; words--)
-        from = (const char *)memchr(from, ' ', len - (size_t)(from - before)) + 1;
-    buf_append(out, from, len - (size_t)(from - before));
+        append_folded(out, last_words(slice_of(line[-1].text), &before), &words);
+    append_folded(out, first_words(slice_of(line->text + link->to), WORDS_AFTER), &words);
     const char *label = link->reference != NULL ? link->reference->label : "";
     if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
         append_folded(out, slice_of(label), &words);

@@ -2,8 +2,8 @@
  * The inside of struct fulltext. Its tables:
  *
  *   texts    FTS5 without content: a row for each text, with the columns below
- *   doc      for each RFC: its row, what the row was made from, and its passages
- *   called   FTS5 without content: for each text and RFC that it cites, the words before the citations
+ *   doc      for each RFC: its row, and what the row was made from; `passages` has its passages
+ *   called   FTS5 without content: for each text and RFC that it cites, the words around the citations
  *   cite     the same pairs; `cited` counts them
  *   dead     rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
  *

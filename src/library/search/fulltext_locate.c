@@ -81,7 +81,7 @@ static void score_term(struct locating *l, const Fts5ExtensionApi *api, Fts5Cont
         while (column >= 0 && column < c)
             api->xPhraseNext(fts, &places, &column, &word);
         for (struct passage *p = l->at; p < l->at + l->passage_count && column == c; p++) {
-            double n = 0;
+            unsigned n = 0;
             for (end += p->words[c]; column == c && word < end; n++)
                 api->xPhraseNext(fts, &places, &column, &word);
             if (n > 0 && p->words[c] > 0)
@@ -193,6 +193,10 @@ static void describe(struct locating *l, struct search_hit *hit)
         return;
     (void)text_clean(hit->section, sizeof hit->section, p->number);
     (void)text_clean(hit->section_title, sizeof hit->section_title, p->title);
+    /* A heading may have nothing but subsections under it. */
+    while (p->words[TEXT_HEADINGS] > 0 && p->words[TEXT_BODY] == 0 &&
+           p + 1 < l->at + l->passage_count)
+        p++;
     read_context(l, p, hit);
 }
 
@@ -215,22 +219,17 @@ static void locate_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_co
 static void locate(struct locating *l, const struct query *q)
 {
     struct buf match, sql;
-    bool has_prefix = false;
     size_t lacking = 0;
     l->query = q;
     buf_init(&match, MATCH_MAX);
     buf_init(&sql, MATCH_MAX);
-    for (size_t i = 0; i < q->count; i++) {
+    for (size_t i = 0; i < q->count; i++)
         match_append(&match, " OR ", &q->terms[i]);
-        has_prefix |= q->terms[i].is_prefix;
-    }
     if (q->count > 1)
         match_append(&match, " OR ", &q->whole);
-    /* FTS5 would gather the words of a prefix anew for each row that it is asked for. */
-    buf_printf(&sql,
-               "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
-               " (SELECT row FROM doc WHERE rfc IN (",
-               has_prefix ? "+" : "");
+    /* With "+", FTS5 passes all rows once. That costs less than to look up each word for each hit. */
+    buf_append_str(&sql, "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND +rowid IN"
+                         " (SELECT row FROM doc WHERE rfc IN (");
     for (size_t i = 0; i < l->count; i++)
         if (l->hits[i]->text[0] == '\0')
             buf_printf(&sql, "%s%u", lacking++ > 0 ? ", " : "", l->hits[i]->rfc);

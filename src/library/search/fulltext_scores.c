@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CALLED_FEW 5  /* so many that others call so are scored though they lack a word */
 #define SHORTLIST 200 /* so many of the best by their text have a chance, and by what others say */
 
 void match_append(struct buf *out, const char *between, const struct query_term *t)
@@ -43,6 +44,7 @@ void fulltext_define(struct fulltext *f, const char *name, fts5_extension_functi
 /* What is the same for all rows of one MATCH. */
 struct weights {
     bool is_set;
+    double of_heading;
     double of_term[QUERY_TERMS_MAX]; /* their sum is 1 */
     double mean_words[TEXT_COLUMNS];
 };
@@ -72,6 +74,8 @@ static int set_weights(const Fts5ExtensionApi *api, Fts5Context *fts, struct wei
     }
     for (int i = 0; i < terms; i++)
         w->of_term[i] /= sum;
+    /* A section that has the whole query as its name is likely to define it. */
+    w->of_heading = terms == 1 ? 0.7 : 0.2;
     w->is_set = true;
     return rc;
 }
@@ -93,8 +97,9 @@ static double score_term(const Fts5ExtensionApi *api, Fts5Context *fts, int term
     (void)api->xPhraseFirst(fts, term, &places, &column, &word);
     for (; column >= 0 && column < TEXT_REST; api->xPhraseNext(fts, &places, &column, &word))
         n[column]++;
-    double score =
-        n[TEXT_BODY] / (n[TEXT_BODY] + 2) + 0.2 * n[TEXT_HEADINGS] / (n[TEXT_HEADINGS] + 1);
+    const struct weights *w = api->xUserData(fts);
+    double score = n[TEXT_BODY] / (n[TEXT_BODY] + 2) +
+                   w->of_heading * n[TEXT_HEADINGS] / (n[TEXT_HEADINGS] + 1);
     if (n[TEXT_TITLE] > 0)
         score +=
             0.5 * n[TEXT_TITLE] / (n[TEXT_TITLE] + 0.25 + 0.75 * length_of(api, fts, TEXT_TITLE));
@@ -146,23 +151,34 @@ static struct score *score_of(struct scoring *s, uint32_t rfc)
     return &s->all[i];
 }
 
-/* Adds the scores of the texts that have these terms. */
-static void score_texts(struct scoring *s, const struct query_term *terms, size_t count,
-                        const char *between)
+static const char *match_terms(struct scoring *s, const struct query_term *terms, size_t count,
+                               const char *between)
 {
-    struct db *db = &s->f->db;
-    s->weights.is_set = false;
     buf_clear(&s->match);
     for (size_t i = 0; i < count; i++)
         match_append(&s->match, between, &terms[i]);
-    sqlite3_stmt *rows = db_ask(
-        db, "SELECT rowid, score(texts) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead", "s",
-        match_end(s->f, &s->match));
-    while (db_next(db, rows)) {
+    return match_end(s->f, &s->match);
+}
+
+static void add_scores(struct scoring *s, sqlite3_stmt *rows)
+{
+    while (db_next(&s->f->db, rows)) {
         struct score *score = score_of(s, row_rfc(sqlite3_column_int64(rows, 0)));
         if (score != NULL)
             score->text += db_u32(rows, 1);
     }
+}
+
+/* Adds the scores of the texts that have these terms. */
+static void score_texts(struct scoring *s, const struct query_term *terms, size_t count,
+                        const char *between)
+{
+    s->weights.is_set = false;
+    add_scores(
+        s,
+        db_ask(&s->f->db,
+               "SELECT rowid, score(texts) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead",
+               "s", match_terms(s, terms, count, between)));
 }
 
 /* Counts the texts that cite an RFC with all the words, in any order. */
@@ -199,16 +215,49 @@ static int by_called(const void *a, const void *b)
 }
 
 /* Adds the best in that order, with the RFCs that have replaced them. */
-static void shortlist(struct scoring *s, int (*order)(const void *, const void *),
+static void shortlist(struct scoring *s, int (*order)(const void *, const void *), size_t most,
                       struct number_set *out)
 {
-    qsort(s->all, s->rfcs.count, sizeof *s->all, order);
-    for (size_t i = 0; i < s->rfcs.count && i < SHORTLIST; i++) {
+    struct score *sorted = calloc(s->rfcs.count + 1, sizeof *sorted);
+    size_t count = 0;
+    db_fail(&s->f->db, sorted == NULL ? DI_NOMEM : DI_OK);
+    for (size_t i = 0; i < s->rfcs.count && sorted != NULL; i++)
+        if ((order == by_text ? s->all[i].text : s->all[i].called) > 0)
+            sorted[count++] = s->all[i];
+    if (count > most)
+        qsort(sorted, count, sizeof *sorted, order);
+    for (size_t i = 0; i < count && i < most; i++) {
         struct number_set heirs = {0};
-        lineage_follow(cards_lineage(s->f->cards), s->all[i].rfc, LINEAGE_LATER, &heirs);
+        lineage_follow(cards_lineage(s->f->cards), sorted[i].rfc, LINEAGE_LATER, &heirs);
         number_set_add_all(out, &heirs);
         number_set_fini(&heirs);
     }
+    free(sorted);
+}
+
+/*
+ * Gives the RFCs that others call so most a score for the words that they have. RFC 1918 lacks only
+ * the last of "private address ranges". The weights must be those of the query's terms.
+ */
+static void score_called(struct scoring *s, const struct query *q)
+{
+    struct number_set best = {0};
+    /* What is quoted must be there. FTS5 would gather the words of a prefix anew for each row. */
+    for (const struct query_term *t = q->terms; t < q->terms + q->count; t++)
+        if (t->is_quoted || t->is_prefix)
+            return;
+    shortlist(s, by_called, CALLED_FEW, &best);
+    const char *match = match_terms(s, q->terms, q->count, " OR ");
+    for (size_t i = 0; i < best.count; i++) {
+        const struct score *score = score_of(s, best.at[i]);
+        if (score != NULL && score->text == 0 &&
+            !lineage_is_obsolete(cards_lineage(s->f->cards), score->rfc))
+            add_scores(s, db_ask(&s->f->db,
+                                 "SELECT rowid, score(texts) FROM texts WHERE texts MATCH ?"
+                                 " AND rowid = (SELECT row FROM doc WHERE rfc = ?)",
+                                 "su", match, score->rfc));
+    }
+    number_set_fini(&best);
 }
 
 static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
@@ -222,30 +271,35 @@ static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
     return (uint32_t)count;
 }
 
+/* Returns whether a text has all the words. */
+static bool score_all(struct scoring *s, const struct query *q)
+{
+    struct query loose;
+    score_texts(s, q->terms, q->count, " AND ");
+    bool has_all_words = s->rfcs.count > 0;
+    if (!has_all_words && query_loosen(q, &loose))
+        score_texts(s, loose.terms, loose.count, " AND ");
+    if (s->rfcs.count == 0 && q->count > 1 && !q->has_quotes)
+        score_texts(s, q->terms, q->count, " OR ");
+    count_called(s, q);
+    if (has_all_words && q->count > 1) {
+        score_called(s, q);
+        score_texts(s, &q->whole, 1, "");
+    }
+    return has_all_words;
+}
+
 void fulltext_scores(struct fulltext *f, const struct query *q, struct scores *out)
 {
     struct scoring s = {.f = f};
     struct number_set best = {0};
-    struct query loose;
     buf_init(&s.match, MATCH_MAX);
     fulltext_define(f, "score", score_row, &s.weights);
     db_script(&f->db, "BEGIN");
     fulltext_held(f, &out->held);
-    if (q->count > 0) {
-        score_texts(&s, q->terms, q->count, " AND ");
-        out->has_all_words = s.rfcs.count > 0;
-        if (!out->has_all_words && query_loosen(q, &loose))
-            score_texts(&s, loose.terms, loose.count, " AND ");
-        if (q->count > 1 && out->has_all_words)
-            score_texts(&s, &q->whole, 1, "");
-        else if (q->count > 1 && s.rfcs.count == 0 && !q->has_quotes)
-            score_texts(&s, q->terms, q->count, " OR ");
-        count_called(&s, q);
-    }
-    if (s.rfcs.count > 0) {
-        shortlist(&s, by_text, &best);
-        shortlist(&s, by_called, &best);
-    }
+    out->has_all_words = q->count > 0 && score_all(&s, q);
+    shortlist(&s, by_text, SHORTLIST, &best);
+    shortlist(&s, by_called, SHORTLIST, &best);
     for (size_t i = 0; i < s.rfcs.count; i++)
         if (number_set_has(&best, s.all[i].rfc)) {
             s.all[i].cited = count_cited(f, s.all[i].rfc);

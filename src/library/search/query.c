@@ -30,6 +30,11 @@ static size_t fold_wide(struct slice s, char *out, size_t *taken)
     return is_sign ? 0 : *taken;
 }
 
+static inline bool is_word_byte(unsigned c)
+{
+    return ((c | 0x20) - 'a' < 26) + (c - '0' < 10) > 0;
+}
+
 /* Folds the next word into out, and tells where it stood. Returns 0 at the end of the text. */
 static inline size_t next_word(struct slice *rest, char *out, const char **begin)
 {
@@ -37,7 +42,7 @@ static inline size_t next_word(struct slice *rest, char *out, const char **begin
     size_t len = 0;
     for (size_t taken = 1; p < end; p += taken) {
         unsigned c = (unsigned char)*p;
-        size_t n = (c | 0x20) - 'a' < 26 || c - '0' < 10;
+        size_t n = is_word_byte(c);
         taken = 1;
         if (c < 0x80)
             out[len] = (char)(c | 0x20); /* digits have that bit */
@@ -53,14 +58,28 @@ static inline size_t next_word(struct slice *rest, char *out, const char **begin
     return len;
 }
 
+/* All bytes of a library pass this loop. It has no branch on where words end: those are hard to predict. */
 size_t query_fold(struct slice text, char *out, uint32_t *count)
 {
-    const char *begin = NULL;
-    size_t len = 0;
-    for (size_t n = 0; (n = next_word(&text, out + len, &begin)) > 0; ++*count) {
-        len += n;
-        out[len++] = ' ';
+    size_t len = 0, taken = 1;
+    uint32_t words = 0, was_word = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        unsigned c = (unsigned char)text.p[i];
+        uint32_t is_word = is_word_byte(c);
+        out[len] = (char)((c & -is_word) | 0x20); /* in lower case, or a blank */
+        if (c >= 0x80) {
+            size_t n = fold_wide((struct slice){text.p + i, text.n - i}, out + len, &taken);
+            is_word = n > 0;
+            len += n - is_word;
+            i += taken - 1;
+        }
+        len += is_word | was_word;
+        words += is_word & ~was_word;
+        was_word = is_word;
     }
+    if (was_word)
+        out[len++] = ' ';
+    *count += words;
     return len;
 }
 

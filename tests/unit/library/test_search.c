@@ -110,6 +110,34 @@ TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
     assert_finds(*state, "avian", "6 5 4 3 1");
 }
 
+TEST_WITH(four_words_before_a_citation_and_two_behind_it_are_its_name, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", ""));
+    shelf_rfc(*state, 2, "Mail", "",
+              BODY("Early avian-post\n   (version 1.2.3) of [RFC1] wing mail today.", ""));
+    assert_finds(*state, "early", "2");
+    assert_finds(*state, "avian", "1 2");
+    assert_finds(*state, "wing mail", "2 1");
+    assert_finds(*state, "today", "2");
+}
+
+TEST_WITH(what_others_call_so_gains_by_the_words_that_it_has, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("The post.", ""));
+    shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", ""));
+    shelf_rfc(*state, 3, "Avian Post", "", BODY("The avian post [RFC1] [RFC2].", ""));
+    assert_finds(*state, "avian post", "3 1 2");
+}
+
+TEST_WITH(a_section_of_that_name_goes_before_mentions, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", "1.  Doves\n\n1.1.  Voice\n\n   They coo.\n");
+    shelf_rfc(*state, 2, "Fish", "", BODY("No doves.", ""));
+    assert_finds(*state, "doves", "1 2");
+    assert_string_equal(first_hit.section, "1");
+    assert_string_equal(first_hit.text, "They coo.");
+}
+
 TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardown)
 {
     char body[100];
