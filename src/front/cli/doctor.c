@@ -1,0 +1,52 @@
+/* Prints what the checks of `p2pdi doctor` have found. Main thread. */
+#include "doctor.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/signals.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+void doctor_report(struct doctor *d, int result, const char *name, const char *hint,
+                   const char *fmt, ...)
+{
+    const char *word = result == CLI_EXIT_OK ? "ok" : result == NOTE ? "note" : "failed";
+    struct buf out;
+    char what[1024];
+    va_list ap;
+
+    if (signals_exit_code() != 0)
+        return; /* it may have failed because of the signal */
+    /* 6 goes before 3 (manual, "EXIT STATUS"). */
+    if (result > CLI_EXIT_OK && d->code != CLI_EXIT_OPEN)
+        d->code = (enum cli_exit)result;
+    va_start(ap, fmt);
+    vsnprintf(what, sizeof(what), fmt, ap);
+    va_end(ap);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (d->events->json) {
+        event_json_begin(&out, "check", events_since_start_us(d->events));
+        json_text(&out, "name", name);
+        json_text(&out, "result", word);
+        json_text(&out, "what", what);
+        json_text(&out, "hint", hint);
+        event_json_end(&out);
+    } else {
+        buf_printf(&out, "%-7s %-10s ", word, name);
+        event_append_clean(&out, slice_of(what));
+        if (*hint != '\0')
+            buf_printf(&out, "\n%18s try: ", "");
+        event_append_clean(&out, slice_of(hint));
+        buf_append_char(&out, '\n');
+    }
+    events_result(d->events, &out);
+    buf_fini(&out);
+}
+
+void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
+                         const struct problem *p)
+{
+    doctor_report(d, (int)code, name, p->hint, "%s: %s", p->what, p->why);
+}

@@ -1,0 +1,147 @@
+/* The checks of `p2pdi doctor` for the state directory and the library. Main thread. */
+#include "doctor.h"
+
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/store/library.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define LIBRARY_FREE_LEAST (UINT64_C(100) << 20)
+#define FREE_FULL (UINT64_C(1) << 20) /* not even a few documents fit */
+
+/*
+ * Reports how much space is free; with less than `least` bytes it is a note. no_room: none for us,
+ * whatever is free.
+ */
+static void check_space(struct doctor *d, const char *name, enum option_id option, const char *path,
+                        uint64_t least, bool no_room)
+{
+    struct problem p;
+    struct statvfs fs;
+    char human[TEXT_HUMAN_SIZE];
+
+    if (statvfs(path, &fs) != 0 || fs.f_blocks == 0) { /* it does not count its space */
+        doctor_report(d, CLI_EXIT_OK, name, "", "%s", path);
+        return;
+    }
+    uint64_t bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+    bool no_inode = fs.f_files != 0 && fs.f_favail == 0; /* f_files 0: it does not count them */
+    bool full = bytes < FREE_FULL || no_inode || no_room;
+    text_human_bytes(bytes, human);
+    setup_hint_directory(d->options, option, DI_NO_SPACE, path, &p);
+    doctor_report(d,
+                  full            ? CLI_EXIT_OPEN
+                  : bytes < least ? NOTE
+                                  : CLI_EXIT_OK,
+                  name, full || bytes < least ? p.hint : "", "%.200s, %s free%s", path, human,
+                  no_inode                     ? ", but not for one more file"
+                  : full && bytes >= FREE_FULL ? ", but not for you: see quota"
+                  : full                       ? ": too little"
+                                               : "");
+}
+
+void doctor_check_state(struct doctor *d)
+{
+    struct problem p;
+    char peer[40], name[48];
+
+    /* A directory for each server: a cookie is shown only to the server that it came from. */
+    enum di_err err = state_peer_name(options_text(d->options, OPT_RS), "/", peer);
+    enum cli_exit code = CLI_EXIT_OPEN;
+    if (err != DI_OK) {
+        problem_set(&p, "", di_err_text(err), "no place to keep state");
+    } else {
+        snprintf(name, sizeof(name), "doctor-%s", peer);
+        code = setup_state(d->options, name, &d->state, &p);
+    }
+    if (code != CLI_EXIT_OK) {
+        doctor_fail_problem(d, code, "state", &p);
+        return;
+    }
+    check_space(d, "state", OPT_STATE, options_text(d->options, OPT_STATE), FREE_FULL, false);
+    struct stat st; /* our files are for us alone, unless the disk keeps no modes */
+    if (fstat(d->state.lock_fd, &st) == 0 && (st.st_mode & (S_IRGRP | S_IROTH)) != 0)
+        doctor_report(d, NOTE, "cookie", "--state OTHER-DIR",
+                      "others on this machine may be able to read it: this disk keeps no modes");
+}
+
+/* Says on what kind of disk the library is, and what follows from it. */
+static void check_disk(struct doctor *d, int dir_fd)
+{
+    const char *name, *what = "a peer notices at once when a file changes";
+
+    enum disk_kind kind = disk_kind(dir_fd, &name);
+    if (kind == DISK_MEMORY)
+        what = "it is in memory: the documents are gone when the machine restarts";
+    else if (kind == DISK_SIMPLE)
+        what = "it keeps no owners and modes: the mount's options decide who may read and write";
+    else if (kind != DISK_LOCAL)
+        what = "a peer looks again every few seconds, since others may change files without notice";
+    doctor_report(d, kind == DISK_MEMORY ? NOTE : CLI_EXIT_OK, "disk", "", "%s: %s", name, what);
+}
+
+/* errno tells why. */
+static void fail_library(struct doctor *d, const char *path, const char *what)
+{
+    enum di_err err = di_err_from_errno(errno);
+    const char *why = err == DI_IO ? strerror(errno) : di_err_text(err);
+    struct problem p;
+
+    if (errno == ENOTDIR) {
+        what = "cannot be a directory";
+        why = "there is a file in its path";
+    }
+    setup_hint_directory(d->options, OPT_SHARE, err, path, &p);
+    doctor_report(d, CLI_EXIT_OPEN, "library", p.hint, "%.200s %s: %s", path, what, why);
+}
+
+/* Does the library take downloads? It need not. */
+static void check_writing(struct doctor *d, const char *path, int dir_fd)
+{
+    bool is_unsure = false;
+    enum di_err err = library_try_download(dir_fd, &is_unsure);
+    if (err == DI_ACCESS || err == DI_READ_ONLY)
+        doctor_report(d, CLI_EXIT_OK, "library", "",
+                      "%.200s can only be read (%s): it is served; downloads need another --share",
+                      path, di_err_text(err));
+    else if (err == DI_OK || err == DI_NO_SPACE)
+        check_space(d, "library", OPT_SHARE, path, LIBRARY_FREE_LEAST, err == DI_NO_SPACE);
+    else
+        fail_library(d, path, "does not take downloads");
+    if (is_unsure)
+        doctor_report(d, NOTE, "sync", "--share OTHER-DIR", DISK_UNSURE_TEXT);
+}
+
+void doctor_check_library(struct doctor *d)
+{
+    const char *path = options_text(d->options, OPT_SHARE);
+    struct problem p;
+
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool missing = fd < 0 && errno == ENOENT;
+    if (fd >= 0 && faccessat(fd, ".", X_OK, 0) == 0) {
+        check_writing(d, path, fd);
+    } else if (missing && mkdir(path, 0777) == 0) {
+        (void)rmdir(path);
+        problem_hint(&p, "mkdir -p '%.200s'", path);
+        doctor_report(d, NOTE, "library", p.hint, "%.200s is not there: nothing to serve yet",
+                      path);
+    } else {
+        fail_library(d, path, missing ? "cannot be made" : "cannot be opened");
+    }
+    if (missing) {
+        char above[STATE_PATH_SIZE];
+        setup_existing_part(path, above);
+        fd = open(above, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    }
+    if (fd >= 0) {
+        check_disk(d, fd);
+        (void)close(fd);
+    }
+}
