@@ -1,10 +1,10 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "commands.h"
-#include "help.h"
 #include "membership.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
 #include "vouched.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/front/cli/help.h"
 #include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

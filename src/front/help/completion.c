@@ -1,5 +1,5 @@
 /* Completion scripts for bash, zsh and fish. Main thread. */
-#include "help.h"
+#include "p2pdi/front/help/help.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,7 +1,7 @@
 /* The manual page p2pdi(1) in mdoc, written as plain text and made from tables. Main thread. */
-#include "help.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/help/help.h"
 
 #include "p2pdi/front/widget/keys.h"
 

@@ -1,5 +1,5 @@
 /* Help and settings as text. Main thread. */
-#include "help.h"
+#include "p2pdi/front/help/help.h"
 
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/options/config.h"

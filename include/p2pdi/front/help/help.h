@@ -2,8 +2,8 @@
  * What --help, --print-config, `p2pdi completion` and `p2pdi man` print, made from the tables of
  * commands, options, batch commands and events. All append to a buffer. Main thread.
  */
-#ifndef P2PDI_CLI_HELP_H
-#define P2PDI_CLI_HELP_H
+#ifndef P2PDI_HELP_HELP_H
+#define P2PDI_HELP_HELP_H
 
 #include "p2pdi/front/options/options.h"
 
