@@ -5,11 +5,11 @@
  */
 #include "commands.h"
 #include "doctor.h"
-#include "membership.h"
-#include "nearby.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
-#include "setup.h"
+#include "p2pdi/front/setup/membership.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"

@@ -1,11 +1,11 @@
 /* `p2pdi get`: joins, downloads, leaves. Main thread; events come from the peer's threads. */
 #include "commands.h"
-#include "nearby.h"
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
-#include "related.h"
-#include "setup.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/related.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/front/tui/tui.h"
 

@@ -1,8 +1,8 @@
 /* `p2pdi info`: what is known about RFCs. Main thread. */
 #include "commands.h"
-#include "consult.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/consult.h"
 
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/library/search/search_json.h"

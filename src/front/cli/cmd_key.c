@@ -1,9 +1,9 @@
 /* `p2pdi key`: makes, adds, shows and drops the keys in the user's file. Main thread. */
 #include "commands.h"
-#include "membership.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/membership.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/key.h"

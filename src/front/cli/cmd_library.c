@@ -1,7 +1,7 @@
 /* `p2pdi library`: lists the files that a peer would not offer, and why. Main thread. */
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"

@@ -2,13 +2,13 @@
  * `p2pdi ls` and `p2pdi peers`: questions to the server and to peers, without joining. Main thread;
  * threads "ask N" ask many peers at once.
  */
-#include "active_peers.h"
 #include "commands.h"
-#include "consult.h"
-#include "nearby.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/console/table.h"
-#include "setup.h"
+#include "p2pdi/front/setup/active_peers.h"
+#include "p2pdi/front/setup/consult.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"

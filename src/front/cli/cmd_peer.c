@@ -3,11 +3,11 @@
  * Main thread.
  */
 #include "commands.h"
-#include "nearby.h"
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
-#include "setup.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/lab/lab.h"

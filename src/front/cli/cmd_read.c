@@ -1,9 +1,9 @@
 /* `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Main thread. */
 #include "commands.h"
-#include "consult.h"
-#include "far_text.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/dashboard/top_screen.h"
+#include "p2pdi/front/setup/consult.h"
+#include "p2pdi/front/setup/far_text.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"

@@ -3,7 +3,7 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/group.h"

@@ -1,8 +1,8 @@
 /* `p2pdi search`: the best RFCs for some words, each with a section and a line. Main thread. */
 #include "commands.h"
-#include "consult.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/consult.h"
 
 #include "p2pdi/library/search/search_json.h"
 

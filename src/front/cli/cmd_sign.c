@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
-#include "vouched.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"

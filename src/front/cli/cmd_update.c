@@ -1,6 +1,6 @@
 /* `p2pdi update`: fills or refreshes a library, and says what is new. Main thread. */
 #include "commands.h"
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"

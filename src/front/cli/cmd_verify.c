@@ -3,11 +3,11 @@
  * other peers hold. Main thread; events come from the peer's threads.
  */
 #include "commands.h"
-#include "nearby.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
-#include "setup.h"
-#include "vouched.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/pace.h"

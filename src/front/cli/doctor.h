@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLI_DOCTOR_H
 #define P2PDI_CLI_DOCTOR_H
 
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 /* The result of a check is an exit code, or a note: good to know, but it prevents nothing. */
 #define NOTE (-1)

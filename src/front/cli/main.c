@@ -1,12 +1,12 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "commands.h"
-#include "membership.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
-#include "vouched.h"
+#include "p2pdi/front/setup/membership.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"

@@ -2,8 +2,8 @@
  * From options to a running peer or server: resolves names, locks the state directory, opens the
  * port. A function that fails fills in a problem and returns the exit code. Main thread.
  */
-#ifndef P2PDI_CLI_SETUP_H
-#define P2PDI_CLI_SETUP_H
+#ifndef P2PDI_SETUP_SETUP_H
+#define P2PDI_SETUP_SETUP_H
 
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/options/options.h"

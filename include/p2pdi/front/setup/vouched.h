@@ -1,6 +1,6 @@
 /* What the commands have in common that use a signed list. Main thread. */
-#ifndef P2PDI_CLI_VOUCHED_H
-#define P2PDI_CLI_VOUCHED_H
+#ifndef P2PDI_SETUP_VOUCHED_H
+#define P2PDI_SETUP_VOUCHED_H
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/options/options.h"

@@ -1,6 +1,6 @@
 /* Gives the process the user's keys, before any command runs. Main thread. */
-#ifndef P2PDI_CLI_MEMBERSHIP_H
-#define P2PDI_CLI_MEMBERSHIP_H
+#ifndef P2PDI_SETUP_MEMBERSHIP_H
+#define P2PDI_SETUP_MEMBERSHIP_H
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/options/options.h"

@@ -1,5 +1,5 @@
 /* Asks the network, tells what it found, and asks the user where that is needed. */
-#include "nearby.h"
+#include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"

@@ -1,6 +1,6 @@
 /* Finds a registration server in this network if the user named none. Main thread. */
-#ifndef P2PDI_CLI_NEARBY_H
-#define P2PDI_CLI_NEARBY_H
+#ifndef P2PDI_SETUP_NEARBY_H
+#define P2PDI_SETUP_NEARBY_H
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/options/options.h"

@@ -1,10 +1,10 @@
 /* Opens the library, its index and the way to other peers for a command. Main thread. */
-#include "consult.h"
+#include "p2pdi/front/setup/consult.h"
 
-#include "active_peers.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
-#include "setup.h"
+#include "p2pdi/front/setup/active_peers.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/search/others.h"

@@ -1,5 +1,5 @@
 /* From --key and --web to the keys of the process. Main thread. */
-#include "membership.h"
+#include "p2pdi/front/setup/membership.h"
 
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/service/gate.h"

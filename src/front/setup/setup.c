@@ -1,5 +1,5 @@
 /* Starts what the commands need. Main thread. */
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/front/console/signals.h"
 

@@ -1,8 +1,8 @@
 /* Reads RFCs that only other peers have, without joining and without storing them. Main thread. */
-#ifndef P2PDI_CLI_FAR_TEXT_H
-#define P2PDI_CLI_FAR_TEXT_H
+#ifndef P2PDI_SETUP_FAR_TEXT_H
+#define P2PDI_SETUP_FAR_TEXT_H
 
-#include "consult.h"
+#include "p2pdi/front/setup/consult.h"
 
 #include "p2pdi/peer/download/borrow.h"
 

@@ -1,6 +1,6 @@
 /* Asks the registration servers for their peers, without joining. Main thread. */
-#ifndef P2PDI_CLI_ACTIVE_PEERS_H
-#define P2PDI_CLI_ACTIVE_PEERS_H
+#ifndef P2PDI_SETUP_ACTIVE_PEERS_H
+#define P2PDI_SETUP_ACTIVE_PEERS_H
 
 #include "p2pdi/front/console/table.h"
 #include "p2pdi/front/options/options.h"

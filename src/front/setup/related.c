@@ -1,9 +1,9 @@
 /* See related.h. */
-#include "related.h"
+#include "p2pdi/front/setup/related.h"
 
-#include "consult.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/consult.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"

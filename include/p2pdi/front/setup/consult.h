@@ -2,11 +2,11 @@
  * What the commands that look something up have in common: they use this machine's library, or that
  * of the user's running peer, and ask other peers for the rest. They make no library. Main thread.
  */
-#ifndef P2PDI_CLI_CONSULT_H
-#define P2PDI_CLI_CONSULT_H
+#ifndef P2PDI_SETUP_CONSULT_H
+#define P2PDI_SETUP_CONSULT_H
 
-#include "nearby.h"
 #include "p2pdi/front/console/table.h"
+#include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/search/briefs.h"

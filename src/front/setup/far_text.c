@@ -1,5 +1,5 @@
 /* See far_text.h. The threads "ask N" ask all peers at once. */
-#include "far_text.h"
+#include "p2pdi/front/setup/far_text.h"
 
 #include "p2pdi/front/console/signals.h"
 

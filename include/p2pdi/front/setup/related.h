@@ -2,8 +2,8 @@
  * What `get` knows of RFCs beside their numbers: the parts of a series, what a text cites, and what
  * replaces it. Main thread.
  */
-#ifndef P2PDI_CLI_RELATED_H
-#define P2PDI_CLI_RELATED_H
+#ifndef P2PDI_SETUP_RELATED_H
+#define P2PDI_SETUP_RELATED_H
 
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"

@@ -1,8 +1,8 @@
 /* Asks the servers for their peers. Main thread; threads "ask N" ask several servers at once. */
-#include "active_peers.h"
+#include "p2pdi/front/setup/active_peers.h"
 
 #include "p2pdi/front/console/signals.h"
-#include "setup.h"
+#include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"

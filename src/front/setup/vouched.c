@@ -1,5 +1,5 @@
 /* From --trust to the list of the process. Main thread. */
-#include "vouched.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/front/console/event_format.h"
 
