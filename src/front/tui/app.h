@@ -8,8 +8,8 @@
 #include "dash.h"
 #include "demo.h"
 #include "hits.h"
+#include "p2pdi/front/reader/reader.h"
 #include "p2pdi/front/widget/prompt.h"
-#include "reader.h"
 
 /* The document whose download is shown in the reader (open.h). */
 struct wanted {

@@ -2,8 +2,8 @@
 #include "dash.h"
 
 #include "captions.h"
-#include "hints.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/front/widget/hints.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "totals.h"
 #include "views.h"

@@ -1,8 +1,8 @@
 /* See demo.h. */
 #include "demo.h"
 
-#include "hints.h"
 #include "p2pdi/front/widget/grid.h"
+#include "p2pdi/front/widget/hints.h"
 #include "p2pdi/front/widget/parts.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* See hits.h. A hit has a row for the RFC, one for its section, one of text, and an empty one. */
 #include "hits.h"
 
-#include "hints.h"
+#include "p2pdi/front/widget/hints.h"
 #include "p2pdi/front/widget/parts.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "views.h"

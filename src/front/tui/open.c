@@ -2,8 +2,8 @@
 #include "open.h"
 
 #include "command.h"
-#include "key_help.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/front/reader/key_help.h"
 #include "p2pdi/front/widget/pager.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "views.h"

@@ -2,7 +2,7 @@
 #ifndef P2PDI_TUI_WAITING_H
 #define P2PDI_TUI_WAITING_H
 
-#include "document.h"
+#include "p2pdi/front/reader/document.h"
 
 #include "p2pdi/front/tui/tui.h"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../../src/front/tui/reader.h"
+#include "p2pdi/front/reader/reader.h"
 
 static struct reader r;
 

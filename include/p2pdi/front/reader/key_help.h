@@ -1,8 +1,8 @@
 /* The help, as a document for the reader. */
-#ifndef P2PDI_TUI_KEY_HELP_H
-#define P2PDI_TUI_KEY_HELP_H
+#ifndef P2PDI_READER_KEY_HELP_H
+#define P2PDI_READER_KEY_HELP_H
 
-#include "document.h"
+#include "p2pdi/front/reader/document.h"
 #include "p2pdi/front/widget/column.h"
 #include "p2pdi/front/widget/keys.h"
 

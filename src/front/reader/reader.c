@@ -1,7 +1,7 @@
 /* See reader.h. */
-#include "reader.h"
+#include "p2pdi/front/reader/reader.h"
 
-#include "hints.h"
+#include "p2pdi/front/widget/hints.h"
 
 #include <stdio.h>
 #include <string.h>

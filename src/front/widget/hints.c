@@ -1,5 +1,5 @@
 /* See hints.h. Which key it is comes from the table of keys. */
-#include "hints.h"
+#include "p2pdi/front/widget/hints.h"
 
 #include "p2pdi/front/widget/keys.h"
 #include "p2pdi/front/widget/parts.h"

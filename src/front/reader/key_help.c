@@ -1,5 +1,5 @@
 /* See key_help.h. */
-#include "key_help.h"
+#include "p2pdi/front/reader/key_help.h"
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/version.h"

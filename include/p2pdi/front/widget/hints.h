@@ -1,6 +1,6 @@
 /* The bottom line: the keys that do something here, if there is room. In the thread of tui_run. */
-#ifndef P2PDI_TUI_HINTS_H
-#define P2PDI_TUI_HINTS_H
+#ifndef P2PDI_WIDGET_HINTS_H
+#define P2PDI_WIDGET_HINTS_H
 
 #include "p2pdi/front/widget/cells.h"
 

@@ -1,9 +1,9 @@
 /* Shows a document, or the help, and knows the way back. In the thread of tui_run. */
-#ifndef P2PDI_TUI_READER_H
-#define P2PDI_TUI_READER_H
+#ifndef P2PDI_READER_READER_H
+#define P2PDI_READER_READER_H
 
-#include "document.h"
 #include "p2pdi/common/rfc/anchor.h"
+#include "p2pdi/front/reader/document.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
 

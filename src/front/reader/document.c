@@ -1,5 +1,5 @@
 /* See document.h. */
-#include "document.h"
+#include "p2pdi/front/reader/document.h"
 
 #include <stdlib.h>
 

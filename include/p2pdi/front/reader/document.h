@@ -1,6 +1,6 @@
 /* What the reader shows: an RFC, or a page of our own. In the thread of tui_run. */
-#ifndef P2PDI_TUI_DOCUMENT_H
-#define P2PDI_TUI_DOCUMENT_H
+#ifndef P2PDI_READER_DOCUMENT_H
+#define P2PDI_READER_DOCUMENT_H
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/rfc/notes.h"
