@@ -206,7 +206,7 @@ fuzz: ## fuzz every parser for FUZZ_S=60 seconds each (T=fuzz/fuzz_head: one)
 	$(Q)contrib/deps build fuzz
 	$(Q)$(MAKE) $(AGAIN) CC=clang VARIANT=fuzz run-fuzz
 
-lint: ## formatting, static analysis, include directions, shell and Python scripts
+lint: ## formatting, static analysis, include directions, scripts and the style sheet
 	$(Q)contrib/deps build test lint
 	$(Q)$(MAKE) $(AGAIN) run-lint
 
@@ -319,9 +319,13 @@ run-fuzz: $(FUZZ_BIN)
 	        || { echo "found by fuzz_$$name: see build/fuzz/crashes/" >&2; exit 1; }; \
 	done
 
-run-lint: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint layers-lint
+WEB_JS = $(wildcard tests/*/*.js)
+WEB_CSS = $(wildcard src/*/*/*.css)
+LINTERS = build/linters/node_modules
 
-.PHONY: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint layers-lint
+run-lint: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint web-lint layers-lint
+
+.PHONY: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint web-lint layers-lint
 format-lint:
 	$(call say,FORMAT,$(words $(FORMATTED)) files)
 	$(Q)$(if $(FORMATTED),clang-format --dry-run -Werror $(FORMATTED))
@@ -353,6 +357,12 @@ shell-lint:
 python-lint:
 	$(call say,PYTHON,$(words $(PYTHON)) files)
 	$(Q)flake8 --max-line-length 120 --extend-ignore E203 $(PYTHON)
+web-lint:
+	$(call say,WEB,$(WEB_JS) $(WEB_CSS))
+	$(Q)contrib/npm-install tests/linters
+	$(Q)NODE_PATH=$(LINTERS) $(LINTERS)/.bin/eslint --max-warnings 0 --config tests/linters/eslint.js $(WEB_JS)
+	$(Q)$(LINTERS)/.bin/stylelint --max-warnings 0 --config tests/linters/stylelint.js \
+	    --config-basedir '$(CURDIR)/build/linters' $(WEB_CSS)
 layers-lint:
 	$(call say,LAYERS,include src)
 	$(Q)tests/layers
