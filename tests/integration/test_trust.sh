@@ -37,6 +37,8 @@ expect 0 get get 8601 --rs "$rs" --share voted.rfcs --state "$work/voted.state"
 cmp wrong/rfc8601.txt voted.rfcs/rfc8601.txt
 get 0 a 8601
 has get.err 'signed list of 20'
+"$P2PDI" doctor --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs --state "$work/a.state" --trust "$signer" >doctor.log || true
+has doctor.log 'the signed list of 20'
 get 0 a all
 has get.err '1 left out'
 diff -r -x .p2pdi -x rfc-index.txt right.rfcs a.rfcs

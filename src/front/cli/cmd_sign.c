@@ -222,10 +222,10 @@ static enum cli_exit sign_and_write(const struct options *o, const struct signin
     const char *why = buf_status(&text) != DI_OK
                           ? di_err_text(buf_status(&text))
                           : sign_text(key, (struct slice){buf_bytes(&text), text.len}, &list);
-    const enum di_err err = why == NULL ? sums_write(s->dir_fd, list) : DI_OK;
+    const enum di_err err = list != NULL ? sums_write(s->dir_fd, list) : DI_OK;
     enum cli_exit code = CLI_EXIT_OK;
 
-    if (why != NULL)
+    if (list == NULL)
         code = events_fail(s->events, CLI_EXIT_OPEN, VOUCHED_KEY_HINT, why,
                            "cannot sign with %.150s", key);
     else if (err != DI_OK)

@@ -80,7 +80,7 @@ static void recall_locked(void)
             err == DI_OK ? sums_new((struct slice){body, id.size_bytes}, &list) : di_err_text(err);
         if (why != NULL && err != DI_NOT_FOUND)
             log_write(LOG_WARN, "the remembered list trust/%s is not used: %s", name, why);
-        if (why == NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)
+        if (list != NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)
             set_list_locked(list);
         else
             sums_unref(list);
