@@ -71,10 +71,11 @@ install -m 440 other credentials/p2pdi.key
 CREDENTIALS_DIRECTORY=$work/credentials expect 0 credential key
 has credential.log "$(sed -n '1s/.* //p' other)"
 
-# The experiment and its programs do not even read the file.
+# The experiment and its programs do not even read the file. With --trust they would download nothing.
 cp damaged "$file"
 expect 2 bad peers --rs 127.0.0.1:1
-P2PDI_KEY=$file expect 0 lab experiment --task 1 --peers 2 --files 2
+P2PDI_KEY=$file P2PDI_TRUST=SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90 \
+    expect 0 lab experiment --task 1 --peers 2 --files 2
 
 add 0 "$key" --key last
 expect 0 last key drop "$name" --key last

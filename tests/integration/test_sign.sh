@@ -47,6 +47,24 @@ verify 0 old fresh
 verify 5 old
 has verify.err 'older than a list that this machine has seen'
 
+# An update takes the list from a stick, and only the files that it names.
+update() { expect "$1" update update --from "$2" --share home --state "$work/at_home" --trust "$signer" "${@:3}"; }
+document unsigned 8607
+update 6 unsigned
+has update.err 'no list by a signer of --trust'
+update 0 old
+verify 0 home at_home
+update 0 lib
+cmp lib/SHA256SUMS home/SHA256SUMS
+update 0 old
+has update.err 'older than a list' 'rfc8601.txt is not taken: it differs from the signed list'
+cmp lib/SHA256SUMS home/SHA256SUMS
+cmp lib/rfc8601.txt home/rfc8601.txt
+update 0 unsigned
+has update.err 'rfc8607.txt is not taken: it is not in the signed list'
+update 0 unsigned --unlisted
+cmp unsigned/rfc8607.txt home/rfc8607.txt
+
 # resign NAMESPACE [OPTION...]: signs bad/SHA256SUMS by hand.
 resign() { ssh-keygen -q -Y sign -f librarian -n "$@" <bad/SHA256SUMS >bad/SHA256SUMS.sig; }
 cp -r lib bad

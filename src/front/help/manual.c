@@ -248,7 +248,9 @@ static const struct {
      "`--unlisted` is given. A file that differs from the list is not offered; `get`, `mirror` and "
      "`verify --repair` replace it and keep the old file. A list that is older than one that was "
      "seen is refused.\n"
-     "`p2pdi verify --trust FINGERPRINT` needs no network. `experiment` and `demo` trust nobody.",
+     "`p2pdi verify --trust FINGERPRINT` needs no network. `update` takes only listed files, too, "
+     "and a newer list from a directory; so the signer updates with `--trust none`. `experiment` "
+     "and `demo` trust nobody.",
      NULL, NULL},
     {"BATCH LANGUAGE",
      "Commands stand one a line, or several with `;` between them. `#` starts a comment. A command "

@@ -175,7 +175,7 @@ static void read_library_locked(int dir_fd)
     else if (list != NULL)
         why = adopt_locked(list);
     if (why != NULL)
-        log_write(LOG_WARN, SUMS_FILE " in the library is refused: %s", why);
+        log_write(LOG_WARN, "the file " SUMS_FILE " is refused: %s", why);
 }
 
 void trust_look(int dir_fd)

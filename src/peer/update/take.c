@@ -6,6 +6,7 @@
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/sched/verdict.h"
@@ -135,6 +136,24 @@ static const char *why_not_text(struct slice theirs, struct slice ours)
     }
 }
 
+/* With --trust the signed list decides on the files that it names. */
+static const char *why_not(const struct item *item, struct slice theirs, struct slice ours)
+{
+    if (trust_is_on()) {
+        const uint32_t file = item->rfc != 0 ? item->rfc : SUMS_COMPANION(item->companion);
+        struct sha256 digest;
+        sha256_of(theirs.p, theirs.n, &digest);
+        const enum trust_verdict verdict = trust_judge(file, &digest);
+        if (verdict == TRUST_RIGHT)
+            return NULL;
+        if (!trust_allows(file, &digest))
+            return verdict == TRUST_DIFFERS ? "it differs from the signed list"
+                                            : "it is not in the signed list";
+    }
+    return item->rfc != 0 ? why_not_text(theirs, ours)
+                          : why_not_companion(item->companion, theirs, ours);
+}
+
 static void set_date(int dir_fd, const char *name, const struct file_id *of)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
@@ -181,8 +200,7 @@ static enum di_err consider(struct taking *t, struct item *item)
         if (!t->copies && strcmp(item->path, item->name) == 0 && item->rfc != 0)
             set_date(u->library_fd, item->name, &theirs.id); /* then rsync skips it next time */
     } else {
-        why = item->rfc != 0 ? why_not_text(theirs.bytes, ours.bytes)
-                             : why_not_companion(item->companion, theirs.bytes, ours.bytes);
+        why = why_not(item, theirs.bytes, ours.bytes);
         if (why == NULL && t->copies)
             err = copy_in(u, item->name, &theirs);
         item->is_due = why == NULL && err == DI_OK;

@@ -2,6 +2,7 @@
 #include "run.h"
 
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/hidden.h"
 
 #include <dirent.h>
@@ -65,6 +66,22 @@ static enum di_err open_folders(struct update *u)
     return DI_OK;
 }
 
+/* With --trust. A directory may bring a newer signed list. */
+static enum di_err find_list(const struct update *u, bool is_directory)
+{
+    const int fd =
+        is_directory ? open(u->cfg->source.from, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd >= 0) {
+        trust_look(fd);
+        (void)close(fd);
+    }
+    if (trust_serial() == 0)
+        return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library,
+                           "no list by a signer of --trust was found; --trust none does without");
+    trust_keep(u->library_fd);
+    return DI_OK;
+}
+
 static enum di_err fetch_and_take(struct update *u)
 {
     const enum di_err fetched = update_fetch(u);
@@ -81,6 +98,8 @@ enum di_err update_run(const struct update_config *cfg, size_t *offered,
     enum di_err err = classify(&u, &is_directory);
     if (err == DI_OK)
         err = open_folders(&u);
+    if (err == DI_OK && trust_is_on())
+        err = find_list(&u, is_directory);
     if (err == DI_OK) {
         clear_incoming(&u);
         err = is_directory ? update_take(&u, cfg->source.from) : fetch_and_take(&u);

@@ -111,7 +111,7 @@ enum option_kind {
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
 #define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY) | ON(SIGN)))
-#define ON_TRUST (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(DOCTOR))
+#define ON_TRUST (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(DOCTOR))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -134,7 +134,7 @@ enum option_kind {
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "a directory or rsync address (the RFC Editor)")                                             \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
-      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON_CONSULT,                                        \
+      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON(UPDATE) | ON_CONSULT,                           \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
