@@ -70,14 +70,17 @@ static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step,
     return NULL;
 }
 
-/* Do two nearby pages have the same line in that place? A numbered heading does not count. */
+/*
+ * Do two nearby pages have the same line in that place? A numbered heading does not count. Below the
+ * first line of a header one page is enough: the title of a short chapter stands on no more.
+ */
 static bool repeats(const struct rfc_text *t, size_t page_break, int step, int nth)
 {
     const struct rfc_line *line = edge_line(t, page_break, step, nth);
     uint64_t letters = letters_of(line);
     char number[RFC_SECTION_SIZE];
     size_t n = scan_section(line_words(line), number);
-    int same = 0;
+    int lacking = nth > 0 ? 1 : 2;
 
     if (n > 0 && text_is_digit(*number) &&
         (strchr(number, '.') != NULL || line_words(line)[n] == '.'))
@@ -88,7 +91,7 @@ static bool repeats(const struct rfc_text *t, size_t page_break, int step, int n
         for (int i = 0; i < NEARBY && (at = next_break(t, at, way)) < t->count; i++) {
             const struct rfc_line *l = edge_line(t, at, step, nth);
 
-            if (l != NULL && letters_of(l) == letters && ++same == 2)
+            if (l != NULL && letters_of(l) == letters && --lacking == 0)
                 return true;
         }
     }

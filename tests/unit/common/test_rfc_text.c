@@ -58,6 +58,19 @@ TEST(page_breaks_are_folded)
     rfc_text_free(d);
 }
 
+TEST(the_title_of_a_short_chapter_goes_with_the_header)
+{
+    struct rfc_text *d = read_text(1, "Title\n\n   One.\n\f\nMay 1999\nPost\n\n   Two.\n"
+                                      "\f\nMay 1999\nPost\nLofts\n\n   Three.\n"
+                                      "\f\nMay 1999\nPost\nLofts\n\n   Four.\n"
+                                      "\f\nMay 1999\nPost\n   Five.\n");
+
+    assert_int_equal(d->count, 11);
+    assert_string_equal(d->lines[6].text, "   Three.");
+    assert_string_equal(d->lines[10].text, "   Five.");
+    rfc_text_free(d);
+}
+
 TEST(a_telephone_number_is_no_page_number)
 {
     struct rfc_text *d =
