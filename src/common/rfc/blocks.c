@@ -40,23 +40,38 @@ static size_t marker_of(const struct rfc_line *l)
                : 0;
 }
 
+/* Do signs begin here that only code and drawings have? */
+static bool is_drawn(const char *s)
+{
+    if (s[1] == '\0')
+        return strchr("|{}\\", *s) != NULL;
+    return *s == '|' || (s[1] != ' ' && !is_alnum(s[1]) &&
+                         scan_word(s, "::=|+-|---|___|===|....|*/|-->|<--") > 0);
+}
+
 /* Has it nothing that code and drawings have, and no gap wider than gap_max? */
 static bool is_words(const char *s, size_t gap_max, size_t *letters, size_t *others)
 {
     if (scan_word(s, "--|//|/*|#|;|C: |S: ") > 0)
         return false;
+
+    size_t letters_here = 0;
+
+    /* All bytes of a text pass this loop. Most are letters and blanks, which take no branch. */
     for (size_t gap = 0; *s != '\0'; s++) {
-        gap = *s == ' ' ? gap + 1 : 0;
-        if (gap > gap_max || *s == '|' ||
-            (!is_alnum(*s) && *s != ' ' &&
-             scan_word(s, "::=|+-|---|___|===|....|*/|-->|<--") > 0) ||
-            (s[1] == '\0' && strchr("{}\\", *s) != NULL))
+        bool is_blank = *s == ' ', is_letter = is_lower((char)(*s | 0x20)) | ((*s & 0x80) != 0);
+
+        gap = (gap + 1) * is_blank;
+        letters_here += is_letter;
+        if (gap > gap_max)
             return false;
-        if (is_upper(*s) || is_lower(*s) || (*s & 0x80) != 0)
-            ++*letters;
-        else if (*s != ' ')
-            *others += strchr("=;{}<>_*", *s) != NULL ? 3 : 1;
+        if (is_letter | is_blank)
+            continue;
+        if (is_drawn(s))
+            return false;
+        *others += strchr("=;{}<>_*", *s) != NULL ? 3 : 1;
     }
+    *letters += letters_here;
     return true;
 }
 

@@ -11,6 +11,9 @@
 
 #define PIECE_MIN 24 /* bytes of a single line that may stand for the whole old text */
 
+static const bool is_left_out[256] = {
+    [' '] = true, ['|'] = true, ['^'] = true, ['-'] = true, ['"'] = true, ['\''] = true};
+
 struct squeezed {
     char *bytes;
     size_t *starts; /* of each line, and the end of the last */
@@ -32,10 +35,14 @@ static enum di_err squeeze(const struct rfc_text *t, struct squeezed *out)
     *out = (struct squeezed){malloc(size), calloc(t->count + 1, sizeof(size_t)), t->count};
     if (out->bytes == NULL || out->starts == NULL)
         return DI_NOMEM;
+
+    char *bytes = out->bytes;
+
     for (size_t i = 0; i < t->count; out->starts[++i] = n)
-        for (const char *s = t->lines[i].text; *s != '\0'; s++)
-            if (is_alnum(*s) || strchr(" |^-\"'", *s) == NULL)
-                out->bytes[n++] = *s;
+        for (const char *s = line_words(&t->lines[i]); *s != '\0'; s++) {
+            bytes[n] = *s;
+            n += !is_left_out[(uint8_t)*s];
+        }
     return DI_OK;
 }
 
