@@ -44,6 +44,16 @@ answers 200 "$a/read/" # for lftp
 sed -i 's/has a roof/has a door/' a.rfcs/rfc10.txt
 shows "$a/read/10" 'has a door'
 
+# While another process reads new errata, a page shows the earlier ones.
+python3 - "$(find a.state -name cards.db.lock)" "http://$a/read/30" <<'END'
+import fcntl, os, sys, urllib.request
+with open(sys.argv[1], "r+") as locks:
+    fcntl.lockf(locks, fcntl.LOCK_EX, 1, 1)
+    os.utime("a.rfcs/errata.json")
+    page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(sys.argv[2]).read()
+assert b'id="erratum-11"' in page
+END
+
 # Other ways to it.
 leads read/10 "$a/search?q=rfc+10"
 leads ../read/10 "$a/rfc/rfc10.html"
@@ -118,6 +128,13 @@ leads "http://rs.example:${far#*:}/" "$rs/library" -H 'Host: rs.example' # the o
 # A peer without an index shows its texts, and searches through the others.
 shows "$far/read/1" 'Line 200 of document 1'
 shows "$far/search?q=millet" 'read/40'
+
+# It makes damaged cards anew. The first page of the file stays, so the damage shows only when a card is read.
+cards=$(find far.state -name cards.db)
+python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).execute("PRAGMA wal_checkpoint(TRUNCATE)")' "$cards"
+dd if=/dev/zero of="$cards" bs=4096 seek=2 count=1 conv=notrunc status=none
+shows "$far/info/40.json" '"title":"Seeds"'
+shows "$far/cards.json" '[1,'
 
 # A silent holder delays no text that is here, and no end.
 kill -STOP "${pid[b]}"

@@ -251,7 +251,8 @@ static void update(struct cards *c, unsigned parts)
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
         is_stale |=
             (parts & lists[i].part) && list_stamp(c, &lists[i]) != db_note(&c->db, lists[i].stamp);
-    if (!is_stale)
+    if (!is_stale ||
+        ((parts & CARDS_NO_WAIT) && db_note(&c->db, NOTE_LISTED) != 0 && db_is_written(&c->db)))
         return;
     db_begin(&c->db);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0] && c->db.err == DI_OK; i++)

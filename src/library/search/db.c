@@ -52,11 +52,20 @@ void db_press(struct db *db)
     (void)set_lock(db, DB_LOCK_PRESS, F_RDLCK);
 }
 
+static bool is_held_by_another(const struct db *db, enum db_lock lock)
+{
+    struct flock range = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = lock, .l_len = 1};
+    return fcntl(db->lock_fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+}
+
 bool db_is_pressed(const struct db *db)
 {
-    struct flock range = {
-        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = DB_LOCK_PRESS, .l_len = 1};
-    return fcntl(db->lock_fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+    return is_held_by_another(db, DB_LOCK_PRESS);
+}
+
+bool db_is_written(const struct db *db)
+{
+    return is_held_by_another(db, DB_LOCK_WRITE);
 }
 
 static ino_t inode_of(const char *path)

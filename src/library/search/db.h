@@ -62,6 +62,8 @@ void db_set_note(struct db *db, const char *name, int64_t value);
 
 /* Waits until nobody else writes, and begins a transaction. Readers are not held up. */
 void db_begin(struct db *db);
+/* Does another thread or process write at the moment? */
+bool db_is_written(const struct db *db);
 /* Commits, or rolls back after a failure, and lets others write. */
 void db_end(struct db *db);
 /* Says to those who write in the background that this process wants to, until db_close. */

@@ -133,6 +133,8 @@ void indexer_on_change(struct indexer *x)
 
 void indexer_hurry(struct indexer *x)
 {
+    if (x == NULL)
+        return;
     lock_acquire(&x->lock);
     if (!x->is_working) {
         x->due_us = 0;

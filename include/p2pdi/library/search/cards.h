@@ -32,7 +32,8 @@ enum cards_part {
      */
     CARDS_TEXTS = 4,
     CARDS_ALL = 7,
-    CARDS_LIST_ANEW = 8 /* with CARDS_TEXTS: the library is listed in any case */
+    CARDS_LIST_ANEW = 8, /* with CARDS_TEXTS: the library is listed in any case */
+    CARDS_NO_WAIT = 16   /* while another brings them up to date, the earlier cards will do */
 };
 
 struct cards;
