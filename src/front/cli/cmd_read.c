@@ -88,15 +88,18 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 /* A library without errata.json, or without a card for the RFC, asks the peers. */
 static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out)
 {
-    struct consult *c = ((struct reading *)ctx)->consult;
+    struct reading *r = ctx;
+    struct consult *c = r->consult;
 
-    if (c->search.cards != NULL && notes_of_cards(c->search.cards, rfc, out) && out->year != 0)
+    if (c->search.cards != NULL && notes_of_cards(c->search.cards, rfc, out))
         return;
     c->has_answer = true;
     if (!c->has_screen)
         consult_find_peers(c);
+    /* The search for a far text has shown which peers are silent. */
     if (c->search.others != NULL)
-        notes_of_others(c->search.others, rfc, OTHERS_LATE_US, out);
+        notes_of_others(c->search.others, rfc,
+                        r->far_rfc == rfc ? NOTES_PATIENT_US : OTHERS_LATE_US, out);
 }
 
 /* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", or a link. */

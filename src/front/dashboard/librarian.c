@@ -15,7 +15,8 @@
 #include <sys/eventfd.h>
 
 #define HITS 50
-#define AGAIN_US (3 * CLOCK_US_PER_S) /* between two looks at the cards, while documents come */
+#define AGAIN_US (3 * CLOCK_US_PER_S)    /* between two looks at the cards, while documents come */
+#define NOTES_US (500 * CLOCK_US_PER_MS) /* so long the screen waits for the notes of others */
 
 struct librarian {
     struct search_place place;
@@ -258,15 +259,21 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
     return is_new;
 }
 
-/* Opens the cards for that moment. */
+/* Opens the cards for that moment, and asks the other peers for what they lack. */
 static void on_notes(void *arg, uint32_t rfc, struct rfc_notes *out)
 {
     const struct librarian *l = arg;
     const struct search_place place = {.state = l->place.state, .library = l->place.library};
     struct cards *cards = NULL;
-    if (place.state != NULL && cards_open(&place, CARDS_ALL, &cards) == DI_OK)
-        (void)notes_of_cards(cards, rfc, out);
+    struct others *o = NULL;
+    bool is_known = place.state != NULL && cards_open(&place, CARDS_ALL, &cards) == DI_OK &&
+                    notes_of_cards(cards, rfc, out);
     cards_close(cards);
+    if (is_known || l->peer == NULL || others_new(NULL, NULL, &o) != DI_OK)
+        return;
+    peer_walk_peers(l->peer, others_add, o);
+    notes_of_others(o, rfc, NOTES_US, out);
+    others_free(o);
 }
 
 struct librarian *librarian_new(const struct librarian_config *with, struct tui_config *cfg)

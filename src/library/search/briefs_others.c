@@ -24,7 +24,7 @@ void briefs_add_others(struct briefs *b, struct others *o, const struct briefs_q
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
     append_path(&path, q);
-    others_ask_all(o, (struct slice){buf_bytes(&path), path.len}, late_us);
+    others_ask_all(o, false, (struct slice){buf_bytes(&path), path.len}, late_us);
     buf_fini(&path);
     for (struct other *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED && !search_json_read_briefs(other_answer(p), b))

@@ -18,14 +18,14 @@ bool notes_of_cards(struct cards *cards, uint32_t rfc, struct rfc_notes *out)
     for (size_t i = 0; i < current.count && i < RFC_RELATIVES_MAX; i++)
         out->current.rfcs[out->current.count++] = current.at[i];
     number_set_fini(&current);
-    return cards_errata(cards, rfc, rfc_notes_add_erratum, out);
+    return cards_errata(cards, rfc, rfc_notes_add_erratum, out) && out->year != 0;
 }
 
-void notes_of_others(struct others *o, uint32_t rfc, int64_t late_us, struct rfc_notes *notes)
+void notes_of_others(struct others *o, uint32_t rfc, int64_t wait_us, struct rfc_notes *notes)
 {
     char path[32];
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
-    others_ask_all(o, slice_of(path), late_us);
+    others_ask_all(o, true, slice_of(path), wait_us);
     for (struct other *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED && !search_json_read_notes(other_answer(p), rfc, notes))
             p->state = OTHER_SILENT;

@@ -226,11 +226,11 @@ void others_ask_again(struct others *o)
     run_round(o, OTHERS_LATE_US);
 }
 
-void others_ask_all(struct others *o, struct slice path, int64_t late_us)
+void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us)
 {
     write_questions(o, path);
     o->held = NULL;
-    o->has_answer = false;
+    o->has_answer = has_answer;
     o->is_any_reply_enough = true;
     run_round(o, late_us);
     o->is_any_reply_enough = false;

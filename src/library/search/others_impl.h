@@ -49,8 +49,11 @@ void others_ask(struct others *o, const struct number_set *held, bool has_answer
                 struct slice path);
 /* Asks each of those again whose question the caller has written anew; the others' is empty. */
 void others_ask_again(struct others *o);
-/* Asks all for the path, whatever they hold. After the first reply, the others have late_us. */
-void others_ask_all(struct others *o, struct slice path, int64_t late_us);
+/*
+ * Asks all for the path, whatever they hold. They have late_us: from now on if has_answer, else from
+ * the first reply on.
+ */
+void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us);
 
 static inline struct slice other_answer(const struct other *peer)
 {

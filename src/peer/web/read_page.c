@@ -2,7 +2,6 @@
 #include "article.h"
 #include "pages.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/library/search/notes_of.h"
 #include "p2pdi/library/store/library.h"
@@ -11,8 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LATE_US (300 * CLOCK_US_PER_MS) /* for other peers' errata, once one has answered */
-#define LISTED_MAX 16                   /* a longer list of RFCs is folded */
+#define LISTED_MAX 16 /* a longer list of RFCs is folded */
 
 struct reading {
     const struct page_source *from;
@@ -203,7 +201,7 @@ enum di_err read_page(const struct visit *v, const struct page_source *from, str
     if (err == DI_OK && from->search.cards != NULL)
         (void)cards_errata(from->search.cards, v->rfc, rfc_notes_add_erratum, &r.notes);
     if (err == DI_OK && from->is_borrowed && r.notes.errata_count == 0 && r.info.erratum_count > 0)
-        notes_of_others(from->search.others, v->rfc, LATE_US, &r.notes);
+        notes_of_others(from->search.others, v->rfc, NOTES_PATIENT_US, &r.notes);
     if (err == DI_OK) {
         complete_card(&r);
         err = put_page(out, &r);

@@ -7,9 +7,13 @@
 
 struct others;
 
-/* Fills *out, which is all zero; the caller frees it. Returns whether there is an errata.json. */
+/* Fills *out, which is all zero; the caller frees it. False: there is no errata.json, or no card. */
 bool notes_of_cards(struct cards *cards, uint32_t rfc, struct rfc_notes *out);
-/* Adds what the notes lack. Asks all peers at once; after the first answer, the others have late_us. */
-void notes_of_others(struct others *others, uint32_t rfc, int64_t late_us, struct rfc_notes *notes);
+
+/* A peer that has just started reads errata.json first. Worth it once the silent ones are known. */
+#define NOTES_PATIENT_US INT64_C(3000000)
+
+/* Adds what the notes lack. Asks all peers at once, and waits at most wait_us. */
+void notes_of_others(struct others *others, uint32_t rfc, int64_t wait_us, struct rfc_notes *notes);
 
 #endif
