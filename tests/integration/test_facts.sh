@@ -57,6 +57,8 @@ get=(get --rs "$rs" --listen 127.0.0.1:0)
 
 tells '2001  PS      [obsolete, see 20] Memo 10' list ls "${far[@]}"
 has list.log '2005  STD     Memo 20'
+has_not list.err 'p2pdi search'
+tells 'p2pdi search' titles ls memo "${far[@]}"
 tells '"year":2001,"status":"Proposed Standard","obsolete":true' json ls 10 --json "${far[@]}"
 
 tells '!! Erratum 7: Verified' text read 10#1 "${far[@]}"

@@ -45,6 +45,8 @@ has_not current.log '"rfc":10'
 expect 4 none search ostrich "${own[@]}"
 has none.err 'nothing found for ostrich'
 expect 2 long search "$(printf '%0300d' 1)" "${own[@]}"
+expect 2 no_words search "${own[@]}"
+has no_words.err 'which words?'
 expect 6 missing search pigeon --share nowhere --rs "$rs"
 expect 0 told info rfc10 "${own[@]}"
 has told.log 'This RFC is OBSOLETE' 'RFC 20  Pigeon Post, Revised' 'June 2001' 'Normative     40' '1 verified: 7'
@@ -69,6 +71,8 @@ settled far_info info --json 10 40 --rs "$rs"
 settled far search --json avian mail --rs "$rs"
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
+settled far_told info 10 --rs "$rs"
+has far_told.log 'RFC 20  Pigeon Post, Revised'
 [[ ! -e rfcs ]] || fail 'a library was made'
 expect 0 whole search millet "${own[@]}"
 say b status

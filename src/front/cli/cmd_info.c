@@ -27,7 +27,7 @@ struct asked {
 
 struct sheet {
     struct buf out;
-    struct cards *cards; /* may be NULL */
+    const struct search *from;
     size_t columns, column;
     bool is_whole; /* long lists, too */
 };
@@ -83,6 +83,19 @@ static void add_numbers(struct sheet *s, const char *label, const struct number_
     buf_append_char(&s->out, '\n');
 }
 
+/* Asks the peers if this library has no title for the RFC. */
+static struct rfc_card card_of(const struct search *from, uint32_t rfc)
+{
+    struct rfc_info info = {0};
+    if (from->cards != NULL)
+        (void)cards_get(from->cards, rfc, &info.card);
+    if (info.card.title[0] == '\0' && from->others != NULL)
+        (void)!search_info(&(struct search){.others = from->others}, rfc, &info);
+    const struct rfc_card card = info.card;
+    rfc_info_fini(&info);
+    return card;
+}
+
 static void add_successors(struct sheet *s, const struct rfc_info *info)
 {
     const struct number_set *current = &info->lists[INFO_CURRENT];
@@ -91,9 +104,7 @@ static void add_successors(struct sheet *s, const struct rfc_info *info)
     consult_bold(&s->out, SLICE("This RFC is OBSOLETE."));
     buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
     for (size_t i = 0; i < current->count; i++) {
-        struct rfc_card card = {0};
-        if (s->cards != NULL)
-            (void)cards_get(s->cards, current->at[i], &card);
+        const struct rfc_card card = card_of(s->from, current->at[i]);
         buf_printf(&s->out, "    RFC %u%s%s\n", current->at[i], card.title[0] != '\0' ? "  " : "",
                    card.title);
     }
@@ -122,7 +133,7 @@ static void add_errata(struct sheet *s, const struct rfc_info *info)
 {
     const char *label = "Errata";
     if (info->erratum_count == 0)
-        add_row(s, label, info->has_errata ? "none" : "not known: the library has no errata.json");
+        add_row(s, label, info->has_errata ? "none" : "not known: no errata.json could be read");
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++) {
         size_t count = 0;
         for (size_t i = 0; i < info->erratum_count; i++)
@@ -176,7 +187,7 @@ static enum di_err print_info(struct consult *c, struct asked *a, struct rfc_inf
 {
     struct events *e = c->events;
     size_t columns = consult_columns();
-    struct sheet s = {.cards = c->search.cards,
+    struct sheet s = {.from = &c->search,
                       .columns = columns > 0 ? columns : COLUMNS_DEFAULT,
                       .is_whole = e->level == EVENTS_VERBOSE};
     buf_init(&s.out, EVENTS_RESULT_MAX);

@@ -239,6 +239,10 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
     size_t documents = index_table_format(&s->all, peers, e, &out);
     enum cli_exit code = events_table(e, &out, !s->all.failed && !peers->failed);
     buf_fini(&out);
+    int shown = pattern.n < 100 ? (int)pattern.n : 100;
+    bool has_words = shown > 0 && isalpha((unsigned char)pattern.p[0]);
+    if (code == CLI_EXIT_OK && documents > 0 && has_words && !e->json)
+        events_say(e, "ls looks only at titles; `p2pdi search` also looks into the texts");
     if (code != CLI_EXIT_OK || documents > 0)
         return code;
     char explained[RFC_SET_WHY_SIZE], hint[RFC_SET_WHY_SIZE] = "p2pdi peers";
@@ -246,10 +250,9 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
                       : peers->count == 0                 ? "no peer is active"
                       : s->silent == peers->count         ? "no peer told what it has"
                                                           : "the active peers were asked";
-    int shown = pattern.n < 100 ? (int)pattern.n : 100;
     if (shown > 0 && isdigit((unsigned char)pattern.p[0])) /* it was no word of a title */
         snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %.*s", shown, pattern.p);
-    else if (shown > 0 && isalpha((unsigned char)pattern.p[0]) && peers->count > s->silent)
+    else if (has_words && peers->count > s->silent)
         snprintf(hint, sizeof(hint),
                  "p2pdi peers, or p2pdi search, which also looks into the texts");
     if (shown > 0)

@@ -215,9 +215,16 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
     int fewest = options_flag(o, OPT_PRINT_CONFIG) ? 0 : c->fewest;
     if (o->arg_count >= fewest && o->arg_count <= c->most)
         return DI_OK;
-    if (o->arg_count < fewest) { /* only `get` needs any */
-        problem_set(p, "", "which RFCs? give numbers, ranges A-B or 'all'", "%s", c->name);
-        problem_hint(p, "p2pdi %s --help", c->name);
+    if (o->arg_count < fewest) {
+        problem_set(p, "",
+                    o->command == COMMAND_GET      ? "which RFCs? give numbers, ranges A-B or 'all'"
+                    : o->command == COMMAND_SEARCH ? "which words?"
+                                                   : "an argument is missing",
+                    "%s", c->name);
+        if (o->command == COMMAND_GET)
+            problem_hint(p, "p2pdi get --help");
+        else
+            problem_hint(p, "%s", c->examples[0]);
     } else {
         problem_set(p, "", c->most == 0 ? "this command takes only options" : "one too many",
                     "%s: %.80s", c->name, o->args[c->most]);

@@ -255,8 +255,10 @@ enum cli_exit consult_nobody(struct consult *c, const char *what)
                    others == NULL                      ? ""
                    : others_report(others).unable == 0 ? ", and the active peers were asked"
                                                        : ", and some active peers cannot search");
-    return events_fail(c->events, CLI_EXIT_NOBODY, c->has_texts ? "" : "p2pdi get all", why, "%s",
-                       what);
+    const char *hint = c->has_texts ? "" : "p2pdi get all";
+    if (others != NULL && others_report(others).indexing > 0)
+        hint = "the same command in a moment";
+    return events_fail(c->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
 }
 
 /* ---- the terminal ---------------------------------------------------------------------------- */
