@@ -51,11 +51,13 @@ static void close_db(struct hash_cache *hc)
 
 /*
  * Releases that do not look into texts also write rows for error pages, and they may use the file
- * between two of our runs. So a trigger notes each new row as unchecked, and only we take that back.
+ * between two of our runs. So a trigger notes each of their rows as unchecked. It is off for our own
+ * connection.
  */
 static enum di_err note_unchecked(sqlite3 *db)
 {
     int count = 0;
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
     enum di_err err =
         sqlite_query_int(db, "SELECT count(*) FROM sqlite_master WHERE name = 'unchecked'", &count);
     if (err != DI_OK || count > 0)
