@@ -231,7 +231,8 @@ unsigned head_parse_accept(struct slice list, enum wire_form form)
 
     unsigned best = zstd > gzip ? zstd : gzip;
     unsigned least = form != WIRE_HTTP || best == 0 ? 1 : best > plain ? best : plain;
-    unsigned accept = (zstd >= least ? WIRE_ZSTD : 0) | (gzip >= least ? WIRE_GZIP : 0);
+    unsigned accept =
+        (zstd >= least ? (unsigned)WIRE_ZSTD : 0U) | (gzip >= least ? (unsigned)WIRE_GZIP : 0U);
 
     return accept;
 }
