@@ -174,9 +174,9 @@ static bool is_beginning(const struct member *m)
 static void join_locked(struct member *m)
 {
     const size_t place = (size_t)(m - members);
-    struct epoll_event ev = {.events =
-                                 EPOLLRDHUP | (m->kind == SENDER && keys.count == 0 ? EPOLLIN : 0),
-                             .data.u64 = place};
+    struct epoll_event ev = {
+        .events = EPOLLRDHUP | (m->kind == SENDER && keys.count == 0 ? (unsigned)EPOLLIN : 0U),
+        .data.u64 = place};
     m->fd = dial(server_port, m->kind == READER ? READER_BUFFER : 0);
     m->sent = 0;
     m->back_us = clock_mono_us() + COME_BACK_US;

@@ -52,7 +52,8 @@ void html_url_part(struct buf *out, struct slice text)
         char c = text.p[i], lower = text_lower(c);
 
         /* The unreserved characters of RFC 3986, section 2.3. */
-        if ((lower >= 'a' && lower <= 'z') || text_is_digit(c) || memchr("-._~", c, 4) != NULL)
+        if ((lower >= 'a' && lower <= 'z') || text_is_digit(c) ||
+            (c != '\0' && strchr("-._~", c) != NULL))
             buf_append_char(out, c);
         else
             buf_printf(out, "%%%02X", (uint8_t)c);

@@ -154,7 +154,7 @@ static bool take(struct slice *s, const char *prefix)
 /* Returns what follows the first such words; p is NULL if s does not have them. */
 static struct slice behind(struct slice s, const char *words)
 {
-    const char *at = s.n == 0 ? NULL : memmem(s.p, s.n, words, strlen(words));
+    const char *at = s.p == NULL ? NULL : memmem(s.p, s.n, words, strlen(words));
     if (at == NULL)
         return (struct slice){NULL, 0};
     at += strlen(words);

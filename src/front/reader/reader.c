@@ -364,7 +364,7 @@ static unsigned style_of(const struct reader *r, size_t line)
     const struct document *d = r->document;
     const struct rfc_section *s = rfc_text_section_at(d->text, line);
     unsigned style =
-        d->styles != NULL ? (unsigned)d->styles[line] : of_note[d->text->lines[line].note];
+        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[d->text->lines[line].note];
 
     if (s != NULL && line < s->line + s->heading_lines)
         style |= STYLE_BOLD;
@@ -467,8 +467,9 @@ static unsigned hints_of(const struct reader *r)
 
     if (r->contents)
         return HINTS_CONTENTS;
-    return HINTS_READER | (unverified > 0 ? HINTS_UNVERIFIED : 0) |
-           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? HINTS_ERRATA : 0);
+    return HINTS_READER | (unverified > 0 ? (unsigned)HINTS_UNVERIFIED : 0U) |
+           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? (unsigned)HINTS_ERRATA
+                                                                      : 0U);
 }
 
 void reader_draw(struct reader *r, struct rect all)

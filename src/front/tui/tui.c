@@ -65,11 +65,11 @@ static bool fetch(struct app *a)
 static bool take_answers(struct app *a)
 {
     const struct tui_config *cfg = a->cfg;
+    const struct snap_content *c = a->moment.content;
 
-    if (cfg->briefs == NULL || a->snapshot == NULL)
+    if (cfg->briefs == NULL || c == NULL)
         return false;
 
-    const struct snap_content *c = a->moment.content;
     bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
     a->dash.table[PANE_2].stale |= has_briefs; /* it may be sorted by them */

@@ -168,10 +168,12 @@ static bool is_an_rfc(struct slice text, const char *card_title)
     uint32_t n = 0;
     if (head_is_of_rfc(head, &n))
         return true;
-    return title_from_head(head, title) && strlen(card_title) < RFC_TITLE_SIZE &&
-           *card_title != '\0' &&
-           slice_equal((struct slice){own, query_fold(slice_of(title), own, &n)},
-                       (struct slice){listed, query_fold(slice_of(card_title), listed, &n)});
+    if (!title_from_head(head, title) || strlen(card_title) >= RFC_TITLE_SIZE ||
+        *card_title == '\0')
+        return false;
+    const size_t own_len = query_fold(slice_of(title), own, &n);
+    const size_t listed_len = query_fold(slice_of(card_title), listed, &n);
+    return slice_equal((struct slice){own, own_len}, (struct slice){listed, listed_len});
 }
 
 static enum di_err read_file(int dir_fd, const char *name, const char *title, struct buf *out)

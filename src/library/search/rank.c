@@ -69,13 +69,10 @@ static void add_called(struct tally *t, const struct lineage *lineage, uint32_t 
 
 /*
  * A text that several libraries hold must count once. So a library's citations count by the share
- * of its texts that are new. For "cited", its texts are taken as a sample of all.
+ * of its texts that are new.
  */
 static void add_up(struct tally *t, const struct ranking *r)
 {
-    double all_texts = 0;
-    for (size_t i = 0; i < t->count; i++)
-        all_texts += (double)count_new(t->libraries, i);
     for (size_t i = 0; i < t->count; i++) {
         const struct scores *l = &t->libraries[i];
         if (l->held.count == 0)

@@ -270,7 +270,7 @@ static void run_poll(void *arg, size_t i)
  */
 static enum di_err await_news(struct registrar *r, uint64_t limit, const struct patience *patience)
 {
-    struct poll polls[PEER_RS_MAX];
+    struct poll polls[PEER_RS_MAX] = {0};
     enum di_err err = DI_NOT_FOUND;
     size_t count = 0;
     lock_acquire(&r->lock);

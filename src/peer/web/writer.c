@@ -144,8 +144,8 @@ static unsigned parts_for(const struct writer *w, const struct visit *v,
                           const struct page_source *from)
 {
     bool is_listed = w->with->indexer != NULL && !indexer_is_behind(w->with->indexer);
-    return CARDS_INDEX | (v->rfc != 0 ? CARDS_ERRATA : 0) |
-           (!is_listed && library_count(from->library) <= FEW_TEXTS ? CARDS_TEXTS : 0);
+    return CARDS_INDEX | (v->rfc != 0 ? (unsigned)CARDS_ERRATA : 0U) |
+           (!is_listed && library_count(from->library) <= FEW_TEXTS ? (unsigned)CARDS_TEXTS : 0U);
 }
 
 /* Opens the files anew for each page: another process may have replaced them, and a peer rests. */

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 /* The RFC Editor's day may have begun before ours, so a date this far ahead is not the future. */
-#define RFC_LIST_AHEAD_S (24 * 3600)
+#define RFC_LIST_AHEAD_S (INT64_C(24) * 3600)
 
 struct rfc_list_edition {
     enum rfc_list_verdict {

@@ -37,7 +37,7 @@ struct search_results {
 };
 
 /* DI_CORRUPT: a file was damaged, and is deleted. Open it again. DI_CANCELLED, DI_IO, DI_NOMEM. */
-enum di_err search_find(const struct search *s, const struct search_request *request,
+enum di_err search_find(const struct search *from, const struct search_request *request,
                         struct search_results *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs of this library, whatever their rank; of SEARCH_LIMIT_MAX at most. */
 enum di_err search_describe(const struct search *s, const struct query *q,
