@@ -12,6 +12,12 @@ if command -v mandoc >/dev/null; then
     mandoc -T utf8 p2pdi.1 | col -b >page.log 2>/dev/null || mandoc -T ascii p2pdi.1 >page.log
     has page.log --downloads rfcquery 'EXIT STATUS'
 fi
+# shellcheck disable=SC1111 # the page has these quotes
+if groff -mdoc -Tutf8 </dev/null >/dev/null 2>&1; then
+    groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n p2pdi.1 >page.log 2>groff.log
+    [[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
+    has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’."
+fi
 "$P2PDI" completion bash >bash.completion
 bash -n bash.completion
 # shellcheck source=/dev/null

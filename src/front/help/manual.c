@@ -3,12 +3,14 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/help/help.h"
 
+#include "manual_text.h"
 #include "p2pdi/front/widget/keys.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define LINE_MOST 72
+#define SENTENCES_MAX 1024
 
 /* Appends a character that means something to mdoc, or prints as another one. */
 static void put_char(struct buf *out, char c)
@@ -26,10 +28,10 @@ static void put_char(struct buf *out, char c)
         buf_append_char(out, c);
 }
 
-/* Appends text as one argument of a macro. */
+/* Appends text as one argument of a macro. Without the \& mdoc takes ";" for punctuation. */
 static void quoted(struct buf *out, struct slice text)
 {
-    buf_append_char(out, '"');
+    buf_append_str(out, "\"\\&");
     for (; text.n > 0; text = (struct slice){text.p + 1, text.n - 1})
         put_char(out, *text.p);
     buf_append_char(out, '"');
@@ -105,27 +107,49 @@ static void commands(struct buf *out)
     }
 }
 
+/* Appends the sentence that names the commands which take an option. */
+static void takers(struct buf *text, enum option_id id)
+{
+    size_t count = 0, named = 0;
+
+    if (option_info(id)->commands == ON_ALL) {
+        buf_append_str(text, "All commands take this option.");
+        return;
+    }
+    for (enum command c = 0; c < COMMAND_COUNT; c++)
+        count += option_applies(id, c);
+    buf_append_str(text, "This option is for");
+    for (enum command c = 0; c < COMMAND_COUNT; c++) {
+        if (!option_applies(id, c))
+            continue;
+        named++;
+        buf_printf(text, " `%s`%s", command_info(c)->name,
+                   named == count       ? "."
+                   : named + 1 == count ? " and"
+                                        : ",");
+    }
+}
+
 static void options(struct buf *out)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
         char macro[16] = "Fl", name[32];
+        struct buf text;
 
         if (o->letter != 0)
             snprintf(macro, sizeof(macro), "Fl %c , Fl", o->letter);
         snprintf(name, sizeof(name), "-%s", o->name);
         item(out, macro, name, o->value == NULL ? "" : o->value);
-        prose(out, o->help);
-        if (o->value != NULL && o->deflt != NULL) {
-            buf_append_str(out, ".Pq default: ");
-            quoted(out, slice_of(o->deflt));
-            buf_append_char(out, '\n');
-        }
-        buf_append_str(out, o->commands == ON_ALL ? ".Pq Em \"all commands\"" : ".Pq Em");
-        for (enum command c = 0; c < COMMAND_COUNT && o->commands != ON_ALL; c++)
-            if (option_applies(i, c))
-                buf_printf(out, " %s", command_info(c)->name);
-        buf_append_char(out, '\n');
+        prose(out, manual_options[i]);
+        buf_init(&text, SENTENCES_MAX);
+        if (o->value != NULL && o->deflt != NULL)
+            buf_printf(&text, "The default is `%s`. ", o->deflt);
+        takers(&text, i);
+        buf_append_char(&text, '\0');
+        if (buf_status(&text) == DI_OK)
+            prose(out, buf_bytes(&text));
+        buf_fini(&text);
     }
 }
 
@@ -176,6 +200,8 @@ static void examples(struct buf *out)
 {
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
         for (size_t j = 0; j < 2; j++) {
+            buf_append_str(out, i > 0 || j > 0 ? ".Pp\n" : "");
+            prose(out, manual_examples[i][j]);
             buf_append_str(out, ".Dl ");
             quoted(out, slice_of(command_info(i)->examples[j]));
             buf_append_char(out, '\n');
@@ -192,11 +218,12 @@ static const struct {
     void (*behind)(struct buf *out); /* what else stands there */
 } sections[] = {
     {"DESCRIPTION",
-     "Peers that need a set of documents get them from each other. A registration server knows "
-     "which peers are active. Each peer knows what it has, and learns what others have. It serves "
-     "and downloads at the same time. The commands are:",
+     "p2pdi keeps a library of RFCs that the computers of a team share, with or without internet. "
+     "It searches the texts, and shows them in a terminal or a browser. A registration server "
+     "knows which peers are active. Each peer serves what it has, and downloads from all others at "
+     "once. The commands are:",
      commands, NULL},
-    {"OPTIONS", "After each option stand the commands that take it.", options, NULL},
+    {"OPTIONS", "", options, NULL},
     {"VALUES",
      "An address is `HOST`, `HOST:PORT`, `:PORT` or `PORT`. An IPv6 address stands in brackets if "
      "a port follows. A link-local one ends with the interface that leads there: `fe80::1%eth0`. "
@@ -210,15 +237,7 @@ static const struct {
      "replaces that.\n"
      "An option without a value is undone by `=no`: `--quiet=no`. Yes, on, true and 1 mean the "
      "same, and so do no, off, false and 0. Capital letters make no difference.\n"
-     "A peer that listens on one address connects from there, so the server lists that address. "
-     "If a container or router forwards another port to it, `--announce` names that outer port.\n"
-     "`get -` reads numbers and ranges from standard input. There `#` starts a comment.\n"
-     "`--workers` and `--downloads` are two for each core and at least 4; `--downloads` is at most "
-     "16.\n"
-     "`--classic` is needed if the registration server is a program of the original experiment.\n"
-     "Without `--rs`, and if no server runs on this machine, `get`, `ls` and `peers` use one that "
-     "answers in this network. A peer offers its documents there only if its user says yes, or "
-     "with `--discover`. `--discover=no` turns the search off.",
+     "`get -` reads numbers and ranges from standard input. There `#` starts a comment.",
      NULL, NULL},
     {"A NETWORK WITH A KEY",
      "Without a key anybody can join, and nothing is encrypted. `p2pdi key new` makes a key, and "
@@ -388,12 +407,16 @@ static const struct {
      NULL, NULL},
     {"EXIT STATUS", "If several apply, the first of these counts: 130 or 143, 2, 6, 3, 5, 4, 1.",
      exits, NULL},
-    {"EXAMPLES", "", NULL, examples}};
+    {"EXAMPLES", "", NULL, examples},
+    {"SEE ALSO",
+     "`share/doc/p2pdi/docs/GUIDE.md` below `/usr` or `/usr/local` leads through the common tasks. "
+     "The reference pages are beside it.",
+     NULL, NULL}};
 
 void help_man(struct buf *out)
 {
     buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI 1\n.Os\n.Sh NAME\n.Nm p2pdi\n"
-                        ".Nd share RFCs between peers with a distributed index\n.Sh SYNOPSIS\n"
+                        ".Nd an RFC library that the computers of a team share\n.Sh SYNOPSIS\n"
                         ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         buf_printf(out, ".Sh %s\n", sections[i].name);

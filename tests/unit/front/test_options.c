@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../../src/front/help/manual_text.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
@@ -397,6 +398,21 @@ TEST(completions_and_manual_name_every_option)
             assert_says(text, command_info(i)->name);
         buf_fini(&b);
     }
+}
+
+static void assert_sentences(const char *text, const char *of)
+{
+    if (text == NULL || text[0] < 'A' || text[0] > 'Z' || text[strlen(text) - 1] != '.')
+        fail_msg("manual_text.c has no whole sentences for %s", of);
+}
+
+TEST(the_manual_explains_every_option_and_example)
+{
+    for (enum option_id i = 0; i < OPTION_COUNT; i++)
+        assert_sentences(manual_options[i], option_info(i)->name);
+    for (enum command c = 0; c < COMMAND_COUNT; c++)
+        for (size_t i = 0; i < 2; i++)
+            assert_sentences(manual_examples[c][i], command_info(c)->examples[i]);
 }
 
 int main(void)

@@ -17,6 +17,7 @@
 
 /*
  * A new command is a row here and a function cmd_<name>. The help groups the rows by task.
+ * src/front/help/manual_text.c explains its examples.
  * X(ID, name, arguments, fewest, most, summary, first example, second example)
  */
 #define COMMAND_MAP(X)                                                                             \
@@ -115,7 +116,7 @@ enum option_kind {
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
- * A new option is a row here.
+ * A new option is a row here, and its sentences in src/front/help/manual_text.c.
  * X(ID, letter, name, kind, value, default, where, commands, help)
  *   default   NULL: there is none, or options_load works it out and the help text tells it
  *   where     ANYWHERE: also in the environment as P2PDI_NAME and in configuration files;

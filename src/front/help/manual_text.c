@@ -1,0 +1,122 @@
+/* See manual_text.h. */
+#include "manual_text.h"
+
+const char *const manual_options[OPTION_COUNT] = {
+    [OPT_RS] = "Names the registration server. With several between commas, a peer registers with "
+               "each, so that others find it while one is down.",
+    [OPT_LISTEN] =
+        "Sets the address and the port on which the program serves. Port 0 means any free one. "
+        "Without this option a server takes port 65423, and a peer takes the port that it had last "
+        "time or a free one. A peer that listens on one address also connects from there, so the "
+        "server lists that address.",
+    [OPT_SHARE] = "Names the library. A peer offers the RFCs in this directory, and downloads go "
+                  "there. SHARED FILES says which files count.",
+    [OPT_FROM] = "Takes the RFCs from a directory or an rsync address, and contacts nothing else. "
+                 "Without this option they come from the RFC Editor.",
+    [OPT_STATE] = "Names the directory for cookies, hashes, logs and the full-text index. Without "
+                  "this option it is `$XDG_STATE_HOME/p2pdi`, or `~/.local/state/p2pdi`.",
+    [OPT_WORKERS] = "Sets how many threads answer requests. Without this option there are two for "
+                    "each core, and at least 4.",
+    [OPT_DOWNLOADS] = "Sets how many threads download. Without this option there are two for each "
+                      "core, at least 4 and at most 16.",
+    [OPT_COMPRESS] = "Says whether documents travel compressed between peers: `always`, `never` or "
+                     "`auto`. With `auto` they do if the link is slower than the compressor.",
+    [OPT_UP] = "Limits how many bytes a second a peer sends. In an experiment each peer has this "
+               "limit. VALUES says how to write a rate.",
+    [OPT_DOWN] = "Limits how many bytes a second the program receives.",
+    [OPT_ANNOUNCE] = "Tells the server this port in place of the one on which the peer listens. "
+                     "Use it if a container or router forwards an outer port to the peer.",
+    [OPT_KEY] = "Names the file with the network's keys. With `none` the program uses no key, even "
+                "if there is one. A NETWORK WITH A KEY says more.",
+    [OPT_TRUST] = "Takes only the texts that are on the list of this signer. Give the fingerprint "
+                  "that `p2pdi sign` printed. A SIGNED LIST says more.",
+    [OPT_UNLISTED] = "Also takes the RFCs that the signed list lacks. It has an effect only with "
+                     "`--trust`.",
+    [OPT_WITH] = "Names the SSH key that signs the list. The key must be of type Ed25519.",
+    [OPT_YES] = "Signs changed and doubtful texts without asking first.",
+    [OPT_BATCH] = "Runs the commands in the file, or those from standard input if no file is "
+                  "named. BATCH LANGUAGE lists the commands.",
+    [OPT_COMMAND] = "Runs these commands of the batch language, with `;` between them, and ends.",
+    [OPT_WEB] = "Says who gets pages in a browser: `all`, only this machine with `local`, or "
+                "nobody with `off`. Without this option it is `all`, or `local` if there is a key.",
+    [OPT_MANUAL] = "Keeps the peer from registering by itself. It registers when you tell it to.",
+    [OPT_MIRROR] = "Makes the peer a mirror, as `p2pdi mirror` does. It is meant for a "
+                   "configuration file, where it turns the packaged service into a mirror.",
+    [OPT_SEARCH] = "Keeps a full-text index of the library, as the programs do without this "
+                   "option. `--search=no` saves that space; searches then find only what other "
+                   "peers have indexed.",
+    [OPT_WITH_REFERENCES] = "Also gets the RFCs that the texts cite as normative, one step deep. "
+                            "With `=all` it gets all RFCs that they cite.",
+    [OPT_CURRENT] = "Leaves obsolete RFCs out of the results.",
+    [OPT_LIMIT] = "Sets how many results are printed, up to 100.",
+    [OPT_CLASSIC] = "Speaks as the programs of the original experiment do. You need it if the "
+                    "registration server is one of them.",
+    [OPT_DISCOVER] =
+        "Uses a server that answers in this network, without asking you. A program looks for one "
+        "only if `--rs` is not given and no server runs on this machine. Without this option or a "
+        "key, it asks before it offers your documents there or sends the words of a search. With "
+        "`--discover=no` a program does not look, and a server does not answer those that do.",
+    [OPT_REPAIR] = "Replaces each copy that differs with the version of the others, or with the "
+                   "signed one. The old files move to `.p2pdi/replaced` in the library.",
+    [OPT_TASK] = "Chooses what the experiment times: `centralised`, `best`, `worst` or `swarm`. "
+                 "Several tasks stand between commas.",
+    [OPT_REPEAT] = "Runs each task this many times, in place of once. The report then gives "
+                   "medians and ranges.",
+    [OPT_MACHINES] = "Leads an experiment on this many computers, this one included. It prints the "
+                     "command with which the others join.",
+    [OPT_JOIN] = "Takes part in the experiment that another computer leads. Give the value as the "
+                 "leader has printed it.",
+    [OPT_RFCS] = "Takes the documents from this directory. Without this option they are generated.",
+    [OPT_PEERS] = "Sets how many peers take part. Without this option there are six, or one for "
+                  "each computer if there are more.",
+    [OPT_FILES] = "Sets how many files each peer gets. Without this option that is 50 in an "
+                  "experiment with six peers, and 100 in the demo.",
+    [OPT_SEED] = "Chooses the documents and who holds them. The same number gives the same choice.",
+    [OPT_OUT] = "Writes `report.html`, tables as CSV and JSON, and plots into this directory.",
+    [OPT_JSON] = "Prints one JSON object a line in place of text. EVENTS lists the objects.",
+    [OPT_TRACE] = "Prints every message of the protocol on standard error.",
+    [OPT_QUIET] = "Says less on standard error.",
+    [OPT_VERBOSE] = "Says more on standard error, such as why a peer did not answer.",
+    [OPT_BELL] = "Rings the terminal's bell when a download ends that took over ten seconds.",
+    [OPT_PRINT_CONFIG] = "Prints each setting and where it comes from, and ends. The output can "
+                         "serve as a configuration file.",
+    [OPT_HELP] = "Prints the options of the command and two examples, and ends.",
+    [OPT_VERSION] = "Prints the version, and ends.",
+};
+
+const char *const manual_examples[COMMAND_COUNT][2] = {
+    [COMMAND_UPDATE] = {"Fill a library from the RFC Editor, or get what is new there.",
+                        "Fill `./rfcs` from a USB stick, without any network."},
+    [COMMAND_GET] = {"Download one RFC, and those of a range that others have.",
+                     "Download everything that the peers of a server have, and end."},
+    [COMMAND_MIRROR] = {"Keep a copy of all RFCs, and serve it.",
+                        "Run a mirror on a fixed port, and let it receive at most 2 MB a second."},
+    [COMMAND_SEARCH] = {"Find the RFCs that have all three words.",
+                        "Find a phrase and the beginning of a word, but not in obsolete RFCs."},
+    [COMMAND_READ] = {"Read RFC 9111 at section 4.2.", "Give the whole text to another program."},
+    [COMMAND_INFO] = {"Learn whether RFC 2616 is in force, and what has replaced it.",
+                      "Print the facts about the RFCs of BCP 14 for a script."},
+    [COMMAND_LS] = {"See which of these RFCs the peers have.",
+                    "List the titles with these words. Behind `title` a number is a word, too."},
+    [COMMAND_RS] = {"Run a registration server on port 65423.",
+                    "Run a server for a test, on any free port that only this machine reaches."},
+    [COMMAND_PEER] = {"Share a library, and send at most 2 MB a second.",
+                      "Wait for another peer, download some RFCs, and go on serving them."},
+    [COMMAND_PEERS] = {"See which peers are active.", "List the peers of a server for a script."},
+    [COMMAND_TOP] = {"Watch a peer or server that runs on this machine in the background.",
+                     "Watch the peers of a server on another machine."},
+    [COMMAND_KEY] = {"Make the key for a network of your own.",
+                     "Give that key to another machine."},
+    [COMMAND_SIGN] = {"Sign the list of the files in `./rfcs` with your SSH key.",
+                      "Sign from a script, with the key in the file `librarian`."},
+    [COMMAND_VERIFY] = {"List the RFCs that are missing here, or differ from those of the others.",
+                        "Replace the copies that differ, and keep the old files."},
+    [COMMAND_LIBRARY] = {"Learn why a file in `./rfcs` is not offered.",
+                         "Do the same for another library."},
+    [COMMAND_DOCTOR] = {"Find out why something does not work.",
+                        "Check the settings of a peer, and whether the server reaches its port."},
+    [COMMAND_DEMO] = {"Watch a server and six peers at work on this machine.",
+                      "Watch the same with other generated documents."},
+    [COMMAND_EXPERIMENT] = {"Run the experiment on this machine. Each peer sends 1 MB a second.",
+                            "Lead it on six computers with real RFCs, and keep the report."},
+};

@@ -1,0 +1,15 @@
+/*
+ * What the manual says about each option and example, in whole sentences. Literal text stands in
+ * backquotes, and a newline begins a paragraph. Main thread.
+ */
+#ifndef P2PDI_HELP_MANUAL_TEXT_H
+#define P2PDI_HELP_MANUAL_TEXT_H
+
+#include "p2pdi/front/options/options.h"
+
+/* The manual adds the default from the table of options, and the commands that take it. */
+extern const char *const manual_options[OPTION_COUNT];
+/* In the order of a command's examples. */
+extern const char *const manual_examples[COMMAND_COUNT][2];
+
+#endif
