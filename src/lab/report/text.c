@@ -57,8 +57,8 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     } next[] = {
         {"experiment --up 1m --out R", "all experiments, with tables and plots"},
         {"rs", "a registration server for your network"},
-        {"peer --share rfcs", "a peer that shares what lies in ./rfcs"},
-        {"get 90001 --share mine", "a document from whoever has it, into ./mine"},
+        {"peer --share rfcs", "shares ./rfcs; f searches, Enter reads"},
+        {"get 90001 --share mine", "a document from any holder, into ./mine"},
     };
     struct page p;
 
