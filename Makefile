@@ -226,11 +226,13 @@ screenshot: ## docs/screenshot.svg, taken from the real program
 deps: ## install compiler, libraries and tools that are missing
 	$(Q)contrib/deps build test
 
+# The documents lie as they do in the checkout, so that their links work.
 install: all ## into $(DESTDIR)$(PREFIX)
 	$(Q)test -x p2pdi || { echo 'make install: ./p2pdi was not built' >&2; exit 1; }
-	install -d '$(DESTDIR)$(BINDIR)' '$(DESTDIR)$(DOCDIR)' '$(DESTDIR)$(UNITDIR)'
+	install -d '$(DESTDIR)$(BINDIR)' '$(DESTDIR)$(DOCDIR)/docs' '$(DESTDIR)$(UNITDIR)'
 	install -m 755 p2pdi '$(DESTDIR)$(BINDIR)/p2pdi'
-	install -m 644 LICENSE CHANGELOG.md $(wildcard README.md docs/*.md) '$(DESTDIR)$(DOCDIR)'
+	install -m 644 LICENSE README.md CHANGELOG.md CONTRIBUTING.md '$(DESTDIR)$(DOCDIR)'
+	install -m 644 docs/*.md docs/*.png docs/*.svg '$(DESTDIR)$(DOCDIR)/docs'
 	for u in contrib/systemd/*.service; do \
 	    sed 's|@BINDIR@|$(BINDIR)|g' "$$u" >'$(DESTDIR)$(UNITDIR)'/"$${u##*/}" || exit 1; \
 	    chmod 644 '$(DESTDIR)$(UNITDIR)'/"$${u##*/}"; \
@@ -260,7 +262,7 @@ deb: ## build/p2pdi_$(VERSION)-1_*.deb, a package for this release of Debian or 
 	$(Q)rm -rf $(DEB) build/p2pdi_*; mkdir -p $(DEB); cp -R contrib/debian $(DEB)/debian
 	$(Q)$(MAKE) $(AGAIN) -s install DESTDIR='$(CURDIR)/$(DEB)/files' PREFIX=/usr UNITDIR=/units \
 	    ZSHDIR=/usr/share/zsh/vendor-completions
-	$(Q)cd $(DEB); for f in LICENSE CHANGELOG.md INSTALL.md; do rm files/usr/share/doc/p2pdi/$$f; done; \
+	$(Q)cd $(DEB); rm files/usr/share/doc/p2pdi/LICENSE; \
 	for unit in files/units/*; do mv "$$unit" "debian/p2pdi.$${unit##*/}"; done
 	$(Q)printf 'p2pdi ($(VERSION)-1) unstable; urgency=medium\n\n  * Release $(VERSION).\n\n -- %s  %s\n' \
 	    "$$(sed -n 's/^Maintainer: //p' contrib/debian/control)" "$$(LC_ALL=C date -R -r CHANGELOG.md)" \
