@@ -1,0 +1,38 @@
+/*
+ * Work in the background: a thread of the lowest priority calls a function after each change, once
+ * things have been at rest for a moment. In between it does not wake up. Any thread; all calls but
+ * chore_fini are quick.
+ */
+#ifndef P2PDI_BASE_CHORE_H
+#define P2PDI_BASE_CHORE_H
+
+#include "p2pdi/common/base/thread.h"
+
+#include <stdatomic.h>
+
+struct chore {
+    bool (*work)(void *arg); /* returns whether it has to be done again */
+    void *arg;
+    struct thread thread;
+    _Atomic(bool) stop;
+
+    struct lock lock; /* guards what follows */
+    struct cond wake;
+    int64_t due_us;
+    bool is_working;
+};
+
+/* The work is due as after a change. */
+void chore_init(struct chore *c, bool (*work)(void *arg), void *arg);
+enum di_err chore_start(struct chore *c, const char *name) DI_MUST_CHECK;
+/* Sets stop, and waits for the thread. */
+void chore_fini(struct chore *c);
+void chore_on_change(struct chore *c);
+/* The work begins at once, unless it is under way. */
+void chore_hurry(struct chore *c);
+/* Has there been a change since the work began? Then it may end early: it will be done again. */
+bool chore_is_due(struct chore *c);
+/* Is the work due or under way? */
+bool chore_is_behind(struct chore *c);
+
+#endif

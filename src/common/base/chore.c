@@ -1,0 +1,93 @@
+/* See chore.h. */
+#include "p2pdi/common/base/chore.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <malloc.h>
+
+#define REST_US (2 * CLOCK_US_PER_S)
+#define NICE 19
+#define NEVER INT64_MAX
+
+static void run(void *arg)
+{
+    struct chore *c = arg;
+    thread_be_nice(NICE);
+    lock_acquire(&c->lock);
+    while (!atomic_load(&c->stop)) {
+        if (c->due_us == NEVER) {
+            cond_wait(&c->wake, &c->lock);
+        } else if (clock_mono_us() < c->due_us) {
+            (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
+        } else {
+            c->due_us = NEVER;
+            c->is_working = true;
+            lock_release(&c->lock);
+            bool again = c->work(c->arg);
+            (void)malloc_trim(0);
+            lock_acquire(&c->lock);
+            c->is_working = false;
+            if (again && c->due_us == NEVER)
+                c->due_us = clock_mono_us() + REST_US;
+        }
+    }
+    lock_release(&c->lock);
+}
+
+void chore_init(struct chore *c, bool (*work)(void *arg), void *arg)
+{
+    *c = (struct chore){.work = work, .arg = arg, .due_us = clock_mono_us() + REST_US};
+    lock_init(&c->lock);
+    cond_init(&c->wake);
+}
+
+enum di_err chore_start(struct chore *c, const char *name)
+{
+    return thread_start(&c->thread, name, run, c);
+}
+
+void chore_fini(struct chore *c)
+{
+    lock_acquire(&c->lock);
+    atomic_store(&c->stop, true);
+    cond_signal(&c->wake);
+    lock_release(&c->lock);
+    thread_join(&c->thread);
+    cond_fini(&c->wake);
+    lock_fini(&c->lock);
+}
+
+void chore_on_change(struct chore *c)
+{
+    lock_acquire(&c->lock);
+    if (c->due_us == NEVER) /* else the thread finds the later time when it wakes up */
+        cond_signal(&c->wake);
+    c->due_us = clock_mono_us() + REST_US;
+    lock_release(&c->lock);
+}
+
+void chore_hurry(struct chore *c)
+{
+    lock_acquire(&c->lock);
+    if (!c->is_working) {
+        c->due_us = 0;
+        cond_signal(&c->wake);
+    }
+    lock_release(&c->lock);
+}
+
+bool chore_is_due(struct chore *c)
+{
+    lock_acquire(&c->lock);
+    bool is_due = c->due_us != NEVER;
+    lock_release(&c->lock);
+    return is_due;
+}
+
+bool chore_is_behind(struct chore *c)
+{
+    lock_acquire(&c->lock);
+    bool is_behind = c->is_working || c->due_us != NEVER;
+    lock_release(&c->lock);
+    return is_behind;
+}
