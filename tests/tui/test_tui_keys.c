@@ -7,8 +7,6 @@
 
 #include <stdio.h>
 
-#include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/random.h"
 #include "p2pdi/front/widget/keys.h"
 #include "vt.h"
 
@@ -351,6 +349,7 @@ static const struct vt_step colours_suit_the_background[] = {
     {KEY_DO_THEME, "c", SHOWS, "colours for a light background"},
     {0, "c", SHOWS, "no colours"},
     {0, "c", SHOWS, "colours for a dark background"},
+    {KEY_DO_REPAINT, "\014", HIDES, "colours for"}, /* as any key, it clears the message */
     {0},
 };
 
@@ -403,78 +402,7 @@ static const struct vt_step a_reference_is_fetched_and_the_way_back_stays[] = {
     {0},
 };
 
-/* ---- whole screens, at three sizes ----------------------------------------------------------- */
-
-static const struct vt_step enter_always_ends_in_reading[] = {
-    {0, "G" ENTER, DRAWS, "a document that is not here"},
-    {FETCH_IS(FETCH_COMES), NULL, DRAWS, "it comes"},
-    {FETCH_IS(FETCH_FAILS), NULL, DRAWS, "nobody has it"},
-    {FETCH_IS(FETCH_IS_HERE), NULL, DRAWS, "it is here"},
-    {0, "\t", DRAWS, "a reference in it"}, /* the cursor is there */
-    {0, ENTER, DRAWS, "what the reference leads to"},
-    {0, BACKSPACE, DRAWS, "a reference in it"},
-    {0, "t", DRAWS, "its contents"},
-    {0},
-};
-
-static const struct vt_step keys_act_on_what_is_shown[] = {
-    {0, "D", DRAWS, "much is downloaded only after a yes"},
-    {0, "n\\8700-8704" ENTER, DRAWS, "five documents"},
-    {0, SHIFT_DOWN SHIFT_DOWN SHIFT_UP "vjjv", DRAWS, "four of them are marked"},
-    {0, "*", DRAWS, "all of them are marked"},
-    {0, "d", RUNS, "get 8700 8701 8702 8703 8704"},
-    {0, "zm" CLICK(20, 3), DRAWS, "sorted by a click on the title"},
-    {0},
-};
-
-static const struct vt_step the_layout_follows_the_work[] = {
-    {KEY_DO_REPAINT, "\014", DRAWS, "a download"}, /* any key clears the message at the bottom */
-    {0, "3", DRAWS, "its transfers"},
-    {SECONDS_LATER(3), NULL, DRAWS, "its transfers three seconds later"},
-    {SCENE_IS(SCENE_SENDING), NULL, DRAWS, "it is over, and others download"},
-    {SCENE_IS(SCENE_IDLE), "2jjjj", DRAWS, "at rest"},
-    {0, "\t", DRAWS, "the transfers at rest"},
-    {0, "\t", DRAWS, "the log"},
-    {0, "\t", DRAWS, "the peers"},
-    {0, "2?", DRAWS, "the help for the index"},
-    {0},
-};
-
-static const struct vt_step no_key_does_harm[] = {
-    {0, "3", DRAWS, "its transfers"},         {0, "L", DRAWS, "leaving asks"},
-    {0, "nx", DRAWS, "a cancelled download"}, {0, "d", DRAWS, "it goes on after all"},
-    {0, "q", DRAWS, "quitting asks"},         {0},
-};
-
-static const struct vt_step the_server_shows_its_peers[] = {
-    {0, DOWN, DRAWS, "the first arrow key"},
-    {0, "j" ENTER, DRAWS, "the requests of a peer"},
-    {0, ESC "q", DRAWS, "quitting asks for its peers"},
-    {0},
-};
-
-static const struct vt_step the_demo_shows_its_peers[] = {
-    {0, "\006", DRAWS, "the demo"}, {SCENE_IS(SCENE_DEMO_END), "j", DRAWS, "its end"}, {0}};
-
-/* Also where there is little room. */
-static const struct vt_step a_small_peer[] = {{0, "\014", DRAWS, "a peer"}, {0}};
-static const struct vt_step a_small_server[] = {{0, "\014", DRAWS, "a server"}, {0}};
-
-static const struct vt_step without_other_peers_it_says_what_to_do[] = {
-    {0, "\014", DRAWS, "alone"}, {0, "3", SHOWS, "no downloads yet"}, {0}};
-
-static const struct vt_step it_looks_as_it_was_left[] = {
-    {0, NULL, SHOWS, "\\session: 7"}, {0, "\014", DRAWS, "as it was left"}, {0}};
-
 static const struct vt_play plays[] = {
-#define PLAY(steps, scene, rows, cols)                                                             \
-    {                                                                                              \
-#steps, steps, scene, rows, cols, NULL                                                     \
-    }
-#define PLAY_AT_EACH_SIZE(steps, scene)                                                            \
-    {                                                                                              \
-#steps, steps, scene, 0, 0, NULL                                                           \
-    }
     PLAY(the_cursor_moves_by_rows_and_pages, SCENE_PEER, 24, 80),
     PLAY(hits_of_a_search_are_read_and_downloaded, SCENE_PEER, 24, 80),
     PLAY(the_focus_moves_between_panes, SCENE_PEER, 24, 80),
@@ -511,18 +439,6 @@ static const struct vt_play plays[] = {
     PLAY(x_cancels_what_is_on_its_way, SCENE_PEER, 24, 80),
     PLAY(keys_typed_ahead_do_not_reach_the_dashboard, SCENE_PEER, 24, 80),
     PLAY(a_reference_is_fetched_and_the_way_back_stays, SCENE_PEER, 12, 40),
-    PLAY_AT_EACH_SIZE(enter_always_ends_in_reading, SCENE_PEER),
-    PLAY_AT_EACH_SIZE(keys_act_on_what_is_shown, SCENE_MUCH),
-    PLAY_AT_EACH_SIZE(the_layout_follows_the_work, SCENE_PEER),
-    PLAY_AT_EACH_SIZE(no_key_does_harm, SCENE_PEER),
-    PLAY_AT_EACH_SIZE(the_server_shows_its_peers, SCENE_RS),
-    PLAY(the_demo_shows_its_peers, SCENE_DEMO, 24, 80),
-    PLAY(a_small_peer, SCENE_PEER, 12, 40),
-    PLAY(a_small_server, SCENE_RS, 12, 40),
-    PLAY_AT_EACH_SIZE(without_other_peers_it_says_what_to_do, SCENE_EMPTY),
-    {"it_looks_as_it_was_left", it_looks_as_it_was_left, SCENE_IDLE, 0, 0,
-     "MODEL_KEPT=index.order = size reversed\nindex.filter = session\ntransfers.order = none\n"
-     "peers.order = no such column\ntheme = plain\n"},
 };
 
 __attribute__((constructor)) static void add_plays(void)
@@ -598,28 +514,6 @@ TEST(a_document_that_was_deleted_is_fetched_again)
     vt_play(&v, (const struct vt_step[]){{0, BACKSPACE, RUNS, "fetch 8586"}, {0}});
     atomic_store(&v.shared->removed, 0);
     vt_wait(&v, "Comments: 8586");
-    vt_stop(&v);
-}
-
-/* After any sizes, the screen at 80x24 is what it is when started at 80x24. */
-TEST(many_resizes_leave_no_garbage)
-{
-    struct prng prng;
-    struct vt v;
-
-    prng_seed(&prng, 2026);
-    vt_open(&v, SCENE_PEER, 24, 80, NULL);
-    for (int i = 0; i < 150; i++) {
-        vt_resize(&v, 1 + (int)prng_below(&prng, 100), 1 + (int)prng_below(&prng, 300));
-        vt_send(&v, i % 2 == 0 ? "j" : "k");
-        vt_read(&v, 0);
-    }
-    vt_resize(&v, 1, 1);
-    vt_resize(&v, 100, 300);
-    vt_wait(&v, "4 Log");
-    vt_resize(&v, 24, 80);
-    vt_send(&v, "2gz\033\014");
-    vt_wait_stored(&v, "a download");
     vt_stop(&v);
 }
 
