@@ -75,7 +75,7 @@ least=$(($(number wire_bytes limited.log) * 10 * 8 / 10)) # microseconds, less a
 (($(number slowest_us limited.log) >= least)) || fail "$(number slowest_us limited.log) us, not $least at 100k"
 (($(number slowest_us limited.log) < 20 * least)) || fail "$(number slowest_us limited.log) us, so P2PDI_DOWN counts"
 P2PDI_UP=2m expect 0 said experiment --task 1,2 --peers 3 --files 4
-has said.log 'Links      each peer sends at most 2.0M/s'
+has said.log 'Links      each peer sends at most 2.0 MB/s'
 has_not said.log 'No link was limited'
 has text.log 'Links      no link was limited' '--up 1m'
 expect 2 rate experiment --up fast

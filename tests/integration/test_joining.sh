@@ -55,7 +55,7 @@ while [[ -n $(ls -A tmp) ]]; do
 done
 ended alone 0
 ended second 0
-shown=$(grep -o 'uses at most [0-9.]*[KM]' alone.err | cut -d' ' -f4 | numfmt --from=si)
+shown=$(grep -o 'uses at most [0-9.]* [kM]' alone.err | cut -d' ' -f4,5 | tr -d ' ' | tr k K | numfmt --from=si)
 echo "shown $shown, used $most"
 ((most > 1000000 && most <= shown)) || fail "the guest has shown $shown bytes, and used $most"
 

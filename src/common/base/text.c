@@ -168,7 +168,7 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
     return *out_bytes > 0 || is_zero; /* 0 means "no limit", so nothing may be rounded to it */
 }
 
-void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
+void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
 {
     static const char units[] = "BKMGTPE";
     uint64_t scale = 1;
@@ -190,6 +190,17 @@ void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
     else
         snprintf(out, TEXT_HUMAN_SIZE, "%u%c",
                  (unsigned)(bytes / scale + (bytes % scale >= scale / 2)), units[unit]);
+}
+
+void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
+{
+    text_short_bytes(bytes, out);
+
+    size_t n = strlen(out) - 1;
+    char unit = out[n];
+
+    snprintf(out + n, TEXT_HUMAN_SIZE - n, " %c%s", unit == 'K' ? 'k' : unit,
+             unit == 'B' ? "" : "B");
 }
 
 void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE])

@@ -189,7 +189,7 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         const struct rfc_entry *first = &t->rows[i].entry;
         char size[TEXT_HUMAN_SIZE];
 
-        text_human_bytes(first->size_bytes, size);
+        text_short_bytes(first->size_bytes, size);
         buf_printf(out, "%8" PRIu32 "  %5s  ", first->rfc, size);
         size_t start = out->len;
         for (n = 0; i + n < t->count && is_same_version(first, &t->rows[i + n].entry); n++) {

@@ -1,7 +1,6 @@
 /* See command.h. */
 #include "command.h"
 
-#include "totals.h"
 #include "views.h"
 
 #include "p2pdi/common/base/array.h"
@@ -162,10 +161,10 @@ void command_confirmed(struct app *a)
 /* Runs lines that download the choice, but asks before if it is much. Ends the choice. */
 static void get(struct app *a, struct choice *c, const char *lines)
 {
-    char size[WHOLE_SIZE], count[24], doing[128];
+    char size[TEXT_HUMAN_SIZE], count[24], doing[128];
     size_t missing = c->count - c->here;
 
-    whole_format_size(c->bytes, size);
+    text_human_bytes(c->bytes, size);
     if (missing < 1000)
         snprintf(count, sizeof(count), "%zu", missing);
     else

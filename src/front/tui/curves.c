@@ -143,7 +143,7 @@ static void draw_throughput(struct rect r, const char *sign, const struct snap_h
     char rate[TEXT_HUMAN_SIZE], text[64];
 
     text_human_bytes((uint64_t)latest(h), rate);
-    snprintf(text, sizeof(text), "%s %5s/s ", sign, rate);
+    snprintf(text, sizeof(text), "%s %6s/s ", sign, rate);
     draw_history(r, STYLE_TEXT, text, style, h);
 }
 

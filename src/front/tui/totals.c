@@ -7,19 +7,9 @@
 #include "p2pdi/common/base/clock.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define LISTS_LONG 65536 /* bytes of indexes: fewer are here in a moment */
 #define ROWS_LEAST 6     /* of the pane: with fewer, the table has them all */
-
-void whole_format_size(uint64_t bytes, char out[WHOLE_SIZE])
-{
-    char size[TEXT_HUMAN_SIZE];
-
-    text_human_bytes(bytes, size);
-    size_t n = strspn(size, "0123456789.");
-    snprintf(out, WHOLE_SIZE, "%.*s %s%s", (int)n, size, size[n] == 'B' ? "" : size + n, "B");
-}
 
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 {
@@ -47,11 +37,11 @@ static void add_left(struct parts *p, const struct snap_peer_status *s, const ch
     if (s->run_failed > 0)
         parts_add(p, 60, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
     if (s->left_bytes > 0) {
-        whole_format_size(s->left_bytes, text);
+        text_human_bytes(s->left_bytes, text);
         parts_add(p, 70, STYLE_TEXT, "%s%s%s left", dot, s->more_left ? least : "", text);
     }
     if (s->down_bps > 0) {
-        whole_format_size(s->down_bps, text);
+        text_human_bytes(s->down_bps, text);
         parts_add(p, 65, STYLE_TEXT, "%s%s/s", dot, text);
     }
     if (s->down_bps > 0 && s->left_bytes > 0 && !s->more_left) {
@@ -63,9 +53,9 @@ static void add_left(struct parts *p, const struct snap_peer_status *s, const ch
 /* Adds what came of the last downloads. */
 static void add_result(struct parts *p, const struct snap_peer_status *s, const char *dot)
 {
-    char size[WHOLE_SIZE], time[TEXT_HUMAN_SIZE];
+    char size[TEXT_HUMAN_SIZE], time[TEXT_HUMAN_SIZE];
 
-    whole_format_size(s->bytes, size);
+    text_human_bytes(s->bytes, size);
     text_human_duration_us(s->run_end_us - s->run_start_us, time);
     parts_add(p, 90, s->run_failed == 0 ? STYLE_GOOD : STYLE_TEXT, "%zu of %zu done", s->run_done,
               s->run_total);
@@ -78,10 +68,10 @@ static void add_result(struct parts *p, const struct snap_peer_status *s, const 
 /* How far the lists are that say what there is to download. */
 static void add_lists(struct parts *p, const struct snap_peer_status *s, const char *dot)
 {
-    char here[WHOLE_SIZE], all[WHOLE_SIZE];
+    char here[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE];
 
-    whole_format_size(s->list_here, here);
-    whole_format_size(s->list_bytes, all);
+    text_human_bytes(s->list_here, here);
+    text_human_bytes(s->list_bytes, all);
     parts_add(p, 75, STYLE_DIM, "%sreading indexes: %s of %s", dot, here, all);
 }
 
@@ -114,8 +104,8 @@ static const struct column columns[] = {
     {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_upload, rfc)},
     {"title", COLUMN_FLEX_MIN, .most = COLUMN_ALL, .rank = 4, FIELD(TEXT, snap_upload, title)},
     {"to", 15, .most = 36, .rank = 8, .draw = draw_client},
-    {"sent", 5, .rank = 2, .right = true, FIELD(BYTES, snap_upload, bytes)},
-    {"rate", 6, .rank = 7, .right = true, FIELD(RATE, snap_upload, bps)},
+    {"sent", 6, .rank = 2, .right = true, FIELD(BYTES, snap_upload, bytes)},
+    {"rate", 8, .rank = 7, .right = true, FIELD(RATE, snap_upload, bps)},
 };
 
 static const struct table_type uploads = {
@@ -126,12 +116,12 @@ static void draw_uploads(struct rect r, const struct moment *m)
 {
     const struct rows *rows = &m->content->uploads;
     uint64_t bps = 0;
-    char rate[WHOLE_SIZE], text[128];
+    char rate[TEXT_HUMAN_SIZE], text[128];
     struct grid t;
 
     for (size_t i = 0; i < rows->count; i++)
         bps += ((const struct snap_upload *)rows_at(rows, i))->bps;
-    whole_format_size(bps, rate);
+    text_human_bytes(bps, rate);
     snprintf(text, sizeof(text), "Uploads to %zu%s%s%s", rows->count, bps > 0 ? ": " : "",
              bps > 0 ? rate : "", bps > 0 ? "/s" : "");
     draw_text(r.y, r.x + 1, r.w - 1, STYLE_DIM, text);

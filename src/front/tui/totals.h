@@ -14,8 +14,6 @@ struct rect whole_draw(struct rect r, const struct moment *m);
 void whole_draw_line(struct rect line, const struct snap_peer_status *s);
 
 #define WHOLE_SIZE 64
-/* "9.1 MB" */
-void whole_format_size(uint64_t bytes, char out[WHOLE_SIZE]);
 /* "45 s", "3 min", "1 h 20 min": no more exactly than one can know it. */
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE]);
 

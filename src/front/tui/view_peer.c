@@ -57,9 +57,9 @@ static const struct column peer_columns[] = {
     {"rfcs", 5, .rank = 6, .right = true, .falling = true, .format = documents_format,
      .key = documents_key,
      .about = "RFCs that it holds; -: it was not asked; fails: it does not answer"},
-    {"in/s", 5, .rank = 4, .right = true, .falling = true, FIELD(BYTES, snap_peer, down_bps),
+    {"in/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, down_bps),
      .about = "bytes a second that come from it"},
-    {"sent", 5, .rank = 5, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
+    {"sent", 6, .rank = 5, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
      .about = "bytes of RFCs that it got from here"},
 };
 
@@ -228,8 +228,8 @@ static const struct column rfc_columns[] = {
     {"status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style,
      .is_unused = knows_nothing,
      .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"},
-    {"size", 5, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
-     .about = "in bytes"},
+    {"size", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
+     .about = "1 kB is 1,000 bytes"},
     {"peers", 6, .rank = 1, .right = true, .falling = true, FIELD(NUMBER, snap_rfc, holders),
      .about = "how many others hold it; the selected row names them"},
 };

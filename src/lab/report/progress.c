@@ -47,8 +47,8 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
     snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
 
-    /* Name, brackets, "9999/9999", bytes: 22 columns beside the bar. */
-    size_t width = columns > 22 + BAR_MAX ? BAR_MAX : (columns > 32 ? columns - 22 : 10);
+    /* Name, brackets, "9999/9999", bytes: 23 columns beside the bar. */
+    size_t width = columns > 23 + BAR_MAX ? BAR_MAX : (columns > 33 ? columns - 23 : 10);
 
     for (size_t i = 0, lines = 1; i < p->peers && lines < rows; i++) {
         char bytes[TEXT_HUMAN_SIZE];
@@ -58,7 +58,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
         text_human_bytes(p->peer[i].bytes, bytes);
         buf_printf(out, "P%-2zu ", i);
         put_bar(out, p->peer[i].done, p->files, width);
-        buf_printf(out, " %4zu/%-4zu %5s\n", p->peer[i].done, p->files, bytes);
+        buf_printf(out, " %4zu/%-4zu %6s\n", p->peer[i].done, p->files, bytes);
         lines++;
     }
 }

@@ -188,6 +188,21 @@ TEST(invalid_dates_are_refused)
     }
 }
 
+TEST(sizes_for_people_have_their_unit)
+{
+    static const struct {
+        uint64_t bytes;
+        const char *text;
+    } cases[] = {
+        {0, "0 B"}, {999, "999 B"}, {45200, "45 kB"}, {999500, "1.0 MB"}, {UINT64_MAX, "18 EB"}};
+    char text[TEXT_HUMAN_SIZE];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        text_human_bytes(cases[i].bytes, text);
+        assert_string_equal(text, cases[i].text);
+    }
+}
+
 TEST(bytes_are_shown_in_five_characters)
 {
     static const struct {
@@ -203,14 +218,14 @@ TEST(bytes_are_shown_in_five_characters)
     struct prng p;
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        text_human_bytes(cases[i].bytes, text);
+        text_short_bytes(cases[i].bytes, text);
         assert_string_equal(text, cases[i].text);
     }
     prng_seed(&p, 5);
     for (int i = 0; i < 20000; i++) {
         uint64_t bytes = prng_next(&p) >> prng_below(&p, 64);
 
-        text_human_bytes(bytes, text);
+        text_short_bytes(bytes, text);
         assert_true(strlen(text) <= 5);
         /* What is printed is within rounding of what was given. */
         char *unit;

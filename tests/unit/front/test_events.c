@@ -82,11 +82,11 @@ TEST(events_have_their_fields_and_a_sentence)
                  ",\"rfc\":8609,\"from\":\"127.0.0.1:40000\",\"bytes\":100,\"wire_bytes\":40,"
                  "\"us\":1234,\"sha256\":"
                  "\"ab00000000000000000000000000000000000000000000000000000000000000\"",
-                 "RFC 8609 from 127.0.0.1:40000: 100B in 1.2ms\n");
+                 "RFC 8609 from 127.0.0.1:40000: 100 B in 1.2ms\n");
     assert_event((struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4},
                  "complete",
                  ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0",
-                 "2 files, 3B, in 4us\n");
+                 "2 files, 3 B, in 4us\n");
     assert_event((struct peer_event){.kind = PEER_EV_DROPPED, .rfc = 5}, "dropped", ",\"rfc\":5",
                  "RFC 5 cancelled\n");
     assert_event((struct peer_event){.kind = PEER_EV_ERROR, .what = "a\"b", .why = "c"}, "error",
@@ -252,7 +252,7 @@ TEST(failures_beyond_the_first_are_counted)
     snprintf(want, sizeof(want),
              "%sno peer is active\np2pdi: RFC 1 failed: 10.0.0.1:1 does not have it\n"
              "p2pdi: 87 more RFCs failed in the same way; -v tells each\n"
-             "0 files, 0B, in 0us\n%sp2pdi: 1 more RFC failed in the same way; -v tells each\n",
+             "0 files, 0 B, in 0us\n%sp2pdi: 1 more RFC failed in the same way; -v tells each\n",
              five, five);
     assert_string_equal(err, want);
 }
@@ -364,19 +364,19 @@ TEST(the_progress_line_fits)
     s = (struct progress_state){
         .total = 1, .here = {300000, 0.75}, .before = {100000, 0.25}, .elapsed_us = 2000000};
     progress_format(line, 80, &s);
-    assert_non_null(strstr(line, "0/1 files  300K  100K/s  eta 1s  [##"));
+    assert_non_null(strstr(line, "0/1 files  300 kB  100 kB/s  eta 1s  [##"));
     progress_format(line, 80, &(struct progress_state){0});
     assert_string_equal(line, "looking for holders");
     /* A total of the documents that are known so far would mislead. */
     s = (struct progress_state){.outlook = {true, 640000, 320000}, .elapsed_us = 1000000};
     progress_format(line, 80, &s);
-    assert_string_equal(line, "reading indexes: 320K of 640K");
+    assert_string_equal(line, "reading indexes: 320 kB of 640 kB");
     s.total = 60;
     s.finished = 2;
     s.here = (struct progress_sum){1000, 2};
     progress_format(line, 100, &s);
-    assert_string_equal(line,
-                        "2 of at least 60 files  1.0K  1.0K/s  reading indexes: 320K of 640K");
+    assert_string_equal(
+        line, "2 of at least 60 files  1.0 kB  1.0 kB/s  reading indexes: 320 kB of 640 kB");
     s = (struct progress_state){
         .finished = 7, .total = 9, .here = {UINT64_MAX, 7}, .elapsed_us = 1};
     for (size_t columns = 2; columns < 400; columns++) {

@@ -1,21 +1,7 @@
-/* How the line about all downloads writes sizes and the time left. */
+/* How the line about all downloads writes the time left. */
 #include "../../support/test.h"
 
 #include "../../../src/front/tui/totals.h"
-
-TEST(sizes_have_their_unit)
-{
-    static const struct {
-        uint64_t bytes;
-        const char *text;
-    } cases[] = {{0, "0 B"}, {812, "812 B"}, {45200, "45 KB"}, {9100000, "9.1 MB"}};
-    char text[WHOLE_SIZE];
-
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        whole_format_size(cases[i].bytes, text);
-        assert_string_equal(text, cases[i].text);
-    }
-}
 
 TEST(the_time_left_is_rounded_up_to_what_one_can_know)
 {

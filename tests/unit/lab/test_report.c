@@ -153,14 +153,14 @@ TEST_HERE(reports_name_the_limit_of_the_links)
     make_small();
     sample.up_bps = 4100000;
     report_text(&out, &sample, false);
-    assert_non_null(strstr(text(), "\nLinks      each peer sends at most 4.1M/s\n"));
+    assert_non_null(strstr(text(), "\nLinks      each peer sends at most 4.1 MB/s\n"));
     assert_null(strstr(text(), "limited"));
     buf_clear(&out);
     report_svg_run(&out, &sample, EXPERIMENT_BEST);
-    assert_non_null(strstr(text(), "; each peer sends at most 4.1M/s; "));
+    assert_non_null(strstr(text(), "; each peer sends at most 4.1 MB/s; "));
     buf_clear(&out);
     report_svg_totals(&out, &sample);
-    assert_non_null(strstr(text(), "; each peer sends at most 4.1M/s."));
+    assert_non_null(strstr(text(), "; each peer sends at most 4.1 MB/s."));
     buf_clear(&out);
     report_json(&out, &sample);
     assert_non_null(strstr(text(), "\"up_bytes_per_s\":4100000,"));
@@ -325,13 +325,13 @@ TEST_HERE(progress_has_a_bar_for_each_downloading_peer)
     p.peer[2].done = 50;
     report_progress(&out, &p, 42, 3);
     assert_string_equal(text(), "[2/3] Task 3, swarm: downloading 1.05s\n"
-                                "P1  [##########..........]   25/50    1.1M\n"
-                                "P2  [####################]   50/50      0B\n");
+                                "P1  [#########..........]   25/50   1.1 MB\n"
+                                "P2  [###################]   50/50      0 B\n");
     for (size_t columns = 0; columns < 200; columns++) {
         buf_clear(&out);
         report_progress(&out, &p, columns, 3);
         for (const char *at = text(); *at != '\0'; at += strcspn(at, "\n") + 1)
-            assert_true(strcspn(at, "\n") <= (columns < 32 ? 32 : columns));
+            assert_true(strcspn(at, "\n") <= (columns < 33 ? 33 : columns));
     }
     buf_clear(&out);
     report_progress(&out, &p, 42, 2); /* a screen with few lines */

@@ -70,8 +70,10 @@ bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s);
 void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
 
 #define TEXT_HUMAN_SIZE 16
-/* "83K", "3.1M": at most five characters. */
+/* "83 kB", "3.1 MB": at most six characters. With "/s" behind it, it is a rate. */
 void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
+/* "83K", "3.1M": at most five characters. Only for printed tables, which scripts split at blanks. */
+void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
 /* "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */
 void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE]);
 

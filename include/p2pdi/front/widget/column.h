@@ -25,8 +25,8 @@ struct moment {
 enum column_kind {
     KIND_NUMBER,
     KIND_PEER,  /* the id of a peer; "-" for 0 */
-    KIND_BYTES, /* "3.1M"; nothing for 0 */
-    KIND_RATE,  /* bytes a second: "3.1M/s"; nothing for 0 */
+    KIND_BYTES, /* "3.1 MB"; nothing for 0 */
+    KIND_RATE,  /* bytes a second: "3.1 MB/s"; nothing for 0 */
     KIND_TEXT,  /* struct shared_text * */
     KIND_ADDR,  /* struct addr */
     KIND_TIME,  /* wall clock in seconds: "14:13:20" */
@@ -113,7 +113,7 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
 extern const char *const reachable_words[]; /* of enum snap_reachable */
 /* "1:59:48", rounded up to a second. */
 void format_left(char out[FORMAT_SIZE], int64_t left_us);
-/* "3.1M/s"; nothing for 0. */
+/* "3.1 MB/s"; nothing for 0. */
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s);
 /* "14:13:20", with or without the date; nothing for 0. */
 void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date);
