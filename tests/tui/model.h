@@ -15,13 +15,14 @@
 #define MODEL_OTHER_OVERFLOW (-2) /* that of another one */
 
 enum model_scene {
-    SCENE_PEER,    /* transfers under way */
-    SCENE_IDLE,    /* the same, all done a minute ago */
-    SCENE_SENDING, /* as SCENE_IDLE, but others download */
-    SCENE_EMPTY,   /* no other peers */
-    SCENE_HOSTILE, /* titles that could break the screen */
-    SCENE_MOVED,   /* as SCENE_PEER; more peers, more bytes, a line of log */
-    SCENE_MUCH,    /* 9,534 documents that others have */
+    SCENE_PEER,           /* transfers under way */
+    SCENE_IDLE,           /* the same, all done a minute ago */
+    SCENE_SENDING,        /* as SCENE_IDLE, but others download */
+    SCENE_EMPTY,          /* no other peers */
+    SCENE_ONLY_DOWNLOADS, /* as SCENE_IDLE, but not registered */
+    SCENE_HOSTILE,        /* titles that could break the screen */
+    SCENE_MOVED,          /* as SCENE_PEER; more peers, more bytes, a line of log */
+    SCENE_MUCH,           /* 9,534 documents that others have */
     SCENE_RS,
     SCENE_RS_MANY,  /* 100,000 records */
     SCENE_DEMO,     /* 30 peers, the second of three runs */

@@ -140,13 +140,15 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
 {
     static const uint32_t ids[] = {7, 9, 12, 15, 21, 33, 34, 35};
     struct snap_peer_status *s = &b->content.peer;
-    bool moved = scene == SCENE_MOVED, done = scene == SCENE_IDLE || scene == SCENE_SENDING;
+    bool moved = scene == SCENE_MOVED, only_downloads = scene == SCENE_ONLY_DOWNLOADS;
+    bool done = scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads;
 
     *s = (struct snap_peer_status){
-        .peer = scene == SCENE_EMPTY ? 0 : 12,
+        .peer = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
         .addr = addr_ipv4(192, 168, 1, 31, 40117),
         .rs = addr_ipv4(192, 168, 1, 20, 65423),
-        .registered = scene != SCENE_EMPTY,
+        .registered = scene != SCENE_EMPTY && !only_downloads,
+        .only_downloads = only_downloads,
         .reachable = SNAP_REACHABLE_YES,
         .expires_us = now_us + 7188 * CLOCK_US_PER_S,
     };

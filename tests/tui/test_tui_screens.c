@@ -2,6 +2,7 @@
 
 #include "../support/test.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "vt.h"
 
@@ -66,6 +67,19 @@ static const struct vt_step without_other_peers_it_says_what_to_do[] = {
 static const struct vt_step it_looks_as_it_was_left[] = {
     {0, NULL, SHOWS, "\\session: 7"}, {0, "\014", DRAWS, "as it was left"}, {0}};
 
+static const struct vt_step a_peer_that_only_downloads_says_so[] = {
+    {0, NULL, SHOWS, "peer   RS "},
+    {0, NULL, SHOWS, "only downloads"},
+    {0, NULL, HIDES, "not registered"},
+    {0}};
+
+/* Two peers have sent 36 and 18 documents. The last one came 0.36 s before the end. */
+static const struct vt_step the_plot_has_the_count_and_the_time_of_the_table[] = {
+    {0, "3", SHOWS, "54 of 54 done · 2.7 MB in 2.00s"},
+    {0, NULL, SHOWS, " 54 documents"},
+    {0, NULL, SHOWS, "│2.00s│"},
+    {0}};
+
 static const struct vt_play plays[] = {
     PLAY_AT_EACH_SIZE(enter_always_ends_in_reading, SCENE_PEER),
     PLAY_AT_EACH_SIZE(keys_act_on_what_is_shown, SCENE_MUCH),
@@ -73,6 +87,8 @@ static const struct vt_play plays[] = {
     PLAY_AT_EACH_SIZE(no_key_does_harm, SCENE_PEER),
     PLAY_AT_EACH_SIZE(the_server_shows_its_peers, SCENE_RS),
     PLAY(the_demo_shows_its_peers, SCENE_DEMO, 24, 80),
+    PLAY(a_peer_that_only_downloads_says_so, SCENE_ONLY_DOWNLOADS, 24, 80),
+    PLAY_AT_EACH_SIZE(the_plot_has_the_count_and_the_time_of_the_table, SCENE_IDLE),
     PLAY(a_small_peer, SCENE_PEER, 12, 40),
     PLAY(a_small_server, SCENE_RS, 12, 40),
     PLAY_AT_EACH_SIZE(without_other_peers_it_says_what_to_do, SCENE_EMPTY),
@@ -84,6 +100,27 @@ static const struct vt_play plays[] = {
 __attribute__((constructor)) static void add_plays(void)
 {
     vt_add_plays(plays, sizeof(plays) / sizeof(plays[0]));
+}
+
+TEST(a_download_stays_in_view_until_the_next_key)
+{
+    static const struct vt_step steps[] = {
+        {SCENE_IS(SCENE_IDLE), NULL, SHOWS, "54 of 54 done"},
+        {SECONDS_LATER(600), NULL, SHOWS, "TTL 1:49:48"},
+        {0, NULL, SHOWS, "54 of 54 done"},
+        {0, "j", HIDES, "54 of 54 done"},
+        {0},
+    };
+
+    for (size_t i = 0; i < sizeof(vt_sizes) / sizeof(vt_sizes[0]); i++) {
+        struct vt v;
+
+        vt_open(&v, SCENE_PEER, vt_sizes[i][0], vt_sizes[i][1], NULL);
+        atomic_store(&v.shared->late_us,
+                     61 * CLOCK_US_PER_S); /* a second after the screen opened */
+        vt_play(&v, steps);
+        vt_stop(&v);
+    }
 }
 
 /* After any sizes, the screen at 80x24 is what it is when started at 80x24. */

@@ -155,10 +155,10 @@ TEST(frames_bars_and_curves_need_some_room)
     draw_frame((struct rect){0, 0, 5, 1}, "none", false);
     draw_bar(0, 0, 4, STYLE_TEXT, 7, 0);
     draw_sparkline(0, 0, 5, STYLE_TEXT, &h);
-    plot_draw(all, curves + 1, 1);
-    plot_draw(all, curves + 2, 1);
-    plot_draw((struct rect){0, 0, 1, WIDTH}, curves, 3);
-    plot_draw((struct rect){0, 0, ROWS, 7}, curves, 3);
+    plot_draw(all, curves + 1, 1, 0);
+    plot_draw(all, curves + 2, 1, 0);
+    plot_draw((struct rect){0, 0, 1, WIDTH}, curves, 3, 0);
+    plot_draw((struct rect){0, 0, ROWS, 7}, curves, 3, 0);
     assert_int_equal(sheet_used(), 0);
 
     draw_frame((struct rect){0, 0, 2, 9}, "title", true);

@@ -112,6 +112,36 @@ TEST(a_peer_and_its_server_are_shown_without_a_terminal)
     stop(&rs);
 }
 
+TEST(from_elsewhere_no_pane_and_no_column_is_empty)
+{
+    static const char *const empty[] = {"4 Log", "1 Peers (0)", " name ", "[Tab]"};
+    static const char *const commands[] = {"top $HOLDER", "top $RS"};
+
+    start_rs();
+    start_peer(&holder, "full", "HOLDER");
+    for (size_t i = 0; i < 2; i++) {
+        struct vt v;
+
+        program_run(&v, 45, 140, commands[i]);
+        vt_wait(&v, "as others see it");
+        for (const char *key = "134\t"; *key != '\0'; key++) {
+            vt_send(&v,
+                    (char[]){*key, '\\', '\0'}); /* the prompt shows that the key has been read */
+            vt_wait_gone(&v, "[q]uit");
+            vt_send(&v, ENTER);
+            vt_wait(&v, "[q]uit");
+            for (size_t k = 0; k < sizeof(empty) / sizeof(empty[0]); k++)
+                if (vt_find(&v, empty[k]) >= 0) {
+                    vt_print(&v);
+                    fail_msg("%s", empty[k]);
+                }
+        }
+        program_quit(&v);
+    }
+    stop(&holder);
+    stop(&rs);
+}
+
 TEST(a_peer_without_a_terminal_is_commanded)
 {
     static const struct vt_step steps[] = {

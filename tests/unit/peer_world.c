@@ -153,6 +153,7 @@ void node_start(struct node *n, const struct world *w)
         .up_rate = n->up_rate,
         .downloads = n->downloads,
         .down_rate = n->down_rate,
+        .only_downloads = n->only_downloads,
         .seed = 1,
         .on_event = on_event,
         .trace = on_trace,

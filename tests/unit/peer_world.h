@@ -35,6 +35,7 @@ struct node {
     struct state_dir state;
     enum peer_compress compress; /* set it before node_start, like the rates */
     uint64_t up_rate, down_rate;
+    bool only_downloads;
     unsigned downloads;     /* threads; 0: the default */
     struct peer_view *view; /* gets the events, too; may be NULL */
 

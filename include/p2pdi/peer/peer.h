@@ -149,8 +149,9 @@ struct peer_status {
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     bool scanned;
-    bool syncing;       /* between peer_sync and peer_sync_end */
-    bool saw_too_large; /* another peer offered a document that is too large to download */
+    bool only_downloads; /* it offers nothing, and so it never registers */
+    bool syncing;        /* between peer_sync and peer_sync_end */
+    bool saw_too_large;  /* another peer offered a document that is too large to download */
 };
 void peer_status(struct peer *p, struct peer_status *out);
 

@@ -38,6 +38,7 @@ union any_row {
     X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
     X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
     X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
     X(snap_peer_status_type, snap_peer_status, syncing, 1)                                         \
     X(snap_peer_status_type, snap_peer_status, sending, 1)                                         \

@@ -1,6 +1,7 @@
 /* See captions.h. */
 #include "captions.h"
 
+#include "curves.h"
 #include "p2pdi/front/widget/parts.h"
 #include "views.h"
 
@@ -81,14 +82,13 @@ static void title_transfers(const char *table, const struct snap_peer_status *s,
 static void title_plot(const struct moment *m, enum title_form form, char out[TITLE_SIZE])
 {
     const struct snap_peer_status *s = &m->content->peer;
-    int64_t end = s->run_end_us != 0 ? s->run_end_us : m->now_us;
     const char *name = form < TITLE_NO_NAME ? "Cumulative time" : "Time";
     char total[TEXT_HUMAN_SIZE], sum[TEXT_HUMAN_SIZE];
 
     snprintf(out, TITLE_SIZE, "%s", name);
     if (s->run_start_us == 0)
         return;
-    text_human_duration_us(end - s->run_start_us, total);
+    text_human_duration_us(curves_total_us(m), total);
     text_human_duration_us(s->sum_us, sum);
     snprintf(out, TITLE_SIZE, "%s  total %s sum %s", name, total, sum);
 }
@@ -151,12 +151,10 @@ void header_draw_peer(struct rect r, const struct moment *m)
     char text[FORMAT_SIZE];
 
     parts_add(&p, 90, STYLE_TITLE, "P2P-DI");
-    if (s->from_outside)
-        parts_add(&p, 80, STYLE_HEAD, "peer");
-    else if (s->peer != 0)
+    if (s->peer != 0)
         parts_add(&p, 80, STYLE_HEAD, "peer %u", s->peer);
     else
-        parts_add(&p, 80, STYLE_HEAD, "peer -");
+        parts_add(&p, 80, STYLE_HEAD, "peer");
     format_own(text, &s->addr);
     parts_add(&p, 50, STYLE_TEXT, "%s", text);
     if (s->from_outside) {
@@ -178,6 +176,8 @@ void header_draw_peer(struct rect r, const struct moment *m)
         if (s->reachable != SNAP_REACHABLE_UNKNOWN)
             parts_add(&p, unreachable ? 60 : 45, unreachable ? STYLE_BAD : STYLE_TEXT,
                       "reachable %s", reachable_words[s->reachable]);
+    } else if (s->only_downloads) {
+        parts_add(&p, 85, STYLE_TEXT, "only downloads");
     } else {
         parts_add(&p, 85, STYLE_BUSY, "not registered");
     }

@@ -73,6 +73,26 @@ static void name_curves(struct curves *c, const struct arrival *arrivals)
     }
 }
 
+static int compare_times(const void *pa, const void *pb)
+{
+    const int64_t *a = pa, *b = pb;
+
+    return (*a > *b) - (*a < *b);
+}
+
+/* This curve ends at the number of documents that the table names. Its values follow the others. */
+static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, size_t n)
+{
+    int64_t *values = c->values + n;
+
+    for (size_t i = 0; i < n; i++)
+        values[i] = arrivals[i].us;
+    qsort(values, n, sizeof(*values), compare_times);
+    /* It comes first, so that no other label takes the place at its end. */
+    memmove(c->curves + 1, c->curves, c->count++ * sizeof(c->curves[0]));
+    c->curves[0] = (struct plot_curve){"all", values, n};
+}
+
 void curves_fini(struct curves *c)
 {
     free(c->values);
@@ -92,7 +112,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
     if (c->start_us == begin && now_us - c->made_at_us < 10 * c->cost_us)
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
-    next.values = malloc((rows->count + 1) * sizeof(*next.values));
+    next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
     if (arrivals == NULL || next.values == NULL) {
         free(arrivals);
         free(next.values);
@@ -115,6 +135,8 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         next.curves[next.count - 1].count++;
     }
     name_curves(&next, arrivals);
+    if (next.count > 1 && arrivals[0].row->addr.port != 0) /* the demo's are curves of receivers */
+        add_curve_of_all(&next, arrivals, n);
     free(arrivals);
     curves_fini(c);
     *c = next;
@@ -147,6 +169,13 @@ static void draw_throughput(struct rect r, const char *sign, const struct snap_h
     draw_history(r, STYLE_TEXT, text, style, h);
 }
 
+int64_t curves_total_us(const struct moment *m)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+
+    return (s->run_end_us != 0 ? s->run_end_us : m->now_us) - s->run_start_us;
+}
+
 void curves_draw_peer(struct rect r, const struct curves *c, const struct moment *m)
 {
     const struct glyphs *g = cells_glyphs();
@@ -163,7 +192,7 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct moment
                      "Downloads draw a curve here for each peer that they come from: "
                      "how many documents had come after which time.",
                      0);
-    plot_draw(r, c->curves, c->count);
+    plot_draw(r, c->curves, c->count, curves_total_us(m));
 }
 
 static void draw_rate(struct rect r, const char *name, const struct snap_history *h, int64_t total,

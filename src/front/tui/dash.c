@@ -10,8 +10,7 @@
 
 #include <stdio.h>
 
-/* A line about the downloads stays for so long after the last one, and comes so late. */
-#define WORK_STAYS_US (5 * CLOCK_US_PER_S)
+/* Downloads get room when they have taken so long. */
 #define WORK_IS_LONG_US (300 * CLOCK_US_PER_MS)
 
 /* What is in each pane: a table, if it has a type. */
@@ -66,6 +65,7 @@ void dash_fini(struct dash *d)
 
 void dash_update(struct dash *d, const struct moment *m)
 {
+    view_set_outside(m->content->peer.from_outside || m->content->rs.from_outside);
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_update(&d->table[p],
@@ -150,14 +150,41 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
         draw_text(r.y + r.h - 1, r.x + r.w - 2 - w, w, STYLE_DIM, position);
 }
 
+/* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
+static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
+{
+    if (!view_is_outside())
+        return true;
+    if (p == PANE_4)
+        return m->content->log.count > 0;
+    if (d->kind == TUI_PEER)
+        return p == PANE_2 || (p == PANE_1 && m->content->peers.count > 0);
+    return p == PANE_1 || (p == PANE_3 && d->table[PANE_3].by.argument != 0 && d->focus == PANE_3);
+}
+
+/* The first pane that there is, from p on in that direction. */
+static enum pane find_pane(const struct dash *d, int p, int by, const struct moment *m)
+{
+    while (!has_pane(d, (enum pane)(p % PANE_FOCUS_MAX), m))
+        p += PANE_FOCUS_MAX + by;
+    return (enum pane)(p % PANE_FOCUS_MAX);
+}
+
+void dash_settle_focus(struct dash *d, const struct moment *m)
+{
+    bool backward = (d->focus + 1) % PANE_FOCUS_MAX == d->focus_settled;
+
+    d->focus_settled = d->focus = find_pane(d, (int)d->focus, backward ? -1 : 1, m);
+}
+
 /* Names the panes that are hidden, at the right end of the edge above the one in focus. */
-static void draw_others(const struct dash *d, struct rect r, int taken)
+static void draw_others(const struct dash *d, struct rect r, int taken, const struct moment *m)
 {
     char text[120] = "";
     int n = 0;
 
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
-        if (d->layout.pane[p].h <= 0)
+        if (d->layout.pane[p].h <= 0 && has_pane(d, p, m))
             n += snprintf(text + n, sizeof(text) - (size_t)n, "%s[%d]%s", n > 0 ? " " : "", p + 1,
                           panes[d->kind][p].name);
     if (n > 0 && taken + n + 10 <= r.w) { /* with a blank on either side */
@@ -177,7 +204,7 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
         title_format(d->kind, p, dash_table_of(d, p), m, r.w - 4, title);
         draw_frame(r, title, p == d->focus);
         if (d->layout.alone && p == d->focus)
-            draw_others(d, r, text_cells(title));
+            draw_others(d, r, text_cells(title), m);
         inside = (struct rect){r.y + 1, r.x + 1, r.h - 2, r.w - 2};
     }
     if (p == d->focus)
@@ -190,40 +217,32 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
         curves_draw_rs(inside, m);
 }
 
-/* Seen from outside a peer has no transfers, and an RS only a list. Tab leaves out such a pane. */
-static void leave_out_panes(struct dash *d)
-{
-    enum pane first = d->kind == TUI_PEER ? PANE_2 : PANE_1;
-    bool details = d->kind == TUI_RS && d->focus == PANE_3 && d->table[PANE_3].by.argument != 0;
-
-    if (!details && d->focus > first && d->focus < PANE_4)
-        d->focus = d->focus_drawn == PANE_4 ? first : PANE_4;
-    d->focus_drawn = d->focus;
-}
-
-/* Do downloads need room? Short ones do not: the panes would only jump to and fro. */
-static bool is_working(const struct moment *m)
+/*
+ * Do downloads need room? They keep it after their end, until the next key. A single quick one gets
+ * none: the panes would only jump to and fro, and the answer at the bottom has its time.
+ */
+static bool is_working(const struct dash *d, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
+    bool is_much = curves_total_us(m) >= WORK_IS_LONG_US || s->run_total > 1;
 
     if (s->active + s->queued > 0)
         return m->now_us - s->run_start_us >= WORK_IS_LONG_US;
-    return s->run_end_us != 0 && m->now_us - s->run_end_us < WORK_STAYS_US &&
-           s->run_end_us - s->run_start_us >= WORK_IS_LONG_US;
+    return is_much && s->run_start_us != 0 && (s->run_end_us == 0 || s->run_end_us > d->key_us);
 }
 
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
-    bool outside = m->content->peer.from_outside || m->content->rs.from_outside;
+    bool outside = view_is_outside();
 
-    if (outside)
-        leave_out_panes(d);
+    dash_settle_focus(d, m);
 
     struct layout_needs needs = {.focus = d->focus,
                                  .alone = d->alone,
-                                 .working = d->kind == TUI_PEER && is_working(m),
-                                 .peers = m->content->peers.count};
-    enum pane next = (enum pane)((d->focus + 1) % PANE_FOCUS_MAX);
+                                 .working = d->kind == TUI_PEER && is_working(d, m),
+                                 .peers = m->content->peers.count,
+                                 .has_log = has_pane(d, PANE_4, m)};
+    enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
 
     if (outside)
         layout_outside(&d->layout, all.h, all.w, &needs, d->kind == TUI_PEER);
@@ -241,5 +260,7 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
         header_draw_rs(d->layout.header, m);
     if (d->layout.footer.h > 0)
         hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : panes[d->kind][d->focus].hints,
-                   d->layout.alone ? panes[d->kind][next].name : NULL);
+                   next == d->focus  ? ""
+                   : d->layout.alone ? panes[d->kind][next].name
+                                     : NULL);
 }

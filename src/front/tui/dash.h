@@ -12,9 +12,10 @@ struct dash {
     struct grid table[PANE_FOCUS_MAX]; /* by pane; some panes have none */
     struct layout layout;
     enum pane focus;
-    enum pane focus_drawn; /* in the last drawing */
-    bool alone;            /* only the pane in focus is shown */
-    struct curves curves;  /* of a peer or the demo */
+    enum pane focus_settled; /* where dash_settle_focus left it */
+    bool alone;              /* only the pane in focus is shown */
+    int64_t key_us;          /* when the user pressed the last key, or the screen was opened */
+    struct curves curves;    /* of a peer or the demo */
 };
 
 /* For the demo, which has a screen of its own, there are only the curves. */
@@ -30,6 +31,8 @@ const char *dash_pane_name(const struct dash *d, enum pane p);
 struct grid *dash_table(struct dash *d);
 /* Moves the focus to the pane on the left (by < 0) or right, if there is one. */
 void dash_focus_sideways(struct dash *d, int by);
+/* Moves the focus on if it is in a pane that is left out, as some are from outside. */
+void dash_settle_focus(struct dash *d, const struct moment *m);
 void dash_draw(struct dash *d, struct rect all, const struct moment *m);
 /* The pane at a cell of the screen; PANES: there is none. */
 enum pane dash_pane_at(const struct dash *d, int y, int x);

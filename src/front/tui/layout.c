@@ -9,6 +9,7 @@
 #define COLS_FOR_TWO 140 /* from here on, downloads are beside the list of documents */
 #define ROWS_FOR_LOG 40
 #define LOG_ROWS 7
+#define RECORD_ROWS 8
 
 /* Sets header and footer, and returns the body between them. */
 static struct rect begin(struct layout *l, int rows, int cols)
@@ -127,11 +128,11 @@ void layout_outside(struct layout *l, int rows, int cols, const struct layout_ne
         l->alone = true;
         return;
     }
-    if (rows >= ROWS_FOR_LOG || n->focus == PANE_4)
+    if (n->has_log && (rows >= ROWS_FOR_LOG || n->focus == PANE_4))
         l->pane[PANE_4] = cut_bottom(&body, LOG_ROWS);
     if (n->focus == PANE_3) /* what is known of one peer */
-        l->pane[PANE_3] = cut_bottom(&body, body.h / 2);
-    if (index && (n->peers > 0 || n->focus == PANE_1))
+        l->pane[PANE_3] = cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
+    if (index && n->peers > 0)
         put_lists(l, body, n);
     else
         l->pane[index ? PANE_2 : PANE_1] = body;

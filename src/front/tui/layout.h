@@ -27,6 +27,7 @@ struct layout_needs {
     bool alone;   /* the user wants to see only that pane */
     bool working; /* downloads are under way: they get room */
     size_t peers; /* rows */
+    bool has_log; /* from outside: the log has lines */
 };
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);

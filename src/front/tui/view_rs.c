@@ -65,8 +65,9 @@ static const struct column record_columns[] = {
      FIELD(NUMBER, snap_record, registrations), .about = "registrations in the last 30 days"},
     {"last registration", 19, .rank = 5, .falling = true,
      FIELD(DATE, snap_record, last_registered_s)},
-    {"name", COLUMN_FLEX_MIN, .most = 40, .rank = 3, FIELD(TEXT, snap_record, name)},
-    {"os", 16, .most = 40, .rank = 1, FIELD(TEXT, snap_record, os)},
+    {"name", COLUMN_FLEX_MIN, .most = 40, .rank = 3, FIELD(TEXT, snap_record, name),
+     .is_unused = view_is_outside},
+    {"os", 16, .most = 40, .rank = 1, FIELD(TEXT, snap_record, os), .is_unused = view_is_outside},
 };
 
 const struct table_type view_records = {

@@ -12,6 +12,8 @@ static int64_t duration_us(const struct snap_transfer *t, int64_t now_us)
 {
     if (t->start_us == 0)
         return -1;
+    if (t->took_us > 0)
+        return t->took_us;
     return (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
 }
 
@@ -146,10 +148,10 @@ static uint64_t time_key(const void *row)
 {
     const struct snap_transfer *t = row;
 
-    return t->end_us != 0 ? (uint64_t)(t->end_us - t->start_us) : 0;
+    return t->end_us != 0 ? (uint64_t)duration_us(t, 0) : 0;
 }
 
-/* The time since the first document of this get began. */
+/* The time since this get began. */
 static void total_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_transfer *t = row;
@@ -194,9 +196,9 @@ static const struct column columns[] = {
     {"rate", 8, .rank = 4, .right = true, .falling = true, .format = rate_format, .key = rate_key,
      .about = "bytes a second"},
     {"time", 7, .rank = 6, .right = true, .format = time_format, .key = time_key,
-     .about = "from its first request to its end"},
+     .about = "from its first request to its last byte"},
     {"total", 7, .rank = 2, .right = true, FIELD(NUMBER, snap_transfer, end_us),
-     .format = total_format, .about = "from the first download of all to the end of this one"},
+     .format = total_format, .about = "from the start of all downloads until this one was saved"},
 };
 
 static const struct legend states[] = {

@@ -9,6 +9,10 @@ extern const struct table_type view_records, view_requests;            /* of the
 extern const struct table_type view_log;
 extern const struct table_type view_rates; /* of the RS: only a legend, the pane has curves */
 
+/* Is the peer or RS shown as others see it? Then the columns that it does not tell are left out. */
+bool view_is_outside(void);
+void view_set_outside(bool is);
+
 struct briefs;
 /* The index takes years and statuses from there, since snapshots have none. NULL: from nowhere. */
 void view_index_use(const struct briefs *briefs);

@@ -80,7 +80,7 @@ void hints_draw(struct rect r, unsigned place, const char *next)
         /* "[d]ownload": the key stands for the first letter where it can. */
         bool is_letter = key_len == 1 && also_len == 0 && key[0] == word[0];
 
-        if ((h->places & place) != 0)
+        if ((h->places & place) != 0 && word[0] != '\0')
             parts_add(&p, to_next ? RANK_PANE_HIDDEN : h->rank, STYLE_TEXT, "[%.*s%s%.*s]%s",
                       key_len, key, key_len > 1 && also_len > 0 ? " " : "", also_len, also,
                       word + is_letter);

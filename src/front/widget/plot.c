@@ -151,11 +151,11 @@ static struct rect draw_axes(struct rect r, size_t x_max, int64_t y_max)
 #define AXES_H 4 /* a smaller plot has only curves */
 #define AXES_W 30
 
-void plot_draw(struct rect r, const struct plot_curve *curves, size_t count)
+void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us)
 {
     struct canvas c = {0};
     size_t x_max = 0;
-    int64_t y_max = 0;
+    int64_t y_max = least_us;
 
     for (size_t i = 0; i < count; i++)
         if (curves[i].count > 0) {

@@ -38,12 +38,18 @@ static void note_change_locked(struct peer_view *v, struct place *p)
     v->changed = p;
 }
 
+/* Does a get count it as failed? */
+static bool has_failed(const struct snap_transfer *t)
+{
+    return t->state == SNAP_TRANSFER_FAILED && !t->cancelled;
+}
+
 /* Adds the row to the counts (by 1), or takes it out of them (by -1) before it changes. */
 static void count_locked(struct peer_view *v, const struct snap_transfer *t, int by)
 {
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
-    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled; /* as a get counts */
+    bool failed = has_failed(t);
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
     v->count[t->state] += by;
     v->failed += failed ? by : 0;
@@ -88,6 +94,7 @@ static void set_state(struct snap_transfer *t, enum snap_transfer_state state, i
     t->cancelled = false;
     t->state = state;
     t->end_us = end_us;
+    t->took_us = 0;
 }
 
 static void set_failed(struct snap_transfer *t, int64_t end_us, const char *why, const char *word)
@@ -192,7 +199,8 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
     t->addr = ev->addr;
     t->size_bytes = t->have_bytes = ev->bytes;
     t->wire_bytes = ev->wire_bytes;
-    s->sum_us += t->end_us - t->start_us;
+    t->took_us = ev->us;
+    s->sum_us += ev->us;
     count_locked(v, t, 1);
 }
 
@@ -223,6 +231,32 @@ static void on_failed_locked(struct peer_view *v, const struct peer_event *ev)
         end_badly_locked(v, ev, "nobody has it", "no holder");
 }
 
+/*
+ * A get begins before its first request and ends after its last document. If it has brought just the
+ * documents of the run, the run takes its times, which the log names too.
+ */
+static void on_complete_locked(struct peer_view *v, const struct peer_event *ev)
+{
+    struct snap_peer_status *s = &v->board.content.peer;
+    const struct rows *rows = &v->board.content.transfers;
+    int64_t begin_us = ev->at_us - ev->us, done = 0, failed = 0;
+    if (ev->files == 0 || (int64_t)ev->files != v->run_done || begin_us > s->run_start_us)
+        return;
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct snap_transfer *t = rows_at(rows, i);
+        done += t->end_us >= begin_us && t->state == SNAP_TRANSFER_DONE;
+        failed += t->end_us >= begin_us && has_failed(t);
+    }
+    if (done != v->run_done) /* an earlier run ended while this get waited */
+        return;
+    v->run_failed = failed;
+    v->got_us = ev->at_us;
+    s->run_start_us = begin_us;
+    if (s->run_end_us != 0)
+        s->run_end_us = ev->at_us;
+    snap_board_touch(&v->board);
+}
+
 void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev)
 {
     lock_assert_held(&v->lock);
@@ -232,6 +266,8 @@ void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev)
         on_done_locked(v, ev);
     } else if (ev->kind == PEER_EV_FAILED) {
         on_failed_locked(v, ev);
+    } else if (ev->kind == PEER_EV_COMPLETE) {
+        on_complete_locked(v, ev);
     } else if (ev->kind == PEER_EV_DROPPED) {
         view_unqueue_locked(v, ev->rfc);
         if (find_place(v, ev->rfc) != NULL)
@@ -279,6 +315,7 @@ static bool see_progress(void *arg, const struct peer_transfer *t)
             count_locked(v, row, -1);
             row->state = state;
             row->have_bytes = t->have_bytes;
+            row->took_us = t->done ? t->us : 0;
             count_locked(v, row, 1);
         }
         if (p->counted < t->before_bytes)
@@ -362,7 +399,8 @@ static void end_run_locked(struct peer_view *v)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     struct rows *rows = &v->board.content.transfers;
-    s->run_end_us = s->run_start_us;
+    s->run_end_us = v->got_us > s->run_start_us ? v->got_us : s->run_start_us;
+    snap_board_touch(&v->board);
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_transfer *t = rows_at(rows, i);
         s->run_end_us = t->end_us > s->run_end_us ? t->end_us : s->run_end_us;

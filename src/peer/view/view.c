@@ -123,6 +123,7 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     memcpy(s->key, key, sizeof(key));
     s->rs = is->rs;
     s->registered = is->registered;
+    s->only_downloads = is->only_downloads;
     s->servers = is->server_count;
     s->registrations = is->registered_count;
     s->rs_silent = is->rs_silent;

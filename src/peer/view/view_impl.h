@@ -55,6 +55,7 @@ struct peer_view {
     int64_t count[SNAP_TRANSFER_DONE + 1]; /* rows by state */
     int64_t failed;                        /* of these rows; cancelled ones have not failed */
     int64_t run_done, run_failed;          /* in this run of downloads */
+    int64_t got_us;                        /* when the last get ended that was a run of its own */
 
     /* Used only by the screen's thread, as the board's peers and rfcs. */
     struct holder_row *holders;
@@ -104,7 +105,7 @@ void view_name_log_locked(struct peer_view *v);
 
 /* ---- transfers.c ----------------------------------------------------------------------------- */
 
-/* A download has begun, ended, failed or was cancelled; other events change nothing. */
+/* A download has begun, ended, failed or was cancelled, or a get is over. Ignores other events. */
 void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev);
 /* Empties the table. Under the lock, or without other threads. */
 void view_forget_transfers(struct peer_view *v);

@@ -97,6 +97,13 @@ static void meet(void)
 
 #define SHOWN_TEST(f) TEST_WITH(f, start, stop)
 
+SHOWN_TEST(a_screen_knows_that_its_peer_only_downloads)
+{
+    node.only_downloads = true;
+    node_start(&node, &world);
+    assert_true(look()->peer.only_downloads);
+}
+
 static uint64_t sent_to(const struct addr *a)
 {
     const struct rows *rows = &look()->peers;

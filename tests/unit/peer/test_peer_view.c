@@ -48,6 +48,17 @@ static void update(bool over)
     count(0, over);
 }
 
+static const struct snap_transfer *row(uint32_t rfc)
+{
+    const struct rows *rows = &v->board.content.transfers;
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct snap_transfer *t = rows_at(rows, i);
+        if (t->rfc == rfc)
+            return t;
+    }
+    return NULL;
+}
+
 #define VIEW_TEST(f) TEST_WITH(f, start, stop)
 
 VIEW_TEST(a_run_ends_with_its_last_document)
@@ -62,7 +73,8 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     update(true);
     assert_int_equal(s->run_start_us, 1000);
     assert_int_equal(s->run_end_us, 5000);
-    assert_int_equal(s->sum_us, 1000 + 3900);
+    assert_int_equal(s->sum_us, 500 + 500); /* as the events say: without the time for saving */
+    assert_int_equal(row(2)->took_us, 500);
     assert_int_equal(s->done, 2);
 
     /* The next download begins another run. */
@@ -110,15 +122,47 @@ VIEW_TEST(a_cancelled_download_counts_neither_as_done_nor_as_failed)
     assert_int_equal(s->failed, 2);
 }
 
-static const struct snap_transfer *row(uint32_t rfc)
+static void tell_complete(size_t files, int64_t begin_us, int64_t end_us)
 {
-    const struct rows *rows = &v->board.content.transfers;
-    for (size_t i = 0; i < rows->count; i++) {
-        const struct snap_transfer *t = rows_at(rows, i);
-        if (t->rfc == rfc)
-            return t;
+    peer_view_on_event(
+        v, &(struct peer_event){
+               .kind = PEER_EV_COMPLETE, .files = files, .at_us = end_us, .us = end_us - begin_us});
+}
+
+VIEW_TEST(a_run_takes_the_times_of_the_get_that_brought_all_of_it)
+{
+    /* The screen may see the end of the run before or after the end of the get. */
+    for (uint32_t looks = 0; looks < 2; looks++) {
+        int64_t at_us = 10000 * (int64_t)looks;
+
+        tell(PEER_EV_FAILED, 10 + looks, at_us + 900); /* before the first request */
+        tell(PEER_EV_START, 1 + looks, at_us + 1000);
+        tell(PEER_EV_DONE, 1 + looks, at_us + 2000);
+        update(looks == 1);
+        tell_complete(1, at_us + 800, at_us + 2100);
+        update(true);
+        assert_int_equal(s->run_start_us, at_us + 800);
+        assert_int_equal(s->run_end_us, at_us + 2100);
+        assert_int_equal(s->run_done, 1);
+        assert_int_equal(s->run_failed, 1);
     }
-    return NULL;
+
+    /* Another run has ended while this get waited. */
+    tell(PEER_EV_START, 3, 21000);
+    tell(PEER_EV_DONE, 3, 22000);
+    tell_complete(1, 11500, 22100);
+    update(true);
+    assert_int_equal(s->run_start_us, 21000);
+
+    /* Two gets share a run. */
+    tell(PEER_EV_START, 4, 31000);
+    tell(PEER_EV_START, 5, 31000);
+    tell(PEER_EV_DONE, 4, 32000);
+    tell(PEER_EV_DONE, 5, 32000);
+    tell_complete(1, 30000, 32100);
+    update(true);
+    assert_int_equal(s->run_start_us, 31000);
+    assert_int_equal(s->run_end_us, 32000);
 }
 
 VIEW_TEST(a_timer_runs_from_the_first_request_whichever_holder_brings_the_document)

@@ -111,8 +111,10 @@ struct snap_transfer {
     struct shared_text *title;
     struct shared_text *name; /* of the machine that it comes from; NULL: unknown */
     uint64_t size_bytes, have_bytes, wire_bytes;
-    int64_t start_us;         /* monotonic: of the first request, whichever peer got it */
-    int64_t end_us;           /* only when done or failed */
+    int64_t start_us; /* monotonic: of the first request, whichever peer got it */
+    int64_t end_us;   /* only when done or failed */
+    int64_t
+        took_us; /* from the first request to the last byte, as in the log; 0: bytes are missing */
     struct shared_text *why;  /* failed */
     struct shared_text *word; /* the same in a word; NULL: none */
     bool cancelled;           /* it only failed because the user cancelled it */
@@ -160,8 +162,9 @@ struct snap_peer_status {
     char key[KEY_NAME_SIZE];       /* the name of the newest key; empty: none */
     size_t servers, registrations; /* that the user named; that have this peer */
     bool registered;
-    bool rs_silent; /* the RS did not answer when it was asked last */
-    bool syncing;   /* whatever appears is downloaded */
+    bool only_downloads; /* it offers nothing, and so it never registers */
+    bool rs_silent;      /* the RS did not answer when it was asked last */
+    bool syncing;        /* whatever appears is downloaded */
     enum snap_reachable reachable;
     int64_t expires_us;                     /* of our own registration */
     size_t known, held;                     /* documents */

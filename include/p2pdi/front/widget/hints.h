@@ -26,7 +26,7 @@ enum hints_place {
 
 /*
  * place: one or several. next: the name of the next pane, if it is hidden, for the key that goes
- * there; otherwise NULL.
+ * there; "" if there is no other pane; otherwise NULL.
  */
 void hints_draw(struct rect r, unsigned place, const char *next);
 

@@ -12,8 +12,11 @@ struct plot_curve {
     size_t count;
 };
 
-/* Draws time upward and the number of documents to the right, with axes if there is room. */
-void plot_draw(struct rect r, const struct plot_curve *curves, size_t count);
+/*
+ * Draws time upward and the number of documents to the right, with axes if there is room. The axis of
+ * time reaches at least least_us.
+ */
+void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us);
 /* Draws the last samples of h in w cells, scaled to the largest of them. */
 void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_history *h);
 /* Draws part of whole as a bar, in eighths of a cell. */
