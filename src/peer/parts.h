@@ -11,6 +11,7 @@
 
 #include "p2pdi/library/search/indexer.h"
 #include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/store/prepared.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -33,7 +34,8 @@ struct peer {
     struct catalog *catalog;
     struct compressed_cache *compressed;
     struct serve *serve;
-    struct indexer *indexer; /* NULL: it keeps no full-text index */
+    struct prepared *prepared; /* NULL: it compresses nothing beforehand */
+    struct indexer *indexer;   /* NULL: it keeps no full-text index */
     struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;

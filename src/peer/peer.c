@@ -30,6 +30,7 @@ static void on_added(void *arg, const struct library_doc *doc)
 {
     struct peer *p = arg;
     indexer_on_change(p->indexer);
+    prepared_on_change(p->prepared);
     catalog_own_put(p->catalog, &(struct rfc_entry){
                                     .rfc = doc->rfc,
                                     .own = true,
@@ -43,17 +44,20 @@ static void on_removed(void *arg, uint32_t rfc)
 {
     struct peer *p = arg;
     indexer_on_change(p->indexer);
+    prepared_on_change(p->prepared);
     catalog_own_drop(p->catalog, rfc);
 }
 
-/* Called once the library was read, and once the peer listens. The second call emits the event. */
+/* Called once the library was read, and once the peer listens. The second call acts. */
 static void tell_library(struct peer *p)
 {
-    if (atomic_fetch_add(&p->library_told, 1) == 1)
-        emit(&p->env, (struct peer_event){.kind = PEER_EV_LIBRARY,
-                                          .documents = p->offered,
-                                          .files = p->left_out,
-                                          .what = p->env.cfg.library});
+    if (atomic_fetch_add(&p->library_told, 1) != 1)
+        return;
+    prepared_start(p->prepared, p->env.library);
+    emit(&p->env, (struct peer_event){.kind = PEER_EV_LIBRARY,
+                                      .documents = p->offered,
+                                      .files = p->left_out,
+                                      .what = p->env.cfg.library});
 }
 
 static void on_scanned(void *arg, size_t documents, size_t left_out)
@@ -186,8 +190,10 @@ static enum di_err make_serving(struct peer *p)
         err = catalog_new(&p->env, &catalog_events, &p->catalog);
     if (err == DI_OK)
         err = compressed_cache_new(COMPRESSED_BYTES, &p->compressed);
+    if (err == DI_OK && p->env.cfg.precompresses && p->env.cfg.compress != PEER_COMPRESS_NEVER)
+        err = prepared_new(p->env.cfg.state->path, p->compressed, &p->prepared);
     if (err == DI_OK)
-        err = serve_new(&p->env, p->catalog, p->compressed, &serve_events, &p->serve);
+        err = serve_new(&p->env, p->catalog, p->compressed, p->prepared, &serve_events, &p->serve);
     if (err == DI_OK && p->env.cfg.indexes)
         err = indexer_new(p->env.cfg.search_state, p->env.cfg.library, &p->indexer);
     const struct web_parts parts = {.env = &p->env,
@@ -354,8 +360,10 @@ void peer_stop(struct peer *p)
     }
     if (p->serve != NULL)
         serve_stop(p->serve, grace_us(p));
+    prepared_stop(p->prepared);
     if (p->env.library != NULL)
         library_close(p->env.library);
+    prepared_free(p->prepared);
     indexer_free(p->indexer);
     copies_free(p->copies);
     seeker_free(p->seeker);

@@ -316,8 +316,10 @@ static void fake_compressed(const struct fake *f, struct net_conn *c)
         buf_append_char(&body, 'x');
     size_t len = f->manner == FAKE_ZSTD_CUT ? body.len - 5 : body.len;
     bool breaks_off = f->manner == FAKE_ZSTD_DIES || f->manner == FAKE_ZSTD_STALLS;
-    fake_send(f, c, 200, "Content-Encoding: zstd\r\n", buf_bytes(&body), len,
-              breaks_off ? f->bytes : len);
+    fake_send(f, c, 200,
+              f->manner == FAKE_ZSTD_DICTIONARY ? "Content-Encoding: zstd-dictionary\r\n"
+                                                : "Content-Encoding: zstd\r\n",
+              buf_bytes(&body), len, breaks_off ? f->bytes : len);
     if (f->manner == FAKE_ZSTD_DIES)
         net_conn_close_after(c);
     buf_fini(&body);

@@ -93,10 +93,11 @@ enum fake_manner {
     FAKE_ZSTD,
     FAKE_ZSTD_DIES, /* closes the connection after `bytes` compressed bytes */
     FAKE_ZSTD_STALLS,
-    FAKE_ZSTD_CUT,   /* without the last bytes */
-    FAKE_ZSTD_LONG,  /* with another byte at the end */
-    FAKE_ZSTD_SHORT, /* decodes to fewer bytes than the index says */
-    FAKE_ZSTD_BOMB   /* decodes to 20 MiB more */
+    FAKE_ZSTD_CUT,        /* without the last bytes */
+    FAKE_ZSTD_LONG,       /* with another byte at the end */
+    FAKE_ZSTD_SHORT,      /* decodes to fewer bytes than the index says */
+    FAKE_ZSTD_DICTIONARY, /* says that it has used one, though the client has named none */
+    FAKE_ZSTD_BOMB        /* decodes to 20 MiB more */
 };
 
 struct fake {

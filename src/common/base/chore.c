@@ -43,16 +43,24 @@ void chore_init(struct chore *c, bool (*work)(void *arg), void *arg)
 
 enum di_err chore_start(struct chore *c, const char *name)
 {
-    return thread_start(&c->thread, name, run, c);
+    lock_acquire(&c->lock);
+    enum di_err err = atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, run, c);
+    lock_release(&c->lock);
+    return err;
 }
 
-void chore_fini(struct chore *c)
+void chore_stop(struct chore *c)
 {
     lock_acquire(&c->lock);
     atomic_store(&c->stop, true);
     cond_signal(&c->wake);
     lock_release(&c->lock);
     thread_join(&c->thread);
+}
+
+void chore_fini(struct chore *c)
+{
+    chore_stop(c);
     cond_fini(&c->wake);
     lock_fini(&c->lock);
 }

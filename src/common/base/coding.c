@@ -26,6 +26,8 @@ const char *coding_name(enum coding c)
         return "zstd";
     case CODING_GZIP:
         return "gzip";
+    case CODING_DICTIONARY:
+        return "zstd-dictionary";
     case CODING_IDENTITY:
         break;
     }
@@ -48,13 +50,12 @@ uint64_t coding_bound(uint64_t len)
 #define HASH_LOG 15
 #define CHAIN_LOG 14
 
-/* 0 is the level's own size. */
-static bool set_up(ZSTD_CCtx *context, int level)
+/* A log of 0 is the level's own size. */
+static bool set_up(ZSTD_CCtx *context, int level, int hash_log, int chain_log)
 {
-    bool is_fast = level <= CODING_LEVEL_FAST; /* has a smaller table */
     return !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) &&
-           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, is_fast ? 0 : HASH_LOG)) &&
-           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_chainLog, is_fast ? 0 : CHAIN_LOG));
+           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, hash_log)) &&
+           !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_chainLog, chain_log));
 }
 
 static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *out, size_t cap,
@@ -65,7 +66,10 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
         context = ZSTD_createCCtx();
     if (context == NULL)
         return DI_NOMEM;
-    size_t n = set_up(context, level) ? ZSTD_compress2(context, out, cap, bytes, len) : (size_t)-1;
+    bool is_fast = level <= CODING_LEVEL_FAST; /* has a smaller table */
+    size_t n = set_up(context, level, is_fast ? 0 : HASH_LOG, is_fast ? 0 : CHAIN_LOG)
+                   ? ZSTD_compress2(context, out, cap, bytes, len)
+                   : (size_t)-1;
     /* Compressing may have failed half way. */
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
     if (!coding_keep(&contexts, context, ZSTD_sizeof_CCtx(context)))
@@ -122,6 +126,62 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
         err = DI_INVALID;
     if (err == DI_OK)
         buf_commit(out, used);
+    return err;
+}
+
+/* ---- encoding with a dictionary -------------------------------------------------------------- */
+
+/*
+ * With a dictionary of 2 MiB these make RFCs a fifth and two fifths smaller than level 3 without one.
+ * The tables of the best level just cover such a dictionary; its own are larger and gain nothing.
+ */
+#define QUICK_LEVEL 5
+#define BEST_LEVEL 18
+#define BEST_HASH_LOG 18
+#define BEST_CHAIN_LOG 22
+
+struct encoder *encoder_new(struct slice dictionary, bool is_best)
+{
+    ZSTD_CCtx *context = ZSTD_createCCtx();
+    if (context != NULL &&
+        (is_best ? set_up(context, BEST_LEVEL, BEST_HASH_LOG, BEST_CHAIN_LOG)
+                 : set_up(context, QUICK_LEVEL, 0, 0)) &&
+        !ZSTD_isError(ZSTD_CCtx_loadDictionary(context, dictionary.p, dictionary.n)))
+        return (struct encoder *)context;
+    ZSTD_freeCCtx(context);
+    return NULL;
+}
+
+void encoder_free(struct encoder *e)
+{
+    ZSTD_freeCCtx((ZSTD_CCtx *)e);
+}
+
+enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,
+                           struct buf *out)
+{
+    ZSTD_CCtx *context = (ZSTD_CCtx *)e;
+    ZSTD_inBuffer in = {.src = text.p};
+    ZSTD_outBuffer to = {0};
+    char *room = NULL;
+    enum di_err err = reserve(out, text.n, &room, &to.size);
+    to.dst = room;
+    (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
+    (void)ZSTD_CCtx_setPledgedSrcSize(context, text.n); /* neither fails between frames */
+    while (err == DI_OK) {
+        in.size = text.n - in.pos > ZSTD_BLOCKSIZE_MAX ? in.pos + ZSTD_BLOCKSIZE_MAX : text.n;
+        const bool is_last = in.size == text.n;
+        size_t left =
+            ZSTD_compressStream2(context, &to, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
+        if (is_last && left == 0) {
+            buf_commit(out, to.pos);
+            break;
+        }
+        err = ZSTD_isError(left)  ? DI_NOMEM
+              : to.pos == to.size ? DI_LIMIT
+              : *stop             ? DI_CANCELLED
+                                  : DI_OK;
+    }
     return err;
 }
 

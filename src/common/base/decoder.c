@@ -81,7 +81,15 @@ enum di_err decoder_begin(struct decoder *d, uint64_t max)
     d->left = max;
     d->checked = 0;
     d->begun = d->ended = false;
-    return ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)) ? DI_NOMEM : DI_OK;
+    if (ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)))
+        return DI_NOMEM;
+    return decoder_use(d, (struct slice){0}); /* a reset leaves the last one */
+}
+
+enum di_err decoder_use(struct decoder *d, struct slice dictionary)
+{
+    size_t n = ZSTD_DCtx_refPrefix(d->context, dictionary.p, dictionary.n);
+    return ZSTD_isError(n) ? DI_NOMEM : DI_OK;
 }
 
 /*
@@ -169,12 +177,14 @@ enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void
     return n == text_len ? DI_OK : DI_PROTOCOL;
 }
 
-enum di_err coding_decode_short(const void *frame, size_t len, size_t size,
+enum di_err coding_decode_short(const void *frame, size_t len, size_t size, struct slice dictionary,
                                 enum di_err (*put)(void *arg, const void *bytes, size_t len),
                                 void *arg)
 {
     struct decoder *d = NULL;
     enum di_err err = size > sizeof(d->out) ? DI_LIMIT : decoder_new(&d);
+    if (err == DI_OK)
+        err = decoder_use(d, dictionary);
     if (err == DI_OK)
         err = decoder_whole(d, frame, len, d->out, size);
     if (err == DI_OK)

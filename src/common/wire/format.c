@@ -101,12 +101,17 @@ void wire_error_end(struct buf *out, enum wire_form form, const struct wire_faul
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static void append_accept(struct buf *out, unsigned accept)
+static void append_accept(struct buf *out, const struct wire_request *r)
 {
     static const char *const codings[] = {"", "zstd", "gzip", "zstd, gzip"};
+    char name[SHA256_HEX_SIZE] = "none";
 
-    if (accept != 0)
-        append_field(out, HEAD_ACCEPT_ENCODING, slice_of(codings[accept & 3]));
+    if (r->accept & 3)
+        append_field(out, HEAD_ACCEPT_ENCODING, slice_of(codings[r->accept & 3]));
+    if (r->has_dictionary)
+        sha256_format(&r->dictionary, name);
+    if (r->accept & WIRE_DICTIONARY)
+        append_field(out, HEAD_SHARED_DICTIONARY, slice_of(name));
 }
 
 static void append_conditions(struct buf *out, const struct wire_request *r)
@@ -170,7 +175,7 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         wire_head_field_u64(out, head_field_name(HEAD_LIMIT), r->limit);
     if (r->scope_own)
         append_field(out, HEAD_SCOPE, SLICE("own"));
-    append_accept(out, r->accept);
+    append_accept(out, r);
     append_conditions(out, r);
     if (r->nonce.n > 0)
         append_field(out, HEAD_NONCE, r->nonce);

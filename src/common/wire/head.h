@@ -39,6 +39,7 @@
     X(SCOPE, "Scope")                                                                              \
     X(SERVER, "Server")                                                                            \
     X(SHA256, "SHA-256")                                                                           \
+    X(SHARED_DICTIONARY, "Shared-Dictionary")                                                      \
     X(SINCE, "Since")                                                                              \
     X(TRANSFER_ENCODING, "Transfer-Encoding")                                                      \
     X(TTL, "TTL")                                                                                  \

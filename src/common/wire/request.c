@@ -11,8 +11,8 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_COOKIE) |
     HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
-    HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_SCOPE) | HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) |
-    HEAD_BIT(HEAD_WAIT);
+    HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_SCOPE) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
+    HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_EXPECT) |
@@ -267,6 +267,10 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         if (!slice_equal_nocase(line.value, SLICE("own")))
             return fail(fault, 400, "Scope is not own");
         r->scope_own = true;
+        break;
+    case HEAD_SHARED_DICTIONARY:
+        r->accept |= WIRE_DICTIONARY;
+        r->has_dictionary = sha256_parse(line.value, &r->dictionary);
         break;
     case HEAD_SINCE:
         r->since = line.value;

@@ -7,7 +7,8 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_COOKIE) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) |
     HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
     HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
-    HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_TTL);
+    HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
+    HEAD_BIT(HEAD_TTL);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -30,6 +31,8 @@ static bool parse_encoding(struct slice value, enum wire_encoding *out)
         *out = WIRE_ZSTD;
     else if (slice_equal_nocase(value, SLICE("gzip")))
         *out = WIRE_GZIP;
+    else if (slice_equal_nocase(value, SLICE(WIRE_DICTIONARY_CODING)))
+        *out = WIRE_DICTIONARY;
     else
         return slice_equal_nocase(value, SLICE("identity"));
     return true;
@@ -91,6 +94,9 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     case HEAD_SHA256:
         r->has_sha256 = sha256_parse(line.value, &r->sha256);
         return r->has_sha256;
+    case HEAD_SHARED_DICTIONARY:
+        r->has_dictionary = sha256_parse(line.value, &r->dictionary);
+        return r->has_dictionary;
     case HEAD_TTL:
         r->has_ttl = text_parse_u32(line.value, WIRE_TTL_MAX_S, &r->ttl_s);
         return r->has_ttl;

@@ -74,7 +74,7 @@ static void explain_option(struct buf *out, enum option_id id)
 static bool may_share_line(enum option_kind kind)
 {
     return kind == KIND_PORT || kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS ||
-           kind == KIND_KEY || kind == KIND_SIGNERS || kind == KIND_WEB;
+           kind == KIND_KEY || kind == KIND_SIGNERS || kind == KIND_WEB || kind == KIND_COMPRESS;
 }
 
 /* Two options share a line if they are short, so that the help fits a screen. */

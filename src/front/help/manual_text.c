@@ -21,6 +21,10 @@ const char *const manual_options[OPTION_COUNT] = {
                       "core, at least 4 and at most 16.",
     [OPT_COMPRESS] = "Says whether documents travel compressed between peers: `always`, `never` or "
                      "`auto`. With `auto` they do if the link is slower than the compressor.",
+    [OPT_PRECOMPRESS] =
+        "Compresses a large library once, in the background, so that it crosses slow links sooner. "
+        "A peer does so without this option. `--precompress=no` saves a few minutes of processor "
+        "time, and up to a quarter of the library's size in the state directory.",
     [OPT_UP] = "Limits how many bytes a second a peer sends. In an experiment each peer has this "
                "limit. VALUES says how to write a rate.",
     [OPT_DOWN] = "Limits how many bytes a second the program receives.",

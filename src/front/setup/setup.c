@@ -355,6 +355,7 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
     *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
     cfg.search_state = options_run_peer(o) ? options_text(o, OPT_STATE) : NULL;
     cfg.indexes = cfg.search_state != NULL && options_flag(o, OPT_SEARCH);
+    cfg.precompresses = options_run_peer(o) && options_flag(o, OPT_PRECOMPRESS);
     /* The original's RS never removes a record, and its peers crash once the list is long. */
     cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
     (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);

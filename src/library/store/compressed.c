@@ -33,6 +33,7 @@
 /* No padding: it is hashed as bytes. */
 struct compressed_key {
     struct sha256 document;
+    struct sha256 dictionary; /* all 0 unless the coding is CODING_DICTIONARY */
     uint32_t coding;
 };
 
@@ -58,6 +59,7 @@ struct compressed_cache {
     struct compressed *table; /* by key */
     struct compressed *used;  /* all but pending ones, the most recently used first */
     size_t bytes;             /* memory that these take */
+    struct compressed *dictionary[DICTIONARY_SOURCES];
     bool stop;
 };
 
@@ -83,6 +85,16 @@ static struct compressed *compressed_new(const struct compressed_key *key, const
     if (len > 0)
         memcpy(d->bytes, bytes, len);
     return d;
+}
+
+struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes)
+{
+    return compressed_new(&(struct compressed_key){.document = *name}, bytes.p, bytes.n);
+}
+
+const struct sha256 *compressed_name(const struct compressed *d)
+{
+    return &d->key.document;
 }
 
 /* ---- the cache ------------------------------------------------------------------------------- */
@@ -142,30 +154,76 @@ static void add_locked(struct compressed_cache *c, struct compressed *d)
     c->bytes += need;
 }
 
-struct compressed *compressed_get(struct compressed_cache *c, const struct sha256 *document,
-                                  enum coding coding)
+static struct compressed *get(struct compressed_cache *c, const struct compressed_key *key)
 {
-    const struct compressed_key key = {*document, coding};
     lock_acquire(&c->lock);
-    struct compressed *d = find_locked(c, &key);
+    struct compressed *d = find_locked(c, key);
     if (d != NULL)
         d = use_locked(c, d);
     lock_release(&c->lock);
     return d;
 }
 
-void compressed_put(struct compressed_cache *c, const struct sha256 *document, uint64_t size_bytes,
-                    const void *bytes, size_t len)
+struct compressed *compressed_get(struct compressed_cache *c, const struct sha256 *document,
+                                  enum coding coding)
 {
-    const struct compressed_key key = {*document, CODING_ZSTD};
-    if (len == 0 || len > WORTH_MAX(size_bytes) || size_bytes > COMPRESSED_DOCUMENT_MAX)
+    return get(c, &(struct compressed_key){.document = *document, .coding = coding});
+}
+
+struct compressed *compressed_get_against(struct compressed_cache *c, const struct sha256 *document,
+                                          const struct sha256 *dictionary)
+{
+    return get(c, &(struct compressed_key){*document, *dictionary, CODING_DICTIONARY});
+}
+
+void compressed_put(struct compressed_cache *c, const struct sha256 *document,
+                    const struct sha256 *dictionary, uint64_t size_bytes, struct slice frame)
+{
+    struct compressed_key key = {.document = *document, .coding = CODING_ZSTD};
+    if (dictionary != NULL)
+        key = (struct compressed_key){*document, *dictionary, CODING_DICTIONARY};
+    if (frame.n == 0 || frame.n > WORTH_MAX(size_bytes) || size_bytes > COMPRESSED_DOCUMENT_MAX)
         return;
-    struct compressed *d = compressed_new(&key, bytes, len);
+    struct compressed *d = compressed_new(&key, frame.p, frame.n);
     if (d == NULL)
         return;
     lock_acquire(&c->lock);
     add_locked(c, d);
     lock_release(&c->lock);
+}
+
+/* ---- dictionaries ---------------------------------------------------------------------------- */
+
+static void set_dictionary_locked(struct compressed_cache *c, enum dictionary_source source,
+                                  struct compressed *d)
+{
+    lock_assert_held(&c->lock);
+    compressed_unref(c->dictionary[source]);
+    c->dictionary[source] = d;
+}
+
+void compressed_set_dictionary(struct compressed_cache *c, enum dictionary_source source,
+                               struct compressed *d)
+{
+    lock_acquire(&c->lock);
+    set_dictionary_locked(c, source, d);
+    lock_release(&c->lock);
+}
+
+struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source first,
+                                         const struct sha256 *name)
+{
+    struct compressed *found = NULL;
+    lock_acquire(&c->lock);
+    for (unsigned i = 0; i < DICTIONARY_SOURCES && found == NULL; i++) {
+        struct compressed *d = c->dictionary[(first + i) % DICTIONARY_SOURCES];
+        if (d != NULL && (name == NULL || sha256_equal(name, compressed_name(d))))
+            found = d;
+    }
+    if (found != NULL)
+        (void)atomic_fetch_add_explicit(&found->refs, 1, memory_order_relaxed);
+    lock_release(&c->lock);
+    return found;
 }
 
 /* ---- compressing ----------------------------------------------------------------------------- */
@@ -199,7 +257,8 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
                             struct library_file *file, enum coding coding, int level,
                             struct compressed **out)
 {
-    struct compressed mine = {.key = {doc->sha256, coding}, .is_pending = true};
+    struct compressed mine = {.key = {.document = doc->sha256, .coding = coding},
+                              .is_pending = true};
     struct compressed *d = NULL;
     if (doc->size_bytes == 0 || doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return DI_NOT_FOUND;
@@ -255,6 +314,8 @@ static void sweep(void *arg)
         size_t before = c->bytes;
         while (c->used != NULL && c->used->prev->used_us < old_us)
             drop_locked(c, c->used->prev);
+        if (c->used == NULL)
+            set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
         if (c->bytes < before) {
             /* Else the heap would keep these many small blocks. */
             lock_release(&c->lock);
@@ -295,6 +356,8 @@ void compressed_cache_free(struct compressed_cache *c)
     lock_acquire(&c->lock);
     while (c->used != NULL)
         drop_locked(c, c->used);
+    set_dictionary_locked(c, DICTIONARY_OWN, NULL);
+    set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
     lock_release(&c->lock);
     cond_fini(&c->sweep);
     cond_fini(&c->made);

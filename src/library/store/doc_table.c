@@ -180,6 +180,28 @@ size_t library_count(struct library *lib)
     return n;
 }
 
+static int compare_numbers(const void *a, const void *b)
+{
+    const struct library_doc *const *x = a, *const *y = b;
+    return ((*x)->rfc > (*y)->rfc) - ((*x)->rfc < (*y)->rfc);
+}
+
+enum di_err library_get_texts(struct library *lib, const struct library_doc ***out, size_t *count)
+{
+    const size_t item_size = sizeof(const struct library_doc *);
+    *count = 0;
+    lock_acquire(&lib->table.lock);
+    *out = calloc((size_t)HASH_COUNT(lib->table.docs) + 1, item_size);
+    for (struct doc *d = lib->table.docs; d != NULL && *out != NULL; d = d->hh.next)
+        if (d->shown.format == LIBRARY_TXT && !is_withheld(&d->shown))
+            (*out)[(*count)++] = &doc_ref(d)->shown;
+    lock_release(&lib->table.lock);
+    if (*out == NULL)
+        return DI_NOMEM;
+    qsort(*out, *count, item_size, compare_numbers);
+    return DI_OK;
+}
+
 /* ---- open files ----------------------------------------------------------------------------- */
 
 /* Reads the file into memory, where it stays as long as the file is open. */
@@ -214,6 +236,24 @@ static enum di_err open_file(struct library *lib, const struct doc *d, int *fd, 
         return DI_OK;
     (void)close(*fd);
     return DI_IN_USE;
+}
+
+enum di_err library_read(struct library *lib, const struct library_doc *doc, char **text)
+{
+    struct file_id id;
+    struct sha256 digest;
+    size_t got = 0;
+    int fd = -1;
+    *text = malloc((size_t)doc->size_bytes + 1);
+    enum di_err err = *text == NULL ? DI_NOMEM : open_file(lib, doc_of(doc), &fd, &id);
+    if (err != DI_OK)
+        return err;
+    err = file_read(fd, 0, *text, (size_t)doc->size_bytes, &got);
+    (void)close(fd);
+    if (err != DI_OK)
+        return err;
+    sha256_of(*text, got, &digest);
+    return sha256_equal(&digest, &doc->sha256) ? DI_OK : DI_IN_USE;
 }
 
 /*

@@ -16,6 +16,7 @@
 #include "answers.h"
 
 #include "body.h"
+#include "dictionary.h"
 #include "verify.h"
 
 #define SKIP_MAX ((uint64_t)64 << 10) /* the connection ends rather than carry more useless bytes */
@@ -220,15 +221,17 @@ static enum di_err receive_refusal(struct session *s, struct transfer *t,
 }
 
 /* Does the answer bring the bytes that were asked for? */
-static bool is_expected(const struct transfer *t, const struct wire_response *head)
+static bool is_expected(const struct session *s, const struct transfer *t,
+                        const struct wire_response *head)
 {
     uint64_t size = t->request.size_bytes;
     uint64_t end = t->request.offset + t->request.len;
     if (!head->has_content_length || (t->is_range && head->status != 206))
         return false;
     if (head->encoding != WIRE_IDENTITY)
-        return head->encoding == WIRE_ZSTD && head->status == 200 && t->have == 0 &&
-               head->content_length <= coding_bound(size);
+        return (head->encoding == WIRE_ZSTD ||
+                (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL)) &&
+               head->status == 200 && t->have == 0 && head->content_length <= coding_bound(size);
     if (head->status == 200)
         return head->content_length == size;
     return head->has_content_range && head->range_first == t->have && head->range_last == end - 1 &&
@@ -250,7 +253,9 @@ enum di_err answers_receive(struct session *s)
         return receive_refusal(s, t, &head, why_of_status(head.status));
     if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition))
         return receive_refusal(s, t, &head, SCHED_CHANGED);
-    if (!head.has_sha256 || !is_expected(t, &head))
+    if (!head.has_sha256 || !is_expected(s, t, &head))
         return receive_refusal(s, t, &head, SCHED_PROTOCOL);
+    if (head.has_dictionary)
+        dictionary_on_offer(s, &head.dictionary);
     return t->is_range ? receive_range(s, t, &head) : receive_document(s, t, &head);
 }

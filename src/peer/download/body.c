@@ -21,6 +21,7 @@ void body_begin(struct body *b, struct transfer *t, const struct wire_response *
     b->compressed = head->encoding != WIRE_IDENTITY;
     if (!b->compressed)
         return;
+    b->dictionary = head->encoding == WIRE_DICTIONARY ? b->session->dictionary : NULL;
     b->decoded = 0;
     b->length = (size_t)head->content_length;
     b->start_us = clock_mono_us();
@@ -44,12 +45,19 @@ static enum di_err store_text(void *arg, const void *bytes, size_t len)
     return b->local;
 }
 
+static struct slice dictionary_of(const struct body *b)
+{
+    return b->dictionary != NULL ? compressed_bytes(b->dictionary) : (struct slice){0};
+}
+
 static enum di_err decode_more(struct body *b, const char *bytes, size_t len)
 {
     if (b->decoder == NULL)
         b->local = decoder_new(&b->decoder);
     if (b->local == DI_OK && b->decoded == 0)
         b->local = decoder_begin(b->decoder, b->transfer->request.size_bytes);
+    if (b->local == DI_OK && b->decoded == 0)
+        b->local = decoder_use(b->decoder, dictionary_of(b));
     b->decoded += len;
     return b->local != DI_OK ? b->local : decoder_feed(b->decoder, bytes, len, store_text, b);
 }
@@ -68,7 +76,8 @@ static enum di_err add_compressed(struct body *b, const char *bytes, size_t len)
     if (b->decoded == 0 && size <= CODING_SHORT) {
         if (b->sent.len == b->length) {
             b->is_whole = true;
-            return coding_decode_short(buf_bytes(&b->sent), b->length, (size_t)size, store_text, b);
+            return coding_decode_short(buf_bytes(&b->sent), b->length, (size_t)size,
+                                       dictionary_of(b), store_text, b);
         }
         if (clock_mono_us() - b->start_us < WHOLE_US)
             return DI_OK;
@@ -113,7 +122,8 @@ void body_keep_compressed(struct body *b)
     const struct transfer *t = b->transfer;
     if (b->compressed && b->sent.len > 0 && buf_status(&b->sent) == DI_OK)
         compressed_put(b->session->owner->with.compressed, &t->request.edition,
-                       t->request.size_bytes, buf_bytes(&b->sent), b->sent.len);
+                       b->dictionary != NULL ? compressed_name(b->dictionary) : NULL,
+                       t->request.size_bytes, (struct slice){buf_bytes(&b->sent), b->sent.len});
 }
 
 void body_release(struct body *b)

@@ -22,9 +22,10 @@ struct body {
     enum di_err local;
 
     /* if compressed */
-    struct buf sent; /* the body as it was sent */
-    size_t decoded;  /* so many bytes of it were decompressed */
-    size_t length;   /* of all of it */
+    const struct compressed *dictionary; /* the session's; NULL: the body refers to none */
+    struct buf sent;                     /* the body as it was sent */
+    size_t decoded;                      /* so many bytes of it were decompressed */
+    size_t length;                       /* of all of it */
     int64_t start_us;
     struct decoder *decoder; /* NULL: the body will be decompressed in one piece */
     bool is_whole;           /* that was done */

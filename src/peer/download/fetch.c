@@ -6,7 +6,10 @@
 
 #include "answers.h"
 #include "body.h"
+#include "dictionary.h"
 #include "requests.h"
+
+#include "p2pdi/library/store/compressed.h"
 
 #define CONNECT_US (5 * CLOCK_US_PER_S)
 
@@ -50,8 +53,10 @@ static enum di_err run(struct session *s)
     enum di_err err = DI_OK;
     size_t asked = 0; /* requests that were in flight after the last were sent */
     while (err == DI_OK) {
+        if (s->changes_dictionary && s->count == 0)
+            err = dictionary_change(s);
         /* Several go out at once: each message wakes threads on both sides. */
-        if (s->count <= asked / 2) {
+        if (err == DI_OK && !s->changes_dictionary && s->count <= asked / 2) {
             err = requests_fill_window(s);
             asked = s->count;
         }
@@ -74,7 +79,9 @@ void fetch_run(struct session *s, struct client **kept)
     enum di_err err = connect(s, kept);
     if (err == DI_OK) {
         session_connected(s);
+        dictionary_begin(s);
         err = run(s);
+        compressed_unref(s->dictionary);
     }
     enum sched_why why = session_why(s, err);
     if (s->count > 0)

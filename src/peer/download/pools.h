@@ -9,6 +9,7 @@
  *     needs       tells whether news of other peers would give a thread work
  *     outcome     publishes a document, or gives it up
  *     session     tells the scheduler how one connection to a holder goes
+ *     dictionary  gets the dictionary that a holder offers
  *     body        stores the body of an answer
  *     dispute     gets the verdict if the holders of a complete document differ
  *     verify      checks a complete document
@@ -82,7 +83,8 @@ struct downloads {
     struct missing *missing; /* table by number */
     struct numbers refused;  /* documents that the user does not want; ascending */
     struct plan_mark planned;
-    bool is_redirected; /* since the last plan a holder was busy, or named another one */
+    int64_t next_dictionary_us; /* no dictionary is downloaded before then */
+    bool is_redirected;         /* since the last plan a holder was busy, or named another one */
 };
 
 /*

@@ -4,6 +4,7 @@
  */
 #include "requests.h"
 
+#include "dictionary.h"
 #include "verify.h"
 
 #include <stdlib.h>
@@ -34,6 +35,7 @@ static void add_request(struct session *s, struct transfer *t, struct buf *out)
                                       .last = t->request.offset + t->request.len - 1};
     } else if (s->owner->env->cfg.compress != PEER_COMPRESS_NEVER) {
         q.accept = WIRE_ZSTD;
+        dictionary_name(s, &q);
     }
     wire_request_format(out, &q);
     session_push(s, t);

@@ -30,6 +30,7 @@ bool session_next(struct session *s, struct sched_request *out)
 {
     lock_acquire(&s->owner->lock);
     bool some = !s->pool->stop && sched_next(s->pool->sched, s->link, clock_mono_us(), out);
+    s->pending = sched_pending(s->pool->sched);
     lock_release(&s->owner->lock);
     return some;
 }

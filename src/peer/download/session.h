@@ -30,6 +30,11 @@ struct session {
      * nobody's failure: the requests in flight are sent again over a new one.
      */
     bool may_reconnect;
+    size_t pending; /* documents that the pool wanted when the last request was chosen */
+    /* The dictionary that its requests name; NULL: none. It changes only while none is in flight. */
+    struct compressed *dictionary;
+    bool changes_dictionary; /* to `offered` */
+    struct sha256 offered;
     bool late;        /* other holders would be quicker: the session ends */
     int64_t check_us; /* when to ask the scheduler for that again */
 };

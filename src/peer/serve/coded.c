@@ -8,6 +8,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/library/store/prepared.h"
 
 #define LEVEL_GZIP 6 /* zlib's own scale */
 
@@ -55,8 +56,14 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
     if (!coded_may_be(q, doc->format) || doc->size_bytes == 0 ||
         doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return CODING_IDENTITY;
+    const struct serve *s = serve_of(q);
+    if (q->wire->has_dictionary &&
+        ((*out = prepared_get(s->prepared, doc, &q->wire->dictionary)) != NULL ||
+         (*out = compressed_get_against(s->compressed, &doc->sha256, &q->wire->dictionary)) !=
+             NULL))
+        return CODING_DICTIONARY;
     enum coding c = service_coding(q->wire);
-    *out = compressed_get(serve_of(q)->compressed, &doc->sha256, c);
+    *out = compressed_get(s->compressed, &doc->sha256, c);
     return c;
 }
 
@@ -68,7 +75,23 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
     int level = compressed_level(is_due(q) ? 0 : net_conn_rate(q->conn));
     if (c == CODING_GZIP)
         level = LEVEL_GZIP;
+    if (level != 0 && q->wire->has_dictionary &&
+        (*out = prepared_make(serve_of(q)->prepared, doc, file, &q->wire->dictionary)) != NULL)
+        return CODING_DICTIONARY;
     bool made =
         level != 0 && compressed_make(serve_of(q)->compressed, doc, file, c, level, out) == DI_OK;
     return made ? c : CODING_IDENTITY;
+}
+
+void coded_offer_dictionary(const struct service_request *q, struct buf *head)
+{
+    char name[SHA256_HEX_SIZE];
+    if (!(q->wire->accept & WIRE_DICTIONARY) || !coded_may_be(q, LIBRARY_TXT))
+        return;
+    struct compressed *d = compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN, NULL);
+    if (d != NULL && !sha256_equal(compressed_name(d), &q->wire->dictionary)) {
+        sha256_format(compressed_name(d), name);
+        wire_head_field(head, "Shared-Dictionary", name);
+    }
+    compressed_unref(d);
 }

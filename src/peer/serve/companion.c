@@ -70,6 +70,33 @@ static void send_list(struct service_request *q, struct sums *list)
     service_close_if_asked(q->conn, q->wire);
 }
 
+/* A dictionary is asked for by its name. false: there is none of that name. */
+static bool send_dictionary(struct service_request *q)
+{
+    struct sha256 name;
+    struct buf coded;
+    struct compressed *d =
+        sha256_parse(q->wire->target, &name)
+            ? compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN, &name)
+            : NULL;
+    if (d == NULL)
+        return false;
+    const struct slice bytes = compressed_bytes(d);
+    buf_init(&coded, bytes.n);
+    if (coded_list(q) == CODING_ZSTD &&
+        coding_encode(CODING_ZSTD, compressed_level(0), bytes.p, bytes.n, &coded) == DI_OK) {
+        send_head(q, &name, coded.len, CODING_ZSTD);
+        net_conn_send_buf(q->conn, &coded);
+        compressed_unref(d);
+    } else {
+        send_head(q, &name, bytes.n, CODING_IDENTITY);
+        net_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
+    }
+    buf_fini(&coded);
+    service_close_if_asked(q->conn, q->wire);
+    return true;
+}
+
 void serve_companion(struct service_request *q)
 {
     struct library *lib = serve_of(q)->env->library;
@@ -81,6 +108,8 @@ void serve_companion(struct service_request *q)
         send_list(q, list);
         return;
     }
+    if (send_dictionary(q))
+        return;
     if (lib == NULL || !companion_find(q->wire->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
         service_send_error(q, 404, "that companion is not held here");

@@ -45,6 +45,7 @@ struct serve {
     struct peer_env *env;
     struct catalog *catalog;
     struct compressed_cache *compressed;
+    struct prepared *prepared; /* may be NULL */
     struct serve_events events;
     _Atomic(bool) listening; /* the server runs */
 
@@ -100,6 +101,8 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
  */
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out);
+/* Appends the field Shared-Dictionary, if the client takes dictionaries and lacks ours. */
+void coded_offer_dictionary(const struct service_request *q, struct buf *head);
 
 /* ---- companion.c ----------------------------------------------------------------------------- */
 

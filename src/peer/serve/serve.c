@@ -56,8 +56,8 @@ static const struct service_role role = {
 /* ---- start and stop -------------------------------------------------------------------------- */
 
 enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
-                      struct compressed_cache *compressed, const struct serve_events *events,
-                      struct serve **out)
+                      struct compressed_cache *compressed, struct prepared *prepared,
+                      const struct serve_events *events, struct serve **out)
 {
     struct serve *s = calloc(1, sizeof(*s));
     if (s == NULL)
@@ -70,6 +70,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     s->env = env;
     s->catalog = catalog;
     s->compressed = compressed;
+    s->prepared = prepared;
     s->events = *events;
     lock_init(&s->slots_lock);
     lock_init(&s->clients.lock);

@@ -1,7 +1,6 @@
 /* Downloads companions (PROTOCOL.md, "Companions"). The thread "companions" starts when one is due. */
 #include "p2pdi/peer/travel/travel.h"
 
-#include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/companion/trust.h"
@@ -74,49 +73,20 @@ void travel_free(struct travel *t)
 
 /* ---- one download ---------------------------------------------------------------------------- */
 
-static enum di_err decode(struct buf *body)
-{
-    struct buf coded = *body;
-    buf_init(body, coded.max);
-    const enum di_err err = coding_decode(buf_bytes(&coded), coded.len, body);
-    buf_fini(&coded);
-    return err;
-}
-
 /* out has the limit for that file. */
 static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
                             struct net_waker *waker, struct buf *out)
 {
     const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
-    const struct wire_request request = {
-        .method = WIRE_GET_COMPANION,
-        .target = slice_of(name),
-        .accept = env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0,
-        .close = true};
     struct client *client = NULL;
-    struct wire_response head = {0};
-    struct sha256 digest;
     enum di_err err = client_open(&env->sink, holder, CLIENT_BUFFER, waker, deadline_us, &client);
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = client_request(client, request, deadline_us);
-    if (err == DI_OK)
-        err = client_head(client, &head, deadline_us);
-    if (err == DI_OK && head.status != 200)
-        err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;
-    else if (err == DI_OK &&
-             (!head.has_sha256 || head.content_length == 0 || head.content_length > out->max))
-        err = DI_PROTOCOL;
-    if (err == DI_OK)
-        err = client_read(client, head.content_length, out, 0);
+    err =
+        client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER, deadline_us, out);
     client_close(client);
-    if (err == DI_OK && head.encoding != WIRE_IDENTITY)
-        err = decode(out);
-    if (err != DI_OK)
-        return err;
-    sha256_of(buf_bytes(out), out->len, &digest);
-    return sha256_equal(&digest, &head.sha256) ? DI_OK : DI_MISMATCH;
+    return err;
 }
 
 static void bring(struct peer_env *env, const struct addr *holder, enum companion c)

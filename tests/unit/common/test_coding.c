@@ -323,7 +323,9 @@ TEST(a_window_is_too_large_in_one_go_as_in_pieces)
         assert_int_equal(whole(d, &frame, 5, "title"), expect);
         assert_int_equal(feed(d, &frame, 3, 5, &in), expect);
         buf_clear(&in.got);
-        assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, 5, put, &in), expect);
+        assert_int_equal(
+            coding_decode_short(buf_bytes(&frame), frame.len, 5, (struct slice){0}, put, &in),
+            expect);
         assert_int_equal(in.got.len, expect == DI_OK ? 5 : 0);
         buf_fini(&in.got);
         buf_fini(&frame);
@@ -449,4 +451,39 @@ TEST(an_unknown_coding_encodes_nothing)
     out.err = DI_NOMEM;
     assert_int_equal(coding_encode(CODING_ZSTD, 1, "text", 4, &out), DI_NOMEM);
     buf_fini(&out);
+}
+
+TEST(a_frame_made_against_a_dictionary_needs_it_each_time)
+{
+    const size_t size = 200000; /* more than one block */
+    char *text = text_of(size);
+    const struct slice all = {text, size}, none = {0};
+    _Atomic(bool) stop = false;
+    for (int is_best = 0; is_best <= 1; is_best++) {
+        struct encoder *e = encoder_new(all, is_best);
+        struct intake in = {0};
+        struct buf frame, tiny;
+        buf_init(&frame, MIB);
+        buf_init(&tiny, 10);
+        buf_init(&in.got, MIB);
+        stop = true;
+        assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_CANCELLED);
+        stop = false;
+        assert_int_equal(encoder_encode(e, all, &stop, &tiny), DI_LIMIT);
+        assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_OK);
+        assert_in_range(frame.len, 1, size / 100);
+        assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, all, put, &in),
+                         DI_OK);
+        assert_memory_equal(buf_bytes(&in.got), text, size);
+        /* A decoder that is used again has forgotten a dictionary, also one that no frame has used. */
+        assert_int_equal(coding_decode_short("no frame", 8, size, all, put, &in), DI_PROTOCOL);
+        assert_int_equal(coding_decode(buf_bytes(&frame), frame.len, &in.got), DI_PROTOCOL);
+        assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, none, put, &in),
+                         DI_PROTOCOL);
+        buf_fini(&in.got);
+        buf_fini(&tiny);
+        buf_fini(&frame);
+        encoder_free(e);
+    }
+    free(text);
 }

@@ -192,7 +192,7 @@ TEST_CACHE(a_document_that_was_received_compressed_is_kept_if_that_saves_somethi
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         start(1 << 20);
         size_t len = cases[i].cut < bytes.n ? bytes.n - cases[i].cut : 0;
-        compressed_put(cache, &digest, cases[i].size_bytes, bytes.p, len);
+        compressed_put(cache, &digest, NULL, cases[i].size_bytes, (struct slice){bytes.p, len});
         struct compressed *kept = get(5, CODING_ZSTD);
         if ((kept != NULL) != cases[i].is_kept)
             fail_msg("case %zu", i);

@@ -236,7 +236,7 @@ TEST_WITH(the_rest_of_a_compressed_document_comes_plain_from_the_next_holder, wo
 TEST_WITH(a_compressed_body_that_is_not_the_document_is_refused, world_setup, world_teardown)
 {
     static const enum fake_manner manners[] = {FAKE_ZSTD_CUT, FAKE_ZSTD_LONG, FAKE_ZSTD_SHORT,
-                                               FAKE_ZSTD_BOMB};
+                                               FAKE_ZSTD_DICTIONARY, FAKE_ZSTD_BOMB};
     for (size_t i = 0; i < sizeof(manners) / sizeof(manners[0]); i++) {
         struct fake bad;
         struct node b;

@@ -1,7 +1,7 @@
 /*
  * Work in the background: a thread of the lowest priority calls a function after each change, once
  * things have been at rest for a moment. In between it does not wake up. Any thread; all calls but
- * chore_fini are quick.
+ * chore_stop and chore_fini are quick.
  */
 #ifndef P2PDI_BASE_CHORE_H
 #define P2PDI_BASE_CHORE_H
@@ -25,7 +25,9 @@ struct chore {
 /* The work is due as after a change. */
 void chore_init(struct chore *c, bool (*work)(void *arg), void *arg);
 enum di_err chore_start(struct chore *c, const char *name) DI_MUST_CHECK;
-/* Sets stop, and waits for the thread. */
+/* Sets stop, and waits for the thread. A later chore_start does nothing. */
+void chore_stop(struct chore *c);
+/* Stops it, too. */
 void chore_fini(struct chore *c);
 void chore_on_change(struct chore *c);
 /* The work begins at once, unless it is under way. */

@@ -8,18 +8,19 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* The numbers of enum wire_encoding. */
-enum coding { CODING_IDENTITY = 0, CODING_ZSTD = 1, CODING_GZIP = 2 };
+enum coding { CODING_IDENTITY = 0, CODING_ZSTD = 1, CODING_GZIP = 2, CODING_DICTIONARY = 4 };
 
 /* For what is sent once and not kept. */
 #define CODING_LEVEL_FAST 1
 
-/* "zstd", "gzip", "identity": as in Content-Encoding. */
+/* The word in Content-Encoding. */
 const char *coding_name(enum coding c);
 /* The longest zstd frame that len bytes can become. */
 uint64_t coding_bound(uint64_t len);
@@ -28,12 +29,26 @@ uint64_t coding_bound(uint64_t len);
 enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out)
     DI_MUST_CHECK;
 
+/*
+ * Makes zstd frames that may refer to a dictionary: plain text that the decoder has, too. One thread
+ * at a time. The best one is thirty times slower, and takes 37 MB with a dictionary of 2 MiB.
+ */
+struct encoder;
+/* Copies the dictionary, which must not begin with zstd's magic number. NULL: no memory. */
+struct encoder *encoder_new(struct slice dictionary, bool is_best);
+void encoder_free(struct encoder *e);
+/* As coding_encode. DI_CANCELLED: *stop was set meanwhile. */
+enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,
+                           struct buf *out) DI_MUST_CHECK;
+
 /* Decodes one zstd frame while it arrives. One thread at a time. */
 struct decoder;
 enum di_err decoder_new(struct decoder **out) DI_MUST_CHECK;
 void decoder_free(struct decoder *d);
 /* Begins a new frame, which may become max bytes. DI_NOMEM. */
 enum di_err decoder_begin(struct decoder *d, uint64_t max) DI_MUST_CHECK;
+/* The frame that was begun may refer to the dictionary, which must stay until its end. DI_NOMEM. */
+enum di_err decoder_use(struct decoder *d, struct slice dictionary) DI_MUST_CHECK;
 /*
  * Decodes the next len bytes and passes the result to put, in pieces that are valid during the
  * call. DI_PROTOCOL: no frame, a window over 8 MiB, more than max bytes, or
@@ -53,10 +68,10 @@ enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUS
 /*
  * Decodes a whole frame that must become exactly size bytes, at most CODING_SHORT, and passes them
  * to put in one piece. That saves a decoder's copies. DI_PROTOCOL, DI_NOMEM, or what put
- * returned.
+ * returned. dictionary may be empty.
  */
 #define CODING_SHORT ((size_t)256 << 10)
-enum di_err coding_decode_short(const void *frame, size_t len, size_t size,
+enum di_err coding_decode_short(const void *frame, size_t len, size_t size, struct slice dictionary,
                                 enum di_err (*put)(void *arg, const void *bytes, size_t len),
                                 void *arg) DI_MUST_CHECK;
 

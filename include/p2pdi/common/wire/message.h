@@ -129,8 +129,9 @@ struct wire_range {
     uint64_t last;  /* FROM_TO: inclusive; SUFFIX: how many of the last bytes */
 };
 
-/* Bits in accept. */
-enum wire_encoding { WIRE_IDENTITY = 0, WIRE_ZSTD = 1, WIRE_GZIP = 2 };
+/* Bits in accept. WIRE_DICTIONARY: the client takes dictionaries, though it may have none yet. */
+enum wire_encoding { WIRE_IDENTITY = 0, WIRE_ZSTD = 1, WIRE_GZIP = 2, WIRE_DICTIONARY = 4 };
+#define WIRE_DICTIONARY_CODING "zstd-dictionary"
 
 struct wire_request {
     enum wire_form form;
@@ -152,7 +153,9 @@ struct wire_request {
     unsigned wait_s;    /* 0 .. 60; larger values on the wire are capped */
     uint64_t limit;     /* 0: not sent */
     bool scope_own;
-    unsigned accept; /* WIRE_ZSTD | WIRE_GZIP */
+    unsigned accept;     /* bits of enum wire_encoding */
+    bool has_dictionary; /* the client has that one */
+    struct sha256 dictionary;
     struct wire_range range;
     bool has_if_none_match, has_if_match;
     bool if_none_match_any, if_match_any; /* "*" */
@@ -205,6 +208,8 @@ struct wire_response {
     bool has_content_range;
     uint64_t range_first, range_last, range_total;
     enum wire_encoding encoding;
+    bool has_dictionary; /* the holder offers that one */
+    struct sha256 dictionary;
     struct slice location; /* 302: host:port */
     bool has_retry_after;
     uint32_t retry_after_s;

@@ -141,7 +141,8 @@ enum option_kind {
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
       "threads that download")                                                                     \
     X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE,                                 \
-      ON(PEER) | ON(GET) | ON(VERIFY), "between peers: auto, always or never")                     \
+      ON(PEER) | ON(GET) | ON(VERIFY), "always, never")                                            \
+    X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER), "no: only on demand")  \
     X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(EXPERIMENT),              \
       "most bytes/s a peer sends")                                                                 \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \

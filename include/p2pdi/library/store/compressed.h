@@ -41,11 +41,32 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
                             struct compressed **out) DI_MUST_CHECK;
 
 /*
- * Keeps a copy of a document that was received compressed with zstd. It must have been decoded to a
- * document of size_bytes with that SHA-256. Not kept if it saves too little or memory is short.
+ * Keeps a copy of a document that was compressed with zstd, against that dictionary unless it is NULL.
+ * It must decode to a document of size_bytes with that SHA-256. Not kept if it saves too little or memory
+ * is short.
  */
-void compressed_put(struct compressed_cache *c, const struct sha256 *document, uint64_t size_bytes,
-                    const void *bytes, size_t len);
+void compressed_put(struct compressed_cache *c, const struct sha256 *document,
+                    const struct sha256 *dictionary, uint64_t size_bytes, struct slice frame);
+/* As compressed_get, for one that was compressed against that dictionary. */
+struct compressed *compressed_get_against(struct compressed_cache *c, const struct sha256 *document,
+                                          const struct sha256 *dictionary);
+/* A copy of a frame or a dictionary that is not in the cache. NULL: no memory. */
+struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes);
+
+/*
+ * A dictionary is held in the same form, though it is plain text; its name is its SHA-256. The cache has
+ * the peer's own one (prepared.h), and the one that it received last. That goes with the last document.
+ */
+#define COMPRESSED_DICTIONARY_MAX ((size_t)2 << 20)
+enum dictionary_source { DICTIONARY_OWN, DICTIONARY_RECEIVED, DICTIONARY_SOURCES };
+
+const struct sha256 *compressed_name(const struct compressed *d);
+/* Takes d, which may be NULL. */
+void compressed_set_dictionary(struct compressed_cache *c, enum dictionary_source source,
+                               struct compressed *d);
+/* A reference to the one of that name, or to any if name is NULL. It looks at `first` first. May be NULL. */
+struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source first,
+                                         const struct sha256 *name);
 
 /*
  * The level to compress with for a link that takes link_rate bytes a second (0: not known). 0: the link

@@ -75,6 +75,15 @@ void library_doc_unref(const struct library_doc *doc);
 /* Like library_format_mime, but a text that is not UTF-8 is called Windows-1252. Any thread. */
 const char *library_doc_mime(struct library *lib, const struct library_doc *doc);
 size_t library_count(struct library *lib);
+/* A heap array of references to the texts that are offered, in the order of their numbers. DI_NOMEM. */
+enum di_err library_get_texts(struct library *lib, const struct library_doc ***out, size_t *count)
+    DI_MUST_CHECK;
+/*
+ * Reads a whole document and checks its SHA-256, without keeping the file open. Free *text in any case.
+ * DI_IN_USE: it has changed. Any thread.
+ */
+enum di_err library_read(struct library *lib, const struct library_doc *doc, char **text)
+    DI_MUST_CHECK;
 /*
  * The document's file, opened beneath the directory, and kept in a bounded cache. A link is followed
  * to the file that was hashed. Each call checks that the file is still as it was hashed. DI_IN_USE: somebody has written

@@ -47,7 +47,8 @@ struct peer_config {
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
     /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;
-    bool indexes; /* it keeps a full-text index; that needs search_state */
+    bool indexes;       /* it keeps a full-text index; that needs search_state */
+    bool precompresses; /* it compresses a large library beforehand */
     unsigned workers, downloads;
     enum peer_compress compress;
     uint64_t up_rate;   /* bytes/s that its port sends to all clients together; 0: no limit */

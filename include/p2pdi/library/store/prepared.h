@@ -1,0 +1,38 @@
+/*
+ * A library that is compressed beforehand, for slow links. A library hardly changes, and its holder is
+ * idle most of the time. So the thread "precompress" makes a dictionary, compresses each text once against
+ * it, as well as it can, and keeps the results in one file (docs/FILES.md). It is a chore (chore.h). It
+ * leaves a small library alone, and the file takes at most a quarter of the texts' size.
+ *
+ * Any thread. p may be NULL: then nothing is prepared.
+ */
+#ifndef P2PDI_STORE_PREPARED_H
+#define P2PDI_STORE_PREPARED_H
+
+#include "p2pdi/library/store/compressed.h"
+
+struct prepared;
+
+/* state: the file's directory; is copied. The cache gets the dictionary, and outlives p. DI_NOMEM. */
+enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
+    DI_MUST_CHECK;
+/* The library was read for the first time. It stays open until prepared_stop. */
+void prepared_start(struct prepared *p, struct library *lib);
+/* A text has come, changed or gone. Quick. */
+void prepared_on_change(struct prepared *p);
+/* Ends the thread. None is started afterwards. */
+void prepared_stop(struct prepared *p);
+void prepared_free(struct prepared *p);
+
+/* The document, compressed against that dictionary, for compressed_unref. NULL: it is not prepared. */
+struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
+                                const struct sha256 *dictionary);
+/*
+ * The same for a document that the thread has not reached yet: compresses it quickly, and puts it into
+ * the cache. That takes three times as long as without a dictionary, so only one caller at a time does it.
+ * The others get NULL.
+ */
+struct compressed *prepared_make(struct prepared *p, const struct library_doc *doc,
+                                 struct library_file *file, const struct sha256 *dictionary);
+
+#endif

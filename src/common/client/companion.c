@@ -1,0 +1,40 @@
+/* GET Companion on an open connection. The calling thread. */
+#include "p2pdi/common/client/client.h"
+
+#include "p2pdi/common/base/coding.h"
+
+static enum di_err decode(struct buf *body)
+{
+    struct buf coded = *body;
+    buf_init(body, coded.max);
+    const enum di_err err = coding_decode(buf_bytes(&coded), coded.len, body);
+    buf_fini(&coded);
+    return err;
+}
+
+enum di_err client_companion(struct client *c, const char *name, bool compressed,
+                             int64_t deadline_us, struct buf *out)
+{
+    const struct wire_request request = {.method = WIRE_GET_COMPANION,
+                                         .target = slice_of(name),
+                                         .accept = compressed ? WIRE_ZSTD : 0};
+    struct wire_response head = {0};
+    struct sha256 digest;
+    enum di_err err = client_request(c, request, deadline_us);
+    if (err == DI_OK)
+        err = client_head(c, &head, deadline_us);
+    if (err != DI_OK)
+        return err;
+    if (head.content_length > out->max ||
+        (head.status == 200 && (!head.has_sha256 || head.content_length == 0)))
+        return DI_PROTOCOL;
+    err = client_read(c, head.content_length, out, 0);
+    if (err == DI_OK && head.status != 200)
+        err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;
+    if (err == DI_OK && head.encoding != WIRE_IDENTITY)
+        err = decode(out);
+    if (err != DI_OK)
+        return err;
+    sha256_of(buf_bytes(out), out->len, &digest);
+    return sha256_equal(&digest, &head.sha256) ? DI_OK : DI_MISMATCH;
+}

@@ -1,0 +1,51 @@
+/* See dictionary.h. */
+#include "dictionary.h"
+
+#include "p2pdi/library/store/compressed.h"
+
+#include <stdlib.h>
+
+#define PIECE_BYTES 1024
+/* Every receiver downloads the dictionary, so it is at most this share of the texts. */
+#define SHARE UINT64_C(128)
+#define TEXT_BYTES_MIN ((uint64_t)16 << 20)
+
+bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out)
+{
+    /* It leaves out up to a fifth, the newest: then most new RFCs do not change the dictionary. */
+    size_t step = 1;
+    while (count / step >= 8)
+        step *= 2;
+    *out = (struct recipe){.docs = docs, .count = count / step * step};
+
+    struct sha256_stream name;
+    sha256_start(&name);
+    for (size_t i = 0; i < out->count; i++) {
+        out->text_bytes += docs[i]->size_bytes;
+        sha256_add(&name, &docs[i]->sha256, sizeof(struct sha256));
+    }
+    sha256_finish(&name, &out->name);
+    return out->text_bytes >= TEXT_BYTES_MIN;
+}
+
+enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,
+                            struct buf *out)
+{
+    uint64_t distance = r->text_bytes / (COMPRESSED_DICTIONARY_MAX / PIECE_BYTES - 1) + 1;
+    if (distance < SHARE * PIECE_BYTES)
+        distance = SHARE * PIECE_BYTES;
+    enum di_err err = DI_OK;
+    uint64_t at = 0;            /* of the next piece, from the start of document i */
+    buf_append_char(out, '\n'); /* no text can make it begin with zstd's magic number */
+    for (size_t i = 0; i < r->count && err == DI_OK; i++) {
+        const uint64_t size = r->docs[i]->size_bytes;
+        char *text = NULL;
+        if (at < size)
+            err = *stop ? DI_CANCELLED : library_read(lib, r->docs[i], &text);
+        for (; at < size && err == DI_OK; at += distance)
+            buf_append(out, text + at, size - at < PIECE_BYTES ? (size_t)(size - at) : PIECE_BYTES);
+        at -= size;
+        free(text);
+    }
+    return err != DI_OK ? err : buf_status(out);
+}

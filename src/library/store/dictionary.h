@@ -1,0 +1,25 @@
+/*
+ * Makes the dictionary of a library: pieces of its texts, taken at equal distances. For RFCs that is as
+ * good as a dictionary that libzstd has trained, and every peer with the same texts makes the same one.
+ * Any thread.
+ */
+#ifndef P2PDI_STORE_DICTIONARY_H
+#define P2PDI_STORE_DICTIONARY_H
+
+#include "p2pdi/library/store/library.h"
+
+/* What a dictionary is made from. */
+struct recipe {
+    const struct library_doc **docs; /* the caller's */
+    size_t count;
+    uint64_t text_bytes;
+    struct sha256 name; /* changes if the dictionary may */
+};
+
+/* docs: in the order of their numbers. false: they are too few for a dictionary to pay. */
+bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out);
+/* Appends it to out. DI_CANCELLED: *stop was set meanwhile. Other errors as for library_read. */
+enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,
+                            struct buf *out) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,427 @@
+/*
+ * See prepared.h. The file is a row of records: the dictionary, then documents as they were compressed.
+ * It is never synced. One rule covers all damage: the file ends before its first record that is wrong.
+ */
+#include "p2pdi/library/store/prepared.h"
+
+#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/log.h"
+
+#include "dictionary.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define FILE_NAME "precompressed"
+#define FORMAT 1
+#define DISK_SHARE 4 /* the file takes at most a quarter of the size of the texts */
+
+/* The head of a record; len bytes follow it. */
+struct record {
+    uint32_t rfc; /* 0: the dictionary */
+    uint32_t len;
+    struct sha256 of;    /* the document, or the recipe of the dictionary */
+    struct sha256 check; /* check_of */
+};
+
+/* Where a text is in the file. */
+struct place {
+    uint32_t rfc;
+    uint32_t len; /* 0: it is not there */
+    uint64_t at;
+    struct sha256 of;
+};
+
+struct prepared {
+    char *path;
+    struct compressed_cache *cache;
+    struct library *lib;
+    struct chore chore;
+    uint64_t told_bytes; /* the size that was logged last; only for the thread */
+
+    struct lock lock; /* guards what follows; only the thread changes the first three */
+    struct sha256 dictionary;
+    struct place *places; /* of all texts, by number */
+    size_t count;
+    uint64_t good_bytes;   /* a record that begins there is damaged */
+    struct encoder *quick; /* while the thread compresses, unless a caller has taken it */
+    struct cond quick_is_back;
+};
+
+/* One look at the whole library. */
+struct pass {
+    const struct library_doc **docs;
+    size_t count;
+    uint64_t text_bytes;
+    int fd;
+    uint64_t end; /* of the last good record */
+    struct buf dictionary, frame;
+};
+
+/* ---- records --------------------------------------------------------------------------------- */
+
+/* dictionary: its name; all 0 for its own record. */
+static struct sha256 check_of(const struct sha256 *dictionary, const struct record *r,
+                              const char *bytes)
+{
+    struct sha256_stream s;
+    struct sha256 check;
+    sha256_start(&s);
+    sha256_add(&s, &(uint8_t){FORMAT}, 1);
+    sha256_add(&s, dictionary, sizeof *dictionary);
+    sha256_add(&s, r, offsetof(struct record, check));
+    sha256_add(&s, bytes, r->len);
+    sha256_finish(&s, &check);
+    return check;
+}
+
+static bool read_exactly(int fd, uint64_t at, void *out, size_t len)
+{
+    size_t got = 0;
+    return file_read(fd, at, out, len, &got) == DI_OK && got == len;
+}
+
+/* Appends its bytes to the empty out. DI_CORRUPT: it is damaged, or another one. DI_NOMEM. */
+static enum di_err read_record(int fd, uint64_t at, const struct sha256 *dictionary,
+                               const struct sha256 *of, struct buf *out)
+{
+    struct record r;
+    if (!read_exactly(fd, at, &r, sizeof r) || !sha256_equal(&r.of, of) || r.len == 0 ||
+        r.len > out->max)
+        return DI_CORRUPT;
+    char *bytes = buf_reserve(out, r.len);
+    if (bytes == NULL)
+        return DI_NOMEM;
+    if (!read_exactly(fd, at + sizeof r, bytes, r.len))
+        return DI_CORRUPT;
+    const struct sha256 check = check_of(dictionary, &r, bytes);
+    if (!sha256_equal(&check, &r.check))
+        return DI_CORRUPT;
+    buf_commit(out, r.len);
+    return DI_OK;
+}
+
+/* DI_LIMIT: the file may not grow so much. */
+static enum di_err append_record(struct pass *w, const struct sha256 *dictionary, struct record r,
+                                 const struct buf *bytes)
+{
+    if (w->end + sizeof r + bytes->len > w->text_bytes / DISK_SHARE)
+        return DI_LIMIT;
+    r.len = (uint32_t)bytes->len;
+    r.check = check_of(dictionary, &r, buf_bytes(bytes));
+    enum di_err err = file_write(w->fd, w->end, &r, sizeof r);
+    if (err == DI_OK)
+        err = file_write(w->fd, w->end + sizeof r, buf_bytes(bytes), r.len);
+    if (err == DI_OK)
+        w->end += sizeof r + r.len;
+    return err;
+}
+
+static int compare_places(const void *rfc, const void *place)
+{
+    const uint32_t a = *(const uint32_t *)rfc, b = ((const struct place *)place)->rfc;
+    return (a > b) - (a < b);
+}
+
+static struct place *find_place(struct place *all, size_t count, uint32_t rfc,
+                                const struct sha256 *of)
+{
+    struct place *found = count > 0 ? bsearch(&rfc, all, count, sizeof *all, compare_places) : NULL;
+    return found != NULL && sha256_equal(&found->of, of) ? found : NULL;
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+/* Takes places. An empty dictionary: there is none. */
+static void publish(struct prepared *p, const struct buf *dictionary, struct place *places,
+                    size_t count)
+{
+    const struct slice bytes = {buf_bytes(dictionary), dictionary->len};
+    struct sha256 name;
+    sha256_of(bytes.p, bytes.n, &name);
+    compressed_set_dictionary(p->cache, DICTIONARY_OWN,
+                              bytes.n > 0 ? compressed_copy(&name, bytes) : NULL);
+    lock_acquire(&p->lock);
+    free(p->places);
+    p->dictionary = name;
+    p->places = places;
+    p->count = count;
+    p->good_bytes = UINT64_MAX;
+    lock_release(&p->lock);
+}
+
+/* Reads it from the file. If that has another one, the file begins anew. */
+static enum di_err load_dictionary(struct prepared *p, struct pass *w, const struct recipe *recipe)
+{
+    const struct sha256 none = {0};
+    struct statvfs disk;
+    enum di_err err = read_record(w->fd, 0, &none, &recipe->name, &w->dictionary);
+    if (err != DI_CORRUPT) {
+        w->end = sizeof(struct record) + w->dictionary.len;
+        return err;
+    }
+    p->told_bytes = 0;
+    publish(p, &w->dictionary, NULL, 0); /* the old one may have pieces of texts that are gone */
+    if (ftruncate(w->fd, 0) != 0 || fstatvfs(w->fd, &disk) != 0)
+        return DI_IO;
+    if ((uint64_t)disk.f_bavail * disk.f_frsize < w->text_bytes)
+        return DI_NO_SPACE; /* downloads need it more */
+    err = dictionary_make(p->lib, recipe, &p->chore.stop, &w->dictionary);
+    return err != DI_OK
+               ? err
+               : append_record(w, &none, (struct record){.of = recipe->name}, &w->dictionary);
+}
+
+/* Reads only the heads. The bytes are checked whenever they are sent. */
+static enum di_err load_places(struct prepared *p, struct pass *w)
+{
+    struct place *places = calloc(w->count, sizeof *places);
+    struct record r;
+    if (places == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < w->count; i++)
+        places[i] = (struct place){.rfc = w->docs[i]->rfc, .of = w->docs[i]->sha256};
+    lock_acquire(&p->lock);
+    uint64_t limit = p->good_bytes;
+    lock_release(&p->lock);
+    if (limit != UINT64_MAX)
+        p->told_bytes = 0;
+    if (limit > w->text_bytes / DISK_SHARE)
+        limit = w->text_bytes / DISK_SHARE;
+    for (char last; read_exactly(w->fd, w->end, &r, sizeof r) && r.len > 0 &&
+                    w->end + sizeof r + r.len <= limit &&
+                    read_exactly(w->fd, w->end + sizeof r + r.len - 1, &last, 1);
+         w->end += sizeof r + r.len) {
+        struct place *place = find_place(places, w->count, r.rfc, &r.of);
+        if (place != NULL)
+            *place = (struct place){r.rfc, r.len, w->end, r.of};
+    }
+    publish(p, &w->dictionary, places, w->count);
+    struct stat st; /* a file that is right is not touched */
+    return fstat(w->fd, &st) == 0 &&
+                   ((uint64_t)st.st_size == w->end || ftruncate(w->fd, (off_t)w->end) == 0)
+               ? DI_OK
+               : DI_IO;
+}
+
+static bool is_missing(const struct prepared *p, const struct pass *w, size_t i)
+{
+    return p->places[i].len == 0 && w->docs[i]->size_bytes <= COMPRESSED_DOCUMENT_MAX;
+}
+
+static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *best, size_t i)
+{
+    const struct library_doc *doc = w->docs[i];
+    const uint64_t at = w->end;
+    char *text = NULL;
+    if (atomic_load(&p->chore.stop) || chore_is_due(&p->chore))
+        return DI_CANCELLED;
+    buf_clear(&w->frame);
+    enum di_err err = library_read(p->lib, doc, &text);
+    if (err == DI_OK)
+        err = encoder_encode(best, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
+                             &w->frame);
+    free(text);
+    if (err != DI_OK) /* one that cannot be read does not hold up the rest */
+        return err == DI_NOMEM || err == DI_CANCELLED ? err : DI_OK;
+    err = append_record(w, &p->dictionary, (struct record){.rfc = doc->rfc, .of = doc->sha256},
+                        &w->frame);
+    lock_acquire(&p->lock);
+    if (err == DI_OK)
+        p->places[i] = (struct place){doc->rfc, (uint32_t)w->frame.len, at, doc->sha256};
+    lock_release(&p->lock);
+    return err;
+}
+
+static enum di_err add_missing(struct prepared *p, struct pass *w)
+{
+    const struct slice dictionary = {buf_bytes(&w->dictionary), w->dictionary.len};
+    struct encoder *best = encoder_new(dictionary, true), *quick = encoder_new(dictionary, false);
+    enum di_err err = best != NULL && quick != NULL ? DI_OK : DI_NOMEM;
+    lock_acquire(&p->lock);
+    p->quick = quick;
+    lock_release(&p->lock);
+    for (size_t i = 0; i < w->count && err == DI_OK; i++)
+        if (is_missing(p, w, i))
+            err = add_text(p, w, best, i);
+    lock_acquire(&p->lock);
+    while (p->quick != quick)
+        cond_wait(&p->quick_is_back, &p->lock);
+    p->quick = NULL;
+    lock_release(&p->lock);
+    encoder_free(quick);
+    encoder_free(best);
+    return err;
+}
+
+static enum di_err prepare(struct prepared *p, struct pass *w)
+{
+    struct recipe recipe;
+    if (!dictionary_plan(w->docs, w->count, &recipe)) {
+        publish(p, &w->dictionary, NULL, 0);
+        (void)unlink(p->path);
+        return DI_CANCELLED;
+    }
+    w->fd = open(p->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (w->fd < 0)
+        return di_err_from_errno(errno);
+    enum di_err err = load_dictionary(p, w, &recipe);
+    if (err == DI_OK)
+        err = load_places(p, w);
+    if (err == DI_OK)
+        err = add_missing(p, w);
+    (void)close(w->fd);
+    return err;
+}
+
+static bool work(void *arg)
+{
+    struct prepared *p = arg;
+    struct pass w = {0};
+    buf_init(&w.dictionary, COMPRESSED_DICTIONARY_MAX);
+    buf_init(&w.frame, (size_t)coding_bound(COMPRESSED_DOCUMENT_MAX));
+    enum di_err err = library_get_texts(p->lib, &w.docs, &w.count);
+    for (size_t i = 0; i < w.count; i++)
+        w.text_bytes += w.docs[i]->size_bytes;
+    if (err == DI_OK)
+        err = prepare(p, &w);
+    if (err != DI_OK && err != DI_LIMIT && err != DI_CANCELLED) {
+        log_write(LOG_INFO, "the library cannot be compressed into %s: %s", p->path,
+                  di_err_text(err));
+    } else if (err != DI_CANCELLED && w.end != p->told_bytes) {
+        log_write(LOG_INFO, "the library is compressed for slow links: %ju bytes",
+                  (uintmax_t)w.end);
+        p->told_bytes = w.end;
+    }
+    for (size_t i = 0; i < w.count; i++)
+        library_doc_unref(w.docs[i]);
+    free(w.docs);
+    buf_fini(&w.frame);
+    buf_fini(&w.dictionary);
+    return false;
+}
+
+/* ---- callers --------------------------------------------------------------------------------- */
+
+struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
+                                const struct sha256 *dictionary)
+{
+    if (p == NULL)
+        return NULL;
+    lock_acquire(&p->lock);
+    const struct place *found = find_place(p->places, p->count, doc->rfc, &doc->sha256);
+    const struct place place =
+        found != NULL && sha256_equal(dictionary, &p->dictionary) ? *found : (struct place){0};
+    const bool is_there = place.len > 0 && place.at < p->good_bytes;
+    lock_release(&p->lock);
+    if (!is_there)
+        return NULL;
+
+    struct buf frame;
+    buf_init(&frame, place.len);
+    int fd = open(p->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    enum di_err err = fd >= 0 ? read_record(fd, place.at, dictionary, &doc->sha256, &frame)
+                      : errno == ENOENT ? DI_CORRUPT
+                                        : DI_IO;
+    if (fd >= 0)
+        (void)close(fd);
+    struct compressed *d =
+        err == DI_OK ? compressed_copy(&doc->sha256, (struct slice){buf_bytes(&frame), frame.len})
+                     : NULL;
+    buf_fini(&frame);
+    if (err == DI_CORRUPT) {
+        lock_acquire(&p->lock);
+        if (place.at < p->good_bytes)
+            p->good_bytes = place.at;
+        lock_release(&p->lock);
+        chore_on_change(&p->chore);
+    }
+    return d;
+}
+
+struct compressed *prepared_make(struct prepared *p, const struct library_doc *doc,
+                                 struct library_file *file, const struct sha256 *dictionary)
+{
+    if (p == NULL)
+        return NULL;
+    lock_acquire(&p->lock);
+    struct encoder *quick = sha256_equal(dictionary, &p->dictionary) ? p->quick : NULL;
+    if (quick != NULL)
+        p->quick = NULL;
+    lock_release(&p->lock);
+    if (quick == NULL)
+        return NULL;
+
+    const void *text = NULL;
+    void *owned = NULL;
+    struct buf frame;
+    buf_init(&frame, (size_t)doc->size_bytes);
+    if (library_file_text(file, &text, &owned) == DI_OK &&
+        encoder_encode(quick, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
+                       &frame) == DI_OK)
+        compressed_put(p->cache, &doc->sha256, dictionary, doc->size_bytes,
+                       (struct slice){buf_bytes(&frame), frame.len});
+    buf_fini(&frame);
+    free(owned);
+    lock_acquire(&p->lock);
+    p->quick = quick;
+    cond_signal(&p->quick_is_back);
+    lock_release(&p->lock);
+    return compressed_get_against(p->cache, &doc->sha256, dictionary);
+}
+
+enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
+{
+    struct prepared *p = calloc(1, sizeof *p);
+    if (p == NULL || asprintf(&p->path, "%s/" FILE_NAME, state) < 0) {
+        free(p);
+        return DI_NOMEM;
+    }
+    p->cache = cache;
+    p->good_bytes = UINT64_MAX;
+    chore_init(&p->chore, work, p);
+    lock_init(&p->lock);
+    cond_init(&p->quick_is_back);
+    *out = p;
+    return DI_OK;
+}
+
+void prepared_start(struct prepared *p, struct library *lib)
+{
+    if (p == NULL)
+        return;
+    p->lib = lib;
+    if (access(p->path, F_OK) == 0)
+        chore_hurry(&p->chore); /* it only has to be read */
+    if (chore_start(&p->chore, "precompress") != DI_OK)
+        log_write(LOG_WARN, "the library is not compressed: no thread could be started");
+}
+
+void prepared_on_change(struct prepared *p)
+{
+    if (p != NULL)
+        chore_on_change(&p->chore);
+}
+
+void prepared_stop(struct prepared *p)
+{
+    if (p != NULL)
+        chore_stop(&p->chore);
+}
+
+void prepared_free(struct prepared *p)
+{
+    if (p == NULL)
+        return;
+    chore_fini(&p->chore);
+    cond_fini(&p->quick_is_back);
+    lock_fini(&p->lock);
+    free(p->places);
+    free(p->path);
+    free(p);
+}
