@@ -45,13 +45,13 @@ since() { # T0 NAME
         END {printf "%.1f\n", 1000 * ((wrote - t > t0 ? wrote - t - t0 : 0) + at)}' "$work/events"
 }
 switches() { cat "/proc/$peer/task"/*/status | awk -v k="^$1voluntary" '$0 ~ k {s += $2} END {print s}'; }
-ticks() { awk '{sub(/.*\) /, ""); print $12 + $13}' "/proc/$peer/stat"; }
-kilobytes() { awk -v k="$1:" '$1 == k {print $2}' "/proc/$peer/status"; }
 
 t0=$EPOCHREALTIME
 peer "wait rfcs $count timeout 600; status; hold"
 event status >/dev/null
 first=$(since "$t0" status)
+await_rest "$peer"
+first_peak=$(kilobytes "$peer" VmHWM) first_rss=$(kilobytes "$peer" VmRSS)
 end "$peer"
 
 for ((i = 0; i < rounds; i++)); do
@@ -60,26 +60,29 @@ for ((i = 0; i < rounds; i++)); do
     event registered >/dev/null
     since "$t0" listening >>"$work/listening"
     since "$t0" status >>"$work/ready"
-    sleep 1 # what starting leaves to do; then idle
-    s0=$(switches '') t0=$EPOCHREALTIME c0=$(ticks)
+    await_rest "$peer"
+    s0=$(switches '') t0=$EPOCHREALTIME c0=$(ticks "$peer")
     sleep "$idle_s"
-    s1=$(switches '') c1=$(ticks)
+    s1=$(switches '') c1=$(ticks "$peer")
     awk -v a="$s0" -v b="$s1" -v s="$idle_s" 'BEGIN {printf "%.2f\n", (b - a) / s}' >>"$work/wakeups"
     awk -v a="$c0" -v b="$c1" -v s="$idle_s" -v hz="$(getconf CLK_TCK)" 'BEGIN {printf "%.2f\n", 1000 * (b - a) / hz / s}' >>"$work/cpu"
-    kilobytes VmRSS >>"$work/rss"
-    kilobytes VmHWM >>"$work/peak"
-    kilobytes RssAnon >>"$work/anon"
+    kilobytes "$peer" VmRSS >>"$work/rss"
+    kilobytes "$peer" VmHWM >>"$work/peak"
+    kilobytes "$peer" RssAnon >>"$work/anon"
     end "$peer"
 done
 
-row() { printf '%-52s %10s %10s\n' "$@"; }
+row() { printf '%-52s %10s\n' "$@"; }
+megabytes() { awk '{printf "%.1f", $1 / 1024}'; }
 echo
-row "$count documents, medians of $rounds" measured goal
-row 'first start: all hashed, ms' "$first" ''
-row 'start to listening, hashes cached, ms' "$(median <"$work/listening")" '<= 100'
-row 'start to all documents known, hashes cached, ms' "$(median <"$work/ready")" ''
-row 'resident memory, MB' "$(median <"$work/rss" | awk '{printf "%.1f", $1 / 1024}')" '<= 32'
-row '  of it its own (not mapped files), MB' "$(median <"$work/anon" | awk '{printf "%.1f", $1 / 1024}')" ''
-row '  most so far, MB' "$(median <"$work/peak" | awk '{printf "%.1f", $1 / 1024}')" ''
-row 'wake-ups a second, registered and idle' "$(median <"$work/wakeups")" '<= 1'
-row 'processor time a second, ms' "$(median <"$work/cpu")" ''
+echo "$count documents, medians of $rounds"
+row 'first start: all hashed, ms' "$first"
+row '  most memory while it indexes and compresses, MB' "$(megabytes <<<"$first_peak")"
+row '  resident after that, MB' "$(megabytes <<<"$first_rss")"
+row 'start to listening, hashes cached, ms' "$(median <"$work/listening")"
+row 'start to all documents known, hashes cached, ms' "$(median <"$work/ready")"
+row 'resident memory, MB' "$(median <"$work/rss" | megabytes)"
+row '  of it its own (not mapped files), MB' "$(median <"$work/anon" | megabytes)"
+row '  most so far, MB' "$(median <"$work/peak" | megabytes)"
+row 'wake-ups a second, registered and idle' "$(median <"$work/wakeups")"
+row 'processor time a second, ms' "$(median <"$work/cpu")"

@@ -4,11 +4,13 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N] [--key yes]
+#                  [--nice N] [--key yes] [--warm]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
 # --key yes gives our programs a key, so that they use TLS. The others stay as they are.
+# --warm adds the program ours-warm to task 1: P0 has compressed its library before the clock starts, as nginx-gzs has. For
+# all RFCs that takes minutes; PRECOMPRESSED may name a file that keeps the result for the next run.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
 # The clock runs from the launch of the receivers (task 2: of all) to the last `complete`: registering, peer list
@@ -24,8 +26,9 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last='' key=no
+first='' last='' key=no programs=ours
 while [[ $# -gt 0 ]]; do
+    [[ $1 != --warm ]] || { programs='ours ours-warm' && shift && continue; }
     [[ $1 == --help || $# -ge 2 ]] || usage
     case $1 in
     --task) tasks=$2 ;;
@@ -139,9 +142,26 @@ until_event() {
 }
 
 # Hashes of what a host holds, cached: a peer is run until it has scanned its library.
-warm() { # HOST LIBRARY
+hash_library() { # HOST LIBRARY
     "$P2PDI" peer -q --rs "$(net_addr rs)" --listen 127.0.0.1:0 --share "$2" --state "$dir/state$1" \
         -c "wait rfcs $(find "$2" -type f | wc -l) timeout 600; quit" </dev/null >/dev/null 2>"$dir/warm.err"
+}
+
+# P0's state directory for ours-warm, in $work/warm. Prints what it costs.
+precompress() {
+    local pid file p0=("$P2PDI" peer -q --json --manual --rs "$(net_addr rs)" --listen 127.0.0.1:0 --share "$work/seed/h0" --state "$work/warm")
+    rm -rf "$work/warm"
+    "${p0[@]}" -c "wait rfcs $count timeout 600; quit" </dev/null >/dev/null
+    file=$(echo "$work/warm"/peer-*)/precompressed
+    [[ ! -s ${PRECOMPRESSED:-} ]] || cp "$PRECOMPRESSED" "$file"
+    "${p0[@]}" --search=no -c hold </dev/null >/dev/null &
+    pid=$!
+    pids+=("$pid")
+    await_rest "$pid"
+    echo "precompressed${PRECOMPRESSED:+, beginning with $PRECOMPRESSED}: $(stat -c %s "$file" 2>/dev/null || echo 0) bytes, processor seconds" \
+        "$(cpu_of "$pid"), resident MB: at most $(($(kilobytes "$pid" VmHWM) / 1024)), then $(($(kilobytes "$pid" VmRSS) / 1024))"
+    end "$pid"
+    [[ -z ${PRECOMPRESSED:-} ]] || cp "$file" "$PRECOMPRESSED"
 }
 
 cpu_of() { awk -v hz="$(getconf CLK_TCK)" '{sub(/.*\) /, ""); printf "%.2f+%.2f", $12 / hz, $13 / hz}' "/proc/$1/stat" 2>/dev/null || echo 0; }
@@ -155,7 +175,7 @@ complete_at() { # FILE T0
         END {printf "%.3f\n", wrote - t + done - t0}' "$1"
 }
 
-ours() {
+ours() { # NAME
     local h t0 until_s lacking rs sent0 now cpu files=() todo=() pid_of=()
     for h in "${clients[@]}"; do files+=("$dir/h$h.out"); done
     mkdir -p "$dir/rs"
@@ -164,9 +184,10 @@ ours() {
     pids+=("$rs")
     until_event "$dir/rs.out" listening "$rs"
     if [[ $task == 1 ]]; then
-        warm 0 "$work/seed/h0"
+        if [[ $1 == ours-warm ]]; then ln -s "$work/warm" "$dir/state0"; else hash_library 0 "$work/seed/h0"; fi
         peer 0 "$work/seed/h0" "wait rfcs $count timeout 600; register; hold"
         until_event "$dir/h0.out" registered "${pid_of[0]}"
+        [[ $1 == ours ]] || await_rest "${pid_of[0]}"
         for h in "${clients[@]}"; do
             mkdir "$dir/got$h"
             todo[h]='get all; hold'
@@ -174,7 +195,7 @@ ours() {
     else
         for h in "${clients[@]}"; do
             cp -r "$work/seed/h$h" "$dir/got$h"
-            warm "$h" "$dir/got$h"
+            hash_library "$h" "$dir/got$h"
             lacking=$(find "$docs" -type f -printf '%f\n' | grep -vxFf <(ls "$dir/got$h") | tr -dc '0-9\n' | tr '\n' ' ')
             todo[h]="wait rfcs $(find "$dir/got$h" -type f | wc -l) timeout 60; register; wait peers $receivers timeout 60; get $lacking; hold"
         done
@@ -253,7 +274,7 @@ explain() {
 whole() {
     local h bad=0
     for h in "${clients[@]}"; do
-        [[ $1 == ours || $task == 1 ]] || cp -n "$work/seed/h$h"/* "$dir/got$h/"
+        [[ $1 == ours* || $task == 1 ]] || cp -n "$work/seed/h$h"/* "$dir/got$h/"
         if ! diff -rq "$docs" "$dir/got$h" >"$dir/diff" 2>&1 && grep -vqE 'Only in .*/got[0-9]+: \.' "$dir/diff"; then
             echo "$1: P$h lacks or garbles $(grep -vcE 'Only in .*/got[0-9]+: \.' "$dir/diff") documents" >&2
             bad=1
@@ -270,7 +291,7 @@ round() { # NAME NUMBER
     dir=$work/round
     fresh "$dir"
     before=$(load)
-    if [[ $name == ours ]]; then ours >"$dir/explained"; else rival "$name"; fi
+    if [[ $name == ours* ]]; then ours "$name" >"$dir/explained"; else rival "$name"; fi
     if ! whole "$name" || [[ $(cat "$dir"/at* 2>/dev/null | wc -l) -ne ${#clients[@]} ]]; then
         printf '  %-14s round %d: not complete\n' "$name" "$2"
         incomplete=1
@@ -293,7 +314,7 @@ summary() {
     ours_s=$(column 1 "$work/result-ours" 2>/dev/null || echo 0)
     printf '\n  %-14s %9s %9s %9s %12s %9s   (medians of %d; files on %s)\n' program seconds fluid 'ours/it' last/median 'and sync' \
         "$rounds" "$disk"
-    for name in ours $rivals; do
+    for name in $programs $rivals; do
         [[ -s $work/result-$name ]] || continue
         awk -v n="$name" -v s="$(column 1 "$work/result-$name")" -v f="$fluid" -v o="$ours_s" -v l="$(column 2 "$work/result-$name")" \
             -v y="$(column 3 "$work/result-$name")" 'BEGIN {printf "  %-14s %9.2f %9.2f %9.2f %12.2f %9.2f\n", n, s, s / f, o / s, l, y}'
@@ -315,8 +336,9 @@ for set in $sets; do
         echo "task $task, $count documents, $bytes bytes, $(<"$work/what"); links $(printf '%s\n' "${link[@]}" | uniq -c | awk '{printf "%s%d x %s", s, $1, $2; s = ", "}'); fluid bound $fluid s"
         net_up "$rate" $((receivers + 1))
         rm -f "$work"/result-*
+        [[ $programs == ours || $task == 2 ]] || precompress
         for ((r = 1; r <= rounds; r++)); do
-            for name in ours $rivals; do
+            for name in $programs $rivals; do
                 rival_for "$name" "$task" || continue
                 round "$name" "$r"
             done

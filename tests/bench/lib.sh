@@ -108,6 +108,17 @@ disks_off() {
 }
 at_exit+=(disks_off)
 
+ticks() { awk '{sub(/.*\) /, ""); print $12 + $13}' "/proc/$1/stat"; } # PID
+kilobytes() { awk -v k="$2:" '$1 == k {print $2}' "/proc/$1/status"; }     # PID FIELD
+# await_rest PID: until a peer has indexed and compressed its library. It begins that after two seconds.
+await_rest() {
+    local before=''
+    until [[ $(ticks "$1") == "$before" ]] && ! grep -qs ') R ' "/proc/$1/task"/*/stat; do
+        before=$(ticks "$1")
+        sleep 3
+    done
+}
+
 median() { sort -g | awk '{v[NR] = $1} END {print v[int((NR + 1) / 2)]}'; }
 
 # describe: commit and machine, once at the head of a report.
