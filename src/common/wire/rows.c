@@ -1,4 +1,4 @@
-/* The two tables that travel as bodies (PROTOCOL.md, "Rows"). Pure, any thread. */
+/* The two tables that travel as bodies (PROTOCOL.md, "Peer rows", "Index rows"). Pure. */
 #include "p2pdi/common/wire/rows.h"
 
 #include "p2pdi/common/base/json.h"

@@ -1,7 +1,7 @@
 /*
  * Work in the background: a thread of the lowest priority calls a function after each change, once
- * things have been at rest for a moment. In between it does not wake up. Any thread; all calls but
- * chore_stop and chore_fini are quick.
+ * no further change has come for a moment. In between it does not wake up. Any thread; all calls
+ * but chore_stop and chore_fini are quick.
  */
 #ifndef P2PDI_BASE_CHORE_H
 #define P2PDI_BASE_CHORE_H

@@ -2,8 +2,8 @@
  * How often each address may do something (PROTOCOL.md "Limits for each address"). An IPv6 network
  * of 64 bits counts as one address, and loopback has no limit. Any thread.
  *
- * The table has a fixed size and holds no addresses. Two that share a place share the limit, but nobody
- * can choose such an address: the hash has a secret key.
+ * The table has a fixed size and holds no addresses. Two addresses that hash to the same place
+ * share a limit. Nobody can provoke that, since the hash has a secret key.
  */
 #ifndef P2PDI_BASE_QUOTA_H
 #define P2PDI_BASE_QUOTA_H

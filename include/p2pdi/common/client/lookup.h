@@ -1,7 +1,7 @@
 /*
  * Asks a peer which of some documents it holds, without its index, which may be long (PROTOCOL.md
- * "GET RFC"). Every released peer can answer that. One of the original would send all of each
- * document.
+ * "GET RFC"). Every release of p2pdi can answer that. A peer of the original experiment would send
+ * each whole document.
  */
 #ifndef P2PDI_CLIENT_LOOKUP_H
 #define P2PDI_CLIENT_LOOKUP_H

@@ -1,7 +1,7 @@
 /*
  * Peers and registration servers of the original experiment, which speak only the one-line form
- * (docs/ORIGINAL.md). Callers send them framed requests and get framed answers like everywhere: the
- * link in between translates. Any thread.
+ * (docs/ORIGINAL.md). Callers send framed requests and get framed answers as usual; original_link.c
+ * translates both. Any thread.
  */
 #ifndef P2PDI_CLIENT_ORIGINALS_H
 #define P2PDI_CLIENT_ORIGINALS_H

@@ -1,4 +1,4 @@
-/* How slowly an answer may come. One thread at a time. */
+/* Decides when an answer arrives too slowly. One thread at a time. */
 #ifndef P2PDI_CLIENT_PACE_H
 #define P2PDI_CLIENT_PACE_H
 

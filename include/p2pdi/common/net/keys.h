@@ -1,6 +1,6 @@
 /*
- * The keys of this process. Once it has some, every stream that it opens is TLS with one of them, and
- * every server of it knows members from outsiders. No caller has to ask for that, and none can opt
+ * The keys of this process. Once it has some, every stream that it opens uses TLS with one of them,
+ * and its servers can tell members from outsiders. No caller has to ask for that, and none can opt
  * out (PROTOCOL.md "A network with a key").
  */
 #ifndef P2PDI_NET_KEYS_H

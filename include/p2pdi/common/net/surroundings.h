@@ -1,6 +1,7 @@
 /*
  * Notices what happens around a running program: the machine gets another address or route, wakes
- * up, or its clock is set. A thread waits for the system to tell it, so nothing wakes up at rest.
+ * up, or its clock is set. A thread blocks until the system reports such a change, so an idle
+ * program does not poll.
  */
 #ifndef P2PDI_NET_SURROUNDINGS_H
 #define P2PDI_NET_SURROUNDINGS_H

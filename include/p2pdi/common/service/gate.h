@@ -1,6 +1,6 @@
 /*
- * Whom the servers of this process answer (PROTOCOL.md "A network with a key"). Members get every
- * answer. With a key others get only web pages, and only as --web says.
+ * Decides which clients the servers of this process answer (PROTOCOL.md "A network with a key").
+ * Members get every answer. With a key others get only web pages, and only as --web says.
  */
 #ifndef P2PDI_SERVICE_GATE_H
 #define P2PDI_SERVICE_GATE_H

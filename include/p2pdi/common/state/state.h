@@ -1,6 +1,6 @@
 /*
- * The state directory: made if missing (0700), one locked subdirectory per RS and library for a
- * peer; the cookies and the port in it. Main thread.
+ * The state directory: it is made with mode 0700 if it is missing. A peer locks one subdirectory
+ * for its RS and library, and keeps its cookies and its port there. Main thread.
  */
 #ifndef P2PDI_STATE_STATE_H
 #define P2PDI_STATE_STATE_H

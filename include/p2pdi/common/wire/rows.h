@@ -1,7 +1,7 @@
 /*
  * The two tables that are sent as bodies: peer rows (PQUERY) and index rows (GET RFC-Index); see
- * PROTOCOL.md, "Rows". Pure. Text is cleaned while parsing. One wrong row makes the whole body
- * wrong.
+ * PROTOCOL.md, "Peer rows" and "Index rows". Pure. Text is cleaned while parsing. One wrong row
+ * makes the whole body wrong.
  */
 #ifndef P2PDI_WIRE_ROWS_H
 #define P2PDI_WIRE_ROWS_H

@@ -1,17 +1,4 @@
-/*
- * What all commands share: exit codes, and how a problem is described to the user.
- *
- * The files of this directory, each group above those that it uses:
- *   main, cmd_*, demo                       find the command and run it
- *   screen*, top_*, viewers, daemons        dashboards, also of other processes
- *   keeper, log_file, fetches, progress     what a dashboard or a progress bar needs
- *   script, batch*, table                   the batch language
- *   setup, nearby                           from options to a running peer or server
- *   help, manual, completion                what is printed from the tables
- *   options*, option_*, config              the tables of commands and options; all values
- *   events, event_*                         all other output, as text and as JSON
- *   input, signals                          standard input; what ends the program
- */
+/* What all commands share: exit codes, and how a problem is described to the user. */
 #ifndef P2PDI_CONSOLE_PROBLEM_H
 #define P2PDI_CONSOLE_PROBLEM_H
 

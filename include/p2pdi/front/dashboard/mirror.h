@@ -1,7 +1,7 @@
 /*
  * Keeps a copy of a board in another process of the same program on the same machine: `p2pdi top`.
- * A message has what changed between two snapshots, byte by byte as it is in memory. So the layout
- * of both programs must be the same, and their clocks are.
+ * A message has what changed between two snapshots, byte by byte as it is in memory. So both
+ * programs must have the same memory layout. They share the machine's clock.
  */
 #ifndef P2PDI_DASHBOARD_MIRROR_H
 #define P2PDI_DASHBOARD_MIRROR_H

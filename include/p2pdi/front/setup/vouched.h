@@ -1,4 +1,4 @@
-/* What the commands have in common that use a signed list. Main thread. */
+/* Shared code of the commands that use a signed list. Main thread. */
 #ifndef P2PDI_SETUP_VOUCHED_H
 #define P2PDI_SETUP_VOUCHED_H
 

@@ -1,8 +1,8 @@
 /*
- * The signed list that is in force, and what it allows (docs/SECURITY.md). Like the keys it belongs to
- * the process, so no module has to pass it on. A process that trusts nobody allows everything, and
- * only serves the list that its library has. Any thread, also with a lock held, unless a function
- * reads or writes files.
+ * The signed list that is in force, and what it allows (docs/SECURITY.md). Like the keys it is
+ * global to the process, so no module has to pass it on. A process that trusts nobody allows
+ * everything, and only serves the list that its library has. Any thread, also with a lock held,
+ * unless a function reads or writes files.
  */
 #ifndef P2PDI_COMPANION_TRUST_H
 #define P2PDI_COMPANION_TRUST_H

@@ -1,6 +1,7 @@
 /*
- * The other peers that a search may ask (PROTOCOL.md, "Searching"). Each is first asked what it can
- * search, which tells it nothing. Only those that have RFCs that are lacking get the question.
+ * The other peers that a search may ask (PROTOCOL.md, "Searching"). Each is first asked which RFCs
+ * it can search; that request does not reveal the query. Only peers with RFCs that are still
+ * missing get the query.
  */
 #ifndef P2PDI_SEARCH_OTHERS_H
 #define P2PDI_SEARCH_OTHERS_H

@@ -1,6 +1,7 @@
 /*
- * Orders the results of a search (docs/SEARCH.md, "Ranking"). Each library tells the parts of its
- * scores, since their sums do not compare: they depend on the citations that it holds. Pure.
+ * Orders the results of a search (docs/SEARCH.md, "Ranking"). Each library reports the parts of its
+ * scores. Totals of different libraries cannot be compared, since they depend on which citing texts
+ * a library holds. Pure.
  */
 #ifndef P2PDI_SEARCH_RANK_H
 #define P2PDI_SEARCH_RANK_H

@@ -1,6 +1,6 @@
 /*
- * How to open ports in this system's firewall. Whether they are closed, only a connection from
- * another machine shows. Any thread.
+ * How to open ports in this system's firewall. Only a connection from another machine can show
+ * whether they are closed. Any thread.
  */
 #ifndef P2PDI_JOIN_FIREWALL_H
 #define P2PDI_JOIN_FIREWALL_H

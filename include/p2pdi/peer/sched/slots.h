@@ -1,8 +1,8 @@
 /*
- * Which peers are served while many ask. All at once would all get their documents late. So
- * SLOTS_MAX of them have a slot each; they get their documents soon, and then serve the
- * others. A peer without a slot is pointed to the one that got the document here last. If there is
- * none, it is served.
+ * Decides which peers are served while many ask. If all were served at once, all would get their
+ * documents late. So SLOTS_MAX of them have a slot each; they get their documents soon, and then
+ * serve the others. A peer without a slot is pointed to the one that got the document here last. If
+ * there is none, it is served.
  *
  * A peer keeps its slot while it asks, and at most SLOTS_LONG_US once another peer wants it. A peer
  * is known by the port that it names, so a host can pretend to be many. While other addresses want

@@ -1,6 +1,6 @@
 /*
  * Fills or refreshes a library from the RFC Editor, from an rsync server or from a directory
- * (docs/LIBRARY.md, "Filling it"). It deletes nothing, and a peer may run on the library meanwhile.
+ * (docs/LIBRARY.md, "Filling it"). It deletes nothing, and a peer may share the library meanwhile.
  * The caller's thread.
  */
 #ifndef P2PDI_UPDATE_UPDATE_H

@@ -3,8 +3,9 @@
  * other peers' searches (PROTOCOL.md, "Searching"). A worker only queues the request. Two threads
  * answer, at a low priority, so documents are never held up. Each starts with its first request.
  *
- * "web" writes what this peer can tell alone. "web-others" writes the pages for which it asks other
- * peers. So a silent peer delays no text that is here, and two peers never wait for each other.
+ * "web" writes the pages that need no other peer. "web-others" writes the pages for which it asks
+ * other peers. So a silent peer delays no text that is here, and two peers never wait for each
+ * other.
  */
 #ifndef P2PDI_WEB_WEB_H
 #define P2PDI_WEB_WEB_H
