@@ -1,9 +1,9 @@
 /*
- * The world's inside. Tasks and time (world_task.c), the network (world_net.c), disks (world_disk.c,
- * world_crash.c, world_vfs.c), descriptors and replaced calls (world_fd.c, world_files.c,
- * world_calls.c), planted errors (world_plant.c), what must hold (world_rules.c, world_records.c),
- * its hosts and their users (world_life.c, world_peer.c), a week of machines that move (world_week.c). There is one world, since a system call has no
- * argument for it.
+ * The world's inside. Tasks and time (world_task.c), the network (world_net.c, world_sock.c), disks
+ * (world_disk.c, world_crash.c, world_vfs.c), descriptors and replaced calls (world_fd.c,
+ * world_files.c, world_calls.c), planted errors (world_plant.c), what must hold (world_rules.c,
+ * world_records.c), its hosts and their users (world_life.c, world_peer.c), a week of machines that
+ * move (world_week.c). There is one world, since a system call has no argument for it.
  */
 #ifndef P2PDI_TESTS_SIM_WORLD_IMPL_H
 #define P2PDI_TESTS_SIM_WORLD_IMPL_H
@@ -163,7 +163,7 @@ void task_wake(const void *key);
 void host_sleep(struct host *h);
 void host_wake(struct host *h);
 
-/* ---- world_net.c ----------------------------------------------------------------------------- */
+/* ---- world_net.c, world_sock.c --------------------------------------------------------------- */
 
 struct sock *sock_new(void);
 int sock_bind(struct sock *s, const struct addr *a);

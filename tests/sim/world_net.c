@@ -4,54 +4,16 @@
  * connection breaks. Connections can also be reset or go silent on both sides. Runs in the world's one
  * thread.
  */
-#include "world_impl.h"
+#include "world_net.h"
 
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 
-#define SEND_BUFFER ((size_t)96 << 10)
 #define RETRY_US (300 * MS)        /* lost segments are sent again after this time */
 #define PATIENCE_US (100 * SECOND) /* the connection breaks when nothing arrived for so long */
-#define BACKLOG 64
-
-enum segment_kind { SEG_DATA, SEG_FIN, SEG_RESET, SEG_SYN, SEG_ACCEPTED, SEG_REFUSED };
-
-struct segment {
-    enum segment_kind kind;
-    int64_t due_us, since_us;
-    size_t len;
-    struct segment *next;
-    char bytes[];
-};
-
-struct sock {
-    struct proc *proc; /* the owner; NULL: the world itself */
-    struct host *host;
-    struct addr local, remote;
-    struct sock *other; /* NULL: not yet, or nobody */
-    bool is_listening, is_connected;
-    bool is_closed; /* by its owner, or its owner is gone */
-    bool is_silent; /* no byte gets in or out, and neither side is told */
-    bool sent_fin, got_fin, got_reset;
-    bool wants_room;
-    bool is_running;     /* the event for the head of the queue is due */
-    unsigned unanswered; /* keep-alive probes */
-    int error;
-    char *in; /* what arrived and was not read */
-    size_t in_at, in_len, in_room;
-    struct segment *first, **end; /* on their way from here */
-    size_t under_way;
-    uint64_t rate; /* bytes/s */
-    struct sock *backlog[BACKLOG];
-    size_t backlog_count;
-    void *watch;
-    struct sock *next;          /* in w.socks */
-    struct sock *next_listener; /* in listeners */
-};
 
 static struct sock *listeners;
 
@@ -87,12 +49,12 @@ void net_free(void)
     }
 }
 
-static bool is_ghost(const struct sock *s)
+bool sock_is_ghost(const struct sock *s)
 {
     return s->proc != NULL && s->proc->is_ghost;
 }
 
-static void edge(struct sock *s)
+void sock_wake(struct sock *s)
 {
     if (s->is_closed)
         return;
@@ -106,7 +68,7 @@ static void fail(struct sock *s, int error)
     s->got_reset = true;
     if (s->error == 0)
         s->error = error;
-    edge(s);
+    sock_wake(s);
 }
 
 /* ---- on the way ------------------------------------------------------------------------------ */
@@ -132,7 +94,7 @@ static int64_t delay_us(const struct sock *s, size_t len)
     return us;
 }
 
-static void post(struct sock *s, enum segment_kind kind, const void *bytes, size_t len)
+void sock_post(struct sock *s, enum segment_kind kind, const void *bytes, size_t len)
 {
     struct segment *g = must(malloc(sizeof(*g) + len));
 
@@ -149,7 +111,7 @@ static void post(struct sock *s, enum segment_kind kind, const void *bytes, size
 static struct sock *find_listener(const struct host *h, const struct addr *a)
 {
     for (struct sock *s = listeners; s != NULL; s = s->next_listener)
-        if (!s->is_closed && !is_ghost(s) && s->host == h && s->local.port == a->port &&
+        if (!s->is_closed && !sock_is_ghost(s) && s->host == h && s->local.port == a->port &&
             (addr_is_any(&s->local) || addr_equal(&s->local, a)))
             return s;
     return NULL;
@@ -189,8 +151,8 @@ static void arrive_syn(struct sock *s)
     other->rate = s->rate;
     s->other = other;
     l->backlog[l->backlog_count++] = other;
-    edge(l);
-    post(other, SEG_ACCEPTED, NULL, 0);
+    sock_wake(l);
+    sock_post(other, SEG_ACCEPTED, NULL, 0);
 }
 
 static void take_bytes(struct sock *s, const struct segment *g)
@@ -240,7 +202,7 @@ static void arrive(struct sock *s, const struct segment *g)
     case SEG_REFUSED:
         break;
     }
-    edge(o);
+    sock_wake(o);
 }
 
 /* Can bytes of s get there now? */
@@ -259,7 +221,7 @@ static void run_head(void *arg)
     s->is_running = false;
     if (g == NULL)
         return;
-    if (s->is_silent || is_ghost(s)) {
+    if (s->is_silent || sock_is_ghost(s)) {
         /* The segment is lost. under_way stays, since no acknowledgement comes. */
         s->first = g->next;
         if (s->first == NULL)
@@ -290,11 +252,11 @@ static void run_head(void *arg)
     schedule_head(s);
     if (s->wants_room && s->under_way < SEND_BUFFER / 2) {
         s->wants_room = false;
-        edge(s);
+        sock_wake(s);
     }
 }
 
-/* ---- calls ----------------------------------------------------------------------------------- */
+/* ---- listening ------------------------------------------------------------------------------- */
 
 int sock_bind(struct sock *s, const struct addr *a)
 {
@@ -316,200 +278,7 @@ int sock_listen(struct sock *s)
     return 0;
 }
 
-int sock_connect(struct sock *s, const struct addr *to)
-{
-    s->remote = *to;
-    s->local = s->host->ip;
-    s->local.port = s->host->next_port++;
-    if (is_ghost(s) || host_of(to) == NULL) {
-        errno = ENETUNREACH;
-        return -1;
-    }
-    if (s->proc != NULL && s->proc->peer != NULL && !w.cfg->is_week)
-        rules_on_connect(s->proc, to);
-    post(s, SEG_SYN, NULL, 0);
-    errno = EINPROGRESS;
-    return -1;
-}
-
-struct sock *sock_accept(struct sock *s)
-{
-    while (s->backlog_count > 0) {
-        struct sock *a = s->backlog[0];
-
-        memmove(s->backlog, s->backlog + 1, --s->backlog_count * sizeof(struct sock *));
-        if (!a->is_closed)
-            return a;
-    }
-    return NULL;
-}
-
-static size_t room_of(const struct sock *s)
-{
-    size_t used = s->under_way + (s->other == NULL ? 0 : s->other->in_len - s->other->in_at);
-
-    return used >= SEND_BUFFER ? 0 : SEND_BUFFER - used;
-}
-
-ssize_t sock_send(struct sock *s, const void *bytes, size_t len)
-{
-    char *copy = NULL;
-    size_t room = room_of(s), done = 0;
-
-    if (is_ghost(s) || s->got_reset || s->sent_fin) {
-        errno = s->sent_fin ? EPIPE : ECONNRESET;
-        return -1;
-    }
-    if (room == 0 || !s->is_connected) {
-        s->wants_room = true;
-        errno = s->is_connected ? EAGAIN : ENOTCONN;
-        return -1;
-    }
-    if (len > room)
-        len = room;
-    if (w.cfg->is_week)
-        ; /* the rules look at addresses that do not change */
-    else if (s->proc != NULL && s->host->at == 0)
-        records_on_sent(s, bytes, len);
-    else if (s->proc != NULL)
-        rules_on_request(s->proc, &s->remote, bytes, len);
-    if (s->host->is_liar && s->remote.ip[15] != 1 && len > 400 && chance(250)) {
-        copy = must(malloc(len));
-        memcpy(copy, bytes, len);
-        copy[between(300, (int64_t)len - 1)] ^= (char)(1 << between(0, 7));
-        bytes = copy;
-    }
-    /* Segments are cut anywhere. */
-    while (done < len) {
-        size_t n = len - done;
-
-        if (n > 1 && chance(150))
-            n = (size_t)between(1, n < 3000 ? (int64_t)n : 3000);
-        post(s, SEG_DATA, (const char *)bytes + done, n);
-        done += n;
-    }
-    free(copy);
-    return (ssize_t)len;
-}
-
-ssize_t sock_recv(struct sock *s, void *bytes, size_t cap, bool peek)
-{
-    size_t n = s->in_len - s->in_at;
-
-    if (is_ghost(s)) {
-        errno = ECONNRESET;
-        return -1;
-    }
-    if (n > 0) {
-        if (n > cap)
-            n = cap;
-        memcpy(bytes, s->in + s->in_at, n);
-        if (peek)
-            return (ssize_t)n;
-        s->in_at += n;
-        if (s->proc != NULL && s->host->at == 0 && !w.cfg->is_week)
-            records_on_received(s, bytes, n);
-        if (s->other != NULL && s->other->wants_room && room_of(s->other) > SEND_BUFFER / 3) {
-            s->other->wants_room = false;
-            edge(s->other);
-        }
-        return (ssize_t)n;
-    }
-    if (s->got_reset && s->error != 0) {
-        errno = s->error;
-        s->error = 0;
-        return -1;
-    }
-    if (s->got_fin || s->got_reset)
-        return 0;
-    errno = s->is_connected ? EAGAIN : ENOTCONN;
-    return -1;
-}
-
-void sock_end(struct sock *s)
-{
-    if (s->is_connected && !s->sent_fin && !s->got_reset)
-        post(s, SEG_FIN, NULL, 0);
-    s->sent_fin = true;
-}
-
-void sock_close(struct sock *s)
-{
-    if (s->is_closed)
-        return;
-    if (s->host->at == 0 && !s->is_listening && !w.cfg->is_week)
-        records_on_lost(s);
-    if (s->is_connected && !s->got_reset) {
-        if (s->in_len > s->in_at)
-            post(s, SEG_RESET, NULL, 0);
-        else
-            sock_end(s);
-    }
-    s->is_closed = true;
-    s->watch = NULL;
-    for (size_t i = 0; i < s->backlog_count; i++)
-        sock_close(s->backlog[i]);
-    s->backlog_count = 0;
-}
-
-unsigned sock_level(const struct sock *s)
-{
-    unsigned level = 0;
-
-    if (s->is_listening)
-        return s->backlog_count > 0 ? EPOLLIN : 0;
-    if (is_ghost(s))
-        return EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP;
-    if (s->in_len > s->in_at || s->got_fin || s->got_reset)
-        level |= EPOLLIN;
-    if (s->is_connected && room_of(s) > SEND_BUFFER / 3)
-        level |= EPOLLOUT;
-    if (s->got_fin)
-        level |= EPOLLRDHUP;
-    if (s->got_reset)
-        level |= EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLRDHUP;
-    if (s->got_fin && s->sent_fin)
-        level |= EPOLLHUP;
-    return level;
-}
-
-int sock_take_error(struct sock *s)
-{
-    int error = s->error;
-
-    s->error = 0;
-    return error;
-}
-
-size_t sock_unsent(const struct sock *s)
-{
-    return s->under_way;
-}
-
-uint64_t sock_rate(const struct sock *s)
-{
-    return s->rate == 1000000000 ? 0 : s->rate;
-}
-
-const struct addr *sock_local(const struct sock *s)
-{
-    return &s->local;
-}
-
-const struct addr *sock_remote(const struct sock *s)
-{
-    return &s->remote;
-}
-
-struct proc *sock_proc(const struct sock *s)
-{
-    return s->proc;
-}
-
-void **sock_watch(struct sock *s)
-{
-    return &s->watch;
-}
+/* ---- keep-alive ------------------------------------------------------------------------------ */
 
 bool sock_is_answered(const struct sock *s)
 {
@@ -555,7 +324,7 @@ void net_crash(struct proc *p, bool power)
     for (struct sock *s = w.socks; s != NULL; s = s->next) {
         if (s->proc != p || s->is_closed)
             continue;
-        edge(s); /* wakes the tasks that wait for it */
+        sock_wake(s); /* wakes the tasks that wait for it */
         if (power) {
             s->is_closed = true;
             s->is_silent = true;
@@ -605,8 +374,8 @@ void net_repeat(struct host *from, const void *bytes, size_t len)
     s->local.port = from->next_port++;
     s->remote = w.host[0].ip;
     s->remote.port = RS_PORT;
-    post(s, SEG_SYN, NULL, 0);
-    post(s, SEG_DATA, bytes, len);
+    sock_post(s, SEG_SYN, NULL, 0);
+    sock_post(s, SEG_DATA, bytes, len);
     s->sent_fin = true;
-    post(s, SEG_FIN, NULL, 0);
+    sock_post(s, SEG_FIN, NULL, 0);
 }
