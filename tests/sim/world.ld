@@ -18,7 +18,7 @@
 -Wl,--wrap=inotify_init1 -Wl,--wrap=inotify_add_watch
 -Wl,--wrap=clock_gettime -Wl,--wrap=clock_nap -Wl,--wrap=getrandom -Wl,--wrap=getrlimit -Wl,--wrap=sysconf
 -Wl,--wrap=sched_getaffinity -Wl,--wrap=gethostname -Wl,--wrap=uname
--Wl,--wrap=malloc_trim
+-Wl,--wrap=malloc_trim -Wl,--wrap=p2pdi_version
 -Wl,--wrap=library_part_verify -Wl,--wrap=peer_index_register -Wl,--wrap=peer_index_renew
 -Wl,--wrap=random_cookie -Wl,--wrap=downloads_holder_gone -Wl,--wrap=waits_on_failed
 -Wl,--wrap=net_stream_close -Wl,--wrap=neighbours_filter

@@ -19,6 +19,7 @@ int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set);
 int __wrap_gethostname(char *name, size_t size);
 int __wrap_uname(struct utsname *out);
 int __wrap_malloc_trim(size_t pad);
+const char *__wrap_p2pdi_version(void);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *out)
 {
@@ -88,4 +89,10 @@ int __wrap_malloc_trim(size_t pad)
 {
     (void)pad;
     return 0;
+}
+
+/* The version is part of messages, and their lengths decide a run. The commit must not change it. */
+const char *__wrap_p2pdi_version(void)
+{
+    return "1.0.0+the-simulation";
 }
