@@ -333,6 +333,13 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
     if (err == DI_OK)
         err = read_all(s, wall_s, visit, arg);
     err = sqlite_end(s->db, err);
+    /*
+     * A killed run may have left changes in the log that it had not synced. This run goes by them, so
+     * they must outlast a power cut. A checkpoint syncs the log first, and a full disk stops only the
+     * rest of it.
+     */
+    if (err == DI_OK)
+        (void)sqlite3_wal_checkpoint(s->db, NULL);
     if (err == DI_CORRUPT) {
         char why[256];
         say_damaged(s->path, why);

@@ -66,6 +66,44 @@ TEST_WITH(a_clock_that_was_wrong_extends_a_ttl_once, records_make_dir, NULL)
     }
 }
 
+/* A run that is killed before it syncs: its correction is in the log, and not yet on the disk. */
+static void correct_and_die(int64_t wall_s)
+{
+    char sql[128];
+    sqlite3 *db = NULL;
+    (void)snprintf(sql, sizeof sql, "PRAGMA synchronous = OFF; UPDATE peer SET expires_s = %jd",
+                   (intmax_t)(wall_s + PEER_TTL_S));
+    assert_int_equal(sqlite3_open(records_path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
+TEST_WITH(a_power_cut_does_not_undo_what_a_start_found, records_make_dir, NULL)
+{
+    const int64_t wrong_s = NOW_S - 86400;
+    char command[1100];
+    struct records_loaded l = {0};
+    records_keep_one(1);
+    correct_and_die(wrong_s);
+
+    struct record_store *s = records_open();
+    assert_int_equal(record_store_load(s, wrong_s + 10, 100, records_on_loaded, &l), DI_OK);
+    assert_int_equal(l.record[0].record.ttl_s, PEER_TTL_S - 10);
+    free(l.record);
+    /* The power cut leaves the file as it is at this moment, without the log. */
+    char before[sizeof records_path];
+    memcpy(before, records_path, sizeof before);
+    assert_int_equal(records_make_dir(NULL), 0);
+    (void)snprintf(command, sizeof command, "cp '%s' '%s'", before, records_path);
+    assert_int_equal(system(command), 0);
+    record_store_close(s);
+
+    records_load_at(wrong_s + 20, &l);
+    assert_int_equal(l.record[0].record.ttl_s, PEER_TTL_S - 20);
+    free(l.record);
+}
+
 TEST_WITH(only_active_records_can_be_renewed, records_make_dir, NULL)
 {
     struct stored_record a, b, unknown;
