@@ -68,7 +68,12 @@ static enum di_err merge_some(const struct merge *m, const struct rfc_entry *ent
             trust_allows(entries[i].rfc, &entries[i].sha256))
             offers[offered++] = holding_of(&entries[i]);
     }
-    neighbours_tell_news(m->q->neighbours);
+    /* At each piece of news a get walks through the whole catalog, for documents that it lacks. */
+    size_t held = 0;
+    while (held < offered && catalog_has(m->q->catalog, offers[held].rfc))
+        held++;
+    if (held < offered)
+        neighbours_tell_news(m->q->neighbours);
     downloads_on_offers(m->q->downloads, offers, offered);
     return DI_OK;
 }
