@@ -21,30 +21,33 @@ void rfc_table_init(struct rfc_table *t)
     TABLE_INIT(&t->entries, struct entry, of, 6);
 }
 
-static void free_items(struct table *t)
+/* Leaves the tables as they are: rfc_table_fini ends them. */
+static void entry_destroy(struct entry *e)
 {
-    size_t at = 0;
-    void *item;
-
-    while ((item = table_next(t, &at)) != NULL)
-        free(item);
+    if (--e->edition->refs == 0) {
+        free(e->edition->title);
+        free(e->edition);
+    }
+    if (e->of.holder != NULL && --e->of.holder->refs == 0)
+        free(e->of.holder);
+    free(e);
 }
 
+/* Goes by document, much as the parts lie in memory. The order of a table would jump around in it. */
 void rfc_table_fini(struct rfc_table *t)
 {
     for (size_t i = 0; i < t->order_count; i++) {
-        if (t->order[i] != NULL)
-            free(t->order[i]->own);
-        free(t->order[i]);
+        struct rfc_document *d = t->order[i];
+        struct entry *e, *next;
+
+        if (d == NULL)
+            continue;
+        if (d->own != NULL)
+            entry_destroy(&d->own->entry);
+        DL_FOREACH_SAFE2 (d->entries, e, next, doc_next)
+            entry_destroy(e);
+        free(d);
     }
-    free_items(&t->holders);
-    free_items(&t->entries);
-
-    struct rfc_edition *ed;
-
-    for (size_t at = 0; (ed = table_next(&t->editions, &at)) != NULL;)
-        free(ed->title);
-    free_items(&t->editions);
     table_fini(&t->documents);
     table_fini(&t->editions);
     table_fini(&t->holders);
@@ -57,7 +60,7 @@ struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
 {
     struct entry_key key = {d, h};
 
-    return table_find(&t->entries, &key);
+    return d->entries != NULL ? table_find(&t->entries, &key) : NULL;
 }
 
 /* ---- order ----------------------------------------------------------------------------------- */
@@ -151,13 +154,26 @@ static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
     free(ed);
 }
 
-static enum di_err edition_get(struct rfc_table *t, const struct rfc_entry *row,
-                               struct rfc_edition **out)
+/* Each step in a table waits for memory. Mostly the document tells the answer. */
+static struct rfc_edition *edition_find(const struct rfc_table *t, const struct rfc_document *d,
+                                        const char *key)
+{
+    const struct entry *e = d->own != NULL ? &d->own->entry : d->entries;
+
+    if (e == NULL)
+        return NULL;
+    if (memcmp((const char *)e->edition + KEY_AT, key, KEY_END - KEY_AT) == 0)
+        return e->edition;
+    return table_find(&t->editions, key);
+}
+
+static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d,
+                               const struct rfc_entry *row, struct rfc_edition **out)
 {
     const struct rfc_edition wanted = {.rfc = row->rfc, .facts = row->facts};
     const char *key = (const char *)&wanted + KEY_AT;
 
-    *out = table_find(&t->editions, key);
+    *out = edition_find(t, d, key);
     if (*out != NULL)
         return DI_OK;
     *out = table_make(&t->editions, sizeof(**out), key);
@@ -243,7 +259,7 @@ enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, stru
     struct entry *e = NULL;
 
     *is_other = false;
-    if (document_get(t, row->rfc, &d) != DI_OK || edition_get(t, row, &ed) != DI_OK)
+    if (document_get(t, row->rfc, &d) != DI_OK || edition_get(t, d, row, &ed) != DI_OK)
         goto no_memory;
     if (!row->own && holder_get(t, &row->holder, &h) != DI_OK)
         goto no_memory;
