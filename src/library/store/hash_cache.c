@@ -23,6 +23,7 @@ struct hash_cache {
     sqlite3_stmt *put;
     sqlite3_stmt *drop;
     sqlite3_stmt *mark_checked;
+    size_t rows_at_open;
     size_t gathered; /* rows in the open transaction of hash_cache_remember */
     int64_t due_us;  /* when it ends, if there is one */
 };
@@ -248,6 +249,18 @@ void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char 
     mend(hc, err);
 }
 
+static void count_row(void *arg, const char *name)
+{
+    struct hash_cache *hc = arg;
+    (void)name;
+    hc->rows_at_open++;
+}
+
+size_t hash_cache_rows_at_open(const struct hash_cache *hc)
+{
+    return hc != NULL ? hc->rows_at_open : 0;
+}
+
 enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
 {
     struct hash_cache *hc = calloc(1, sizeof *hc);
@@ -258,7 +271,7 @@ enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
     if (err == DI_CORRUPT)
         err = make_anew(hc);
     else if (err == DI_OK) /* one damaged row makes all others doubtful */
-        hash_cache_walk(hc, NULL, NULL);
+        hash_cache_walk(hc, count_row, hc);
     if (err != DI_OK) {
         free(hc);
         return err;

@@ -28,6 +28,8 @@ void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char 
  */
 bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_id *id,
                      struct hashed *out);
+/* How many rows hash_cache_open found. */
+size_t hash_cache_rows_at_open(const struct hash_cache *hc);
 /*
  * Adds a row, or replaces that of its name; deletes one. Changes are gathered in one transaction,
  * which ends after 1,024 of them, or by hash_cache_save. That is due at hash_cache_due_us,

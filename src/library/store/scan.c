@@ -34,6 +34,7 @@ struct scan {
     enum arrival arrival; /* of the files that it finds */
     struct listing files;
     size_t new_count; /* so many files, at the front of the list, have to be hashed */
+    size_t recalled;  /* files that were listed as the hash cache knows them */
     struct job *jobs;
     size_t job_count;
     atomic_size_t next_job; /* that no helper has taken */
@@ -158,10 +159,12 @@ static void compare(struct scan *s)
             now->seen = lib->scans;
         if (now != NULL && (now->hidden || (listed && file_id_equal(&now->id, &f->id))))
             continue;
-        if (recall(lib, f, &known))
+        if (recall(lib, f, &known)) {
             look_list(lib, f->name, &known);
-        else
+            s->recalled++;
+        } else {
             s->files.file[s->new_count++] = *f;
+        }
     }
 }
 
@@ -252,7 +255,8 @@ void library_scan(struct library *lib)
                   s.missed - NAMED_MAX);
     for (size_t i = 0; i < s.files.part_count; i++)
         clean_part(lib, s.files.part[i]);
-    if (lib->scans == 1 && lib->cache != NULL && !atomic_load(&lib->stop))
+    if (lib->scans == 1 && s.recalled < hash_cache_rows_at_open(lib->cache) &&
+        !atomic_load(&lib->stop))
         hash_cache_walk(lib->cache, forget_unlisted, lib);
     lib->left_out = s.files.left_out;
     const int64_t pause_us = PAUSE * took_us < PAUSE_MAX_US ? PAUSE * took_us : PAUSE_MAX_US;
