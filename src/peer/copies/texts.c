@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
@@ -68,10 +69,10 @@ static enum di_err receive(struct client *link, const struct candidate *c, struc
     return sha256_equal(&digest, &c->sha256) ? DI_OK : DI_MISMATCH;
 }
 
-static enum di_err fetch_from(struct peer_env *env, struct downloads *d, uint32_t rfc,
+static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                               const struct candidate *c, struct fetched *out)
 {
-    struct client *link = downloads_borrow(d, &out->from);
+    struct client *link = downloads_borrow(with->downloads, &out->from);
     enum di_err err = DI_OK;
 
     if (link == NULL || !client_is_idle_alive(link)) {
@@ -80,6 +81,8 @@ static enum di_err fetch_from(struct peer_env *env, struct downloads *d, uint32_
         err = client_open(&env->sink, &out->from, CLIENT_BUFFER, env->stop.waker,
                           clock_mono_us() + PEER_CALL_US, &link);
     }
+    if (err == DI_OK && !neighbours_may_ask(with->neighbours, &out->from))
+        err = DI_NOT_FOUND;
     if (err == DI_OK) {
         client_limit(link, env->down);
         /* Without Port, so that the holder names no other one. */
@@ -89,13 +92,13 @@ static enum di_err fetch_from(struct peer_env *env, struct downloads *d, uint32_
     if (err == DI_OK)
         err = receive(link, c, out);
     if (err == DI_OK)
-        downloads_keep(d, link);
+        downloads_keep(with->downloads, link);
     else
         client_close(link);
     return err;
 }
 
-enum di_err texts_fetch(struct peer_env *env, struct downloads *d, uint32_t rfc,
+enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                         const struct candidate *c, struct fetched *out)
 {
     enum di_err err = DI_NOT_FOUND;
@@ -107,7 +110,11 @@ enum di_err texts_fetch(struct peer_env *env, struct downloads *d, uint32_t rfc,
         return DI_NOMEM;
     for (size_t i = 0; i < c->holders && i < CANDIDATE_NAMED_MAX && err != DI_OK; i++) {
         out->from = c->named[i];
-        err = stop_is_requested(&env->stop) ? DI_CANCELLED : fetch_from(env, d, rfc, c, out);
+        /* A holder may leave while those before it are asked, or while the connection is made. */
+        if (stop_is_requested(&env->stop))
+            err = DI_CANCELLED;
+        else if (neighbours_may_ask(with->neighbours, &out->from))
+            err = fetch_from(env, with, rfc, c, out);
     }
     if (err != DI_OK) {
         free(out->bytes);

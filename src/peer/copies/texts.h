@@ -17,9 +17,9 @@ enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate 
     DI_MUST_CHECK;
 /*
  * Asks the named holders of c one after another, until one sends a text with the right SHA-256.
- * Returns the error of the last one. DI_LIMIT: it is over VERDICT_TEXT_MAX.
+ * Leaves out those that have left. Returns the error of the last one. DI_LIMIT: it is over VERDICT_TEXT_MAX.
  */
-enum di_err texts_fetch(struct peer_env *env, struct downloads *d, uint32_t rfc,
+enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                         const struct candidate *c, struct fetched *out) DI_MUST_CHECK;
 
 #endif

@@ -92,7 +92,7 @@ void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts 
         struct fetched *text = &t->texts[t->winner];
         if (text->bytes != NULL)
             return;
-        if (texts_fetch(env, with->downloads, t->rfc, c, text) == DI_OK) {
+        if (texts_fetch(env, with, t->rfc, c, text) == DI_OK) {
             verdict_read(t->all, t->count, t->winner,
                          (struct slice){text->bytes, (size_t)c->size_bytes});
         } else {

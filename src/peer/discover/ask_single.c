@@ -29,12 +29,6 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
     merge_document(q, row);
 }
 
-static bool is_usable(struct queries *q, const struct addr *peer)
-{
-    struct holding any = {.holder = *peer};
-    return neighbours_filter(q->neighbours, &any, 1) == 1;
-}
-
 /*
  * An idle connection may be closed by now, and a holder may close one after any answer: then a new
  * one is tried for the rest.
@@ -62,9 +56,10 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
         }
         /* Connecting may take seconds, in which the neighbour may have left. */
         if (c != NULL)
-            err =
-                is_usable(q, peer) ? client_look_up(c, &rest, deadline_us, &answers) : DI_CANCELLED;
-        if (err == DI_CLOSED && !is_usable(q, peer))
+            err = neighbours_may_ask(q->neighbours, peer)
+                      ? client_look_up(c, &rest, deadline_us, &answers)
+                      : DI_CANCELLED;
+        if (err == DI_CLOSED && !neighbours_may_ask(q->neighbours, peer))
             err = DI_CANCELLED;
         rest.rfcs += answers;
         rest.count -= answers;

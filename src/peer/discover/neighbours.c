@@ -189,3 +189,8 @@ size_t neighbours_filter(struct neighbours *n, struct holding *offers, size_t co
     lock_release(&n->lock);
     return kept;
 }
+
+bool neighbours_may_ask(struct neighbours *n, const struct addr *peer)
+{
+    return neighbours_filter(n, &(struct holding){.holder = *peer}, 1) == 1;
+}

@@ -4,9 +4,11 @@
 #include "../../support/test.h"
 
 #include "../peer_world.h"
+
+#include "p2pdi/common/client/client.h"
 #include <stdio.h>
 
-/* ld: -Wl,--wrap=neighbours_await_answers */
+/* ld: -Wl,--wrap=neighbours_await_answers,--wrap=client_request */
 
 #define RFC 8595
 
@@ -78,4 +80,48 @@ TEST_WITH(a_named_holder_sends_its_own_edition, world_setup, world_teardown)
     for (size_t i = 0; i < 2; i++)
         fake_stop(&other[i]);
     fake_stop(&odd);
+}
+
+/* While `asker` is set, the first request for a document fails, after both holders have left. */
+static struct {
+    _Atomic(struct node *) asker;
+    struct node holder[2];
+    _Atomic(size_t) requests;
+} leaving;
+
+enum di_err __real_client_request(struct client *c, struct wire_request q, int64_t deadline_us);
+enum di_err __wrap_client_request(struct client *c, struct wire_request q, int64_t deadline_us);
+
+enum di_err __wrap_client_request(struct client *c, struct wire_request q, int64_t deadline_us)
+{
+    if (leaving.asker == NULL || q.method != WIRE_GET_RFC || leaving.requests++ > 0)
+        return __real_client_request(c, q, deadline_us);
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(peer_leave(leaving.holder[i].peer, WORLD_WAIT_US), DI_OK);
+    assert_int_equal(peer_pquery(leaving.asker->peer, WORLD_WAIT_US), DI_OK);
+    return DI_TIMEOUT;
+}
+
+TEST_WITH(an_own_copy_is_not_compared_with_that_of_a_holder_that_has_left, world_setup,
+          world_teardown)
+{
+    struct node b;
+    for (size_t i = 0; i < 2; i++) {
+        struct node *holder = &leaving.holder[i];
+        node_init(holder, i == 0 ? "first" : "second");
+        node_write(holder, RFC, 2, 7000);
+        node_start(holder, &world);
+        node_join(holder);
+        assert_int_equal(peer_wait_rfcs(holder->peer, 1, WORLD_WAIT_US), DI_OK);
+    }
+    node_init(&b, "b");
+    node_write(&b, RFC, 1, 5000);
+    node_start(&b, &world);
+    leaving.asker = &b;
+    assert_int_equal(node_get_all(&b).done, 0);
+    leaving.asker = NULL;
+    node_fini(&b);
+    for (size_t i = 0; i < 2; i++)
+        node_fini(&leaving.holder[i]);
+    assert_int_equal(leaving.requests, 1);
 }

@@ -78,6 +78,8 @@ bool neighbours_is_self(struct neighbours *n, const struct addr *a);
 void neighbours_distrust(struct neighbours *n, const struct addr *a);
 /* Leaves only the offers whose holder may be downloaded from. Returns how many. */
 size_t neighbours_filter(struct neighbours *n, struct holding *offers, size_t count);
+/* Would an offer of that peer pass the filter? */
+bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 /* Counts the bytes of documents that this peer sends to a neighbour. */
 void neighbours_on_sent(struct neighbours *n, const struct addr *to, uint64_t bytes);
 
