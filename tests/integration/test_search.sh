@@ -45,6 +45,10 @@ has_not current.log '"rfc":10'
 expect 4 none search ostrich "${own[@]}"
 has none.err 'nothing found for ostrich'
 expect 2 long search "$(printf '%0300d' 1)" "${own[@]}"
+for limit in 0 101; do
+    expect 2 limit search pigeon -n $limit "${own[@]}"
+    grep -q 'from 1 to 100\b' limit.err || fail "-n $limit: the wrong limit is named"
+done
 expect 2 no_words search "${own[@]}"
 has no_words.err 'which words?'
 expect 6 missing search pigeon --share nowhere --rs "$rs"

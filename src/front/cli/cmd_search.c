@@ -137,9 +137,6 @@ enum cli_exit cmd_search(const struct options *o, struct events *e)
     if (err != DI_OK)
         return events_fail(e, CLI_EXIT_USAGE, "leave out some words", "",
                            "the words have more than %d bytes", QUERY_BYTES_MAX);
-    if (s.request.limit > SEARCH_LIMIT_MAX)
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi search --help", "",
-                           "--limit needs a number from 1 to %d", SEARCH_LIMIT_MAX);
     if (s.request.query.count == 0)
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
                            "nothing found");

@@ -200,6 +200,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_FLAG] = "yes or no",
         [KIND_THREADS] = "a number from 1 to 256",
         [KIND_COUNTED] = "a number from 1 to 100000",
+        [KIND_RESULTS] = "a number from 1 to 100",
         [KIND_SEED] = "a number",
         [KIND_RATE] = "a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, 0 for no limit",
         [KIND_SERVERS] = "HOST or HOST:PORT with a port from 1 to 65535, at most 8 between commas",
@@ -234,6 +235,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return is_number(text, 1, 256);
     case KIND_COUNTED:
         return is_number(text, 1, 100000);
+    case KIND_RESULTS:
+        return is_number(text, 1, 100);
     case KIND_PORT:
         return is_number(text, 0, 0) || is_number(text, 1024, UINT16_MAX);
     case KIND_SEED:

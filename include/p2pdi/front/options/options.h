@@ -83,6 +83,7 @@ enum option_kind {
     KIND_FLAG,    /* yes or no; --flag alone means yes */
     KIND_THREADS, /* 1 .. 256 */
     KIND_COUNTED, /* 1 .. 100,000 */
+    KIND_RESULTS, /* 1 .. 100, which is SEARCH_LIMIT_MAX */
     KIND_SEED,    /* 64 bits */
     KIND_RATE,    /* bytes a second, as text_parse_size takes them; 0: no limit */
     KIND_SERVERS, /* addresses as addr_split takes them, between commas */
@@ -168,7 +169,7 @@ enum option_kind {
     X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
       "also what they cite as normative, or at all")                                               \
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
-    X(LIMIT, 'n', "limit", COUNTED, "N", "10", ANYWHERE, ON(SEARCH),                               \
+    X(LIMIT, 'n', "limit", RESULTS, "N", "10", ANYWHERE, ON(SEARCH),                               \
       "how many results, up to 100")                                                               \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
