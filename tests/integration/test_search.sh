@@ -56,6 +56,8 @@ expect 0 told info rfc10 "${own[@]}"
 has told.log 'This RFC is OBSOLETE' 'RFC 20  Pigeon Post, Revised' 'June 2001' 'Normative     40' '1 verified: 7'
 expect 4 unknown info 99 "${own[@]}"
 expect 2 word info pigeon "${own[@]}"
+expect 2 mixed info bcp14 10 "${own[@]}"
+has mixed.err 'a name such as bcp14 only by itself'
 expect 0 alone search --json avian mail "${own[@]}"
 has alone.log '"rfc":20' # only RFC 30 calls it so
 expect 0 alone_info info --json 10 40 "${own[@]}"

@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/consult.h"
 
+#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/library/search/search_json.h"
 
@@ -270,7 +271,10 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
             (void)number_set_add(&a->rfcs, rfc);
     if (part == RFC_SET_END && a->rfcs.count > 0)
         return CLI_EXIT_OK;
-    if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
+    struct slice name = word;
+    if (typed_take(&name, "bcp") || typed_take(&name, "std") || typed_take(&name, "fyi"))
+        (void)snprintf(why, sizeof why, "info takes a name such as bcp14 only by itself");
+    else if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
         (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14");
     return events_fail(e, CLI_EXIT_USAGE, "p2pdi info 9110, or p2pdi search WORDS", why,
                        "cannot tell about `%.*s`", shown(word), word.p);
