@@ -88,12 +88,16 @@ held four 'rfc10.txt rfc30.txt rfc40.txt'
 expect 1 lacking "${get[@]}" 20 --with-references --share four
 expect 2 wrong "${get[@]}" 20 --with-references=some --share four
 
-# A silent peer is not waited for.
+# A silent peer is not waited for, unless the others lack the text.
 kill -STOP "${pid[a]}"
+start slow read 10 --json --trace "${far[@]}"
+says slow.err ' 404 '
 expect 0 silent read 30 "${far[@]}"
 has silent.log 'Memo 30'
 has silent.err 'did not answer in time'
 kill -CONT "${pid[a]}"
+event slow text
+ended slow 0
 for name in a b; do
     say $name quit
     ended $name 0

@@ -39,7 +39,8 @@ static void ask_peer(void *arg, size_t i)
     enum di_err err =
         asker_look_up(l->asker, &l->peers->rows[i].addr, &lookup, clock_mono_us() + LOOK_US);
     l->is_silent[i] = err == DI_CANCELLED || err == DI_TIMEOUT;
-    if (err == DI_OK)
+    /* A "no" is no reason to hurry: the holder may still be reading its library. */
+    if (l->offers[i].rfc != 0)
         at_once_enough(&l->asking);
 }
 
