@@ -131,11 +131,12 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
 {
     const struct rfc_line *l = &t->lines[line];
     const char *s = line_words(l);
-    size_t word = is_upper(*s) ? scan_word(s, "Appendix |Annex |Chapter |Section |Part ") : 0;
+    bool may_be_named = *s == 'A' || *s == 'C' || *s == 'S' || *s == 'P'; /* most lines are not */
+    size_t word = may_be_named ? scan_word(s, "Appendix |Annex |Chapter |Section |Part ") : 0;
     bool is_appendix = word > 0 && *s == 'A';
     char number[RFC_SECTION_SIZE];
 
-    s += word + strspn(s + word, " ");
+    s += word > 0 ? word + strspn(s + word, " ") : 0;
 
     size_t n = scan_section(s, number);
 

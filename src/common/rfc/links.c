@@ -285,28 +285,44 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
-#define LETTERS(a, b, c) ((a) << 16 | (b) << 8 | (c))
+#define BLOCK 16 /* compilers give a loop of fixed length without branches to the vector unit */
+
+static inline uint8_t has_letters(const char *s, char a, char b, char c)
+{
+    return ((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) & ((char)(s[2] | 0x20) == c);
+}
+
+static inline uint8_t may_start(const char *s)
+{
+    return (*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
+           has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a');
+}
 
 /* Finds the next place where a link may begin, or the end. All bytes of a text pass this loop. */
-static const char *next_start(const char *s)
+static const char *next_start(const char *s, const char *end)
 {
-    for (uint32_t last = 0; *s != '\0' && *s != '['; s++) {
-        last = (last << 8 | (uint8_t)*s | 0x20) & 0xffffff; /* three bytes in lower case */
-        if (last == LETTERS('r', 'f', 'c') || last == LETTERS('s', 'e', 'c') ||
-            last == LETTERS('a', 'p', 'p') || last == LETTERS('c', 'h', 'a'))
-            return s - 2;
+    for (; end - s > BLOCK; s += BLOCK) {
+        uint8_t any = 0;
+
+        for (size_t i = 0; i < BLOCK; i++)
+            any |= may_start(s + i);
+        if (any)
+            break;
     }
-    return s;
+    while (end - s >= 2 && !may_start(s))
+        s++;
+    return end - s >= 2 ? s : end; /* no link has only one byte */
 }
 
 static void read_paragraph(struct finder *f, const char *s)
 {
+    const char *end = s + strlen(s);
     struct cited c;
     size_t n;
 
     f->start = s;
     f->last.end = NULL;
-    while (*(s = next_start(s)) != '\0') {
+    while ((s = next_start(s, end)) < end) {
         if (*s != '[' && s > f->start && (is_alnum(s[-1]) || s[-1] == '/')) {
             s++;
         } else if (read_citation(f, s, &c)) {

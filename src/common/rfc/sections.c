@@ -161,7 +161,7 @@ static enum di_err find_candidates(struct finder *f)
         filled += l->len > 0;
         at_margin += l->len > 0 && l->indent == 0 && is_lower(first);
         is_unnumbered |= l->indent == 0 && first == 'I' && strcasecmp(l->text, "Introduction") == 0;
-        for (int roman = 0; roman <= 1 && (is_upper(first) || text_is_digit(first)); roman++) {
+        for (int roman = 0; roman < (is_upper(first) ? 2 : text_is_digit(first)); roman++) {
             if (!heading_numbered(f->t, i, roman, &h) || h.score < SCORE_MIN)
                 continue;
             if (is_unnumbered && h.levels == 1 && h.indent > 0 && !h.is_named)
