@@ -212,3 +212,23 @@ enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
         err = read_file(c->dir_fd, db_text(row, 0), db_text(row, 1), out);
     return err;
 }
+
+enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t file_bytes, size_t from,
+                            size_t len, struct buf *out)
+{
+    struct file_id id;
+    int fd = -1;
+    size_t got = 0;
+    enum di_err err = DI_NOT_FOUND;
+    sqlite3_stmt *row = db_ask(&c->db, "SELECT name FROM text WHERE rfc = ?", "u", rfc);
+    while (db_next(&c->db, row))
+        err = beneath_open(c->dir_fd, db_text(row, 0), &fd, &id);
+    if (err != DI_OK)
+        return err;
+    char *room = id.size_bytes == file_bytes ? buf_reserve(out, len) : NULL;
+    err = room == NULL ? DI_INVALID : file_read(fd, from, room, len, &got);
+    (void)close(fd);
+    if (err == DI_OK)
+        buf_commit(out, got);
+    return err;
+}

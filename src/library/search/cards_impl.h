@@ -22,4 +22,8 @@ struct cards {
 /* Stores a card. is_listed: it comes from the index. */
 void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed);
 
+/* Appends a part of a text. It fails for a link, and for a file that has not that size. */
+enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t file_bytes, size_t from,
+                            size_t len, struct buf *out) DI_MUST_CHECK;
+
 #endif

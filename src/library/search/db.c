@@ -131,6 +131,9 @@ void db_open(struct db *db, const struct search_place *place, const char *name,
     db->err = err;
     /* NORMAL: a power cut may cost the last transactions, never the file. */
     db_script(db, "PRAGMA synchronous = NORMAL");
+    db_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
+    /* A query reads most pages once, and fresh memory costs more than to read a page again. */
+    db_script(db, "PRAGMA cache_size = 24");
     if (db->err == DI_OK)
         sqlite3_progress_handler(db->sql, STEPS_BETWEEN_LOOKS, is_cancelled, &db->place);
 }
@@ -266,7 +269,7 @@ void db_begin(struct db *db)
 {
     if (db->err == DI_OK)
         db_fail(db, wait_for_lock(db, DB_LOCK_WRITE));
-    db_script(db, "BEGIN IMMEDIATE");
+    db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
 }
 
 void db_end(struct db *db)

@@ -10,19 +10,21 @@
 #define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
 #define NOTE_RESTARTS "restarts" /* how often the index was emptied */
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
+#define MERGE_PAGES 500                  /* of the index in one transaction */
 #define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
 
 /* Give it a new version when rfc_text finds other sections or parts, too. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 2,
+    .version = 3,
     .is_cache = true,
     .is_shared = true,
     .create =
         DB_NOTES "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest,"
                  " content = '', tokenize = 'ascii');"
-                 "INSERT INTO texts (texts, rank) VALUES ('hashsize', 24000000), ('automerge', 16),"
-                 " ('crisismerge', 32);"
+                 /* A table of words that fits the processor's cache; see merge_segments. */
+                 "INSERT INTO texts (texts, rank) VALUES ('hashsize', 3000000), ('automerge', 0),"
+                 " ('usermerge', 8), ('crisismerge', 500);"
                  "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
                  " columnsize = 0, tokenize = 'porter ascii');"
                  "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest);"
@@ -191,6 +193,12 @@ static void tell(const struct update *u)
         u->work->progress(u->work->arg, u->done, u->pending.count, u->bytes);
 }
 
+static bool must_give_way(const struct update *u)
+{
+    return u->work->gives_way != NULL &&
+           (u->work->gives_way(u->work->arg) || db_is_pressed(&u->f->db));
+}
+
 /* Returns why it ended early, if the work so far is good. */
 static enum di_err index_batch(struct update *u)
 {
@@ -198,14 +206,14 @@ static enum di_err index_batch(struct update *u)
     uint64_t end = u->bytes + BATCH_BYTES;
     for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
         tell(u);
-        if (u->work->gives_way != NULL && (u->work->gives_way(u->work->arg) || db_is_pressed(db)))
+        if (must_give_way(u))
             return DI_IN_USE;
         index_text(u, u->pending.at[u->done]);
     }
     return DI_OK;
 }
 
-static void end_batch(struct db *db)
+static void note_held(struct db *db)
 {
     struct number_set held = {0};
     struct buf ranges;
@@ -215,9 +223,25 @@ static void end_batch(struct db *db)
     db_fail(db, buf_status(&ranges));
     (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD,
                  (struct slice){buf_bytes(&ranges), ranges.len});
-    db_end(db);
     buf_fini(&ranges);
     number_set_fini(&held);
+}
+
+/*
+ * FTS5 writes a segment whenever its table of words is full, and a query looks up each word in each
+ * segment. So they are merged at the end, if they are many. Each step frees the pages for the next.
+ */
+static enum di_err merge_segments(struct update *u)
+{
+    struct db *db = &u->f->db;
+    while (!must_give_way(u)) {
+        int before = sqlite3_total_changes(db->sql);
+        (void)db_run(db, "INSERT INTO texts (texts, rank) VALUES ('merge', ?)", "u", MERGE_PAGES);
+        if (!db_goes_on(db) || sqlite3_total_changes(db->sql) - before < 2) /* 1: the statement */
+            return DI_OK;
+        db_script(db, "COMMIT; BEGIN IMMEDIATE");
+    }
+    return DI_IN_USE;
 }
 
 enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work)
@@ -236,16 +260,20 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     int64_t state = cards_state(f);
     find_pending(&u);
     while ((ended = index_batch(&u)) == DI_OK && u.done < u.pending.count && f->db.err == DI_OK) {
-        end_batch(&f->db);
+        note_held(&f->db);
+        db_end(&f->db);
         db_begin(&f->db);
         if (db_note(&f->db, NOTE_RESTARTS) != u.restarts) /* by another process, meanwhile */
             find_pending(&u);
     }
+    note_held(&f->db);
     db_script(&f->db, "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
                       "INSERT INTO cited SELECT cited, count(*) FROM cite GROUP BY cited");
     if (ended == DI_OK)
+        ended = merge_segments(&u);
+    if (ended == DI_OK)
         db_set_note(&f->db, NOTE_COMPLETE, state);
-    end_batch(&f->db);
+    db_end(&f->db);
     tell(&u);
     buf_fini(&u.text);
     buf_fini(&u.passages);

@@ -2,6 +2,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/rfc/head.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,15 @@ static struct slice held_by(const struct buf *b)
     return (struct slice){buf_bytes(b), b->len};
 }
 
+/* FTS5 folds ASCII as we do, so most text needs only to have its words counted. */
+static void append_words(struct buf *out, struct slice text, uint32_t *words)
+{
+    if (query_count_ascii(text, words))
+        buf_append(out, text.p, text.n);
+    else
+        append_folded(out, text, words);
+}
+
 static enum text_column column_of(const struct rfc_line *line)
 {
     return line->part == RFC_PART_BODY       ? TEXT_BODY
@@ -30,9 +40,21 @@ static enum text_column column_of(const struct rfc_line *line)
                                              : TEXT_REST;
 }
 
-/* Passage 0 is what stands before the first heading. */
+/* Takes that many lines off the front of a text, and returns their size. */
+static size_t take_lines(struct slice *text, uint32_t count)
+{
+    size_t before = text->n;
+    for (uint32_t i = 0; i < count && text->n > 0; i++)
+        (void)slice_split(*text, '\n', text);
+    return before - text->n;
+}
+
+/*
+ * Passage 0 is what stands before the first heading. `rest` is the text from this passage on, and
+ * `run` gathers lines of one column.
+ */
 static void add_passage(const struct rfc_text *t, size_t number, struct buf columns[TEXT_COLUMNS],
-                        struct buf *passages)
+                        struct slice *rest, struct buf *run, struct buf *passages)
 {
     const struct rfc_section *section = number == 0 ? NULL : &t->sections[number - 1];
     size_t first = number == 0 ? 0 : section->line;
@@ -41,28 +63,37 @@ static void add_passage(const struct rfc_text *t, size_t number, struct buf colu
     for (size_t i = first; i < end; i++) {
         const struct rfc_line *line = &t->lines[i];
         enum text_column c = column_of(line);
-        append_folded(&columns[c],
-                      (struct slice){line->text + line->indent, (size_t)(line->len - line->indent)},
-                      &words[c]);
+        buf_append(run, line->text + line->indent, (size_t)(line->len - line->indent));
+        buf_append_char(run, ' ');
+        if ((i + 1 == end || column_of(line + 1) != c) && buf_status(run) == DI_OK) {
+            append_words(&columns[c], held_by(run), &words[c]);
+            buf_clear(run);
+        }
     }
     uint32_t from = number == 0 ? 1 : t->lines[first].source;
     uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
-    buf_printf(passages, "%u\t%u\t%u\t%u\t%u\t%s\t%s\n", words[TEXT_ABSTRACT], words[TEXT_HEADINGS],
-               words[TEXT_BODY], words[TEXT_REST], to - from, number == 0 ? "" : section->number,
+    buf_printf(passages, "%u\t%u\t%u\t%u\t%zu\t%s\t%s\n", words[TEXT_ABSTRACT],
+               words[TEXT_HEADINGS], words[TEXT_BODY], words[TEXT_REST],
+               take_lines(rest, to - from), number == 0 ? "" : section->number,
                number == 0 ? "" : section->title);
 }
 
 static void add_text(struct fulltext *f, int64_t row, const char *title, const struct rfc_text *t,
-                     struct buf *packed)
+                     struct slice bytes, struct buf *packed)
 {
-    struct buf columns[TEXT_COLUMNS], passages;
+    struct buf columns[TEXT_COLUMNS], run, plain, passages;
+    struct slice rest = titles_plain(bytes, &plain);
     uint32_t words = 0;
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
         buf_init(&columns[c], SIZE_MAX / 2);
+    (void)buf_reserve(&columns[TEXT_BODY], bytes.n); /* or it is copied whenever it grows */
+    buf_init(&run, SIZE_MAX / 2);
     buf_init(&passages, PASSAGES_MAX / 2); /* those that do not fit count as the last that does */
+    buf_printf(&passages, "%zu\n", rest.n);
     append_folded(&columns[TEXT_TITLE], slice_of(title), &words);
     for (size_t i = 0; i <= t->section_count && t->count > 0; i++)
-        add_passage(t, i, columns, &passages);
+        add_passage(t, i, columns, &rest, &run, &passages);
+    db_fail(&f->db, buf_status(&run));
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
         db_fail(&f->db, buf_status(&columns[c]));
     (void)db_run(&f->db,
@@ -74,6 +105,8 @@ static void add_text(struct fulltext *f, int64_t row, const char *title, const s
                                   passages.len, packed));
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
         buf_fini(&columns[c]);
+    buf_fini(&run);
+    buf_fini(&plain);
     buf_fini(&passages);
 }
 
@@ -164,7 +197,7 @@ void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct sli
     db_fail(&f->db, err);
     if (err != DI_OK)
         return;
-    add_text(f, row, title, t, passages);
+    add_text(f, row, title, t, bytes, passages);
     add_citations(f, row, t);
     rfc_text_free(t);
 }

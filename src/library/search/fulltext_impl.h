@@ -8,8 +8,9 @@
  *   dead     rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
  *
  * A passage is what stands between two headings. Each is a line of text: how many words it has in
- * the four columns behind the title, how many lines of the file, its number, and its title. So the
- * places of words in the index tell the section, and a search need not read whole texts.
+ * the four columns behind the title, how many bytes, its number, and its title. So the places of
+ * words in the index tell the section, and a search need not read whole texts. A line before them
+ * has the size of the text. Bytes are those of titles_plain.
  */
 #ifndef P2PDI_SEARCH_FULLTEXT_IMPL_H
 #define P2PDI_SEARCH_FULLTEXT_IMPL_H

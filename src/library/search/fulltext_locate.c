@@ -15,7 +15,7 @@
 
 struct passage {
     uint32_t words[TEXT_COLUMNS];
-    uint32_t first_line, lines; /* of the file, from 0 */
+    size_t from, size_bytes;
     struct slice number, title;
     double score;
 };
@@ -26,6 +26,7 @@ struct locating {
     struct search_hit *const *hits;
     size_t count;
     struct buf unpacked; /* the passages of one text */
+    size_t text_bytes;
     struct passage *at;
     size_t passage_count, cap;
 };
@@ -46,17 +47,19 @@ static void read_passages(struct locating *l, uint32_t rfc)
                           &l->unpacked) == DI_PROTOCOL)
             db_fail(db, DI_CORRUPT);
     struct slice rest = {buf_bytes(&l->unpacked), l->unpacked.len};
-    uint32_t first_line = 0;
+    struct slice size = slice_split(rest, '\n', &rest);
+    size_t from = 0;
+    l->text_bytes = take_number(&size);
     l->passage_count = 0;
     while (rest.n > 0 && ARRAY_ROOM(l->at, l->passage_count, l->cap)) {
         struct slice line = slice_split(rest, '\n', &rest);
         struct passage *p = &l->at[l->passage_count++];
-        *p = (struct passage){.first_line = first_line};
+        *p = (struct passage){.from = from};
         for (enum text_column c = TEXT_ABSTRACT; c < TEXT_COLUMNS; c++)
             p->words[c] = take_number(&line);
-        p->lines = take_number(&line);
+        p->size_bytes = take_number(&line);
         p->number = slice_split(line, '\t', &p->title);
-        first_line += p->lines;
+        from += p->size_bytes;
     }
 }
 
@@ -103,13 +106,20 @@ static const struct passage *best_passage(const struct locating *l)
 
 /* ---- a line of context ----------------------------------------------------------------------- */
 
-/* Takes that many lines off the front of a text, and returns them. */
-static struct slice take_lines(struct slice *text, uint32_t count)
+/* Reads the whole file only if it is a link, has changed, or must be decoded. */
+static void read_passage(const struct locating *l, const struct passage *p, uint32_t rfc,
+                         struct buf *out)
 {
-    struct slice all = *text;
-    for (uint32_t i = 0; i < count && text->n > 0; i++)
-        (void)slice_split(*text, '\n', text);
-    return (struct slice){all.p, all.n - text->n};
+    struct buf file, plain;
+    if (cards_read_part(l->f->cards, rfc, l->text_bytes, p->from, p->size_bytes, out) == DI_OK)
+        return;
+    buf_init(&file, FULLTEXT_TEXT_MAX);
+    bool is_read = cards_read_text(l->f->cards, rfc, &file) == DI_OK;
+    struct slice text = titles_plain((struct slice){buf_bytes(&file), file.len}, &plain);
+    if (is_read && p->from <= text.n && p->size_bytes <= text.n - p->from)
+        buf_append(out, text.p + p->from, p->size_bytes);
+    buf_fini(&plain);
+    buf_fini(&file);
 }
 
 /* Joins the lines behind the heading, with single blanks. */
@@ -168,22 +178,20 @@ static void cut_line(struct slice text, size_t place, char out[HIT_TEXT_SIZE])
 
 static void read_context(struct locating *l, const struct passage *p, struct search_hit *hit)
 {
-    struct buf file, plain, joined;
+    struct buf bytes, joined;
     struct rfc_text *t = NULL;
-    buf_init(&file, FULLTEXT_TEXT_MAX);
+    buf_init(&bytes, 2 * FULLTEXT_TEXT_MAX); /* decoding may double a text */
     buf_init(&joined, FULLTEXT_TEXT_MAX);
-    bool is_read = cards_read_text(l->f->cards, hit->rfc, &file) == DI_OK;
-    struct slice rest = titles_plain((struct slice){buf_bytes(&file), file.len}, &plain);
-    (void)take_lines(&rest, p->first_line);
-    if (is_read && rest.n > 0 && rfc_text_new(hit->rfc, take_lines(&rest, p->lines), &t) == DI_OK) {
+    read_passage(l, p, hit->rfc, &bytes);
+    if (bytes.len > 0 &&
+        rfc_text_new(hit->rfc, (struct slice){buf_bytes(&bytes), bytes.len}, &t) == DI_OK) {
         join_lines(t, p > l->at, &joined);
         struct slice text = {buf_bytes(&joined), joined.len};
         cut_line(text, best_place(l->query, text), hit->text);
     }
     rfc_text_free(t);
     buf_fini(&joined);
-    buf_fini(&plain);
-    buf_fini(&file);
+    buf_fini(&bytes);
 }
 
 static void describe(struct locating *l, struct search_hit *hit)
@@ -227,9 +235,11 @@ static void locate(struct locating *l, const struct query *q)
         match_append(&match, " OR ", &q->terms[i]);
     if (q->count > 1)
         match_append(&match, " OR ", &q->whole);
-    /* With "+", FTS5 passes all rows once. That costs less than to look up each word for each hit. */
-    buf_append_str(&sql, "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND +rowid IN"
-                         " (SELECT row FROM doc WHERE rfc IN (");
+    /* With "+", FTS5 passes all rows once. Else it gathers the words of a prefix for each hit. */
+    buf_printf(&sql,
+               "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
+               " (SELECT row FROM doc WHERE rfc IN (",
+               memchr(buf_bytes(&match), '*', match.len) != NULL ? "+" : "");
     for (size_t i = 0; i < l->count; i++)
         if (l->hits[i]->text[0] == '\0')
             buf_printf(&sql, "%s%u", lacking++ > 0 ? ", " : "", l->hits[i]->rfc);

@@ -16,17 +16,22 @@ void lineage_fini(struct lineage *l)
     *l = (struct lineage){0};
 }
 
+static uint64_t key_of(struct lineage_step s)
+{
+    return (uint64_t)s.from << 32 | s.to;
+}
+
 /* Returns the place of the first step that does not sort before that one. */
 static size_t step_at(const struct lineage *l, enum lineage_way way, uint32_t from, uint32_t to)
 {
-    size_t before = 0;
-    for (size_t left = l->count; left > 0;) {
-        const struct lineage_step *s = &l->steps[way][before + left / 2];
-        bool is_before = s->from < from || (s->from == from && s->to < to);
-        before += is_before ? left / 2 + 1 : 0;
-        left = is_before ? left - left / 2 - 1 : left / 2;
-    }
-    return before;
+    const struct lineage_step *steps = l->steps[way];
+    uint64_t key = key_of((struct lineage_step){from, to});
+    size_t at = 0;
+    if (l->count == 0 || key_of(steps[l->count - 1]) < key) /* most are added in order */
+        return l->count;
+    for (size_t left = l->count; left > 1; left -= left / 2)
+        at += key_of(steps[at + left / 2 - 1]) < key ? left / 2 : 0;
+    return at;
 }
 
 static void insert(struct lineage *l, enum lineage_way way, uint32_t from, uint32_t to)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define BLOCK 32
 #define PREFIX_MIN 2 /* a shorter one would match most words of the library */
 
 /* U+00C0 to U+017F without their accents. */
@@ -30,9 +31,9 @@ static size_t fold_wide(struct slice s, char *out, size_t *taken)
     return is_sign ? 0 : *taken;
 }
 
-static inline bool is_word_byte(unsigned c)
+static inline uint8_t is_word_byte(unsigned c)
 {
-    return ((c | 0x20) - 'a' < 26) + (c - '0' < 10) > 0;
+    return ((uint8_t)((c | 0x20) - 'a') < 26) | ((uint8_t)(c - '0') < 10);
 }
 
 /* Folds the next word into out, and tells where it stood. Returns 0 at the end of the text. */
@@ -58,7 +59,30 @@ static inline size_t next_word(struct slice *rest, char *out, const char **begin
     return len;
 }
 
-/* All bytes of a library pass this loop. It has no branch on where words end: those are hard to predict. */
+/* All bytes of a library pass this loop. Compilers give a block of fixed length to the vector unit. */
+bool query_count_ascii(struct slice text, uint32_t *count)
+{
+    const uint8_t *p = (const uint8_t *)text.p;
+    uint8_t all = text.n > 0 ? p[0] : 0;
+    uint32_t words = is_word_byte(all);
+    size_t i = 1;
+    for (; i + BLOCK <= text.n; i += BLOCK) {
+        uint8_t begun = 0;
+        for (size_t k = 0; k < BLOCK; k++) {
+            all |= p[i + k];
+            begun += (uint8_t)(is_word_byte(p[i + k]) > is_word_byte(p[i + k - 1]));
+        }
+        words += begun;
+    }
+    for (; i < text.n; i++) {
+        all |= p[i];
+        words += is_word_byte(p[i]) > is_word_byte(p[i - 1]);
+    }
+    *count += all < 0x80 ? words : 0;
+    return all < 0x80;
+}
+
+/* The loop has no branch on where words end: those are hard to predict. */
 size_t query_fold(struct slice text, char *out, uint32_t *count)
 {
     size_t len = 0, taken = 1;

@@ -14,7 +14,7 @@ struct searching {
     const struct search *from;
     const struct query *query;
     struct scores libraries[1 + OTHERS_MAX];
-    struct lineage lineage; /* of all of them */
+    struct lineage lineage; /* of all of them; empty without other peers */
     struct ranking ranking;
 };
 
@@ -119,7 +119,7 @@ static void make_hits(const struct searching *s, struct search_results *out)
     if (own_count < r->count)
         ask_for_hits(s, s->from->others, out->hits);
     for (size_t i = 0; i < out->count; i++)
-        add_card(s->from, &s->lineage, &out->hits[i]);
+        add_card(s->from, r->lineage, &out->hits[i]);
 }
 
 enum di_err search_status(const struct search *s)
@@ -135,15 +135,16 @@ enum di_err search_find(const struct search *from, const struct search_request *
     struct searching s = {.from = from, .query = &request->query};
     size_t count = 1 + (from->others != NULL ? from->others->count : 0);
     *out = (struct search_results){0};
-    if (from->cards != NULL)
-        lineage_add_all(&s.lineage, cards_lineage(from->cards));
+    const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
+    if (own != NULL && count > 1)
+        lineage_add_all(&s.lineage, own);
     if (from->fulltext != NULL)
         fulltext_scores(from->fulltext, s.query, &s.libraries[0]);
     enum di_err err = search_status(from);
     if (err == DI_OK && count > 1)
         ask_for_scores(&s, from->others);
     s.ranking = (struct ranking){.query = s.query,
-                                 .lineage = &s.lineage,
+                                 .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,
                                  .limit = request->limit < SEARCH_LIMIT_MAX ? request->limit
                                                                             : SEARCH_LIMIT_MAX};

@@ -2,6 +2,8 @@
 #include "../search_help.h"
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/state/sqlite_util.h"
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/library/search/search.h"
 
 #include <stdio.h>
@@ -136,6 +138,67 @@ TEST_WITH(a_section_of_that_name_goes_before_mentions, shelf_setup, shelf_teardo
     assert_finds(*state, "doves", "1 2");
     assert_string_equal(first_hit.section, "1");
     assert_string_equal(first_hit.text, "They coo.");
+}
+
+TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown)
+{
+    static const char *const texts[] = {
+        "Birds\n\n" BODY("Carp, 2 perch.", "Doves coo."),
+        "Birds\n\n" BODY("Caf\xc3\xa9s \xe2\x80\x94 \xe2\x80\x94 \xe2\x80\x94", "Doves coo."),
+        "\xef\xbb\xbf"
+        "Birds\n\n" BODY("Carp.", "Doves coo."),
+        "Birds\r\r1.  One\r\r   Carp.\r\r2.  Two\r\r   Doves coo.\r",
+        "Birds\r\n\r\n1.  One\r\n\r\n   Carp.\r\n\r\n2.  Two\r\n\r\n   Doves coo.\r\n"};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        shelf_write(*state, "rfc1.txt", texts[i]);
+        assert_finds(*state, "coo", "1");
+        assert_string_equal(first_hit.section, "2");
+        assert_string_equal(first_hit.text, "Doves coo.");
+    }
+}
+
+TEST(counting_words_agrees_with_folding_them)
+{
+    char text[200], folded[sizeof text + 1];
+    for (size_t i = 0; i < sizeof text; i++)
+        text[i] = (char)(i * 37 % 128);
+    for (size_t len = 0; len <= sizeof text; len++) {
+        uint32_t counted = 0, expected = 0;
+        (void)query_fold((struct slice){text, len}, folded, &expected);
+        assert_true(query_count_ascii((struct slice){text, len}, &counted));
+        assert_int_equal(counted, expected);
+    }
+    for (size_t i = 0; i < sizeof text; i++) {
+        uint32_t counted = 0;
+        text[i] = '\xe9';
+        assert_false(query_count_ascii((struct slice){text, sizeof text}, &counted));
+        assert_int_equal(counted, 0);
+        text[i] = 'a';
+    }
+}
+
+static int count_segments(const struct shelf *shelf)
+{
+    char dir[STATE_PATH_SIZE], path[STATE_PATH_SIZE + 16];
+    sqlite3 *db = NULL;
+    int count = 0;
+    assert_int_equal(state_library_directory(shelf->state, shelf->library, dir), DI_OK);
+    (void)snprintf(path, sizeof path, "%s/search.db", dir);
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(sqlite_query_int(db, "SELECT count(DISTINCT segid) FROM texts_idx", &count),
+                     DI_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    return count;
+}
+
+TEST_WITH(many_small_updates_leave_few_segments, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves.", ""));
+    for (unsigned rfc = 2; rfc <= 40; rfc++) {
+        shelf_rfc(*state, rfc, "Fish", "", BODY("Carp.", ""));
+        assert_finds(*state, "doves", "1");
+    }
+    assert_in_range(count_segments(*state), 1, 20);
 }
 
 TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardown)

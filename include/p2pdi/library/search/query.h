@@ -44,5 +44,7 @@ int query_find(const struct query *q, struct slice *rest, struct slice *found);
  * wrote, and adds the number of words to *count.
  */
 size_t query_fold(struct slice text, char *out, uint32_t *count);
+/* Is the text all ASCII? Only then it adds the number of its words to *count. */
+bool query_count_ascii(struct slice text, uint32_t *count);
 
 #endif
