@@ -49,6 +49,7 @@ struct request {
     unsigned host;
     uint16_t port;
     int64_t came_us;
+    unsigned jumps; /* of the RS's clock until then */
 };
 
 struct stream {
@@ -198,6 +199,7 @@ static void note_request(struct stream *t, const struct wire_request *q)
         .host = h,
         .port = q->port,
         .came_us = w.now_us,
+        .jumps = w.host[0].jumps,
     };
 
     if (x != NULL && q->method != WIRE_LEAVE)
@@ -288,7 +290,7 @@ static void on_registered(const struct request *q, const struct wire_response *a
     x->may_have_moved = !certain;
     x->high_us = w.now_us;
     x->low_us = x->safe_us = x->candidate_us = q->came_us;
-    x->jumps = w.host[0].jumps;
+    x->jumps = q->jumps; /* the answer may come long after the record was written */
     x->starts = 0;
     set_state(x, certain ? ACTIVE : EITHER);
     for (size_t i = 0; certain && i < r.count; i++) {
