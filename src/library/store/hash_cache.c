@@ -12,7 +12,9 @@
 
 #define FILE_NAME "hashes.db"
 #define PATH_SIZE 4200
-#define COLUMNS "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title"
+#define ROWS                                                                                       \
+    "SELECT name, inode, size_bytes, mtime_ns, ctime_ns, sha256, title,"                           \
+    " name IN unchecked FROM hash"
 #define GATHERED_MAX 1024
 #define GATHERED_US CLOCK_US_PER_S
 
@@ -23,7 +25,6 @@ struct hash_cache {
     sqlite3_stmt *put;
     sqlite3_stmt *drop;
     sqlite3_stmt *mark_checked;
-    size_t rows_at_open;
     size_t gathered; /* rows in the open transaction of hash_cache_remember */
     int64_t due_us;  /* when it ends, if there is one */
 };
@@ -80,8 +81,7 @@ static enum di_err open_db(struct hash_cache *hc)
     if (err == DI_OK)
         err = note_unchecked(hc->db);
     if (err == DI_OK)
-        err = sqlite_prepare(hc->db, COLUMNS ", name IN unchecked FROM hash WHERE name = ?1",
-                             &hc->find);
+        err = sqlite_prepare(hc->db, ROWS " WHERE name = ?1", &hc->find);
     if (err == DI_OK)
         err = sqlite_prepare(hc->db, "INSERT OR REPLACE INTO hash VALUES (?1,?2,?3,?4,?5,?6,?7)",
                              &hc->put);
@@ -130,6 +130,7 @@ static bool read_row(sqlite3_stmt *row, struct hashed *out)
                                .ctime_ns = sqlite3_column_int64(row, 4)};
     memcpy(&out->sha256, digest, sizeof out->sha256);
     (void)snprintf(out->title, sizeof out->title, "%s", title);
+    out->is_unchecked = sqlite3_column_int(row, 7) != 0;
     return true;
 }
 
@@ -187,7 +188,6 @@ bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_
         return false;
     (void)sqlite3_bind_text(hc->find, 1, name, -1, SQLITE_STATIC);
     enum di_err err = next_row(hc, hc->find, out);
-    out->is_unchecked = err == DI_OK && sqlite3_column_int(hc->find, 7) != 0;
     (void)sqlite3_reset(hc->find);
     mend(hc, err);
     return err == DI_OK && file_id_equal(&out->id, id);
@@ -237,28 +237,18 @@ int64_t hash_cache_due_us(const struct hash_cache *hc)
 
 /* ---- all rows ------------------------------------------------------------------------------- */
 
-void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char *name), void *arg)
+void hash_cache_walk(struct hash_cache *hc,
+                     void (*visit)(void *arg, const char *name, const struct hashed *row),
+                     void *arg)
 {
     sqlite3_stmt *stmt = NULL;
     struct hashed row;
-    enum di_err err = hc->db == NULL ? DI_IO : sqlite_prepare(hc->db, COLUMNS " FROM hash", &stmt);
+    enum di_err err = hc->db == NULL ? DI_IO : sqlite_prepare(hc->db, ROWS, &stmt);
     while (err == DI_OK && (err = next_row(hc, stmt, &row)) == DI_OK)
         if (visit != NULL)
-            visit(arg, (const char *)sqlite3_column_text(stmt, 0));
+            visit(arg, (const char *)sqlite3_column_text(stmt, 0), &row);
     (void)sqlite3_finalize(stmt);
     mend(hc, err);
-}
-
-static void count_row(void *arg, const char *name)
-{
-    struct hash_cache *hc = arg;
-    (void)name;
-    hc->rows_at_open++;
-}
-
-size_t hash_cache_rows_at_open(const struct hash_cache *hc)
-{
-    return hc != NULL ? hc->rows_at_open : 0;
 }
 
 enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
@@ -271,7 +261,7 @@ enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
     if (err == DI_CORRUPT)
         err = make_anew(hc);
     else if (err == DI_OK) /* one damaged row makes all others doubtful */
-        hash_cache_walk(hc, count_row, hc);
+        hash_cache_walk(hc, NULL, NULL);
     if (err != DI_OK) {
         free(hc);
         return err;

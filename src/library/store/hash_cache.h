@@ -17,10 +17,12 @@ void hash_cache_close(struct hash_cache *hc);
 /* Deletes a cache that is not open. Any thread. */
 void hash_cache_delete(const char *state_dir);
 /*
- * Shows the names of all rows. visit may call hash_cache_forget. If the file turns out to be
+ * Shows all rows. visit may call hash_cache_forget. If the file turns out to be
  * damaged, it is made anew, and the rows that were shown are gone.
  */
-void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char *name), void *arg);
+void hash_cache_walk(struct hash_cache *hc,
+                     void (*visit)(void *arg, const char *name, const struct hashed *row),
+                     void *arg);
 
 /*
  * What hash_file found when the file of that name was in that state. False: not known. In this
@@ -28,8 +30,6 @@ void hash_cache_walk(struct hash_cache *hc, void (*visit)(void *arg, const char 
  */
 bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_id *id,
                      struct hashed *out);
-/* How many rows hash_cache_open found. */
-size_t hash_cache_rows_at_open(const struct hash_cache *hc);
 /*
  * Adds a row, or replaces that of its name; deletes one. Changes are gathered in one transaction,
  * which ends after 1,024 of them, or by hash_cache_save. That is due at hash_cache_due_us,

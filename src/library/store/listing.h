@@ -15,6 +15,7 @@ struct listed_file {
     struct doc_name parsed;
     struct file_id id;
     bool is_link;
+    bool is_recalled; /* for scan.c: it has listed the file by its row in the hash cache */
 };
 
 struct listing {

@@ -34,11 +34,11 @@ struct scan {
     enum arrival arrival; /* of the files that it finds */
     struct listing files;
     size_t new_count; /* so many files, at the front of the list, have to be hashed */
-    size_t recalled;  /* files that were listed as the hash cache knows them */
     struct job *jobs;
     size_t job_count;
     atomic_size_t next_job; /* that no helper has taken */
     atomic_size_t due_job;  /* for which the library's thread waits */
+    size_t rows_left;       /* of the hash cache, by which recall_row listed no file */
     size_t missed;          /* files that may be RFCs and are not offered */
 };
 
@@ -146,6 +146,29 @@ static bool recall(struct library *lib, const struct listed_file *f, struct hash
     return true;
 }
 
+static int compare_keys(const void *key, const void *file)
+{
+    const struct doc_name *x = key, *y = &((const struct listed_file *)file)->parsed;
+    return x->rfc != y->rfc ? (x->rfc > y->rfc) - (x->rfc < y->rfc)
+                            : (int)x->format - (int)y->format;
+}
+
+/* For the first scan: a walk through all rows takes a quarter of the time of looking each one up. */
+static void recall_row(void *arg, const char *name, const struct hashed *row)
+{
+    struct scan *s = arg;
+    struct doc_name parsed;
+    struct listed_file *f = NULL;
+    if (s->files.count > 0 && !row->is_unchecked && name_parse_document(name, &parsed))
+        f = bsearch(&parsed, s->files.file, s->files.count, sizeof *f, compare_keys);
+    if (f != NULL && strcmp(f->name, name) == 0 && file_id_equal(&f->id, &row->id)) {
+        look_list(s->lib, name, row);
+        f->is_recalled = true;
+    } else {
+        s->rows_left++;
+    }
+}
+
 /* Lists the files that need no hashing; moves the others to the front. */
 static void compare(struct scan *s)
 {
@@ -153,18 +176,18 @@ static void compare(struct scan *s)
     struct hashed known;
     for (size_t i = 0; i < s->files.count; i++) {
         const struct listed_file *f = &s->files.file[i];
+        if (f->is_recalled)
+            continue;
         struct doc *now = doc_table_peek(lib, doc_key(f->parsed.rfc, f->parsed.format));
         bool listed = look_is_listed_as(now, f->name);
         if (now != NULL && (now->hidden || listed || look_may_stay(lib, now)))
             now->seen = lib->scans;
         if (now != NULL && (now->hidden || (listed && file_id_equal(&now->id, &f->id))))
             continue;
-        if (recall(lib, f, &known)) {
+        if (recall(lib, f, &known))
             look_list(lib, f->name, &known);
-            s->recalled++;
-        } else {
+        else
             s->files.file[s->new_count++] = *f;
-        }
     }
 }
 
@@ -177,10 +200,11 @@ static void remove_unseen(struct library *lib)
 }
 
 /* Drops a row of the hash cache whose file is not offered: it is gone, or not an RFC. */
-static void forget_unlisted(void *arg, const char *name)
+static void forget_unlisted(void *arg, const char *name, const struct hashed *row)
 {
     struct library *lib = arg;
     struct doc_name parsed;
+    (void)row;
     if (!name_parse_document(name, &parsed) ||
         !look_is_listed_as(doc_table_peek(lib, doc_key(parsed.rfc, parsed.format)), name))
         hash_cache_forget(lib->cache, name);
@@ -245,6 +269,8 @@ void library_scan(struct library *lib)
     }
     lib->rivals = s.files.rivals > 0;
     lib->incomplete = s.files.unread > 0;
+    if (lib->scans == 1 && lib->cache != NULL)
+        hash_cache_walk(lib->cache, recall_row, &s);
     compare(&s);
     remove_unseen(lib);
     /* Hashing a new file may have to wait for it, which says nothing about the disk. */
@@ -255,8 +281,7 @@ void library_scan(struct library *lib)
                   s.missed - NAMED_MAX);
     for (size_t i = 0; i < s.files.part_count; i++)
         clean_part(lib, s.files.part[i]);
-    if (lib->scans == 1 && s.recalled < hash_cache_rows_at_open(lib->cache) &&
-        !atomic_load(&lib->stop))
+    if (s.rows_left > 0 && !atomic_load(&lib->stop))
         hash_cache_walk(lib->cache, forget_unlisted, lib);
     lib->left_out = s.files.left_out;
     const int64_t pause_us = PAUSE * took_us < PAUSE_MAX_US ? PAUSE * took_us : PAUSE_MAX_US;

@@ -50,8 +50,9 @@ static void put_rows(struct hash_cache *hc, unsigned count)
     assert_true(hash_cache_due_us(hc) == INT64_MAX);
 }
 
-static void on_row(void *arg, const char *name)
+static void on_row(void *arg, const char *name, const struct hashed *row)
 {
+    (void)row;
     assert_memory_equal(name, "rfc", 3);
     ++*(unsigned *)arg;
 }
