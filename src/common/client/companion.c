@@ -1,7 +1,10 @@
 /* GET Companion on an open connection. The calling thread. */
 #include "p2pdi/common/client/client.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+
+#define STEP_BYTES 1024 /* between two looks at the clock */
 
 static enum di_err decode(struct buf *body)
 {
@@ -13,7 +16,7 @@ static enum di_err decode(struct buf *body)
 }
 
 enum di_err client_companion(struct client *c, const char *name, bool compressed,
-                             int64_t deadline_us, struct buf *out)
+                             int64_t deadline_us, int64_t end_us, struct buf *out)
 {
     const struct wire_request request = {.method = WIRE_GET_COMPANION,
                                          .target = slice_of(name),
@@ -28,7 +31,12 @@ enum di_err client_companion(struct client *c, const char *name, bool compressed
     if (head.content_length > out->max ||
         (head.status == 200 && (!head.has_sha256 || head.content_length == 0)))
         return DI_PROTOCOL;
-    err = client_read(c, head.content_length, out, 0);
+    while (err == DI_OK && out->len < head.content_length) {
+        const uint64_t left = head.content_length - out->len;
+        err = clock_mono_us() < end_us
+                  ? client_read(c, left < STEP_BYTES ? left : STEP_BYTES, out, 0)
+                  : DI_TIMEOUT;
+    }
     if (err == DI_OK && head.status != 200)
         err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;
     if (err == DI_OK && head.encoding != WIRE_IDENTITY)

@@ -210,16 +210,10 @@ void compressed_set_dictionary(struct compressed_cache *c, enum dictionary_sourc
     lock_release(&c->lock);
 }
 
-struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source first,
-                                         const struct sha256 *name)
+struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source source)
 {
-    struct compressed *found = NULL;
     lock_acquire(&c->lock);
-    for (unsigned i = 0; i < DICTIONARY_SOURCES && found == NULL; i++) {
-        struct compressed *d = c->dictionary[(first + i) % DICTIONARY_SOURCES];
-        if (d != NULL && (name == NULL || sha256_equal(name, compressed_name(d))))
-            found = d;
-    }
+    struct compressed *found = c->dictionary[source];
     if (found != NULL)
         (void)atomic_fetch_add_explicit(&found->refs, 1, memory_order_relaxed);
     lock_release(&c->lock);

@@ -25,7 +25,7 @@ bool dictionary_plan(const struct library_doc **docs, size_t count, struct recip
         sha256_add(&name, &docs[i]->sha256, sizeof(struct sha256));
     }
     sha256_finish(&name, &out->name);
-    return out->text_bytes >= TEXT_BYTES_MIN;
+    return count >= COMPRESSED_DICTIONARY_FROM && out->text_bytes >= TEXT_BYTES_MIN;
 }
 
 enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,

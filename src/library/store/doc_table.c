@@ -186,14 +186,16 @@ static int compare_numbers(const void *a, const void *b)
     return ((*x)->rfc > (*y)->rfc) - ((*x)->rfc < (*y)->rfc);
 }
 
-enum di_err library_get_texts(struct library *lib, const struct library_doc ***out, size_t *count)
+enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
+                              const struct library_doc ***out, size_t *count)
 {
     const size_t item_size = sizeof(const struct library_doc *);
     *count = 0;
     lock_acquire(&lib->table.lock);
     *out = calloc((size_t)HASH_COUNT(lib->table.docs) + 1, item_size);
     for (struct doc *d = lib->table.docs; d != NULL && *out != NULL; d = d->hh.next)
-        if (d->shown.format == LIBRARY_TXT && !is_withheld(&d->shown))
+        if (d->shown.format == LIBRARY_TXT && d->shown.size_bytes <= max_bytes &&
+            !is_withheld(&d->shown))
             (*out)[(*count)++] = &doc_ref(d)->shown;
     lock_release(&lib->table.lock);
     if (*out == NULL)

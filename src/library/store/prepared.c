@@ -42,7 +42,9 @@ struct prepared {
     struct compressed_cache *cache;
     struct library *lib;
     struct chore chore;
-    uint64_t told_bytes; /* the size that was logged last; only for the thread */
+    /* only for the thread */
+    uint64_t told_bytes; /* the size that was logged last */
+    bool tries_again;
 
     struct lock lock; /* guards what follows; only the thread changes the first three */
     struct sha256 dictionary;
@@ -61,6 +63,7 @@ struct pass {
     int fd;
     uint64_t end; /* of the last good record */
     struct buf dictionary, frame;
+    enum di_err unread; /* why a text was left out */
 };
 
 /* ---- records --------------------------------------------------------------------------------- */
@@ -209,11 +212,6 @@ static enum di_err load_places(struct prepared *p, struct pass *w)
                : DI_IO;
 }
 
-static bool is_missing(const struct prepared *p, const struct pass *w, size_t i)
-{
-    return p->places[i].len == 0 && w->docs[i]->size_bytes <= COMPRESSED_DOCUMENT_MAX;
-}
-
 static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *best, size_t i)
 {
     const struct library_doc *doc = w->docs[i];
@@ -227,8 +225,12 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
         err = encoder_encode(best, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
                              &w->frame);
     free(text);
-    if (err != DI_OK) /* one that cannot be read does not hold up the rest */
-        return err == DI_NOMEM || err == DI_CANCELLED ? err : DI_OK;
+    if (err == DI_NOMEM || err == DI_CANCELLED)
+        return err;
+    if (err != DI_OK) { /* one that cannot be read does not hold up the rest */
+        w->unread = err;
+        return DI_OK;
+    }
     err = append_record(w, &p->dictionary, (struct record){.rfc = doc->rfc, .of = doc->sha256},
                         &w->frame);
     lock_acquire(&p->lock);
@@ -247,7 +249,7 @@ static enum di_err add_missing(struct prepared *p, struct pass *w)
     p->quick = quick;
     lock_release(&p->lock);
     for (size_t i = 0; i < w->count && err == DI_OK; i++)
-        if (is_missing(p, w, i))
+        if (p->places[i].len == 0)
             err = add_text(p, w, best, i);
     lock_acquire(&p->lock);
     while (p->quick != quick)
@@ -276,7 +278,7 @@ static enum di_err prepare(struct prepared *p, struct pass *w)
     if (err == DI_OK)
         err = add_missing(p, w);
     (void)close(w->fd);
-    return err;
+    return err != DI_OK ? err : w->unread;
 }
 
 static bool work(void *arg)
@@ -285,15 +287,18 @@ static bool work(void *arg)
     struct pass w = {0};
     buf_init(&w.dictionary, COMPRESSED_DICTIONARY_MAX);
     buf_init(&w.frame, (size_t)coding_bound(COMPRESSED_DOCUMENT_MAX));
-    enum di_err err = library_get_texts(p->lib, &w.docs, &w.count);
+    enum di_err err = library_get_texts(p->lib, COMPRESSED_DOCUMENT_MAX, &w.docs, &w.count);
     for (size_t i = 0; i < w.count; i++)
         w.text_bytes += w.docs[i]->size_bytes;
     if (err == DI_OK)
         err = prepare(p, &w);
-    if (err != DI_OK && err != DI_LIMIT && err != DI_CANCELLED) {
-        log_write(LOG_INFO, "the library cannot be compressed into %s: %s", p->path,
+    /* It tries a second time: files may only have been touched, or descriptors were short. */
+    const bool has_failed = err != DI_OK && err != DI_LIMIT && err != DI_CANCELLED;
+    p->tries_again = has_failed && !p->tries_again;
+    if (has_failed && !p->tries_again) {
+        log_write(LOG_INFO, "not all of the library can be compressed into %s: %s", p->path,
                   di_err_text(err));
-    } else if (err != DI_CANCELLED && w.end != p->told_bytes) {
+    } else if (!has_failed && err != DI_CANCELLED && w.end != p->told_bytes) {
         log_write(LOG_INFO, "the library is compressed for slow links: %ju bytes",
                   (uintmax_t)w.end);
         p->told_bytes = w.end;
@@ -303,7 +308,7 @@ static bool work(void *arg)
     free(w.docs);
     buf_fini(&w.frame);
     buf_fini(&w.dictionary);
-    return false;
+    return p->tries_again;
 }
 
 /* ---- callers --------------------------------------------------------------------------------- */

@@ -1,19 +1,20 @@
 /*
- * The dictionary that a session names in its requests (PROTOCOL.md, "Dictionaries"). Runs on the
- * session's thread.
+ * The dictionary that a session names in its requests (PROTOCOL.md, "Dictionaries"). A session keeps
+ * the one that it began with. For a better one it ends, and the next session uses the same connection.
+ * Runs on the session's thread.
  */
 #ifndef P2PDI_DOWNLOAD_DICTIONARY_H
 #define P2PDI_DOWNLOAD_DICTIONARY_H
 
 #include "session.h"
 
-/* Begins with one that this peer has, if any. Release s->dictionary at the end. */
+/* Takes the one that this peer has, if any. Release s->dictionary at the end. */
 void dictionary_begin(struct session *s);
 /* Names it in a request. Without one, a large download says that it would take one. */
 void dictionary_name(const struct session *s, struct wire_request *q);
-/* The holder offers that one. If it is worth having, the session sends no more requests for now. */
+/* The holder offers that one. Sets s->changes_dictionary if it is worth having. */
 void dictionary_on_offer(struct session *s, const struct sha256 *name);
-/* No request is in flight: takes that one, and downloads it if need be. Errors are the connection's. */
-enum di_err dictionary_change(struct session *s) DI_MUST_CHECK;
+/* No request is in flight: downloads it, unless it has come meanwhile. Errors are the connection's. */
+enum di_err dictionary_fetch(struct session *s) DI_MUST_CHECK;
 
 #endif

@@ -53,10 +53,8 @@ static enum di_err run(struct session *s)
     enum di_err err = DI_OK;
     size_t asked = 0; /* requests that were in flight after the last were sent */
     while (err == DI_OK) {
-        if (s->changes_dictionary && s->count == 0)
-            err = dictionary_change(s);
         /* Several go out at once: each message wakes threads on both sides. */
-        if (err == DI_OK && !s->changes_dictionary && s->count <= asked / 2) {
+        if (!s->changes_dictionary && s->count <= asked / 2) {
             err = requests_fill_window(s);
             asked = s->count;
         }
@@ -70,7 +68,7 @@ static enum di_err run(struct session *s)
                 err = requests_repeat(s);
         }
     }
-    return err;
+    return err == DI_OK && s->changes_dictionary ? dictionary_fetch(s) : err;
 }
 
 void fetch_run(struct session *s, struct client **kept)

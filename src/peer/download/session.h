@@ -31,9 +31,8 @@ struct session {
      */
     bool may_reconnect;
     size_t pending; /* documents that the pool wanted when the last request was chosen */
-    /* The dictionary that its requests name; NULL: none. It changes only while none is in flight. */
-    struct compressed *dictionary;
-    bool changes_dictionary; /* to `offered` */
+    struct compressed *dictionary; /* the one that its requests name; NULL: none */
+    bool changes_dictionary;       /* to `offered`: it sends no more requests for documents */
     struct sha256 offered;
     bool late;        /* other holders would be quicker: the session ends */
     int64_t check_us; /* when to ask the scheduler for that again */

@@ -83,15 +83,26 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
     return made ? c : CODING_IDENTITY;
 }
 
-void coded_offer_dictionary(const struct service_request *q, struct buf *head)
+void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
+                            enum coding c, struct buf *head)
 {
+    struct compressed_cache *cache = serve_of(q)->compressed;
     char name[SHA256_HEX_SIZE];
-    if (!(q->wire->accept & WIRE_DICTIONARY) || !coded_may_be(q, LIBRARY_TXT))
+    if (!(q->wire->accept & WIRE_DICTIONARY) || c == CODING_DICTIONARY ||
+        !coded_may_be(q, doc->format))
         return;
-    struct compressed *d = compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN, NULL);
+    /* A received dictionary is only of use for the documents that came with it. */
+    struct compressed *d = compressed_dictionary(cache, DICTIONARY_RECEIVED);
+    struct compressed *frame =
+        d != NULL ? compressed_get_against(cache, &doc->sha256, compressed_name(d)) : NULL;
+    if (frame == NULL) {
+        compressed_unref(d);
+        d = compressed_dictionary(cache, DICTIONARY_OWN);
+    }
     if (d != NULL && !sha256_equal(compressed_name(d), &q->wire->dictionary)) {
         sha256_format(compressed_name(d), name);
         wire_head_field(head, "Shared-Dictionary", name);
     }
+    compressed_unref(frame);
     compressed_unref(d);
 }

@@ -70,15 +70,24 @@ static void send_list(struct service_request *q, struct sums *list)
     service_close_if_asked(q->conn, q->wire);
 }
 
+static struct compressed *find_dictionary(const struct service_request *q,
+                                          const struct sha256 *name)
+{
+    for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES; from++) {
+        struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
+        if (d != NULL && sha256_equal(compressed_name(d), name))
+            return d;
+        compressed_unref(d);
+    }
+    return NULL;
+}
+
 /* A dictionary is asked for by its name. false: there is none of that name. */
 static bool send_dictionary(struct service_request *q)
 {
     struct sha256 name;
     struct buf coded;
-    struct compressed *d =
-        sha256_parse(q->wire->target, &name)
-            ? compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN, &name)
-            : NULL;
+    struct compressed *d = sha256_parse(q->wire->target, &name) ? find_dictionary(q, &name) : NULL;
     if (d == NULL)
         return false;
     const struct slice bytes = compressed_bytes(d);

@@ -102,7 +102,7 @@ static void send_document_head(struct service_request *q, const struct library_d
         service_coding_fields(&head, q->wire->form, c);
     if (range != NULL)
         wire_head_field(&head, "Content-Range", range);
-    coded_offer_dictionary(q, &head);
+    coded_offer_dictionary(q, doc, c, &head);
     wire_head_end(&head);
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
                   NULL, 0);

@@ -62,11 +62,12 @@ enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t
 /* The same, but throws them away. */
 enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us) DI_MUST_CHECK;
 /*
- * GET Companion: the empty out gets its bytes, and has the limit for them. DI_NOT_FOUND, DI_REMOTE: the
- * peer has refused, and the connection can be used further. DI_MISMATCH: they are not what it announced.
+ * GET Companion: the empty out gets its bytes, and has the limit for them. The answer must begin before
+ * deadline_us, and end before end_us. DI_NOT_FOUND, DI_REMOTE: the peer has refused, and the connection can
+ * be used further. DI_MISMATCH: the bytes are not those that it announced.
  */
 enum di_err client_companion(struct client *c, const char *name, bool compressed,
-                             int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                             int64_t deadline_us, int64_t end_us, struct buf *out) DI_MUST_CHECK;
 
 /* A whole answer. */
 struct reply {

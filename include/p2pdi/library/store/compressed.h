@@ -58,15 +58,16 @@ struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes
  * the peer's own one (prepared.h), and the one that it received last. That goes with the last document.
  */
 #define COMPRESSED_DICTIONARY_MAX ((size_t)2 << 20)
+/* A download of fewer documents takes none. The largest one has paid for itself after half as many RFCs. */
+#define COMPRESSED_DICTIONARY_FROM 256
 enum dictionary_source { DICTIONARY_OWN, DICTIONARY_RECEIVED, DICTIONARY_SOURCES };
 
 const struct sha256 *compressed_name(const struct compressed *d);
 /* Takes d, which may be NULL. */
 void compressed_set_dictionary(struct compressed_cache *c, enum dictionary_source source,
                                struct compressed *d);
-/* A reference to the one of that name, or to any if name is NULL. It looks at `first` first. May be NULL. */
-struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source first,
-                                         const struct sha256 *name);
+/* A reference; NULL: there is none. */
+struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source source);
 
 /*
  * The level to compress with for a link that takes link_rate bytes a second (0: not known). 0: the link

@@ -75,9 +75,9 @@ void library_doc_unref(const struct library_doc *doc);
 /* Like library_format_mime, but a text that is not UTF-8 is called Windows-1252. Any thread. */
 const char *library_doc_mime(struct library *lib, const struct library_doc *doc);
 size_t library_count(struct library *lib);
-/* A heap array of references to the texts that are offered, in the order of their numbers. DI_NOMEM. */
-enum di_err library_get_texts(struct library *lib, const struct library_doc ***out, size_t *count)
-    DI_MUST_CHECK;
+/* A heap array of references to the offered texts of at most max_bytes, by number. DI_NOMEM. */
+enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
+                              const struct library_doc ***out, size_t *count) DI_MUST_CHECK;
 /*
  * Reads a whole document and checks its SHA-256, without keeping the file open. Free *text in any case.
  * DI_IN_USE: it has changed. Any thread.
