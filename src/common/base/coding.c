@@ -132,20 +132,17 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
 /* ---- encoding with a dictionary -------------------------------------------------------------- */
 
 /*
- * With a dictionary of 2 MiB these make RFCs a fifth and two fifths smaller than level 3 without one.
- * The tables of the best level just cover such a dictionary; its own are larger and gain nothing.
+ * Level 19 gains nothing more for RFCs. The tables just cover a dictionary of 2 MiB; the level's own are
+ * larger, and gain nothing either.
  */
-#define QUICK_LEVEL 5
 #define BEST_LEVEL 18
 #define BEST_HASH_LOG 18
 #define BEST_CHAIN_LOG 22
 
-struct encoder *encoder_new(struct slice dictionary, bool is_best)
+struct encoder *encoder_new(struct slice dictionary)
 {
     ZSTD_CCtx *context = ZSTD_createCCtx();
-    if (context != NULL &&
-        (is_best ? set_up(context, BEST_LEVEL, BEST_HASH_LOG, BEST_CHAIN_LOG)
-                 : set_up(context, QUICK_LEVEL, 0, 0)) &&
+    if (context != NULL && set_up(context, BEST_LEVEL, BEST_HASH_LOG, BEST_CHAIN_LOG) &&
         !ZSTD_isError(ZSTD_CCtx_loadDictionary(context, dictionary.p, dictionary.n)))
         return (struct encoder *)context;
     ZSTD_freeCCtx(context);

@@ -46,13 +46,11 @@ struct prepared {
     uint64_t told_bytes; /* the size that was logged last */
     bool tries_again;
 
-    struct lock lock; /* guards what follows; only the thread changes the first three */
+    struct lock lock; /* guards what follows; only the thread changes all but the last */
     struct sha256 dictionary;
     struct place *places; /* of all texts, by number */
     size_t count;
-    uint64_t good_bytes;   /* a record that begins there is damaged */
-    struct encoder *quick; /* while the thread compresses, unless a caller has taken it */
-    struct cond quick_is_back;
+    uint64_t good_bytes; /* a record that begins there is damaged */
 };
 
 /* One look at the whole library. */
@@ -212,7 +210,7 @@ static enum di_err load_places(struct prepared *p, struct pass *w)
                : DI_IO;
 }
 
-static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *best, size_t i)
+static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *encoder, size_t i)
 {
     const struct library_doc *doc = w->docs[i];
     const uint64_t at = w->end;
@@ -222,7 +220,7 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
     buf_clear(&w->frame);
     enum di_err err = library_read(p->lib, doc, &text);
     if (err == DI_OK)
-        err = encoder_encode(best, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
+        err = encoder_encode(encoder, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
                              &w->frame);
     free(text);
     if (err == DI_NOMEM || err == DI_CANCELLED)
@@ -243,21 +241,12 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
 static enum di_err add_missing(struct prepared *p, struct pass *w)
 {
     const struct slice dictionary = {buf_bytes(&w->dictionary), w->dictionary.len};
-    struct encoder *best = encoder_new(dictionary, true), *quick = encoder_new(dictionary, false);
-    enum di_err err = best != NULL && quick != NULL ? DI_OK : DI_NOMEM;
-    lock_acquire(&p->lock);
-    p->quick = quick;
-    lock_release(&p->lock);
+    struct encoder *encoder = encoder_new(dictionary);
+    enum di_err err = encoder != NULL ? DI_OK : DI_NOMEM;
     for (size_t i = 0; i < w->count && err == DI_OK; i++)
         if (p->places[i].len == 0)
-            err = add_text(p, w, best, i);
-    lock_acquire(&p->lock);
-    while (p->quick != quick)
-        cond_wait(&p->quick_is_back, &p->lock);
-    p->quick = NULL;
-    lock_release(&p->lock);
-    encoder_free(quick);
-    encoder_free(best);
+            err = add_text(p, w, encoder, i);
+    encoder_free(encoder);
     return err;
 }
 
@@ -313,18 +302,32 @@ static bool work(void *arg)
 
 /* ---- callers --------------------------------------------------------------------------------- */
 
+/* Its len is 0 if the document is not prepared against that dictionary. */
+static struct place look_up(struct prepared *p, const struct library_doc *doc,
+                            const struct sha256 *dictionary)
+{
+    struct place place = {0};
+    if (p == NULL)
+        return place;
+    lock_acquire(&p->lock);
+    const struct place *found = find_place(p->places, p->count, doc->rfc, &doc->sha256);
+    if (found != NULL && found->at < p->good_bytes && sha256_equal(dictionary, &p->dictionary))
+        place = *found;
+    lock_release(&p->lock);
+    return place;
+}
+
+bool prepared_has(struct prepared *p, const struct library_doc *doc,
+                  const struct sha256 *dictionary)
+{
+    return look_up(p, doc, dictionary).len > 0;
+}
+
 struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
                                 const struct sha256 *dictionary)
 {
-    if (p == NULL)
-        return NULL;
-    lock_acquire(&p->lock);
-    const struct place *found = find_place(p->places, p->count, doc->rfc, &doc->sha256);
-    const struct place place =
-        found != NULL && sha256_equal(dictionary, &p->dictionary) ? *found : (struct place){0};
-    const bool is_there = place.len > 0 && place.at < p->good_bytes;
-    lock_release(&p->lock);
-    if (!is_there)
+    const struct place place = look_up(p, doc, dictionary);
+    if (place.len == 0)
         return NULL;
 
     struct buf frame;
@@ -349,37 +352,6 @@ struct compressed *prepared_get(struct prepared *p, const struct library_doc *do
     return d;
 }
 
-struct compressed *prepared_make(struct prepared *p, const struct library_doc *doc,
-                                 struct library_file *file, const struct sha256 *dictionary)
-{
-    if (p == NULL)
-        return NULL;
-    lock_acquire(&p->lock);
-    struct encoder *quick = sha256_equal(dictionary, &p->dictionary) ? p->quick : NULL;
-    if (quick != NULL)
-        p->quick = NULL;
-    lock_release(&p->lock);
-    if (quick == NULL)
-        return NULL;
-
-    const void *text = NULL;
-    void *owned = NULL;
-    struct buf frame;
-    buf_init(&frame, (size_t)doc->size_bytes);
-    if (library_file_text(file, &text, &owned) == DI_OK &&
-        encoder_encode(quick, (struct slice){text, (size_t)doc->size_bytes}, &p->chore.stop,
-                       &frame) == DI_OK)
-        compressed_put(p->cache, &doc->sha256, dictionary, doc->size_bytes,
-                       (struct slice){buf_bytes(&frame), frame.len});
-    buf_fini(&frame);
-    free(owned);
-    lock_acquire(&p->lock);
-    p->quick = quick;
-    cond_signal(&p->quick_is_back);
-    lock_release(&p->lock);
-    return compressed_get_against(p->cache, &doc->sha256, dictionary);
-}
-
 enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
 {
     struct prepared *p = calloc(1, sizeof *p);
@@ -391,7 +363,6 @@ enum di_err prepared_new(const char *state, struct compressed_cache *cache, stru
     p->good_bytes = UINT64_MAX;
     chore_init(&p->chore, work, p);
     lock_init(&p->lock);
-    cond_init(&p->quick_is_back);
     *out = p;
     return DI_OK;
 }
@@ -424,7 +395,6 @@ void prepared_free(struct prepared *p)
     if (p == NULL)
         return;
     chore_fini(&p->chore);
-    cond_fini(&p->quick_is_back);
     lock_fini(&p->lock);
     free(p->places);
     free(p->path);

@@ -75,34 +75,32 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
     int level = compressed_level(is_due(q) ? 0 : net_conn_rate(q->conn));
     if (c == CODING_GZIP)
         level = LEVEL_GZIP;
-    if (level != 0 && q->wire->has_dictionary &&
-        (*out = prepared_make(serve_of(q)->prepared, doc, file, &q->wire->dictionary)) != NULL)
-        return CODING_DICTIONARY;
     bool made =
         level != 0 && compressed_make(serve_of(q)->compressed, doc, file, c, level, out) == DI_OK;
     return made ? c : CODING_IDENTITY;
 }
 
+static bool is_kept_against(const struct serve *s, const struct library_doc *doc,
+                            const struct sha256 *dictionary)
+{
+    struct compressed *frame = compressed_get_against(s->compressed, &doc->sha256, dictionary);
+    compressed_unref(frame);
+    return frame != NULL || prepared_has(s->prepared, doc, dictionary);
+}
+
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
                             enum coding c, struct buf *head)
 {
-    struct compressed_cache *cache = serve_of(q)->compressed;
-    char name[SHA256_HEX_SIZE];
+    char name[SHA256_HEX_SIZE] = "";
     if (!(q->wire->accept & WIRE_DICTIONARY) || c == CODING_DICTIONARY ||
         !coded_may_be(q, doc->format))
         return;
-    /* A received dictionary is only of use for the documents that came with it. */
-    struct compressed *d = compressed_dictionary(cache, DICTIONARY_RECEIVED);
-    struct compressed *frame =
-        d != NULL ? compressed_get_against(cache, &doc->sha256, compressed_name(d)) : NULL;
-    if (frame == NULL) {
+    for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {
+        struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
+        if (d != NULL && is_kept_against(serve_of(q), doc, compressed_name(d)))
+            sha256_format(compressed_name(d), name);
         compressed_unref(d);
-        d = compressed_dictionary(cache, DICTIONARY_OWN);
     }
-    if (d != NULL && !sha256_equal(compressed_name(d), &q->wire->dictionary)) {
-        sha256_format(compressed_name(d), name);
+    if (name[0] != '\0')
         wire_head_field(head, "Shared-Dictionary", name);
-    }
-    compressed_unref(frame);
-    compressed_unref(d);
 }

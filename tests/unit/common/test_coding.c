@@ -459,31 +459,28 @@ TEST(a_frame_made_against_a_dictionary_needs_it_each_time)
     char *text = text_of(size);
     const struct slice all = {text, size}, none = {0};
     _Atomic(bool) stop = false;
-    for (int is_best = 0; is_best <= 1; is_best++) {
-        struct encoder *e = encoder_new(all, is_best);
-        struct intake in = {0};
-        struct buf frame, tiny;
-        buf_init(&frame, MIB);
-        buf_init(&tiny, 10);
-        buf_init(&in.got, MIB);
-        stop = true;
-        assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_CANCELLED);
-        stop = false;
-        assert_int_equal(encoder_encode(e, all, &stop, &tiny), DI_LIMIT);
-        assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_OK);
-        assert_in_range(frame.len, 1, size / 100);
-        assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, all, put, &in),
-                         DI_OK);
-        assert_memory_equal(buf_bytes(&in.got), text, size);
-        /* A decoder that is used again has forgotten a dictionary, also one that no frame has used. */
-        assert_int_equal(coding_decode_short("no frame", 8, size, all, put, &in), DI_PROTOCOL);
-        assert_int_equal(coding_decode(buf_bytes(&frame), frame.len, &in.got), DI_PROTOCOL);
-        assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, none, put, &in),
-                         DI_PROTOCOL);
-        buf_fini(&in.got);
-        buf_fini(&tiny);
-        buf_fini(&frame);
-        encoder_free(e);
-    }
+    struct encoder *e = encoder_new(all);
+    struct intake in = {0};
+    struct buf frame, tiny;
+    buf_init(&frame, MIB);
+    buf_init(&tiny, 10);
+    buf_init(&in.got, MIB);
+    stop = true;
+    assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_CANCELLED);
+    stop = false;
+    assert_int_equal(encoder_encode(e, all, &stop, &tiny), DI_LIMIT);
+    assert_int_equal(encoder_encode(e, all, &stop, &frame), DI_OK);
+    assert_in_range(frame.len, 1, size / 100);
+    assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, all, put, &in), DI_OK);
+    assert_memory_equal(buf_bytes(&in.got), text, size);
+    /* A decoder that is used again has forgotten a dictionary, also one that no frame has used. */
+    assert_int_equal(coding_decode_short("no frame", 8, size, all, put, &in), DI_PROTOCOL);
+    assert_int_equal(coding_decode(buf_bytes(&frame), frame.len, &in.got), DI_PROTOCOL);
+    assert_int_equal(coding_decode_short(buf_bytes(&frame), frame.len, size, none, put, &in),
+                     DI_PROTOCOL);
+    buf_fini(&in.got);
+    buf_fini(&tiny);
+    buf_fini(&frame);
+    encoder_free(e);
     free(text);
 }

@@ -30,12 +30,12 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
     DI_MUST_CHECK;
 
 /*
- * Makes zstd frames that may refer to a dictionary: plain text that the decoder has, too. One thread
- * at a time. The best one is thirty times slower, and takes 37 MB with a dictionary of 2 MiB.
+ * Makes zstd frames that refer to a dictionary: plain text that the decoder has, too. It takes its time,
+ * about a second for 2 MB, and 37 MB of memory with a dictionary of 2 MiB. One thread at a time.
  */
 struct encoder;
 /* Copies the dictionary, which must not begin with zstd's magic number. NULL: no memory. */
-struct encoder *encoder_new(struct slice dictionary, bool is_best);
+struct encoder *encoder_new(struct slice dictionary);
 void encoder_free(struct encoder *e);
 /* As coding_encode. DI_CANCELLED: *stop was set meanwhile. */
 enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,

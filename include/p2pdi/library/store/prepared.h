@@ -27,12 +27,8 @@ void prepared_free(struct prepared *p);
 /* The document, compressed against that dictionary, for compressed_unref. NULL: it is not prepared. */
 struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
                                 const struct sha256 *dictionary);
-/*
- * The same for a document that the thread has not reached yet: compresses it quickly, and puts it into
- * the cache. That takes three times as long as without a dictionary, so only one caller at a time does it.
- * The others get NULL.
- */
-struct compressed *prepared_make(struct prepared *p, const struct library_doc *doc,
-                                 struct library_file *file, const struct sha256 *dictionary);
+/* Would prepared_get find it? Reads no file. */
+bool prepared_has(struct prepared *p, const struct library_doc *doc,
+                  const struct sha256 *dictionary);
 
 #endif
