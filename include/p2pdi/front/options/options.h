@@ -219,6 +219,8 @@ enum option_kind {
     X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                 \
     X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                \
     X("u", UP, ON(PEER) | ON(GET))                                                                 \
+    X("p", PRINT_CONFIG, ON(PEER))                                                                 \
+    X("pr", PRINT_CONFIG, ON(PEER))                                                                \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {
