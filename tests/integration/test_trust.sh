@@ -68,6 +68,12 @@ for n in 8601 8602; do
 done
 expect 4 read read 8604 "${consult[@]}"
 has read.err 'not in the signed list'
+# A machine without library and list gets the list from a holder, but only that of its signer.
+expect 0 first read 8601 --rs "$rs" --state "$work/first.state" --trust "$signer"
+has first.log 'Line 200 of document 8601'
+expect 4 stranger read 8601 --rs "$rs" --state "$work/stranger.state" \
+    --trust SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90
+has stranger.err 'no list by a signer of --trust'
 for ((tries = 0; tries < patience; tries++)); do # until the holder has indexed it
     "$P2PDI" search document 8603 "${consult[@]}" >search.log 2>search.err || true
     ! grep -q unchecked search.log || break

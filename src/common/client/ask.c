@@ -209,6 +209,17 @@ enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rf
     return err;
 }
 
+enum di_err asker_companion(struct asker *a, const struct addr *peer, const char *name,
+                            int64_t deadline_us, struct buf *out)
+{
+    struct client *c = NULL;
+    enum di_err err = client_open(&a->sink, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_companion(c, name, true, deadline_us, deadline_us, out);
+    client_close(c);
+    return err;
+}
+
 /* Returns the status of a whole answer, and leaves only its body in b. 0: it is no answer of HTTP. */
 static uint32_t take_http_head(struct buf *b)
 {

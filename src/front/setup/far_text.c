@@ -7,11 +7,13 @@
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/client/lookup.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/search/others.h"
 
 #include <stdlib.h>
 
 #define LOOK_US (4 * CLOCK_US_PER_S)
+#define LIST_US (15 * CLOCK_US_PER_S)
 #define TEXT_US (60 * CLOCK_US_PER_S)
 
 struct looking {
@@ -29,6 +31,19 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
     *(struct holding *)arg = (struct holding){row->rfc, row->holder, row->size_bytes, row->sha256};
 }
 
+/* May that text be shown? If not, its holder may have a first or a newer signed list. */
+static bool is_allowed(struct asker *asker, const struct addr *peer, const struct holding *offer)
+{
+    struct buf list;
+    if (trust_allows(offer->rfc, &offer->sha256))
+        return true;
+    buf_init(&list, SUMS_MAX);
+    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + LIST_US, &list) == DI_OK)
+        (void)trust_receive((struct slice){buf_bytes(&list), list.len});
+    buf_fini(&list);
+    return trust_allows(offer->rfc, &offer->sha256);
+}
+
 static void ask_peer(void *arg, size_t i)
 {
     struct looking *l = arg;
@@ -40,7 +55,7 @@ static void ask_peer(void *arg, size_t i)
         asker_look_up(l->asker, &l->peers->rows[i].addr, &lookup, clock_mono_us() + LOOK_US);
     l->is_silent[i] = err == DI_CANCELLED || err == DI_TIMEOUT;
     /* A "no" is no reason to hurry: the holder may still be reading its library. */
-    if (l->offers[i].rfc != 0)
+    if (l->offers[i].rfc != 0 && is_allowed(l->asker, &l->peers->rows[i].addr, &l->offers[i]))
         at_once_enough(&l->asking);
 }
 

@@ -63,6 +63,9 @@ enum di_err asker_look_up(struct asker *a, const struct addr *peer, const struct
  */
 enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
                            int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
+/* GET Companion: the empty out gets its bytes, and has the limit for them. Errors as in client.h. */
+enum di_err asker_companion(struct asker *a, const struct addr *peer, const char *name,
+                            int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 /*
  * HTTP's GET of a path: the empty out gets the body. DI_NOT_FOUND: 404. DI_ACCESS: 401 or 403. DI_BUSY: 429 or 503. DI_LIMIT: out
  * may not hold it.
