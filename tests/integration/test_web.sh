@@ -125,6 +125,12 @@ shows "$rs/" "$far</a></td><td>1 RFC"
 leads "http://$a/" "$rs/library"
 leads "http://rs.example:${far#*:}/" "$rs/library" -H 'Host: rs.example' # the others listen only on loopback
 
+# An RFC without text and title is listed with a link to its file.
+echo '%PDF-1.4' >far.rfcs/rfc70.pdf
+shows "$far/list" '<a href="rfc/rfc70.pdf">rfc70.pdf</a> <span class="about">not here as text'
+has page 'href="read/1"'
+answers 200 "$far/rfc/rfc70.pdf"
+
 # A peer without an index shows its texts, and searches through the others.
 shows "$far/read/1" 'Line 200 of document 1'
 shows "$far/search?q=millet" 'read/40'

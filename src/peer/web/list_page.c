@@ -2,6 +2,7 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
 
@@ -89,17 +90,37 @@ static bool take_title(void *title, const struct card_brief *card)
     return false;
 }
 
+/* LIBRARY_TXT, unless the library has the RFC only in other formats: then the first of those. */
+static enum library_format held_format(struct library *library, uint32_t rfc)
+{
+    for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
+        const struct library_doc *doc = library_get(library, rfc, f);
+        if (doc != NULL) {
+            library_doc_unref(doc);
+            return f;
+        }
+    }
+    return LIBRARY_TXT;
+}
+
 static void put_book(struct buf *out, const struct page_source *from, const struct book *b)
 {
     char title[RFC_TITLE_SIZE];
+    const enum library_format format = held_format(from->library, b->rfc);
     catalog_title(from->catalog, b->rfc, title);
     if (from->search.cards != NULL)
         cards_each(from->search.cards, b->rfc, b->rfc, take_title, title);
-    html_put(out,
-             "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\"%s>%s</a> "
-             "<span class=\"about\">%s",
-             b->rfc, b->rfc, b->is_here ? "" : " rel=nofollow",
-             title[0] != '\0' ? title : "Without a title", b->is_here ? "" : "at another peer ");
+    html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
+    if (format != LIBRARY_TXT && title[0] == '\0') /* its page would have nothing but this link */
+        html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
+                 library_format_suffix(format), b->rfc, library_format_suffix(format));
+    else
+        html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_here ? "" : " rel=nofollow",
+                 title[0] != '\0' ? title : "Without a title");
+    html_put(out, " <span class=\"about\">%s",
+             !b->is_here             ? "at another peer "
+             : format != LIBRARY_TXT ? "not here as text "
+                                     : "");
     put_tags(out, b->status, b->is_obsolete);
     if (b->year != 0)
         html_put(out, "%u", b->year);
