@@ -16,7 +16,7 @@ random=(once later)
 read -ra modes <<<"${MODES:-$(full "${random[RANDOM % 2]}" 'once later on')}"
 all_failed=0 all_runs=0
 good=$P2PDI
-patience=20
+patience=$(full 20 60) # a get tries for 40 s to reach a server
 
 for ((i = 0; i < 6; i++)); do document all.rfcs $((8609 + i)) $((20 + 300 * i)); done
 (cd all.rfcs && sha256sum rfc*.txt) >sums
