@@ -181,7 +181,8 @@ start_peer() {
     local cores=$1 count=$2 commands=$3
     shift 3
     start peer taskset -c "$cores" "$P2PDI" peer --json --share "$docs" --state "$work/state" \
-        --listen 127.0.0.1:0 "$@" --manual -c "wait rfcs $count timeout 600; $commands; status; hold" </dev/null
+        --listen 127.0.0.1:0 "$@" --precompress=no --manual -c "wait rfcs $count timeout 600; $commands; status; hold" </dev/null
     peer_port=$(await peer listening | port_of)
     await peer status >/dev/null
+    await_rest "${pids[-1]}"
 }
