@@ -44,7 +44,7 @@ check_documents() {
 # once ARGUMENT...: the failing program to its end; its exit code is in $code.
 once() {
     code=0
-    timeout "$patience" "$failing" "$@" >once.log 2>once.err </dev/null || code=$?
+    timeout -k 10 "$patience" "$failing" "$@" >once.log 2>once.err </dev/null || code=$?
     in_order "$code" "$*"
 }
 

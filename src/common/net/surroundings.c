@@ -86,7 +86,7 @@ static void run(void *arg)
 
         if (!woke && fds[2].revents == 0 && fds[0].revents == 0)
             continue;
-        if (poll(fds, 1, SETTLE_MS) > 0)
+        if (fds[0].revents != 0 || poll(fds, 1, SETTLE_MS) > 0)
             return;
         read_all(s->routes_fd);
         if (woke) {
