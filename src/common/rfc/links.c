@@ -289,13 +289,14 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
 
 static inline uint8_t has_letters(const char *s, char a, char b, char c)
 {
-    return ((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) & ((char)(s[2] | 0x20) == c);
+    return (uint8_t)(((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) &
+                     ((char)(s[2] | 0x20) == c));
 }
 
 static inline uint8_t may_start(const char *s)
 {
-    return (*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
-           has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a');
+    return (uint8_t)((*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
+                     has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a'));
 }
 
 /* Finds the next place where a link may begin, or the end. All bytes of a text pass this loop. */
