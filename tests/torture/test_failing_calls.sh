@@ -16,7 +16,7 @@ random=(once later)
 read -ra modes <<<"${MODES:-$(full "${random[RANDOM % 2]}" 'once later on')}"
 all_failed=0 all_runs=0
 good=$P2PDI
-patience=$(full 20 60) # a get tries for 40 s to reach a server
+patience=20
 
 for ((i = 0; i < 6; i++)); do document all.rfcs $((8609 + i)) $((20 + 300 * i)); done
 (cd all.rfcs && sha256sum rfc*.txt) >sums
@@ -44,7 +44,8 @@ check_documents() {
 # once ARGUMENT...: the failing program to its end; its exit code is in $code.
 once() {
     code=0
-    timeout -k 10 "$patience" "$failing" "$@" >once.log 2>once.err </dev/null || code=$?
+    # If connecting fails for good, each get of a script tries for 40 s.
+    timeout -k 10 "$(full "$patience" 150)" "$failing" "$@" >once.log 2>once.err </dev/null || code=$?
     in_order "$code" "$*"
 }
 
