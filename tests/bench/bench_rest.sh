@@ -51,7 +51,7 @@ peer "wait rfcs $count timeout 600; status; hold"
 event status >/dev/null
 first=$(since "$t0" status)
 await_rest "$peer"
-first_peak=$(kilobytes "$peer" VmHWM) first_rss=$(kilobytes "$peer" VmRSS)
+first_s=$(($(ticks "$peer") / $(getconf CLK_TCK))) first_peak=$(kilobytes "$peer" VmHWM) first_rss=$(kilobytes "$peer" VmRSS)
 end "$peer"
 
 for ((i = 0; i < rounds; i++)); do
@@ -77,7 +77,8 @@ megabytes() { awk '{printf "%.1f", $1 / 1024}'; }
 echo
 echo "$count documents, medians of $rounds"
 row 'first start: all hashed, ms' "$first"
-row '  most memory while it indexes and compresses, MB' "$(megabytes <<<"$first_peak")"
+row '  processor seconds to index and compress' "$first_s"
+row '  most memory meanwhile, MB' "$(megabytes <<<"$first_peak")"
 row '  resident after that, MB' "$(megabytes <<<"$first_rss")"
 row 'start to listening, hashes cached, ms' "$(median <"$work/listening")"
 row 'start to all documents known, hashes cached, ms' "$(median <"$work/ready")"
