@@ -19,10 +19,14 @@ awk 'BEGIN {
 }'
 said='the library is compressed for slow links'
 
+# The work has the lowest priority. In a session of its own, Linux does not weigh that against other tests.
+printf '#!/bin/sh\nexec setsid "%s" "$@"\n' "$P2PDI" >apart
+chmod +x apart
+
 # hold [OPTION...]: starts the holder. Peers on one machine compress only if they are told to.
 hold() {
     : >holder.err
-    start_peer holder -v --search=no --compress always "$@"
+    P2PDI=$work/apart start_peer holder -v --search=no --compress always "$@"
     offer holder "$(find holder.rfcs -name 'rfc*' | wc -l)"
     file=$(echo holder.state/peer-*)/precompressed
 }
