@@ -262,8 +262,10 @@ bool addr_parse(struct slice s, struct addr *a)
     struct addr out = {0};
     struct slice host;
 
-    s = addr_trim(s);
-    if (!addr_split(s, &host, &out.port) || host.p + host.n == s.p + s.n || s.p[s.n - 1] == ']')
+    const bool is_split = addr_split(s, &host, &out.port);
+
+    s = addr_trim(s); /* as addr_split did: a second trim might take more */
+    if (!is_split || host.p + host.n == s.p + s.n || s.p[s.n - 1] == ']')
         return false; /* there is no port */
     if (s.p[0] == '[')
         host = (struct slice){s.p, host.n + 2}; /* an IPv4 address may not stand in brackets */

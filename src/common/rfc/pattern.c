@@ -12,6 +12,9 @@ static bool has_word(const char *title, struct slice word)
 {
     if (word.p[0] >= '0' && word.p[0] <= '9' && memchr(word.p, '*', word.n) != NULL)
         return false;
+    if (memchr(word.p, '\0', word.n) !=
+        NULL) /* it would match the title's end, and go on behind it */
+        return false;
     while (word.p != NULL) {
         struct slice part = slice_split(word, '*', &word);
         while (part.n > 0 && strncasecmp(title, part.p, part.n) != 0)

@@ -78,7 +78,8 @@ static void add_up(struct tally *t, const struct ranking *r)
         if (l->held.count == 0)
             continue;
         double share = (double)count_new(t->libraries, i) / (double)l->held.count;
-        for (const struct score *s = l->at; s < l->at + l->count; s++) {
+        for (size_t k = 0; k < l->count; k++) {
+            const struct score *s = &l->at[k];
             struct sum *sum = &t->sums[number_set_place(&t->rfcs, s->rfc)];
             if (l->has_all_words == r->has_all_words && holder_of(t->libraries, i, s->rfc) == i)
                 sum->text = s->text / 1000.0;

@@ -114,11 +114,13 @@ static void find_targets(struct article *a)
 {
     const struct rfc_text *t = a->text;
 
-    for (const struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
+    for (size_t i = 0; i < t->link_count; i++) {
+        const struct rfc_link *l = &t->links[i];
         if (l->rfc == 0)
             a->is_target[l->target_line] = id_at(a, l->target_line)[0] == '\0';
-    for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++)
-        a->is_target[s->line] = id_at(a, s->line)[0] == '\0';
+    }
+    for (size_t i = 0; i < t->section_count; i++)
+        a->is_target[t->sections[i].line] = id_at(a, t->sections[i].line)[0] == '\0';
 }
 
 static void begin_link_to_line(const struct article *a, size_t line)
@@ -355,7 +357,7 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
     size_t lines[16] = {0};
     unsigned best = 0;
 
-    for (const struct rfc_block *b = blocks; b < blocks + count; b++) {
+    for (const struct rfc_block *b = blocks; count > 0 && b < blocks + count; b++) {
         if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker > 0 || b->indent >= 16)
             continue;
         lines[b->indent] += b->end - b->line;
@@ -372,7 +374,8 @@ static void put_contents(const struct article *a)
              "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
              "<a href=\"#main\">RFC %u: to the top</a><ol>\n",
              t->rfc);
-    for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
+    for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
+         s++) {
         if (s->depth >= CONTENTS_DEPTH)
             continue;
         html_put(a->out, "<li class=\"i%d\">", s->depth);

@@ -159,7 +159,7 @@ static void put_choices(struct buf *out, const struct shelf *s)
 {
     size_t by_status[RFC_STATUS_COUNT] = {0}, dated = 0;
     bool has_year[YEARS] = {0};
-    for (const struct book *b = s->books; b < s->books + s->count; b++) {
+    for (const struct book *b = s->books; b != NULL && b < s->books + s->count; b++) {
         by_status[b->status % RFC_STATUS_COUNT]++;
         if (b->year - YEAR_FIRST < YEARS) {
             has_year[b->year - YEAR_FIRST] = true;
