@@ -135,14 +135,14 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
  * Level 19 gains nothing more for RFCs. The tables just cover a dictionary of 2 MiB; the level's own are
  * larger, and gain nothing either.
  */
-#define BEST_LEVEL 18
-#define BEST_HASH_LOG 18
-#define BEST_CHAIN_LOG 22
+#define ENCODER_LEVEL 18
+#define ENCODER_HASH_LOG 18
+#define ENCODER_CHAIN_LOG 22
 
 struct encoder *encoder_new(struct slice dictionary)
 {
     ZSTD_CCtx *context = ZSTD_createCCtx();
-    if (context != NULL && set_up(context, BEST_LEVEL, BEST_HASH_LOG, BEST_CHAIN_LOG) &&
+    if (context != NULL && set_up(context, ENCODER_LEVEL, ENCODER_HASH_LOG, ENCODER_CHAIN_LOG) &&
         !ZSTD_isError(ZSTD_CCtx_loadDictionary(context, dictionary.p, dictionary.n)))
         return (struct encoder *)context;
     ZSTD_freeCCtx(context);

@@ -16,7 +16,7 @@
 /* Give it a new version when rfc_text finds other sections or parts, too. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 1,
+    .version = 3,
     .is_cache = true,
     .is_shared = true,
     .create =

@@ -3,7 +3,7 @@
 
 #include "p2pdi/library/store/compressed.h"
 
-/* So holders that offer useless dictionaries, or do not deliver them, cost little. */
+/* Between two downloads of a dictionary, so that a holder with useless ones wastes little. */
 #define GAP_US (60 * CLOCK_US_PER_S)
 /* Other holders may wait for this thread. A dictionary that takes longer is given up for an hour. */
 #define FETCH_US (30 * CLOCK_US_PER_S)

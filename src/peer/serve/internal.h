@@ -101,7 +101,7 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
  */
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out);
-/* Appends the field Shared-Dictionary, if one would have made this answer in coding c shorter. */
+/* Appends the field Shared-Dictionary, if the document is kept against a dictionary that c does not use. */
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
                             enum coding c, struct buf *head);
 

@@ -55,10 +55,11 @@ struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes
 
 /*
  * A dictionary is held in the same form, though it is plain text; its name is its SHA-256. The cache has
- * the peer's own one (prepared.h), and the one that it received last. That goes with the last document.
+ * the peer's own one (prepared.h), and the one that it received last. It drops the received one
+ * together with its last document.
  */
 #define COMPRESSED_DICTIONARY_MAX ((size_t)2 << 20)
-/* A download of fewer documents takes none. The largest one has paid for itself after half as many RFCs. */
+/* A smaller download fetches no dictionary. About 130 RFCs save as many bytes as the largest one costs. */
 #define COMPRESSED_DICTIONARY_FROM 256
 enum dictionary_source { DICTIONARY_OWN, DICTIONARY_RECEIVED, DICTIONARY_SOURCES };
 
