@@ -16,7 +16,8 @@ fi
 if groff -mdoc -Tutf8 </dev/null >/dev/null 2>&1; then
     groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n p2pdi.1 >page.log 2>groff.log
     [[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
-    has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’."
+    has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’." \
+        'Renew the registration.' 'The program asks first if' 'The object has rfc, tried.'
 fi
 "$P2PDI" completion bash >bash.completion
 bash -n bash.completion

@@ -388,6 +388,6 @@ void batch_format_help(struct buf *out)
         buf_printf(out, "%s%s%*s", left, fits ? "" : "\n", BATCH_HELP_COLUMN - (fits ? width : 0),
                    "");
         /* The manual has the rest of the text. */
-        buf_printf(out, "%.*s\n", (int)strcspn(b->help, ";."), b->help);
+        buf_printf(out, "%.*s\n", (int)strcspn(b->help, "."), b->help);
     }
 }

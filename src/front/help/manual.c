@@ -6,6 +6,7 @@
 #include "manual_text.h"
 #include "p2pdi/front/widget/keys.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -17,6 +18,7 @@ static void put_char(struct buf *out, char c)
 {
     const char *escape = c == '\\'   ? "\\e"
                          : c == '-'  ? "\\-"
+                         : c == '^'  ? "\\(ha"
                          : c == '~'  ? "\\(ti"
                          : c == '\'' ? "\\(aq"
                          : c == '"'  ? "\\(dq"
@@ -84,6 +86,15 @@ static void prose(struct buf *out, const char *c)
         c++;
     }
     end_line(out, &column);
+}
+
+/* Appends the help text of a table, which lacks its first capital and its last full stop. */
+static void sentences(struct buf *out, const char *help)
+{
+    char text[SENTENCES_MAX];
+
+    snprintf(text, sizeof(text), "%c%s.", toupper((unsigned char)*help), help + 1);
+    prose(out, text);
 }
 
 /* ---- lists ----------------------------------------------------------------------------------- */
@@ -157,21 +168,35 @@ static void batch(struct buf *out)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         item(out, "Ic", batch_info(i)->word, batch_info(i)->arguments);
-        prose(out, batch_info(i)->help);
+        sentences(out, batch_info(i)->help);
     }
+}
+
+static void key_lists(struct buf *out)
+{
+    for (size_t i = 0; i < keys_count; i++) {
+        if (keys_starts_section(i))
+            buf_printf(out, "%s.Ss %s\n.Bl -tag -width Shift-Down -compact\n", i > 0 ? ".El\n" : "",
+                       keys[i].section);
+        buf_append_str(out, ".It Sy ");
+        quoted(out, slice_of(keys[i].shown));
+        buf_append_char(out, '\n');
+        sentences(out, keys[i].what);
+    }
+    buf_append_str(out, ".El\n");
 }
 
 /* members: the names of its members, up to a NULL. */
 static void event(struct buf *out, const char *name, const char *more, const char *const *members)
 {
     buf_printf(out, ".It Cm %s\n", name);
-    if (**members != '\0')
-        buf_append_str(out, ".Va \"");
+    prose(out, more);
+    if (**members == '\0')
+        return;
+    buf_append_str(out, ".br\nThe object has\n.Va \"");
     for (size_t i = 0; members[i] != NULL; i++)
         buf_printf(out, "%s%s", i > 0 ? ", " : "", members[i]);
-    if (**members != '\0')
-        buf_printf(out, "\"\n%s", *more != '\0' ? ".br\n" : "");
-    prose(out, more);
+    buf_append_str(out, "\" .\n");
 }
 
 static void events(struct buf *out)
@@ -191,7 +216,9 @@ static void events(struct buf *out)
 
 static void exits(struct buf *out)
 {
-#define X(name, code, meaning) buf_printf(out, ".It %d\n%s\n", code, meaning);
+#define X(name, code, meaning)                                                                     \
+    buf_printf(out, ".It %d\n", code);                                                             \
+    prose(out, meaning);
     CLI_EXIT_MAP(X)
 #undef X
 }
@@ -221,7 +248,9 @@ static const struct {
      "p2pdi keeps a library of RFCs that the computers of a team share, with or without internet. "
      "It searches the texts, and shows them in a terminal or a browser. A registration server "
      "knows which peers are active. Each peer serves what it has, and downloads from all others at "
-     "once. The commands are:",
+     "once.\n`p2pdi help COMMAND` prints the options of a command, `p2pdi man` prints this page, "
+     "and `p2pdi completion SHELL` prints completions for bash, zsh or fish. The other commands "
+     "are:",
      commands, NULL},
     {"OPTIONS", "", options, NULL},
     {"VALUES",
@@ -275,14 +304,14 @@ static const struct {
      "Commands stand one a line, or several with `;` between them. `#` starts a comment. A command "
      "that fails ends the script with its exit code, unless `-` stands before it. A `wait` that "
      "times out fails with 1.\n"
-     "A `#` directly before a digit is no comment in `get RFC #8609` and `get #8609 #8610`: behind "
-     "the word RFC, or before the first number of `get` or `cancel`. In `get 8609 #8610` it is a "
+     "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and `cancel` "
+     "also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` it is a "
      "comment, and the peer says so. `sync` takes yes and no as options do.\n"
-     "Commands come from `-c`, from the file that is an argument or named with `--batch`, or with "
-     "`--batch` alone from standard input, where each line runs as soon as it has arrived. If they "
-     "are typed at a terminal, a failure does not end them. A file may have the encoding and the "
+     "Give the commands with `-c`, or in a file: `p2pdi peer FILE` or `--batch FILE`. `--batch` "
+     "alone reads standard input, and runs each line as soon as it has arrived. If you type the "
+     "commands at a terminal, a failure does not end them. A file may have the encoding and the "
      "line ends of any system.\n"
-     "Without commands and without a terminal, or in its background, a peer is a daemon. It does "
+     "A peer without commands is a daemon if it has no terminal or runs in the background. It does "
      "not read standard input. It registers, unless `--manual` is given, and serves until a signal "
      "comes.",
      batch, NULL},
@@ -296,8 +325,8 @@ static const struct {
      "index. Documents can be read there, but nothing can be changed.\n"
      "Pasted text goes into the open prompt, with blanks for its line ends. Without a prompt it is "
      "ignored. This needs a terminal with bracketed paste.\n"
-     "The keys are:",
-     NULL, keys_format_mdoc},
+     "In this list of the keys, RS is the registration server, and `^B` is Ctrl-B.",
+     NULL, key_lists},
     {"THE EXPERIMENT",
      "`p2pdi experiment` times four ways to bring documents to all peers. `--task` chooses among "
      "them, with commas: `centralised` (1), `best` (2), `worst` (2worst) and `swarm` (3). The "
@@ -375,9 +404,9 @@ static const struct {
      "in a "
      "configuration file makes a peer without commands a mirror. A peer takes the port that it had "
      "last time, if that is free.\n"
-     "If holders differ, a version loses if it breaks off within a line and is the beginning of "
-     "one "
-     "that ends properly, or if it is another one with CRLF line ends. Among the rest the one with "
+     "Holders may have different versions of an RFC. A version is cut off if it ends within a line "
+     "and is the beginning of one that ends properly. Such a version loses, and so does a copy of "
+     "another one with CRLF line ends. Among the rest the one with "
      "the most holders wins, with a warning. 24 real RFCs end within a line, so they lose against "
      "a "
      "copy to which somebody has appended lines.\n"

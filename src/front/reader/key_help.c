@@ -23,9 +23,9 @@ static void add_title(struct help_text *h, const char *title)
     buf_append_char(&h->styles, STYLE_TITLE);
 }
 
-static void add_line(struct help_text *h, unsigned contexts, const char *sign, const char *what)
+static void add_line(struct help_text *h, unsigned contexts, const char *sign, struct slice what)
 {
-    buf_printf(&h->text, "  %s%*s %s\n", sign, 10 - text_cells(sign), "", what);
+    buf_printf(&h->text, "  %s%*s %.*s\n", sign, 10 - text_cells(sign), "", (int)what.n, what.p);
     buf_append_char(&h->styles, (contexts & h->context) != 0 ? STYLE_TEXT : STYLE_DIM);
 }
 
@@ -40,11 +40,11 @@ static void add_table(struct help_text *h, const char *pane, const struct table_
 
         if (sign == NULL)
             memcpy(&sign, (const char *)cells_glyphs() + l->glyph, sizeof(sign));
-        add_line(h, KEY_IN_ANY, sign, l->what);
+        add_line(h, KEY_IN_ANY, sign, slice_of(l->what));
     }
     for (size_t c = 0; c < t->column_count; c++)
         if (t->columns[c].about != NULL)
-            add_line(h, KEY_IN_ANY, t->columns[c].title, t->columns[c].about);
+            add_line(h, KEY_IN_ANY, t->columns[c].title, slice_of(t->columns[c].about));
 }
 
 enum di_err help_new(enum key_context context, const char *pane, const struct table_type *table,
@@ -60,7 +60,8 @@ enum di_err help_new(enum key_context context, const char *pane, const struct ta
     for (size_t i = 0; i < keys_count; i++) {
         if (keys_starts_section(i))
             add_title(&h, keys[i].section);
-        add_line(&h, keys[i].contexts, keys[i].shown, keys[i].what);
+        add_line(&h, keys[i].contexts, keys[i].shown,
+                 (struct slice){keys[i].what, strcspn(keys[i].what, ".")});
     }
     snprintf(version, sizeof(version), "p2pdi %s", p2pdi_version());
     add_title(&h, version);

@@ -54,31 +54,3 @@ bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
         return false;
     }
 }
-
-/* In roff a backslash starts an escape, and ^ alone is another character. */
-static void append_roff(struct buf *out, const char *text)
-{
-    for (const char *p = text; *p != '\0'; p++) {
-        if (*p == '\\')
-            buf_append_str(out, "\\e");
-        else if (*p == '^')
-            buf_append_str(out, "\\(ha");
-        else
-            buf_append_char(out, *p);
-    }
-}
-
-void keys_format_mdoc(struct buf *out)
-{
-    for (size_t i = 0; i < keys_count; i++) {
-        if (keys_starts_section(i))
-            buf_printf(out, "%s.Ss %s\n.Bl -tag -width Shift-Tab -compact\n", i > 0 ? ".El\n" : "",
-                       keys[i].section);
-        buf_append_str(out, ".It Sy \\&");
-        append_roff(out, keys[i].shown);
-        buf_append_str(out, "\n\\&");
-        append_roff(out, keys[i].what);
-        buf_append_char(out, '\n');
-    }
-    buf_append_str(out, ".El\n");
-}

@@ -16,7 +16,7 @@
 
 /*
  * X(ID, word, arguments, help). The words, `help` and the manual are made from this table; `help`
- * shows the help text up to the first ";" or ".". A new command also needs a case in batch_run.c.
+ * shows only the first sentence of the help text. A new command also needs a case in batch_run.c.
  */
 #define BATCH_MAP(X)                                                                               \
     X(REGISTER, "register", "", "register with the registration server")                           \
@@ -24,30 +24,35 @@
     X(KEEPALIVE, "keepalive", "", "renew the registration")                                        \
     X(PQUERY, "pquery", "", "get the list of active peers")                                        \
     X(RFCQUERY, "rfcquery", "[PEER | all]",                                                        \
-      "ask peers what they have and add it to the index; all gets the list of peers first if "     \
-      "there is none yet")                                                                         \
+      "ask peers what they have and add it to the index. PEER is the id of a peer or its "         \
+      "`HOST:PORT`. Without one, all known peers are asked")                                       \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
-      "download RFCs; serial: one at a time. Asks for peers and indexes if there are none, and "   \
-      "again every second until it is done. Ends when all are here, or when every holder failed "  \
-      "and a fresh query finds no new one. A-B, all and missing mean RFCs that are in the index; " \
-      "if a peer did not answer, the commands go on, but the program ends with 1")                 \
+      "download RFCs. The peer first asks for peers and indexes if it has none, and again every "  \
+      "second until it is done. With `serial` it gets one RFC at a time. The command ends when "   \
+      "all are here, or when every holder has failed and no new one is found. A range, `all` and " \
+      "`missing` mean the RFCs that are in the index. If a peer did not answer, the commands go "  \
+      "on, but the program ends with 1")                                                           \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
-      "cancel downloads, also those that wait; without numbers all")                               \
-    X(SYNC, "sync", "[off]", "keep downloading whatever others have; off: stop that")              \
+      "cancel downloads, also those that wait. Without numbers all are cancelled")                 \
+    X(SYNC, "sync", "[off]",                                                                       \
+      "keep downloading whatever others have. The next command runs meanwhile. `sync off` stops "  \
+      "that, but the downloads that were begun or queued still finish")                            \
     X(PEERS, "peers", "", "print the active peers")                                                \
     X(INDEX, "index", "[PATTERN]",                                                                 \
-      "print who has what; PATTERN: numbers and ranges A-B, missing, or words of titles. After "   \
-      "title there are only words: title 802. ls does the same")                                   \
-    X(TRANSFERS, "transfers", "", "print downloads, running and done")                             \
+      "print who has what. PATTERN is numbers and ranges, `missing`, or words of titles. Behind "  \
+      "`title` a number is a word, too: `index title 802`. `ls` does the same")                    \
+    X(TRANSFERS, "transfers", "", "print the running and the finished downloads")                  \
     X(STATUS, "status", "", "print the state of this peer")                                        \
     X(WAIT, "wait", "peers N | rfcs N [timeout SECONDS]",                                          \
-      "wait until N others are known or N RFCs are here")                                          \
-    X(SLEEP, "sleep", "SECONDS", "wait so many seconds")                                           \
+      "wait until N others are known or N RFCs are here. Without `timeout` there is no limit")     \
+    X(SLEEP, "sleep", "SECONDS",                                                                   \
+      "wait so many seconds. A time may also have a unit, as in `500ms` or `2m`")                  \
     X(HOLD, "hold", "",                                                                            \
-      "serve until standard input ends or a signal comes. Registers first, unless the commands "   \
-      "said leave or --manual was given")                                                          \
-    X(HELP, "help", "", "list these commands; so does ?")                                          \
-    X(QUIT, "quit", "", "leave and end; so do exit and the end of the commands")
+      "serve until standard input ends or a signal comes. With `</dev/null` only a signal ends "   \
+      "it. The peer registers first, unless the commands said `leave` or `--manual` was given")    \
+    X(HELP, "help", "", "list these commands. `?` does the same")                                  \
+    X(QUIT, "quit", "",                                                                            \
+      "leave the server and end. `exit` does the same, and so does the end of the commands")
 
 enum batch_verb {
 #define X(ID, ...) BATCH_##ID,

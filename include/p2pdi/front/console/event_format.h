@@ -17,23 +17,28 @@
  * for the manual. A new event also needs a case in event_format_text.
  */
 #define PEER_EVENT_MAP(X)                                                                          \
-    X(LISTENING, "listening", "", M(host_port, "host, port", &ev->addr))                           \
-    X(LIBRARY, "library", "How many documents are offered, and how many files are not.",           \
+    X(LISTENING, "listening", "The program serves at this address.",                               \
+      M(host_port, "host, port", &ev->addr))                                                       \
+    X(LIBRARY, "library",                                                                          \
+      "The peer has counted the documents that it offers, and the files that it does not.",        \
       M(u64, "documents", ev->documents), M(u64, "left_out", ev->files))                           \
-    X(REGISTERED, "registered", "", M(u64, "peer", ev->peer_id), M(u64, "ttl", ev->ttl_s),         \
+    X(REGISTERED, "registered", "The peer has registered with a server.",                          \
+      M(u64, "peer", ev->peer_id), M(u64, "ttl", ev->ttl_s),                                       \
       M(reachable, "reachable", ev->reachable), M(known_addr, "rs", &ev->addr))                    \
-    X(LEFT, "left", "", M(known_addr, "rs", &ev->addr))                                            \
+    X(LEFT, "left", "The peer has left a server.", M(known_addr, "rs", &ev->addr))                 \
     X(PEERS, "peers",                                                                              \
-      "All other active peers, each with host, port, peer, active, ttl, registrations, "           \
+      "These are all other active peers. Each has host, port, peer, active, ttl, registrations, "  \
       "last_registered, reachable and, if it is known, version.",                                  \
       M(u64, "count", ev->count), M(peers, "peers", ev))                                           \
-    X(INDEX, "index", "", M(u64, "rfcs", ev->documents), M(u64, "entries", ev->entries))           \
+    X(INDEX, "index", "The index has so many RFCs and entries.", M(u64, "rfcs", ev->documents),    \
+      M(u64, "entries", ev->entries))                                                              \
     X(RECEIVING, "receiving",                                                                      \
-      "A list, such as the index of a peer, that comes slowly; every few seconds.",                \
+      "A list, such as the index of a peer, comes slowly. This event repeats every few seconds.",  \
       M(addr, "from", &ev->addr), M(u64, "bytes", ev->bytes), M(u64, "have", ev->here))            \
-    X(START, "start", "", TRANSFER_MEMBERS)                                                        \
-    X(DONE, "done", "", TRANSFER_MEMBERS)                                                          \
-    X(FAILED, "failed", "The peers that were asked, each with from and why.",                      \
+    X(START, "start", "A download has begun.", TRANSFER_MEMBERS)                                   \
+    X(DONE, "done", "A document is checked and safe on the disk.", TRANSFER_MEMBERS)               \
+    X(FAILED, "failed",                                                                            \
+      "A download has failed. `tried` lists the holders that failed, each with from and why.",     \
       M(u64, "rfc", ev->rfc), M(tried, "tried", ev))                                               \
     X(DROPPED, "dropped", "A download was cancelled.", M(u64, "rfc", ev->rfc))                     \
     X(VOTED, "voted",                                                                              \
@@ -41,79 +46,90 @@
       "sha256, holders (how many), from (up to four of them) and perhaps a flaw.",                 \
       M(u64, "rfc", ev->rfc), M(candidates, "versions", ev))                                       \
     X(DIFFERS, "differs",                                                                          \
-      "The copy here, which is the first version, loses. A flaw is cut, crlf or no_text; without " \
-      "one it only loses the vote.",                                                               \
+      "The copy here, which is the first version, loses. `flaw` is cut, crlf or no_text. Without " \
+      "a flaw the copy only loses the vote.",                                                      \
       M(u64, "rfc", ev->rfc), M(known_text, "flaw", flaw_word(ev->flaw)),                          \
       M(candidates, "versions", ev))                                                               \
-    X(REPLACED, "replaced", "kept is where the old file has moved.", M(u64, "rfc", ev->rfc),       \
-      M(addr, "from", &ev->addr), M(known_text, "flaw", flaw_word(ev->flaw)),                      \
-      M(known_text, "kept", ev->what))                                                             \
+    X(REPLACED, "replaced",                                                                        \
+      "The copy here was replaced. `kept` says where the old file has moved.",                     \
+      M(u64, "rfc", ev->rfc), M(addr, "from", &ev->addr),                                          \
+      M(known_text, "flaw", flaw_word(ev->flaw)), M(known_text, "kept", ev->what))                 \
     X(LIST, "list",                                                                                \
-      "With --trust: that signed list is in force. serial is when it was signed, in seconds "      \
-      "since 1970.",                                                                               \
+      "With `--trust`, this signed list is in force. `serial` says when it was signed, in "        \
+      "seconds since 1970.",                                                                       \
       M(u64, "serial", ev->serial), M(u64, "files", ev->files))                                    \
-    X(COMPLETE, "complete", "", M(u64, "files", ev->files), M(u64, "bytes", ev->bytes),            \
-      M(i64, "us", ev->us), M(u64, "voted", ev->voted), M(u64, "differing", ev->differing),        \
-      M(u64, "replaced", ev->replaced))                                                            \
-    X(ERROR, "error", "", M(any_text, "what", ev->what), M(any_text, "why", ev->why),              \
-      M(any_text, "hint", ev->hint))
+    X(COMPLETE, "complete", "A `get` has ended.", M(u64, "files", ev->files),                      \
+      M(u64, "bytes", ev->bytes), M(i64, "us", ev->us), M(u64, "voted", ev->voted),                \
+      M(u64, "differing", ev->differing), M(u64, "replaced", ev->replaced))                        \
+    X(ERROR, "error", "Something has gone wrong.", M(any_text, "what", ev->what),                  \
+      M(any_text, "why", ev->why), M(any_text, "hint", ev->hint))
 #define TRANSFER_MEMBERS                                                                           \
     M(u64, "rfc", ev->rfc), M(addr, "from", &ev->addr), M(u64, "bytes", ev->bytes),                \
         M(u64, "wire_bytes", ev->wire_bytes), M(i64, "us", ev->us), M(hash, "sha256", &ev->sha256)
 
 /* X(name, type, more, members...): what commands print. o is the struct of that type. */
 #define RESULT_EVENT_MAP(X)                                                                        \
-    X(entry, listed, "A line of index or ls. Only ls tells year, status and obsolete.",            \
+    X(entry, listed,                                                                               \
+      "This is a line of `index` or `ls`. Only `ls` tells year, status and obsolete.",             \
       M(u64, "rfc", o->entry->rfc), M(text, "title", o->entry->title),                             \
       M(known_addr, "from", &o->entry->holder), M(bool, "own", o->entry->own),                     \
       M(u64, "ttl", o->entry->ttl_s), M(u64, "bytes", o->entry->size_bytes),                       \
       M(hash, "sha256", &o->entry->sha256), M(year, "year", o), M(status, "status", o),            \
       M(obsolete, "obsolete", o))                                                                  \
-    X(transfer, peer_transfer, "A line of transfers.", M(u64, "rfc", o->rfc),                      \
+    X(transfer, peer_transfer, "This is a line of `transfers`.", M(u64, "rfc", o->rfc),            \
       M(addr, "from", &o->holder), M(u64, "bytes", o->size_bytes), M(u64, "have", o->have_bytes),  \
       M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
-    X(status, peer_status, "servers has each registration server with rs, registered and peer.",   \
+    X(status, peer_status,                                                                         \
+      "This is the answer to `status`. `servers` lists each registration server with rs, "         \
+      "registered and peer.",                                                                      \
       M(bool, "registered", o->registered), M(u64, "peer", o->peer_id), M(addr, "rs", &o->rs),     \
       M(known_text, "rs_version", o->rs_version), M(u64, "ttl", o->ttl_s),                         \
       M(reachable, "reachable", o->reachable), M(u64, "peers", o->peers),                          \
       M(u64, "rfcs", o->documents), M(u64, "held", o->held), M(u64, "pending", o->pending),        \
       M(bool, "scanned", o->scanned), M(servers, "servers", o))                                    \
-    X(missing, rfc_range, "A line of verify: others have these RFCs.", M(u64, "first", o->first),  \
-      M(u64, "last", o->last))                                                                     \
-    X(verified, verified, "The totals of verify.", M(u64, "held", o->held),                        \
+    X(missing, rfc_range,                                                                          \
+      "`verify` has found that others have these RFCs, and this library has not.",                 \
+      M(u64, "first", o->first), M(u64, "last", o->last))                                          \
+    X(verified, verified, "These are the totals of `verify`.", M(u64, "held", o->held),            \
       M(u64, "compared", o->copies.compared), M(u64, "differing", o->copies.differing),            \
       M(u64, "replaced", o->copies.replaced), M(u64, "undecided", o->copies.undecided),            \
       M(u64, "missing", o->missing))                                                               \
-    X(left_out, left_out, "A line of library.", M(text, "file", o->file), M(text, "why", o->why))
+    X(left_out, left_out, "`library` names a file that is not offered.", M(text, "file", o->file), \
+      M(text, "why", o->why))
 /* X(name, more, members): the same, but their commands write the members. */
 #define OTHER_EVENT_MAP(X)                                                                         \
-    X("check", "A line of doctor.", "name, result, what, hint")                                    \
-    X("key", "A line of key. Only new and show tell the key itself.", "name, key")                 \
+    X("check", "This is a line of `doctor`.", "name, result, what, hint")                          \
+    X("key", "This is a line of `key`. Only `key new` and `key show` tell the key itself.",        \
+      "name, key")                                                                                 \
     X("hit",                                                                                       \
-      "A result of search. current has the RFCs that are in force in place of an obsolete one. "   \
-      "With --trust, unchecked marks a text from another peer.",                                   \
+      "`search` has found this RFC. `current` lists the RFCs that are in force in place of an "    \
+      "obsolete one. With `--trust`, a further member `unchecked` marks a text from another "      \
+      "peer.",                                                                                     \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
-    X("obsolete", "get was asked for an RFC in whose place those of current are in force.",        \
+    X("obsolete",                                                                                  \
+      "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
+      "place.",                                                                                    \
       "rfc, current")                                                                              \
-    X("text", "What read prints. section and its title are empty for a whole RFC.",                \
+    X("text", "`read` prints this text. For a whole RFC, section and title are empty.",            \
       "rfc, section, title, text")                                                                 \
     X("info",                                                                                      \
-      "What info tells. Relatives and references are lists of numbers. Each section has number "   \
-      "and title, each erratum id, state, type and section.",                                      \
+      "`info` tells this about an RFC. Relatives and references are lists of numbers. Each "       \
+      "section has number and title. Each erratum has id, state, type and section.",               \
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
       "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
       "errata_known, errata")                                                                      \
-    X("change", "What update did with a file: new, replaced or refused.",                          \
+    X("change", "`update` says that a file is new, replaced or refused.",                          \
       "change, file, rfc, title, kept, why")                                                       \
-    X("updated", "The totals of update.", "files, new, replaced, refused")                         \
+    X("updated", "These are the totals of `update`.", "files, new, replaced, refused")             \
     X("file",                                                                                      \
-      "A line of sign (added, changed, removed), or of verify with --trust (differs, missing, "    \
-      "unlisted).",                                                                                \
+      "`sign` says that a file is added, changed or removed. Or `verify --trust` says that it "    \
+      "differs, is missing or is unlisted.",                                                       \
       "file, state, why")                                                                          \
-    X("signed", "The totals of sign.", "serial, signer, files")                                    \
-    X("service", "A line of top.", "kind, host, port, directory, version")                         \
-    X("invitation", "What other computers give to experiment --join.", "join")                     \
-    X("experiment", "The whole report of experiment or demo.", "")
+    X("signed", "These are the totals of `sign`.", "serial, signer, files")                        \
+    X("service", "`top` lists a peer or server that runs here.",                                   \
+      "kind, host, port, directory, version")                                                      \
+    X("invitation", "Other computers give this value to `experiment --join`.", "join")             \
+    X("experiment", "This is the whole report of `experiment` or `demo`.", "")
 
 struct listed {
     const struct rfc_entry *entry;

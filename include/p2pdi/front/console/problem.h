@@ -10,15 +10,18 @@
 
 /* X(name, code, meaning) */
 #define CLI_EXIT_MAP(X)                                                                            \
-    X(OK, 0, "success")                                                                            \
-    X(INCOMPLETE, 1, "some downloads failed")                                                      \
-    X(USAGE, 2, "wrong usage or configuration")                                                    \
-    X(RS, 3, "the registration server cannot be reached")                                          \
-    X(NOBODY, 4, "no peer has the documents")                                                      \
-    X(MISMATCH, 5, "a document did not match its SHA-256, or verify found a difference")           \
-    X(OPEN, 6, "a port, file or directory could not be opened")                                    \
-    X(INTERRUPTED, 130, "interrupted by SIGINT, after leaving and closing cleanly")                \
-    X(TERMINATED, 143, "ended by SIGTERM or SIGHUP, after leaving and closing cleanly")
+    X(OK, 0, "The command has succeeded.")                                                         \
+    X(INCOMPLETE, 1,                                                                               \
+      "The command did not finish its work. For example, a download failed, a peer did not "       \
+      "answer, or a `wait` timed out.")                                                            \
+    X(USAGE, 2, "The command line, a batch command or the configuration is wrong.")                \
+    X(RS, 3, "The registration server cannot be reached.")                                         \
+    X(NOBODY, 4, "Nothing was found. For example, no peer has the documents.")                     \
+    X(MISMATCH, 5, "A document did not match its SHA-256, or `verify` found a difference.")        \
+    X(OPEN, 6, "A port, file or directory could not be opened.")                                   \
+    X(INTERRUPTED, 130,                                                                            \
+      "SIGINT has ended the program, which left its server and closed its files first.")           \
+    X(TERMINATED, 143, "SIGTERM or SIGHUP has ended the program in the same way.")
 
 enum cli_exit {
 #define X(name, code, meaning) CLI_EXIT_##name = (code),

@@ -24,7 +24,7 @@
     X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
       "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
     X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
-      "Joins, downloads and checks RFCs, then leaves.", "p2pdi get 8609 8620-8650",                \
+      "Downloads RFCs from peers, checks them, and ends.", "p2pdi get 8609 8620-8650",             \
       "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
     X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
       "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
@@ -45,7 +45,7 @@
       "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
     X(PEERS, peers, "", 0, 0, "Lists the active peers.", "p2pdi peers",                            \
       "p2pdi peers --rs rs.example.org --json")                                                    \
-    X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows a peer or server without a terminal.",          \
+    X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows the dashboard of a running peer or server.",    \
       "p2pdi top", "p2pdi top rs.example.org:65423")                                               \
     X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
       "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
@@ -57,7 +57,7 @@
       "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(DOCTOR, doctor, "", 0, 0, "Finds common problems and says how to fix them.", "p2pdi doctor", \
       "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")                           \
-    X(DEMO, demo, "", 0, 0, "Shows a server and six peers at work, here.", "p2pdi demo",           \
+    X(DEMO, demo, "", 0, 0, "Runs a server and six peers for you to watch.", "p2pdi demo",         \
       "p2pdi demo --seed 7")                                                                       \
     X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
       "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")

@@ -6,8 +6,6 @@
 #ifndef P2PDI_WIDGET_KEYS_H
 #define P2PDI_WIDGET_KEYS_H
 
-#include "p2pdi/common/base/buf.h"
-
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -41,39 +39,44 @@ enum key_context {
 #define KEYS_READER "The reader"
 #define KEYS_ALL "Everywhere"
 
-/* X(ACTION, section, where it works (KEY_IN_), three codes (0: none), as shown, what it does) */
+/*
+ * X(ACTION, section, where it works (KEY_IN_), three codes (0: none), as shown, what it does)
+ * The help screen shows only the first sentence of what it does.
+ */
 #define KEYS_MAP(X)                                                                                \
-    X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "a row up")                                    \
-    X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "a row down")                            \
+    X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move a row up")                               \
+    X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "move a row down")                       \
     X(LEFT, MOVE, ANY, 'h', KEY_LEFT, 0, "Left h", "scroll left, or go to the pane on the left")   \
     X(RIGHT, MOVE, ANY, 'l', KEY_RIGHT, 0, "Right l",                                              \
       "scroll right, or go to the pane on the right")                                              \
-    X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "a page up")              \
-    X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "a page down")          \
-    X(TOP, MOVE, EVERYWHERE, 'g', KEY_HOME, 0, "Home g", "the first row")                          \
-    X(BOTTOM, MOVE, EVERYWHERE, 'G', KEY_END, 0, "End G", "the last row")                          \
-    X(PANE_NEXT, MOVE, DASH, '\t', 0, 0, "Tab", "the next pane")                                   \
-    X(PANE_PREV, MOVE, DASH, KEY_BTAB, 0, 0, "Shift-Tab", "the pane before")                       \
-    X(PANE_1, MOVE, DASH, '1', 0, 0, "1", "pane 1: peers")                                         \
-    X(PANE_2, MOVE, DASH, '2', 0, 0, "2", "pane 2: index (RS: rates)")                             \
-    X(PANE_3, MOVE, DASH, '3', 0, 0, "3", "pane 3: transfers (RS: last requests)")                 \
-    X(PANE_4, MOVE, DASH, '4', 0, 0, "4", "pane 4: log")                                           \
+    X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "move a page up")         \
+    X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "move a page down")     \
+    X(TOP, MOVE, EVERYWHERE, 'g', KEY_HOME, 0, "Home g", "go to the first row")                    \
+    X(BOTTOM, MOVE, EVERYWHERE, 'G', KEY_END, 0, "End G", "go to the last row")                    \
+    X(PANE_NEXT, MOVE, DASH, '\t', 0, 0, "Tab", "go to the next pane")                             \
+    X(PANE_PREV, MOVE, DASH, KEY_BTAB, 0, 0, "Shift-Tab", "go to the pane before")                 \
+    X(PANE_1, MOVE, DASH, '1', 0, 0, "1", "go to the peers")                                       \
+    X(PANE_2, MOVE, DASH, '2', 0, 0, "2", "go to the index, or to a server's rates")               \
+    X(PANE_3, MOVE, DASH, '3', 0, 0, "3", "go to the transfers, or to a server's last requests")   \
+    X(PANE_4, MOVE, DASH, '4', 0, 0, "4", "go to the log")                                         \
     X(ZOOM, MOVE, DASH, 'z', 0, 0, "z", "show this pane alone, or all again")                      \
     X(SEARCH, TABLE, ANY, '/', 0, 0, "/", "search as you type")                                    \
-    X(SEARCH_NEXT, TABLE, ANY, 'n', 0, 0, "n", "the next match")                                   \
-    X(SEARCH_PREV, TABLE, ANY, 'N', 0, 0, "N", "the match before")                                 \
+    X(SEARCH_NEXT, TABLE, ANY, 'n', 0, 0, "n", "go to the next match")                             \
+    X(SEARCH_PREV, TABLE, ANY, 'N', 0, 0, "N", "go to the match before")                           \
     X(FILTER, TABLE, DASH, '\\', 0, 0, "\\",                                                       \
-      "show only rows with a text; index: also A-B, or several words")                             \
+      "show only the rows with a text; the index also takes A-B or words")                         \
     X(SORT_LEFT, TABLE, DASH, '<', 0, 0, "<", "sort by the column to the left")                    \
     X(SORT_RIGHT, TABLE, DASH, '>', 0, 0, ">", "sort by the column to the right")                  \
     X(SORT_REVERSE, TABLE, DASH, '!', 0, 0, "!", "reverse the order")                              \
     X(MARK, TABLE, DASH, ' ', 0, 0, "Space", "mark the row, or unmark it")                         \
-    X(MARK_RANGE, TABLE, DASH, 'v', 0, 0, "v", "mark what the cursor passes, until v again")       \
+    X(MARK_RANGE, TABLE, DASH, 'v', 0, 0, "v",                                                     \
+      "mark what the cursor passes, until you press v again")                                      \
     X(MARK_UP, TABLE, DASH, KEY_SR, 0, 0, "Shift-Up", "mark this row and the one above")           \
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
     X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark all rows that are shown, or unmark them")     \
     X(OPEN, TABLE, DASH_OR_HITS, '\r', '\n', KEY_ENTER, "Enter",                                   \
-      "read an RFC, see what a peer holds; RS: details; log: whole line")                          \
+      "open the row: an RFC, what a peer holds, or a whole line of log. On a server it shows the " \
+      "last requests of that peer")                                                                \
     X(FIND, PEER, PEER_OR_HITS, 'f', 0, 0, "f",                                                    \
       "find words in the texts, here and at other peers")                                          \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
@@ -81,36 +84,40 @@ enum key_context {
     X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "ask the RS for the peers")                              \
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i", "get the indexes of the marked peers, or of all")      \
     X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
-      "download the marked RFCs, or this one; on a peer: all it has; after x: undo that")          \
+      "download the marked RFCs or this one; on a peer, all that it has. Directly after `x` or "   \
+      "`X` it undoes that. It asks before it gets more than 100 RFCs or 100 MB")                   \
     X(GET_ALL, PEER, PEER_OR_HITS, 'D', 0, 0, "D",                                                 \
       "download every RFC that pane 2 shows, or that f has found")                                 \
     X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x", "cancel the marked downloads, or this one")    \
     X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
-      "sync on or off: download each RFC as soon as it is known")                                  \
-    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "the next link to an RFC or a section")        \
-    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "the link before")                   \
+      "turn sync on or off; it downloads each RFC as soon as it is known")                         \
+    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "choose the next link to an RFC or a section") \
+    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "choose the link before")            \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \
       "follow this link; an RFC that is not here is downloaded")                                   \
-    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "back to the place before")      \
-    X(CONTENTS, READER, READER, 't', 0, 0, "t", "table of contents: choose a section")             \
+    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "go back to the place before")   \
+    X(CONTENTS, READER, READER, 't', 0, 0, "t", "choose a section from the table of contents")     \
     X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide the errata that are not verified")     \
-    X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "the next erratum")                            \
-    X(PAGE_SPACE, READER, TEXT, ' ', 0, 0, "Space", "a page down")                                 \
-    X(PAGER, READER, READER, 'P', 0, 0, "P", "read it in $PAGER")                                  \
+    X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "go to the next erratum")                      \
+    X(PAGE_SPACE, READER, TEXT, ' ', 0, 0, "Space", "move a page down")                            \
+    X(PAGER, READER, READER, 'P', 0, 0, "P", "read the document in $PAGER")                        \
     X(CLOSE, READER, TEXT_OR_HITS, 'q', 0, 0, "q",                                                 \
       "close the reader, the help, or what f has found")                                           \
     X(COMMAND, ALL, DASH, ':', 0, 0, ":", "type a command of the batch language (Tab completes)")  \
     X(BACK, ALL, ANY_OR_HITS, KEY_ESC, 0, 0, "Esc",                                                \
-      "back: clears search, filter and marks, closes what is open")                                \
-    X(MOUSE, ALL, ANY_OR_HITS, 'm', 0, 0, "m", "mouse on or off")                                  \
+      "clear the search, the filter or the marks, or close what is open")                          \
+    X(MOUSE, ALL, ANY_OR_HITS, 'm', 0, 0, "m", "turn the mouse on or off")                         \
     X(THEME, ALL, ANY_OR_HITS, 'c', 0, 0, "c",                                                     \
-      "colours for a dark background, for a light one, or none")                                   \
-    X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 0, "? F1", "this help")                               \
+      "choose colours for a dark background, for a light one, or none")                            \
+    X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 0, "? F1", "show the list of keys")                   \
     X(REPAINT, ALL, EVERYWHERE, KEY_CTRL('l'), 0, 0, "^L", "redraw the screen")                    \
-    X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), 0, 0, "^Z", "suspend; fg in the shell comes back")  \
-    X(QUIT, ALL, DASH_OR_DEMO, 'q', 0, 0, "q", "quit (asks if others need it)")                    \
+    X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), 0, 0, "^Z",                                         \
+      "suspend the program; fg in the shell brings it back")                                       \
+    X(QUIT, ALL, DASH_OR_DEMO, 'q', 0, 0, "q",                                                     \
+      "quit. The program asks first if downloads would stop, or if peers are registered with "     \
+      "this server")                                                                               \
     X(QUIT_TOO, ALL, EVERYWHERE, KEY_F(10), KEY_CTRL('c'), 0, "F10 ^C", "quit, from anywhere")
 
 enum key_action {
@@ -137,7 +144,5 @@ extern const size_t keys_count;
 bool keys_starts_section(size_t i);
 /* Moves *at within 0..last by a row, by a page or to an end. false: the key does not move. */
 bool keys_move(enum key_action action, size_t page, size_t last, size_t *at);
-/* Writes the table of keys as a section of a manual page (mdoc). Pure. */
-void keys_format_mdoc(struct buf *out);
 
 #endif
