@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/search/search.h"
 
 #include <ctype.h>
 #include <pwd.h>
@@ -236,7 +237,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     case KIND_COUNTED:
         return is_number(text, 1, 100000);
     case KIND_RESULTS:
-        return is_number(text, 1, 100);
+        return is_number(text, 1, SEARCH_LIMIT_MAX);
     case KIND_PORT:
         return is_number(text, 0, 0) || is_number(text, 1024, UINT16_MAX);
     case KIND_SEED:
