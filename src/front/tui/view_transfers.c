@@ -151,7 +151,7 @@ static uint64_t time_key(const void *row)
     return t->end_us != 0 ? (uint64_t)duration_us(t, 0) : 0;
 }
 
-/* The time since this get began. */
+/* The time since the run began. */
 static void total_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_transfer *t = row;
@@ -206,6 +206,7 @@ static const struct legend states[] = {
     {"saving", 0, "all of it is here and is being written to the disk"},
     {"queued", 0, "it waits until other downloads end"},
     {"failed", 0, "nobody could send it: Enter says why"},
+    {"5 of 60", 0, "the last get, or all that overlap; the log has each by itself"},
     {"sum", 0, "the times of all documents, added up"},
     {0}};
 

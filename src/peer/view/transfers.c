@@ -38,23 +38,35 @@ static void note_change_locked(struct peer_view *v, struct place *p)
     v->changed = p;
 }
 
-/* Does a get count it as failed? */
-static bool has_failed(const struct snap_transfer *t)
-{
-    return t->state == SNAP_TRANSFER_FAILED && !t->cancelled;
-}
-
 /* Adds the row to the counts (by 1), or takes it out of them (by -1) before it changes. */
 static void count_locked(struct peer_view *v, const struct snap_transfer *t, int by)
 {
-    const struct snap_peer_status *s = &v->board.content.peer;
+    struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
-    bool failed = has_failed(t);
+    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled; /* as a get counts */
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
     v->count[t->state] += by;
     v->failed += failed ? by : 0;
-    v->run_done += t->state == SNAP_TRANSFER_DONE && in_run ? by : 0;
     v->run_failed += failed && in_run ? by : 0;
+    if (t->state != SNAP_TRANSFER_DONE || !in_run)
+        return;
+    v->run_done += by;
+    s->sum_us += by * t->took_us;
+    s->bytes += (uint64_t)by * t->have_bytes;
+    s->wire_bytes += (uint64_t)by * t->wire_bytes;
+}
+
+/* Sets the times of the run. Its figures are those of the rows that ended since its start. */
+static void set_run_locked(struct peer_view *v, int64_t start_us, int64_t end_us)
+{
+    struct snap_content *c = &v->board.content;
+    for (size_t i = 0; i < c->transfers.count; i++)
+        count_locked(v, rows_at(&c->transfers, i), -1);
+    c->peer.run_start_us = start_us;
+    c->peer.run_end_us = end_us;
+    for (size_t i = 0; i < c->transfers.count; i++)
+        count_locked(v, rows_at(&c->transfers, i), 1);
+    snap_board_touch(&v->board);
 }
 
 /* The document's row, made if need be; NULL: no memory. */
@@ -157,15 +169,10 @@ void view_unqueue_locked(struct peer_view *v, uint32_t rfc)
 
 static void on_start_locked(struct peer_view *v, const struct peer_event *ev)
 {
-    struct snap_peer_status *s = &v->board.content.peer;
+    const struct snap_peer_status *s = &v->board.content.peer;
     v->starts++;
-    if (s->run_start_us == 0 || s->run_end_us != 0) {
-        s->run_start_us = ev->at_us;
-        s->run_end_us = 0;
-        s->sum_us = 0;
-        s->bytes = s->wire_bytes = 0;
-        v->run_done = v->run_failed = 0;
-    }
+    if (s->run_start_us == 0 || s->run_end_us != 0)
+        set_run_locked(v, ev->at_us, 0);
     struct snap_transfer *t = edit_locked(v, ev->rfc);
     if (t == NULL)
         return;
@@ -185,8 +192,6 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     struct snap_transfer *t = edit_locked(v, ev->rfc);
-    s->bytes += ev->bytes;
-    s->wire_bytes += ev->wire_bytes;
     /* The run seemed to be over a moment ago. */
     if (s->run_end_us != 0 && s->run_end_us < ev->at_us)
         s->run_end_us = ev->at_us;
@@ -200,7 +205,6 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
     t->size_bytes = t->have_bytes = ev->bytes;
     t->wire_bytes = ev->wire_bytes;
     t->took_us = ev->us;
-    s->sum_us += ev->us;
     count_locked(v, t, 1);
 }
 
@@ -232,29 +236,18 @@ static void on_failed_locked(struct peer_view *v, const struct peer_event *ev)
 }
 
 /*
- * A get begins before its first request and ends after its last document. If it has brought just the
- * documents of the run, the run takes its times, which the log names too.
+ * A run covers each of its gets, from the command to the answer. So a single get has the time that
+ * the log names, and gets that overlap have the time from the first command to the last answer.
  */
 static void on_complete_locked(struct peer_view *v, const struct peer_event *ev)
 {
-    struct snap_peer_status *s = &v->board.content.peer;
-    const struct rows *rows = &v->board.content.transfers;
-    int64_t begin_us = ev->at_us - ev->us, done = 0, failed = 0;
-    if (ev->files == 0 || (int64_t)ev->files != v->run_done || begin_us > s->run_start_us)
-        return;
-    for (size_t i = 0; i < rows->count; i++) {
-        const struct snap_transfer *t = rows_at(rows, i);
-        done += t->end_us >= begin_us && t->state == SNAP_TRANSFER_DONE;
-        failed += t->end_us >= begin_us && has_failed(t);
-    }
-    if (done != v->run_done) /* an earlier run ended while this get waited */
-        return;
-    v->run_failed = failed;
+    const struct snap_peer_status *s = &v->board.content.peer;
+    int64_t start_us = ev->at_us - ev->us;
+    bool goes_on = s->run_start_us != 0 && s->run_end_us == 0;
+    if ((goes_on || s->run_end_us >= start_us) && s->run_start_us < start_us)
+        start_us = s->run_start_us;
     v->got_us = ev->at_us;
-    s->run_start_us = begin_us;
-    if (s->run_end_us != 0)
-        s->run_end_us = ev->at_us;
-    snap_board_touch(&v->board);
+    set_run_locked(v, start_us, goes_on ? 0 : ev->at_us);
 }
 
 void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev)
@@ -435,6 +428,7 @@ void view_count_transfers_locked(struct peer_view *v, size_t pending, bool over)
 void view_forget_transfers(struct peer_view *v)
 {
     struct place *p = v->transfers;
+    struct snap_peer_status *s = &v->board.content.peer;
     HASH_CLEAR(hh, v->transfers);
     while (p != NULL) {
         struct place *next = p->hh.next;
@@ -444,6 +438,7 @@ void view_forget_transfers(struct peer_view *v)
     v->changed = NULL;
     memset(v->count, 0, sizeof(v->count));
     v->failed = v->run_done = v->run_failed = 0;
-    v->board.content.peer.run_start_us = v->board.content.peer.run_end_us = 0;
+    s->run_start_us = s->run_end_us = s->sum_us = 0;
+    s->bytes = s->wire_bytes = 0;
     rows_clear(&v->board.content.transfers);
 }

@@ -55,7 +55,7 @@ struct peer_view {
     int64_t count[SNAP_TRANSFER_DONE + 1]; /* rows by state */
     int64_t failed;                        /* of these rows; cancelled ones have not failed */
     int64_t run_done, run_failed;          /* in this run of downloads */
-    int64_t got_us;                        /* when the last get ended that was a run of its own */
+    int64_t got_us;                        /* when the last get ended */
 
     /* Used only by the screen's thread, as the board's peers and rfcs. */
     struct holder_row *holders;

@@ -129,7 +129,7 @@ static void tell_complete(size_t files, int64_t begin_us, int64_t end_us)
                .kind = PEER_EV_COMPLETE, .files = files, .at_us = end_us, .us = end_us - begin_us});
 }
 
-VIEW_TEST(a_run_takes_the_times_of_the_get_that_brought_all_of_it)
+VIEW_TEST(a_run_has_the_times_of_its_only_get)
 {
     /* The screen may see the end of the run before or after the end of the get. */
     for (uint32_t looks = 0; looks < 2; looks++) {
@@ -146,23 +146,55 @@ VIEW_TEST(a_run_takes_the_times_of_the_get_that_brought_all_of_it)
         assert_int_equal(s->run_done, 1);
         assert_int_equal(s->run_failed, 1);
     }
+}
 
-    /* Another run has ended while this get waited. */
-    tell(PEER_EV_START, 3, 21000);
-    tell(PEER_EV_DONE, 3, 22000);
-    tell_complete(1, 11500, 22100);
-    update(true);
-    assert_int_equal(s->run_start_us, 21000);
+VIEW_TEST(gets_that_overlap_count_together_from_the_first_command_to_the_last_answer)
+{
+    /* A get waits for a holder, while a shorter one begins and ends. The screen may see that end. */
+    for (uint32_t looks = 0; looks < 2; looks++) {
+        int64_t at_us = 10000 * (int64_t)looks;
 
-    /* Two gets share a run. */
-    tell(PEER_EV_START, 4, 31000);
-    tell(PEER_EV_START, 5, 31000);
-    tell(PEER_EV_DONE, 4, 32000);
-    tell(PEER_EV_DONE, 5, 32000);
-    tell_complete(1, 30000, 32100);
+        tell(PEER_EV_START, 1 + looks, at_us + 1000);
+        tell(PEER_EV_DONE, 1 + looks, at_us + 2000);
+        tell_complete(1, at_us + 900, at_us + 2100);
+        update(looks == 1);
+        tell(PEER_EV_START, 3 + looks, at_us + 3000);
+        tell(PEER_EV_DONE, 3 + looks, at_us + 4000);
+        tell_complete(1, at_us + 500, at_us + 4100);
+        update(true);
+        assert_int_equal(s->run_start_us, at_us + 500);
+        assert_int_equal(s->run_end_us, at_us + 4100);
+        assert_int_equal(s->run_done, 2);
+        assert_int_equal(s->bytes, 2 * 1000);
+        assert_int_equal(s->sum_us, 2 * 500);
+    }
+
+    /* The get that began later ends later. */
+    tell(PEER_EV_START, 5, 21000);
+    tell(PEER_EV_START, 6, 21600);
+    tell(PEER_EV_DONE, 5, 22000);
+    tell_complete(1, 20500, 22100);
+    tell(PEER_EV_DONE, 6, 23000);
     update(true);
-    assert_int_equal(s->run_start_us, 31000);
-    assert_int_equal(s->run_end_us, 32000);
+    tell_complete(1, 21500, 23100);
+    assert_int_equal(s->run_start_us, 20500);
+    assert_int_equal(s->run_end_us, 23100);
+    assert_int_equal(s->run_done, 2);
+}
+
+VIEW_TEST(a_get_that_brings_nothing_is_not_counted_with_the_one_before)
+{
+    tell(PEER_EV_START, 1, 1000);
+    tell(PEER_EV_DONE, 1, 2000);
+    tell_complete(1, 900, 2100);
+    update(true);
+    tell(PEER_EV_FAILED, 2, 6000);
+    tell_complete(0, 5000, 6100);
+    update(true);
+    assert_int_equal(s->run_end_us - s->run_start_us, 1100);
+    assert_int_equal(s->run_total, 1);
+    assert_int_equal(s->run_failed, 1);
+    assert_int_equal(s->bytes, 0);
 }
 
 VIEW_TEST(a_timer_runs_from_the_first_request_whichever_holder_brings_the_document)
