@@ -38,6 +38,14 @@ struct grid *dash_table_of(struct dash *d, enum pane p)
     return p < PANE_FOCUS_MAX && panes[d->kind][p].type != NULL ? &d->table[p] : NULL;
 }
 
+struct grid *dash_table_for(struct dash *d, const struct table_type *type)
+{
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        if (panes[d->kind][p].type == type)
+            return &d->table[p];
+    return NULL;
+}
+
 const char *dash_pane_name(const struct dash *d, enum pane p)
 {
     return panes[d->kind][p].name;
@@ -63,9 +71,15 @@ void dash_fini(struct dash *d)
     curves_fini(&d->curves);
 }
 
+static bool is_outside(const struct moment *m)
+{
+    return m->content->peer.from_outside || m->content->rs.from_outside;
+}
+
 void dash_update(struct dash *d, const struct moment *m)
 {
-    view_set_outside(m->content->peer.from_outside || m->content->rs.from_outside);
+    if (is_outside(m))
+        d->table[PANE_1].type = d->kind == TUI_RS ? &view_records_outside : &view_peers_outside;
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_update(&d->table[p],
@@ -153,7 +167,7 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
 /* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
 static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
 {
-    if (!view_is_outside())
+    if (!is_outside(m))
         return true;
     if (p == PANE_4)
         return m->content->log.count > 0;
@@ -233,7 +247,7 @@ static bool is_working(const struct dash *d, const struct moment *m)
 
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
-    bool outside = view_is_outside();
+    bool outside = is_outside(m);
 
     dash_settle_focus(d, m);
 

@@ -25,7 +25,9 @@ void dash_fini(struct dash *d);
 void dash_update(struct dash *d, const struct moment *m);
 /* The table of a pane; NULL: it has none. */
 struct grid *dash_table_of(struct dash *d, enum pane p);
-/* Its name: "transfers". */
+/* The table with the rows of that type, also if it is seen from outside; NULL: there is none. */
+struct grid *dash_table_for(struct dash *d, const struct table_type *type);
+/* The name of a pane: "transfers". */
 const char *dash_pane_name(const struct dash *d, enum pane p);
 /* The table in focus. */
 struct grid *dash_table(struct dash *d);

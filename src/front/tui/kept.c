@@ -125,21 +125,10 @@ static void set(struct app *a, struct grid *t, size_t setting, const char *value
     }
 }
 
-static struct grid *table_of(struct app *a, size_t setting)
-{
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++) {
-        struct grid *t = dash_table_of(&a->dash, p);
-
-        if (t != NULL && t->type == settings[setting].table)
-            return t;
-    }
-    return NULL;
-}
-
 void kept_load(struct app *a)
 {
     for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->kept != NULL; i++) {
-        struct grid *t = table_of(a, i);
+        struct grid *t = dash_table_for(&a->dash, settings[i].table);
         char *value = a->kept[i];
 
         if (t == NULL)
@@ -147,6 +136,7 @@ void kept_load(struct app *a)
         a->cfg->kept(a->cfg->keeper, settings[i].name, value);
         if (value[0] != '\0')
             set(a, t, i, value);
+        format(a, t, i, value); /* a value that was ignored stays stored for other dashboards */
     }
 }
 
@@ -155,7 +145,7 @@ void kept_save(struct app *a)
     if (a->prompt.kind != PROMPT_CLOSED)
         return; /* a filter that is being typed */
     for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->keep != NULL; i++) {
-        struct grid *t = table_of(a, i);
+        struct grid *t = dash_table_for(&a->dash, settings[i].table);
         char value[TUI_KEPT_SIZE];
 
         if (t == NULL)

@@ -55,6 +55,8 @@ static bool fetch(struct app *a)
     a->snapshot = s;
     a->moment.content = &s->content;
     dash_update(&a->dash, &a->moment);
+    if (old == NULL) /* the first snapshot decides which columns there are */
+        kept_load(a);
     if (a->cfg->bell && old != NULL && has_ended(&old->content.peer, &s->content.peer))
         screen_ring();
     snapshot_unref(old); /* the tables look at the new one */
@@ -218,7 +220,6 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
     a->dash.key_us = a->moment.now_us = now_us(a);
-    kept_load(a);
     screen_fit();
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);

@@ -6,18 +6,6 @@
 
 #include <stdio.h>
 
-static bool is_outside;
-
-bool view_is_outside(void)
-{
-    return is_outside;
-}
-
-void view_set_outside(bool is)
-{
-    is_outside = is;
-}
-
 /* ---- peers ----------------------------------------------------------------------------------- */
 
 static void documents_format(const struct moment *m, const void *row, char out[CELL_SIZE])
@@ -61,19 +49,18 @@ static const struct column peer_columns[] = {
     {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer),
      .about = "its number at the RS"},
     {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_peer, addr)},
-    {"name", 10, .most = 40, .rank = 7, FIELD(TEXT, snap_peer, name), .is_unused = view_is_outside},
+    {"name", 10, .most = 40, .rank = 7, FIELD(TEXT, snap_peer, name)},
     {"ttl", 7, .rank = 3, .right = true, FIELD(LEFT, snap_peer, expires_us),
-     .is_unused = view_is_outside,
      .about = "how long its registration is valid unless it renews it"},
-    {"reach", 6, .rank = 1, FIELD(WORD, snap_peer, reachable), .is_unused = view_is_outside,
-     .words = reachable_words, .about = "can the RS connect to it? ?: not known"},
+    {"reach", 6, .rank = 1, FIELD(WORD, snap_peer, reachable), .words = reachable_words,
+     .about = "can the RS connect to it? ?: not known"},
     {"rfcs", 5, .rank = 6, .right = true, .falling = true, .format = documents_format,
      .key = documents_key,
      .about = "RFCs that it holds; -: it was not asked; fails: it does not answer"},
     {"in/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, down_bps),
-     .is_unused = view_is_outside, .about = "bytes a second that come from it"},
+     .about = "bytes a second that come from it"},
     {"sent", 6, .rank = 5, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
-     .is_unused = view_is_outside, .about = "bytes of RFCs that it got from here"},
+     .about = "bytes of RFCs that it got from here"},
 };
 
 const struct table_type view_peers = {
@@ -85,6 +72,18 @@ const struct table_type view_peers = {
     .describe = describe_peer,
     .style = peer_style,
 };
+
+static const struct column outside_columns[] = {
+    {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer)},
+    {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_peer, addr)},
+    {"rfcs", 5, .rank = 6, .right = true, .falling = true, FIELD(NUMBER, snap_peer, documents),
+     .about = "RFCs that it holds"},
+};
+
+const struct table_type view_peers_outside = {.columns = TABLE_COLUMNS(outside_columns),
+                                              .identity = &outside_columns[0],
+                                              .hint = "",
+                                              .describe = describe_peer};
 
 /* ---- index: which documents are here, which are known, and who holds them -------------------- */
 

@@ -65,9 +65,8 @@ static const struct column record_columns[] = {
      FIELD(NUMBER, snap_record, registrations), .about = "registrations in the last 30 days"},
     {"last registration", 19, .rank = 5, .falling = true,
      FIELD(DATE, snap_record, last_registered_s)},
-    {"name", COLUMN_FLEX_MIN, .most = 40, .rank = 3, FIELD(TEXT, snap_record, name),
-     .is_unused = view_is_outside},
-    {"os", 16, .most = 40, .rank = 1, FIELD(TEXT, snap_record, os), .is_unused = view_is_outside},
+    {"name", COLUMN_FLEX_MIN, .most = 40, .rank = 3, FIELD(TEXT, snap_record, name)},
+    {"os", 16, .most = 40, .rank = 1, FIELD(TEXT, snap_record, os)},
 };
 
 const struct table_type view_records = {
@@ -79,6 +78,14 @@ const struct table_type view_records = {
     .style = record_style,
 };
 
+const struct table_type view_records_outside = {
+    .columns = record_columns,
+    .column_count = sizeof(record_columns) / sizeof(record_columns[0]) - 2, /* no name, no os */
+    .identity = &record_columns[0],
+    .hint = "no peer is active",
+    .describe = describe_record,
+};
+
 int view_draw_record(struct rect r, const struct snap_record *record, const struct moment *m)
 {
     char text[ROW_TEXT_SIZE], addr[CELL_SIZE], ttl[CELL_SIZE], last[FORMAT_SIZE];
@@ -86,13 +93,15 @@ int view_draw_record(struct rect r, const struct snap_record *record, const stru
     addr_cell(m, record, addr);
     ttl_format(m, record, ttl);
     format_clock(last, record->last_registered_s, true);
-    snprintf(text, sizeof(text),
-             "%s at %.60s  TTL %.20s  reachable %s  %u registration%s in 30 days, the last %s  "
-             "name %.256s  os %.256s",
-             record_states[record->active], addr, ttl, reachable_words[record->reachable],
-             record->registrations, record->registrations == 1 ? "" : "s", last,
-             record->name != NULL ? shared_text_str(record->name) : "-",
-             record->os != NULL ? shared_text_str(record->os) : "-");
+    int n =
+        snprintf(text, sizeof(text),
+                 "%s at %.60s  TTL %.20s  reachable %s  %u registration%s in 30 days, the last %s",
+                 record_states[record->active], addr, ttl, reachable_words[record->reachable],
+                 record->registrations, record->registrations == 1 ? "" : "s", last);
+    if (!m->content->rs.from_outside)
+        snprintf(text + n, sizeof(text) - (size_t)n, "  name %.256s  os %.256s",
+                 record->name != NULL ? shared_text_str(record->name) : "-",
+                 record->os != NULL ? shared_text_str(record->os) : "-");
     r.h /= 2;
 
     int lines = draw_wrapped(r, record_style(record), text, 0);

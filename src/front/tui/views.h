@@ -8,10 +8,8 @@ extern const struct table_type view_peers, view_index, view_transfers; /* of a p
 extern const struct table_type view_records, view_requests;            /* of the RS */
 extern const struct table_type view_log;
 extern const struct table_type view_rates; /* of the RS: only a legend, the pane has curves */
-
-/* Is the peer or RS shown as others see it? Then the columns that it does not tell are left out. */
-bool view_is_outside(void);
-void view_set_outside(bool is);
+/* With only the columns that a peer or RS tells others. */
+extern const struct table_type view_peers_outside, view_records_outside;
 
 struct briefs;
 /* The index takes years and statuses from there, since snapshots have none. NULL: from nowhere. */
