@@ -108,6 +108,7 @@ TEST(a_download_stays_in_view_until_the_next_key)
         {SCENE_IS(SCENE_IDLE), NULL, SHOWS, "54 of 54 done"},
         {SECONDS_LATER(600), NULL, SHOWS, "TTL 1:49:48"},
         {0, NULL, SHOWS, "54 of 54 done"},
+        {0, NULL, SHOWS, "rate    time"}, /* the table with the timers */
         {0, "j", HIDES, "54 of 54 done"},
         {0},
     };

@@ -247,6 +247,7 @@ static bool is_working(const struct dash *d, const struct moment *m)
 
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
+    const struct snap_peer_status *s = &m->content->peer;
     bool outside = is_outside(m);
 
     dash_settle_focus(d, m);
@@ -254,6 +255,7 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
     struct layout_needs needs = {.focus = d->focus,
                                  .alone = d->alone,
                                  .working = d->kind == TUI_PEER && is_working(d, m),
+                                 .ended = s->run_end_us != 0 && s->active + s->queued == 0,
                                  .peers = m->content->peers.count,
                                  .has_log = has_pane(d, PANE_4, m)};
     enum pane next = find_pane(d, (int)d->focus + 1, 1, m);

@@ -3,13 +3,14 @@
 
 #include <string.h>
 
-/* A smaller screen shows one pane of a peer at a time. */
+/* A smaller screen shows one pane of a peer at a time, and below it the downloads that have ended. */
 #define COLS_FOR_MANY 90
 #define ROWS_FOR_MANY 28
 #define COLS_FOR_TWO 140 /* from here on, downloads are beside the list of documents */
 #define ROWS_FOR_LOG 40
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
+#define TIMER_ROWS 9
 
 /* Sets header and footer, and returns the body between them. */
 static struct rect begin(struct layout *l, int rows, int cols)
@@ -75,7 +76,9 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs
 
     if (n->alone || small) {
         l->alone = true;
-        if (n->working && n->focus != PANE_3 && body.h >= 3)
+        if (n->working && n->ended && n->focus != PANE_3 && !n->alone && body.h > 2 * TIMER_ROWS)
+            l->pane[PANE_3] = cut_bottom(&body, TIMER_ROWS);
+        else if (n->working && n->focus != PANE_3 && body.h >= 3)
             l->summary = cut_bottom(&body, 1);
         if (n->focus == PANE_3 && !n->alone && l->framed)
             put_transfers(l, body);

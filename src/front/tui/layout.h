@@ -18,7 +18,7 @@ struct layout {
     struct rect summary;     /* a line about the downloads, while their pane is hidden; h == 0 */
     struct rect pane[PANES]; /* with their frames; h == 0: hidden */
     bool framed;             /* is there room for frames and titles? */
-    bool alone;              /* only the pane in focus is visible */
+    bool alone;              /* the panes are one behind the other */
 };
 
 /* What a layout depends on besides the size. */
@@ -26,6 +26,7 @@ struct layout_needs {
     enum pane focus;
     bool alone;   /* the user wants to see only that pane */
     bool working; /* downloads are under way: they get room */
+    bool ended;   /* they are over, and keep their room until the next key */
     size_t peers; /* rows */
     bool has_log; /* from outside: the log has lines */
 };
