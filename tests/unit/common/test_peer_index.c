@@ -172,6 +172,30 @@ TEST(a_delta_is_never_much_longer_than_a_whole_answer)
     peer_index_free(ix);
 }
 
+TEST(a_delta_tells_of_as_many_departures_as_peers_stay_but_not_of_any_number)
+{
+    static const struct {
+        uint32_t stay, leave;
+        bool is_delta;
+    } rows[] = {{2, 2, true}, {2500, 2500, true}, {2, 9000, false}};
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct peer_index *ix = make(10000);
+        char start[CHANGES_VERSION_SIZE];
+
+        for (uint32_t n = 1; n <= rows[i].stay; n++)
+            enrol(ix, n, 0, WALL);
+        peer_index_version(ix, start);
+        for (uint32_t n = 10001; n <= 10000 + rows[i].leave; n++) {
+            enrol(ix, n, 0, WALL);
+            assert_int_equal(leave(ix, n, 0), DI_OK);
+        }
+        assert_int_equal(walk_since(ix, start, 0), rows[i].is_delta);
+        assert_int_equal(seen.count, rows[i].is_delta ? rows[i].leave : 0);
+        peer_index_free(ix);
+    }
+}
+
 TEST(a_renewal_is_no_change)
 {
     struct peer_index *ix = make(10);

@@ -116,6 +116,23 @@ TEST(dates_have_three_forms)
     }
 }
 
+/* Each day of four years, and each hour, minute and second. */
+TEST(every_date_that_we_write_is_understood)
+{
+    for (int64_t day = 0; day < 4 * 366; day++) {
+        const int64_t at_s = MODIFIED + day * 86400 + day * 61 % 86400;
+        char date[TEXT_HTTP_DATE_SIZE];
+
+        text_format_http_date(at_s, date);
+
+        const struct wire_request r = {.form = WIRE_HTTP, .if_modified_since = slice_of(date)};
+
+        if (wire_check_conditions(&r, &(struct wire_validators){NULL, at_s, NOW}) != 304 ||
+            wire_check_conditions(&r, &(struct wire_validators){NULL, at_s + 1, NOW}) != 200)
+            fail_msg("%s", date);
+    }
+}
+
 #define LONG_AGO "Sat, 01 Jan 1994 00:00:00 GMT"
 #define LATER "Sat, 01 Jan 2000 00:00:00 GMT"
 

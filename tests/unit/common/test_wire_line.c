@@ -167,6 +167,34 @@ TEST(requests_are_written_as_the_original_writes_them)
     }
 }
 
+/* The original's RS takes a sixth word for a port. */
+TEST(a_shielded_register_has_at_most_five_words_and_says_the_same)
+{
+    const struct wire_request sent = {.method = WIRE_REGISTER,
+                                      .host = SLICE("h"),
+                                      .os = SLICE("Linux"),
+                                      .nonce = SLICE("n"),
+                                      .has_port = true,
+                                      .port = 40001,
+                                      .has_cookie = true,
+                                      .cookie = 76};
+    struct wire_request r;
+    struct buf out;
+    size_t blanks = 0;
+
+    buf_init(&out, 1000);
+    wire_request_format(&out, &sent);
+    wire_line_shield(&out);
+    for (size_t i = 0; i < out.len; i++)
+        blanks += buf_bytes(&out)[i] == ' ';
+    assert_in_range(blanks, 1, 4);
+    buf_append_char(&out, '\0');
+    assert_int_equal(parse(buf_bytes(&out), &r), 0);
+    assert_true(slice_equal(r.host, sent.host) && slice_equal(r.os, sent.os) &&
+                slice_equal(r.nonce, sent.nonce));
+    buf_fini(&out);
+}
+
 /* ---- answers --------------------------------------------------------------------------------- */
 
 TEST(answers_are_read_with_what_came_behind_them)
@@ -251,6 +279,17 @@ TEST(each_value_is_told_with_the_key_of_its_dict)
 
     assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_WHOLE);
     assert_string_equal(seen.text, "76:4 30:5 30:1 ");
+}
+
+/* {70000: {'port': 65536, 'TTL': -1}} */
+TEST(numbers_have_up_to_four_bytes_and_negative_ones_are_zero)
+{
+    static const struct slice peers = BYTES("\x80\x04}Jp\x11\x01\x00}(\x8c\x04portJ\x00\x00\x01\x00"
+                                            "\x8c\x03TTLJ\xff\xff\xff\xffus.");
+    struct seen seen = {0};
+
+    assert_int_equal(wire_pickle_read(peers, see, &seen), WIRE_WHOLE);
+    assert_string_equal(seen.text, "70000:65536 70000:0 ");
 }
 
 /* Protocol 0 has Latin-1 with escapes, also in a text that comes again. The others have UTF-8. */

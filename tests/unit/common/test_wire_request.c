@@ -39,6 +39,8 @@ static void describe(struct buf *out, const struct wire_request *r)
         buf_append_str(out, " zstd");
     if (r->accept & WIRE_GZIP)
         buf_append_str(out, " gzip");
+    if (r->accept & WIRE_DICTIONARY)
+        buf_printf(out, " dictionary=%d", r->has_dictionary ? r->dictionary.byte[0] : -1);
     if (r->range.kind == WIRE_RANGE_FROM_TO)
         buf_printf(out, " range=%llu..%llu", (unsigned long long)r->range.first,
                    (unsigned long long)r->range.last);
@@ -99,6 +101,7 @@ static const struct request_case cases[] = {
     {"GET RFC 1 " F "If-None-Match: *" E "If-Match: \"a\", \"b\"" E E, 0,
      "framed GET RFC 1 if-none-match(any)=* if-match=\"a\", \"b\""},
     {"GET RFC 1 " F "Dictionary: x" E "Dictionary: y" E E, 0, "framed GET RFC 1"}, /* up to 0.2 */
+    {"GET RFC 1 " F "Shared-Dictionary: none" E E, 0, "framed GET RFC 1 dictionary=-1"},
     {"PROBE " F "Nonce: 0a1b~!" E E, 0, "framed PROBE nonce=0a1b~!"},
     /* fields around */
     {"LEAVE " F "X-New: 1" E "Sincere: 1" E E, 0, "framed LEAVE"},
@@ -367,6 +370,34 @@ TEST(the_parser_refuses_what_framing_refuses)
     assert_int_equal(wire_request_parse(many, strlen(many), &r, &fault), 431);
 }
 
+TEST(percent_signs_are_decoded_once_and_only_before_two_digits)
+{
+    static const struct {
+        const char *sent, *path, *query;
+    } rows[] = {
+        {"", "", ""},
+        {"x%20y+z", "x y+z", "x y z"},
+        {"%2B%2f%c3%A9", "+/\xc3\xa9", "+/\xc3\xa9"},
+        {"%2541", "%41", "%41"},
+        {"a%g1%1g%%41%4", "a%g1%1g%A%4", "a%g1%1g%A%4"},
+    };
+    char room[20];
+    struct slice got;
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        for (int is_query = 0; is_query < 2; is_query++) {
+            const struct slice want = slice_of(is_query ? rows[i].query : rows[i].path);
+            const struct slice sent = slice_of(rows[i].sent);
+            if (!wire_decode_percent(sent, is_query, room, want.n, &got) || !slice_equal(got, want))
+                fail_msg("\"%s\" is not \"%s\"", sent.p, want.p);
+            assert_false(want.n > 0 && wire_decode_percent(sent, is_query, room, want.n - 1, &got));
+        }
+    }
+    /* A digit behind the end does not count. */
+    assert_true(wire_decode_percent((struct slice){"%41", 2}, false, room, sizeof(room), &got));
+    assert_true(slice_equal(got, SLICE("%4")));
+}
+
 /* ---- there and back -------------------------------------------------------------------------- */
 
 static struct slice random_text(struct prng *p, char *room, size_t max)
@@ -421,7 +452,9 @@ TEST(formatted_requests_parse_to_the_same)
         if (r.since.p == NULL && r.wait_s == 0)
             r.limit = random_number(&p, UINT64_MAX);
         r.scope_own = coin(&p);
-        r.accept = (unsigned)prng_below(&p, 4);
+        r.accept = (unsigned)prng_below(&p, 8);
+        r.has_dictionary = (r.accept & WIRE_DICTIONARY) && coin(&p);
+        r.dictionary.byte[0] = (uint8_t)prng_next(&p);
         if (coin(&p)) {
             r.range.kind = WIRE_RANGE_FROM_TO;
             r.range.first = random_number(&p, UINT64_MAX / 2);

@@ -11,6 +11,8 @@
 
 static void describe(struct buf *out, const struct wire_response *r)
 {
+    static const char *const codings[] = {
+        [WIRE_ZSTD] = " zstd", [WIRE_GZIP] = " gzip", [WIRE_DICTIONARY] = " dictionary"};
     char hex[SHA256_HEX_SIZE];
 
     buf_printf(out, "%d", r->status);
@@ -38,7 +40,17 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " range=%llu-%llu/%llu", (unsigned long long)r->range_first,
                    (unsigned long long)r->range_last, (unsigned long long)r->range_total);
     if (r->encoding != WIRE_IDENTITY)
-        buf_append_str(out, r->encoding == WIRE_ZSTD ? " zstd" : " gzip");
+        buf_append_str(out, codings[r->encoding]);
+    if (r->has_dictionary) {
+        sha256_format(&r->dictionary, hex);
+        buf_printf(out, " offers=%s", hex);
+    }
+    if (r->modified_s != 0)
+        buf_printf(out, " modified=%lld", (long long)r->modified_s);
+    if (r->companions.n > 0)
+        buf_printf(out, " companions=%.*s", (int)r->companions.n, r->companions.p);
+    if (r->server.n > 0)
+        buf_printf(out, " server=%.*s", (int)r->server.n, r->server.p);
     if (r->location.n > 0)
         buf_printf(out, " location=%.*s", (int)r->location.n, r->location.p);
     if (r->has_retry_after)
@@ -77,6 +89,11 @@ static const struct {
     {"416 Range Not Satisfiable" E "Content-Range: bytes */5" E E, "416"},
     {"200 OK" E "Content-Encoding: gzip" E E, "200 gzip"},
     {"200 OK" E "Content-Encoding: identity" E E, "200"},
+    {"200 OK" E "Content-Encoding: zstd-dictionary" E E, "200 dictionary"},
+    {"200 OK" E "Shared-Dictionary: " HEX E E, "200 offers=" LOW},
+    {"200 OK" E "Last-Modified: Sun, 06 Nov 1994 08:49:37 GMT" E E, "200 modified=784111777"},
+    {"200 OK" E "Last-Modified: Sun, 31 Feb 2010 08:49:37 GMT" E E, "200"},
+    {"200 OK" E "Companions: c" E "Server: p2pdi/1.0" E E, "200 companions=c server=p2pdi/1.0"},
     {"302 Found" E "Location: 192.0.2.1:40001" E E, "302 location=192.0.2.1:40001"},
     {"503 Service Unavailable" E "Retry-After: 1" E "Connection: close" E E, "503 retry=1 close"},
     {"200 OK" E "Nonce: n" E "Connection: keep-alive" E E, "200 nonce=n"},
@@ -99,6 +116,7 @@ static const struct {
     {"200 OK" E "Active-Peers: 18446744073709551616" E E, NULL},
     {"200 OK" E "Delta: no" E E, NULL},
     {"200 OK" E "SHA-256: 00" E E, NULL},
+    {"200 OK" E "Shared-Dictionary: 00" E E, NULL},
     {"200 OK" E "Content-Encoding: br" E E, NULL},
     {"200 OK" E "Content-Encoding: dcz" E E, NULL},
     {"200 OK" E "Retry-After: Sun, 01 Aug 2026 00:00:00 GMT" E E, NULL},

@@ -375,6 +375,8 @@ TEST(limits_of_zero_count_as_one)
     assert_true(has_next(s, o, 0));
     assert_false(has_next(s, o, 0));
     assert_int_equal(open_at(s, 0).holder, 0);
+    sched_link_closed(s, o.link, SCHED_CLOSED, 0);
+    assert_int_equal(open_at(s, 60 * S).holder, 1);
     sched_free(s);
 }
 

@@ -63,8 +63,10 @@ static void came(struct sched *s, struct opened o, struct sched_request q, int64
 static bool is_late(struct sched *s, struct opened o, int64_t now_us)
 {
     int64_t again_us;
+    bool late = sched_is_late(s, o.link, now_us, &again_us);
 
-    return sched_is_late(s, o.link, now_us, &again_us);
+    assert_true(again_us > now_us && again_us < INT64_MAX); /* the caller asks again */
+    return late;
 }
 
 TEST(idle_links_bring_pieces_from_the_end)
@@ -326,6 +328,20 @@ TEST(a_holder_that_became_fast_needs_no_help_at_the_end)
     sched_on_progress(s, front.link, q.id, LARGE / 4 + 1, 9 * S);
     sched_on_progress(s, front.link, q.id, LARGE - PIECE, 9 * S + S / 2);
     assert_int_equal(open_at(s, 9 * S + S / 2).holder, 0);
+    sched_free(s);
+}
+
+TEST(the_speed_of_a_holder_counts_from_the_request)
+{
+    struct sched *s = make_helping();
+    want(s, 1);
+    offer_large(s, 1, 1, LARGE);
+    offer_large(s, 1, 2, LARGE);
+
+    struct opened front = up_at(s, 1000 * S);
+
+    sched_on_progress(s, front.link, next_at(s, front, 1000 * S).id, LARGE - LARGE / 100, 1001 * S);
+    assert_int_equal(open_at(s, 1001 * S).holder, 0);
     sched_free(s);
 }
 

@@ -4,6 +4,7 @@
 #include "../sched_help.h"
 
 #include "../../../src/peer/sched/plan.h"
+#include "p2pdi/peer/sched/verdict.h"
 
 /* ---- wrong content --------------------------------------------------------------------------- */
 
@@ -343,5 +344,33 @@ TEST(a_download_gives_way_to_the_edition_of_more_holders_and_is_kept)
     q = next_at(s, o, 0);
     assert_int_equal(q.edition.byte[0], 66);
     assert_int_equal(q.offset, SIZE);
+    sched_free(s);
+}
+
+TEST(a_verdict_counts_more_than_holders_and_its_evidence_is_kept)
+{
+    static const uint8_t editions[] = {5, 5, 5, 6, 6, 7};
+    struct candidate all[VERDICT_CANDIDATES_MAX];
+    struct sched *s = make();
+
+    want(s, 1);
+    for (unsigned i = 0; i < sizeof(editions); i++)
+        offer_other(s, 1, i + 1, editions[i]);
+
+    struct opened o = up_at(s, 0);
+    struct sched_request q = next_at(s, o, 0);
+
+    assert_int_equal(sched_candidates(s, o.link, q.id, all), 3);
+    assert_int_equal(all[0].sha256.byte[0], 5);
+    assert_int_equal(all[0].holders, 3);
+    all[0].evidence.flaw = FLAW_CUT;
+    sched_on_verdict(s, o.link, q.id, all, 3, all[1].holders == 1 ? 1 : 2);
+    sched_on_unwanted(s, o.link, q.id, SIZE, 0);
+
+    o = up_at(s, 0);
+    q = next_at(s, o, 0);
+    assert_int_equal(q.edition.byte[0], 7);
+    assert_int_equal(sched_candidates(s, o.link, q.id, all), 2);
+    assert_int_equal(all[1].sha256.byte[0], 6);
     sched_free(s);
 }

@@ -53,6 +53,7 @@ TEST(evidence_comes_before_the_vote)
         {"no beginning of the longer one", {{"Some other", 2}, {WHOLE, 1}}, 0, true, 1},
         {"CRLF here", {{CRLF, 5}, {WHOLE, 1}}, 1, false, 1},
         {"CRLF there", {{WHOLE, 1}, {CRLF, 5}}, 0, false, 0},
+        {"CRLF in an empty line", {{"\r\n" CRLF, 5}, {"\n" WHOLE, 1}}, 1, false, 1},
         {"CRLF in some lines", {{WHOLE, 1}, {"One line.\r\nAnother line.\n", 5}}, 0, false, 1},
         {"CRLF of another text", {{OTHER, 1}, {CRLF "More.\r\n", 2}}, 1, true, 1},
         {"web page", {{WHOLE, 0}, {"<!DOCTYPE html><html>Not Found</html>\n", 5}}, 0, false, 1},
@@ -71,11 +72,30 @@ TEST(evidence_comes_before_the_vote)
 
 TEST(a_full_list_keeps_the_first_and_those_with_most_holders)
 {
-    struct candidate all[VERDICT_CANDIDATES_MAX] = {{.size_bytes = 7}};
-    size_t count = 1;
-    for (unsigned i = 0; i < 3 * VERDICT_CANDIDATES_MAX; i++)
-        count = candidates_add(all, count, &(struct candidate){.holders = i == 20 ? 9 : 1});
-    assert_int_equal(count, VERDICT_CANDIDATES_MAX);
-    assert_int_equal(all[0].size_bytes, 7);
-    assert_int_equal(all[verdict_choose(all, count)].holders, 9);
+    /* The weakest but the first stands at each place in turn. */
+    for (size_t weakest = 1; weakest < VERDICT_CANDIDATES_MAX; weakest++) {
+        struct candidate all[VERDICT_CANDIDATES_MAX + 1];
+        size_t count = 0;
+        for (size_t i = 0; i < VERDICT_CANDIDATES_MAX; i++) {
+            const struct candidate c = {.holders = i == 0 ? 0 : i == weakest ? 2 : 5};
+            count = candidates_add(all, count, &c);
+        }
+        count = candidates_add(all, count, &(struct candidate){.holders = 3});
+        count = candidates_add(all, count, &(struct candidate){.holders = 1});
+        assert_int_equal(count, VERDICT_CANDIDATES_MAX);
+        for (size_t i = 0; i < count; i++)
+            assert_int_equal(all[i].holders, i == 0 ? 0 : i == weakest ? 3 : 5);
+    }
+}
+
+TEST(all_holders_are_counted_and_the_first_are_named)
+{
+    struct candidate c = {0};
+    for (uint8_t i = 0; i < 2 * CANDIDATE_NAMED_MAX; i++) {
+        const struct addr holder = addr_ipv4(10, 0, 0, i, 40000);
+        candidate_add_holder(&c, &holder);
+    }
+    assert_int_equal(c.holders, 2 * CANDIDATE_NAMED_MAX);
+    for (size_t i = 0; i < CANDIDATE_NAMED_MAX; i++)
+        assert_int_equal(c.named[i].ip[15], i);
 }
