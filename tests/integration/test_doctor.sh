@@ -55,7 +55,7 @@ for share in plain plain/rfcs; do
     check server ok
 done
 expect 6 doctor doctor --rs "$rs" "${here[@]}" --listen "$rs" --json
-check listen failed ' in use' 'ss -ltnp'
+check listen failed ' in use' 'ss -ltnp' 'your peer'
 check server ok
 expect 6 doctor doctor --rs "$rs" "${here[@]}" --state plain/state --json
 check state failed plain/state

@@ -87,6 +87,9 @@ static void check_listen(struct doctor *d)
         enum di_err err = peer_start(&cfg, &d->peer, why);
         if (err != DI_OK)
             code = setup_failed(d->options, err, why, &p);
+        if (err == DI_IN_USE)
+            problem_hint(&p, "ss -ltnp to see which process has it; if that is your peer, stop it "
+                             "while the doctor tries its port");
     }
     if (code != CLI_EXIT_OK) {
         doctor_fail_problem(d, code, "listen", &p);
