@@ -5,7 +5,7 @@ source "$(dirname "$0")/cable.sh"
 export PATH=$PATH:/usr/sbin
 unset P2PDI_DISCOVER
 nft list ruleset >/dev/null 2>&1 || { echo "no nftables here"; exit 77; }
-if [[ -e /run/firewalld ]] || grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then
+if [[ -e /run/firewalld || -e /etc/iptables/rules.v4 ]] || grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then
     echo "the doctor's commands would change this machine's firewall"
     exit 77
 fi

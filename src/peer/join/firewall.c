@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text_file.h"
 
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,24 +12,39 @@
 
 #define CONFIG_MAX ((size_t)64 << 10)
 
-enum tool { TOOL_FIREWALLD, TOOL_UFW, TOOL_NFT, TOOL_IPTABLES, TOOL_UNKNOWN };
+/* TOOL_PERSISTENT is iptables with Debian's iptables-persistent, which loads the rules at boot. */
+enum tool { TOOL_FIREWALLD, TOOL_UFW, TOOL_PERSISTENT, TOOL_NFT, TOOL_IPTABLES, TOOL_UNKNOWN };
 
-static bool is_ufw_enabled(void)
+/* Does one of the files that match the pattern contain these words? */
+static bool is_written(const char *pattern, const char *words)
 {
-    char *text = NULL;
-    bool is_enabled = text_file_read("/etc/ufw/ufw.conf", CONFIG_MAX, &text) == DI_OK &&
-                      strstr(text, "\nENABLED=yes") != NULL;
-    free(text);
-    return is_enabled;
+    glob_t found = {0};
+    bool is_found = false;
+
+    if (glob(pattern, GLOB_NOSORT, NULL, &found) == 0) {
+        for (size_t i = 0; i < found.gl_pathc && !is_found; i++) {
+            char *text = NULL;
+            is_found = text_file_read(found.gl_pathv[i], CONFIG_MAX, &text) == DI_OK &&
+                       strstr(text, words) != NULL;
+            free(text);
+        }
+    }
+    globfree(&found);
+    return is_found;
 }
 
-/* firewalld and ufw undo what is changed behind their backs, so they come first. */
+/*
+ * firewalld and ufw undo what is changed behind their backs, so they come first. Most systems have
+ * nft and iptables without using them, so they come last.
+ */
 static enum tool find_tool(void)
 {
-    if (access("/run/firewalld", F_OK) == 0)
+    if (is_written("/proc/[0-9]*/comm", "firewalld\n")) /* /run/firewalld outlasts the daemon */
         return TOOL_FIREWALLD;
-    if (is_ufw_enabled())
+    if (is_written("/etc/ufw/ufw.conf", "\nENABLED=yes"))
         return TOOL_UFW;
+    if (access("/etc/iptables/rules.v4", F_OK) == 0)
+        return TOOL_PERSISTENT;
     if (access("/usr/sbin/nft", X_OK) == 0)
         return TOOL_NFT;
     return access("/usr/sbin/iptables", X_OK) == 0 ? TOOL_IPTABLES : TOOL_UNKNOWN;
@@ -47,8 +63,11 @@ static void append_port(struct buf *out, enum tool tool, const struct firewall_p
         buf_printf(out, "sudo nft insert rule inet filter input %s dport %u accept", p->protocol,
                    p->number);
         break;
+    case TOOL_PERSISTENT:
     case TOOL_IPTABLES:
-        buf_printf(out, "sudo iptables -I INPUT -p %s --dport %u -j ACCEPT", p->protocol,
+        buf_printf(out, "sudo iptables -I INPUT -p %s --dport %u -j ACCEPT; ", p->protocol,
+                   p->number);
+        buf_printf(out, "sudo ip6tables -I INPUT -p %s --dport %u -j ACCEPT", p->protocol,
                    p->number);
         break;
     case TOOL_UNKNOWN:
@@ -62,7 +81,8 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
     static const char *const lasting[] = {
         [TOOL_FIREWALLD] = "; sudo firewall-cmd --reload",
         [TOOL_UFW] = "",
-        [TOOL_NFT] = "; # for the next boot, write the same into /etc/nftables.conf",
+        [TOOL_PERSISTENT] = "; sudo netfilter-persistent save",
+        [TOOL_NFT] = "; # for the next boot, add each \"insert rule ...\" to /etc/nftables.conf",
         [TOOL_IPTABLES] = "; # for the next boot, save the rules with iptables-save",
         [TOOL_UNKNOWN] = "",
     };

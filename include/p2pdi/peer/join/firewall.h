@@ -15,7 +15,7 @@ struct firewall_port {
 
 /* One line for a shell. */
 struct firewall_command {
-    char text[400];
+    char text[512];
 };
 
 /* Opens up to three ports by the tool that is in use here, also for the next boot. */
