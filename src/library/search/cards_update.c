@@ -91,12 +91,15 @@ static int64_t list_stamp(const struct cards *c, const struct list *l)
     return stamp_of(c, companion_name(l->companion)) + received_stamp(c, l) / 2;
 }
 
-/* Stores what the newest edition has. If none counts, the user's own serves as far as it goes. */
-static enum rfc_list_verdict read_list(struct cards *c, const struct list *l)
+/*
+ * Stores what the newest edition has. If none counts, the user's own serves as far as it goes.
+ * *may_pass: the disk failed or descriptors were short, so the same file may be readable later.
+ */
+static enum rfc_list_verdict read_list(struct cards *c, const struct list *l, bool *may_pass)
 {
     struct companions *both = NULL;
     struct companion_file newest;
-    struct file_id id;
+    struct file_id id = {0};
     const char *path = companion_name(l->companion);
     char *bytes = NULL;
     if (received_stamp(c, l) != 0)
@@ -108,8 +111,12 @@ static enum rfc_list_verdict read_list(struct cards *c, const struct list *l)
     }
     enum di_err err = companion_read(c->dir_fd, path, l->companion, &bytes, &id);
     db_fail(&c->db, err == DI_NOMEM ? err : DI_OK);
-    if (err != DI_OK)
+    *may_pass =
+        err == DI_IO || (err == DI_LIMIT && id.size_bytes <= companion_max_bytes(l->companion));
+    if (err != DI_OK) {
+        free(bytes);
         return err == DI_NOT_FOUND ? RFC_LIST_WHOLE : RFC_LIST_OTHER;
+    }
     struct slice text = {bytes, id.size_bytes};
     struct rfc_list_edition edition = l->companion == COMPANION_INDEX
                                           ? rfc_index_txt_read(text, clock_wall_s(), put_listed, c)
@@ -123,9 +130,10 @@ static void update_list(struct cards *c, const struct list *l)
     int64_t stamp = list_stamp(c, l);
     if (stamp == db_note(&c->db, l->stamp))
         return;
+    bool may_pass = false;
     db_script(&c->db, l->forget);
-    db_set_note(&c->db, l->verdict, read_list(c, l));
-    db_set_note(&c->db, l->stamp, stamp);
+    db_set_note(&c->db, l->verdict, read_list(c, l, &may_pass));
+    db_set_note(&c->db, l->stamp, may_pass ? ~stamp : stamp);
 }
 
 /* ---- texts ----------------------------------------------------------------------------------- */

@@ -1,6 +1,8 @@
+/* ld: -Wl,--wrap=pread */
 #include "../../support/test.h"
 #include "../search_help.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -80,6 +82,33 @@ TEST_WITH(a_new_edition_of_the_errata_replaces_the_old_one, shelf_setup, shelf_t
     c = open_all(*state);
     assert_true(cards_errata(c, 20, note_state, counts));
     assert_true(counts[RFC_ERRATUM_VERIFIED] == 1 && counts[RFC_ERRATUM_REPORTED] == 0);
+    cards_close(c);
+}
+
+static bool disk_fails;
+
+ssize_t __real_pread(int fd, void *p, size_t n, off_t at);
+ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at);
+ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at)
+{
+    if (!disk_fails)
+        return __real_pread(fd, p, n, at);
+    errno = EIO;
+    return -1;
+}
+
+TEST_WITH(an_index_that_could_not_be_read_is_read_the_next_time, shelf_setup, shelf_teardown)
+{
+    struct rfc_card card;
+    shelf_write(*state, "rfc-index.txt", INDEX);
+    disk_fails = true;
+    struct cards *c = open_all(*state);
+    disk_fails = false;
+    assert_non_null(cards_trouble(c, CARDS_INDEX));
+    cards_close(c);
+    c = open_all(*state);
+    assert_null(cards_trouble(c, CARDS_INDEX));
+    assert_true(cards_get(c, 10, &card));
     cards_close(c);
 }
 
