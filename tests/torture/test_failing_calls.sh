@@ -2,11 +2,16 @@
 # Each place in our code that asks for memory, files, sockets, threads or a library's objects fails once, at its first
 # call; this takes many runs. The program may end with one of its exit codes or go on. It must not crash, hang, leak
 # or show a wrong document, and the last run, in which nothing fails, succeeds. Then each place fails again at a later
-# call, and then at every call. In short: one of PART=6 places, at its first call or at a later one.
+# call, and then at every call. In short: one of PART=6 places, at its first call or at a later one;
+# of the scenes from "consult" on, only one small one.
 # SCENES="get rs" and MODES="once later on" choose, RUNS=n limits.
 # Not tested here: getrandom (the program aborts on purpose), locks, and calls inside libraries.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/integration/lib_web.sh
+source "$(dirname "$0")/../integration/lib_web.sh"
+# shellcheck source=tests/integration/signed.sh
+source "$(dirname "$0")/../integration/signed.sh"
 
 failing=$(tool failing)
 runs=${RUNS:-$(full 40 2000)} part=${PART:-$(full 6 1)}
@@ -32,12 +37,12 @@ in_order() {
     if grep -qE 'Sanitizer|runtime error|Assertion' ./*.err; then fail "$2: a report"; fi
 }
 
-# Whatever is visible is right.
+# check_documents DIR [ORIGINALS]: whatever is visible is right.
 check_documents() {
     local f
     for f in "$1"/rfc*.txt; do
         [[ -e $f ]] || continue
-        cmp -s "$f" "all.rfcs/${f##*/}" || fail "$f is wrong"
+        cmp -s "$f" "${2:-all.rfcs}/${f##*/}" || fail "$f is wrong"
     done
 }
 
@@ -87,12 +92,12 @@ scene_lists() {
     code=$worst
 }
 
-# serving NAME ARGUMENT...: the failing program as a server; false: it ended, or had no memory to say that it listens.
+# serving NAME ARGUMENT...: the failing program as a server at $to; false: it ended, or had no memory to say that it listens.
 serving() {
     local name=$1
     P2PDI=$failing start "$@"
     while IFS= read -r -t "$patience" -u "${out[$name]}" line; do
-        [[ $line != *'"event":"listening"'* ]] || return 0
+        [[ $line != *'"event":"listening"'* ]] || { to=127.0.0.1:$(field port) && return 0; }
     done
     kill -TERM "${pid[$name]}" 2>/dev/null || true
     stopped "$name"
@@ -113,38 +118,42 @@ stopped() {
     ((code != 143)) || code=0
 }
 
-ask() { curl -s -m 10 "$@" >/dev/null 2>&1 || true; }
-
-scene_rs() {
-    local to
-    rm -rf f.state
-    mkdir -p c.rfcs
-    serving f rs --json --listen 127.0.0.1:0 --state "$work/f.state" --workers 2 || return 0
-    to=127.0.0.1:$(field port)
-    timeout "$patience" "$good" peer -q --rs "$to" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
-        -c '-register; -pquery; -keepalive; -leave' >client.log 2>&1 </dev/null || true
-    ask "http://$to/" "http://$to/peers.tsv" "http://$to/peers.json" "http://$to/metrics"
+stop_serving() {
     kill -TERM "${pid[f]}" 2>/dev/null || true # it may have ended by itself
     stopped f
 }
 
-scene_peer() {
-    local to
+ask() { curl -s -m 10 "$@" >/dev/null 2>&1 || true; }
+
+scene_rs() {
+    rm -rf f.state
+    mkdir -p c.rfcs
+    serving f rs --json --listen 127.0.0.1:0 --state "$work/f.state" --workers 2 || return 0
+    timeout "$patience" "$good" peer -q --rs "$to" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
+        -c '-register; -pquery; -keepalive; -leave' >client.log 2>&1 </dev/null || true
+    ask "http://$to/" "http://$to/peers.tsv" "http://$to/peers.json" "http://$to/metrics"
+    stop_serving
+}
+
+# get_from_it ORIGINALS [OPTION...]: a good peer downloads from $to.
+get_from_it() {
     rm -rf c.rfcs c.state
     mkdir -p c.rfcs
+    timeout "$patience" "$good" peer -q --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" "${@:2}" \
+        -c "-register; -pquery; -rfcquery; -get all from $to; -leave" >client.log 2>&1 </dev/null || true
+    check_documents c.rfcs "$1"
+}
+
+scene_peer() {
     serving f peer --batch --json --rs "$rs" --listen 127.0.0.1:0 --share all.rfcs --state "$work/f.state" \
         --compress always || return 0
-    to=127.0.0.1:$(field port)
     say f '-wait rfcs 6 timeout 5' '-register' 'hold'
-    timeout "$patience" "$good" peer -q --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
-        -c "-register; -pquery; -rfcquery; -get all from $to; -leave" >client.log 2>&1 </dev/null || true
-    check_documents c.rfcs
+    get_from_it all.rfcs
     ask --compressed "http://$to/" "http://$to/index.tsv" "http://$to/index.json" \
         "http://$to/rfc/8609.txt"
     ask -I "http://$to/rfc8610.txt"
     ask -r 5-90 "http://$to/rfc/8611.txt" "http://$to/metrics"
-    kill -TERM "${pid[f]}" 2>/dev/null || true # it may have ended by itself
-    stopped f
+    stop_serving
 }
 
 # screen KEYS ARGUMENT...: the failing program on a terminal, the keys typed ahead.
@@ -172,9 +181,119 @@ scene_lab() {
     once experiment --task 1 --peers 2 --files 3 --out lab
 }
 
+# network NAME: a peer offers at $rs what fill_NAME has put into NAME.rfcs. $own names an empty library. Its state
+# keeps only the cookie, which replaces the registration of a run that could not leave.
+network() {
+    if [[ ! -e $1.rs ]]; then
+        "fill_$1"
+        start_rs "$1_rs"
+        start_peer "$1" -v --compress always
+        offer "$1" "$(find "$1.rfcs" -name 'rfc[0-9]*' | wc -l)"
+        echo "$rs" >"$1.rs"
+    fi
+    rs=$(<"$1.rs") own=(--share a.rfcs --state "$work/a.state")
+    rm -rf a.rfcs
+    mkdir -p a.rfcs a.state
+    find a.state -type f ! -name cookie -delete
+}
+
+fill_birds() {
+    memo birds.rfcs 8601 'Pigeon Post' '' <<<$'2.  Details\n\n   A pigeon carries one message.'
+    memo birds.rfcs 8602 'More Post' 'Obsoletes: 8601' <<<$'2.  References\n\n   [A]  Bird, A., "Post", RFC 8601, 2001.'
+    index 01/02/2020 'Pigeon Post' >birds.rfcs/rfc-index.txt
+    echo '[{"errata_id":"7","doc-id":"RFC8601","errata_status_code":"Verified","section":"2",
+        "orig_text":"carries one message.","correct_text":"carries one letter."}]' >birds.rfcs/errata.json
+    signer librarian
+    sign birds.rfcs
+    expect 0 text read 8602 --share birds.rfcs --state "$work/text.state" --rs "$rs"
+}
+
+# scene_consult [LIBRARY]: with an empty one, the commands ask the holder.
+scene_consult() {
+    network birds
+    local worst=0 with=(--rs "$rs" --share "${1:-birds.rfcs}" --state "$work/a.state")
+    each search '"one message"' 'pige*' "${with[@]}"
+    each info 8601 "${with[@]}"
+    each read 8601#2 "${with[@]}"
+    each read 8602 "${with[@]}"
+    ((code != 0)) || cmp -s once.log text.log || fail "read shows a wrong text"
+    expect 0 afterwards read 8601#2 "${with[@]}" --share birds.rfcs
+    has afterwards.log 'one letter'
+    code=$worst
+}
+scene_consult_others() { scene_consult a.rfcs; }
+
+scene_web() {
+    network birds
+    cp birds.rfcs/{rfc8601.txt,rfc-index.txt,errata.json} a.rfcs
+    serving f peer --batch --json --rs "$rs" --listen 127.0.0.1:0 "${own[@]}" || return 0
+    say f '-wait rfcs 1 timeout 5' '-register' '-pquery' 'hold'
+    ask -H 'Accept: text/html' "http://$to"/{library,'search?q=pigeon',read/860{1,2},list,info/8601.json,'search.json?q=post'}
+    ! curl -fs -m 10 -o page "http://$to/read/8602.txt" || cmp -s page text.log || fail "a page has a wrong text"
+    stop_serving
+}
+
+# mend ARGUMENT...: that command meets a text that is cut off. It replaces the text or leaves it as it is.
+mend() {
+    head -n 40 birds.rfcs/rfc8601.txt | tee cut_off >a.rfcs/rfc8601.txt
+    once "$@" "${own[@]}"
+    ! cmp -s cut_off a.rfcs/rfc8601.txt || { rm a.rfcs/rfc8601.txt && code=1; }
+    check_documents a.rfcs birds.rfcs
+}
+scene_verify() { network birds; mend verify --repair --rs "$rs"; }
+scene_update() { network birds; mend update --from birds.rfcs --trust "$signer"; }
+
+scene_trust() {
+    network birds
+    local worst=0
+    each get all --trust "$signer" --rs "$rs" --listen 127.0.0.1:0 "${own[@]}"
+    check_documents a.rfcs birds.rfcs
+    cp birds.rfcs/{rfc*,errata.json} a.rfcs
+    each sign --with librarian --share a.rfcs --yes
+    ((code != 0)) || diff -I '^#' {a,birds}.rfcs/SHA256SUMS || fail "a wrong list is signed"
+    code=$worst
+}
+
+fill_keyed() { cp -r all.rfcs keyed.rfcs && expect 0 key key new; }
+scene_key() {
+    local -x P2PDI_KEY=$work/key
+    network keyed
+    once key new --key "$work/a.rfcs/key"
+    scene_get
+    local got=$code
+    scene_peer
+    code=$((got | code))
+}
+
+# A library gets a dictionary from 256 texts and 16 MB on.
+fill_big() {
+    mkdir big.rfcs
+    awk 'BEGIN { for (n = 1; n <= 300; n++) for (i = 0; i < 1050; i++)
+        printf "%-63s\n", "Request for Comments: " n >("big.rfcs/rfc" n ".txt") }'
+}
+
+scene_dictionary() {
+    network big
+    says big.err 'the library is compressed'
+    once get all --downloads 1 --compress always --rs "$rs" --listen 127.0.0.1:0 "${own[@]}"
+    check_documents a.rfcs big.rfcs
+}
+
+scene_precompress() {
+    network big
+    rm -f f.err f.state/*/precompressed
+    serving f peer --batch --json -v --search=no --compress always --rs "$rs" --listen 127.0.0.1:0 --share big.rfcs \
+        --state "$work/f.state" || return 0
+    say f '-wait rfcs 300 timeout 5' '-register' 'hold'
+    # After some failures it never says how that ended.
+    timeout 10 tail -s 0.05 --pid "${pid[f]}" -n +1 -f f.err | grep -q ' compressed' || true
+    get_from_it big.rfcs --downloads 1 --compress always
+    stop_serving
+}
+
 # until_all_failed SCENE: until a run ends well in which nothing was left to fail.
 until_all_failed() {
-    local scene=$1 n before=-1 after
+    local scene=$1 rs=$rs n before=-1 after
     for ((n = 0; n < runs; n++)); do
         "scene_$scene"
         after=$(failed_places)
@@ -193,7 +312,9 @@ holder=$at
 offer h 6
 
 export FAILING_STATE=$work/places FAILING_LOG=$work/places.log FAILING_ONE_IN=$part FAILING_SEED=$SEED
-for scene in ${SCENES:-get batch lists rs peer peer_screen rs_screen lab}; do
+small=(consult consult_others web verify update trust key)
+further=$(full "${small[RANDOM % ${#small[@]}]}" "${small[*]} dictionary precompress")
+for scene in ${SCENES:-get batch lists rs peer peer_screen rs_screen lab $further}; do
     for mode in "${modes[@]}"; do
         rm -f places
         case $mode in

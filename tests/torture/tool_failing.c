@@ -21,12 +21,15 @@
 /* ld: -Wl,--wrap=pthread_create,--wrap=fork,--wrap=posix_spawn */
 /* ld: -Wl,--wrap=ZSTD_createCCtx,--wrap=ZSTD_createDCtx,--wrap=deflateInit2_ */
 /* ld: -Wl,--wrap=sqlite3_open_v2,--wrap=sqlite3_prepare_v3,--wrap=sqlite3_step,--wrap=sqlite3_exec,--wrap=newpad */
+/* ld: -Wl,--wrap=sqlite3_prepare_v2,--wrap=linkat,--wrap=mkostemp,--wrap=posix_spawnp,--wrap=EVP_MD_CTX_new */
+/* ld: -Wl,--wrap=SSL_CTX_new,--wrap=SSL_new,--wrap=SSL_SESSION_new,--wrap=BIO_meth_new,--wrap=BIO_new */
 #include "../../src/front/cli/main.c"
 
 #include <curses.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <spawn.h>
@@ -225,6 +228,9 @@ FAILING(int, fstatat, (int fd, const char *path, struct stat *st, int flags), (f
         -1, EIO)
 FAILING(int, flock, (int fd, int how), (fd, how), -1, ENOLCK)
 FAILING(int, link, (const char *from, const char *to), (from, to), -1, EIO)
+FAILING(int, linkat, (int fd, const char *from, int to_fd, const char *to, int flags),
+        (fd, from, to_fd, to, flags), -1, EIO)
+FAILING(int, mkostemp, (char *path, int flags), (path, flags), -1, EMFILE)
 
 /* ---- network and waiting --------------------------------------------------------------------- */
 
@@ -274,6 +280,16 @@ FAILING(int, posix_spawn,
         (pid_t * pid, const char *path, const posix_spawn_file_actions_t *actions,
          const posix_spawnattr_t *attr, char *const argv[], char *const envp[]),
         (pid, path, actions, attr, argv, envp), EAGAIN, EAGAIN)
+FAILING(int, posix_spawnp,
+        (pid_t * pid, const char *file, const posix_spawn_file_actions_t *actions,
+         const posix_spawnattr_t *attr, char *const argv[], char *const envp[]),
+        (pid, file, actions, attr, argv, envp), EAGAIN, EAGAIN)
+FAILING(EVP_MD_CTX *, EVP_MD_CTX_new, (void), (), NULL, ENOMEM)
+FAILING(SSL_CTX *, SSL_CTX_new, (const SSL_METHOD *method), (method), NULL, ENOMEM)
+FAILING(SSL *, SSL_new, (SSL_CTX * ctx), (ctx), NULL, ENOMEM)
+FAILING(SSL_SESSION *, SSL_SESSION_new, (void), (), NULL, ENOMEM)
+FAILING(BIO_METHOD *, BIO_meth_new, (int type, const char *name), (type, name), NULL, ENOMEM)
+FAILING(BIO *, BIO_new, (const BIO_METHOD *method), (method), NULL, ENOMEM)
 FAILING(ZSTD_CCtx *, ZSTD_createCCtx, (void), (), NULL, ENOMEM)
 FAILING(ZSTD_DCtx *, ZSTD_createDCtx, (void), (), NULL, ENOMEM)
 FAILING(int, deflateInit2_,
@@ -282,6 +298,9 @@ FAILING(int, deflateInit2_,
         (z, level, method, bits, memory, strategy, version, size), Z_MEM_ERROR, ENOMEM)
 FAILING(int, sqlite3_open_v2, (const char *name, sqlite3 **db, int flags, const char *vfs),
         (name, db, flags, vfs), SQLITE_CANTOPEN, EMFILE)
+FAILING(int, sqlite3_prepare_v2,
+        (sqlite3 * db, const char *sql, int n, sqlite3_stmt **out, const char **tail),
+        (db, sql, n, out, tail), SQLITE_NOMEM, ENOMEM)
 FAILING(int, sqlite3_prepare_v3,
         (sqlite3 * db, const char *sql, int n, unsigned flags, sqlite3_stmt **out,
          const char **tail),
