@@ -142,7 +142,7 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
                                        char why[512])
 {
     struct taking t = {.d = d, .from = cfg->rfcs, .why = why};
-    enum di_err err = library_texts(cfg->rfcs, list_text, &t);
+    enum di_err err = library_texts(cfg->rfcs, list_text, NULL, &t);
 
     if (err != DI_OK)
         snprintf(why, 512, "cannot read the directory %.300s: %s", cfg->rfcs, di_err_text(err));
@@ -156,7 +156,7 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
         return DI_NOT_FOUND;
     }
     choose(d, t.count, cfg->seed);
-    err = library_texts(cfg->rfcs, copy_if_chosen, &t);
+    err = library_texts(cfg->rfcs, copy_if_chosen, NULL, &t);
     return err != DI_OK ? err : t.err;
 }
 

@@ -117,6 +117,8 @@ static enum cli_exit tell_failure(const struct options *o, struct events *e, enu
                 f->what);
     if (f->missing != NULL)
         problem_hint(&p, "sudo apt install %s, or p2pdi update --from DIRECTORY", f->missing);
+    else if (err == DI_REMOTE && f->unread > 0)
+        problem_hint(&p, "the same command, once what is named above can be read");
     else if (err != DI_REMOTE && err != DI_INVALID && err != DI_NOT_FOUND)
         setup_hint_directory(o, OPT_SHARE, err, options_text(o, OPT_SHARE), &p);
     if (err == DI_IN_USE)

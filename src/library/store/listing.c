@@ -42,6 +42,12 @@ static void leave_out(struct reading *r, const char *path, const char *why, bool
         r->events->left_out(r->events->arg, path, why);
 }
 
+static void tell_unreadable(const struct reading *r, const char *path, const char *why)
+{
+    if (r->events->unreadable != NULL)
+        r->events->unreadable(r->events->arg, path, why);
+}
+
 /* ---- one file ------------------------------------------------------------------------------- */
 
 /*
@@ -309,6 +315,7 @@ static enum di_err read_below(struct reading *r)
         if (err == DI_OK || err == DI_NOT_FOUND)
             continue;
         leave_out(r, path, di_err_text(err), true);
+        tell_unreadable(r, path, di_err_text(err));
         r->l->unread += err == DI_LIMIT; /* too many open files */
     }
     return buf_status(&r->dirs);
@@ -405,6 +412,8 @@ static void settle(struct reading *r)
             leave_out(r, f->name, why, is_new && name_mentioned(f->name) != 0);
         }
         l->unread += err == DI_IN_USE;
+        if ((err == DI_IN_USE || err == DI_ACCESS) && f->parsed.format == LIBRARY_TXT)
+            tell_unreadable(r, f->name, why);
     }
     l->count = kept;
 }
@@ -493,10 +502,11 @@ enum di_err library_review(const char *dir, library_left_out_fn *left_out, void 
 }
 
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),
-                          void *arg)
+                          library_left_out_fn *unreadable, void *arg)
 {
     struct listing l;
-    enum di_err err = review(dir, &(struct listing_events){0}, &l);
+    const struct listing_events events = {.unreadable = unreadable, .arg = arg};
+    enum di_err err = review(dir, &events, &l);
     for (size_t i = 0; err == DI_OK && i < l.count; i++)
         if (l.file[i].parsed.format == LIBRARY_TXT)
             text(arg, l.file[i].parsed.rfc, l.file[i].name);

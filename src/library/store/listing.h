@@ -30,9 +30,11 @@ struct listing {
     struct buf names; /* each with its NUL */
 };
 
-/* Gets told what a reading meets. Either function may be NULL. */
+/* Gets told what a reading meets. Each function may be NULL. */
 struct listing_events {
     library_left_out_fn *left_out;
+    /* Of what is left out: a directory or a text that may not or cannot be read. */
+    library_left_out_fn *unreadable;
     /* left_out is called only for what may be an RFC that is not offered under another name. */
     bool only_rfcs;
     /* Reads every text, to leave out what is plainly no RFC. Else only those that have a rival. */

@@ -61,7 +61,7 @@ enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *
     struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .goes_on = true};
     struct companions *all = NULL;
     struct companion_file f;
-    enum di_err err = library_texts(dir, on_text, &v);
+    enum di_err err = library_texts(dir, on_text, NULL, &v);
     if (err == DI_OK)
         err = companions_new(dir_fd, NULL, &all);
     if (err != DI_OK)

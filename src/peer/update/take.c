@@ -65,6 +65,15 @@ static void add_text(void *arg, uint32_t rfc, const char *path)
     add_item(arg, item, path);
 }
 
+static void refuse_unreadable(void *arg, const char *path, const char *why)
+{
+    const struct update *u = ((struct taking *)arg)->update;
+    const struct update_change change = {
+        .kind = UPDATE_REFUSED, .file = path, .title = "", .kept = "", .why = why};
+    u->failure->unread++;
+    u->cfg->changed(u->cfg->arg, &change);
+}
+
 /* A library that is the source may have received a newer edition than its own. */
 static void add_companions(struct taking *t)
 {
@@ -195,6 +204,7 @@ static enum di_err consider(struct taking *t, struct item *item)
     enum di_err err = load(t->source_fd, item->path, &theirs);
     if (err != DI_OK || load(u->library_fd, item->name, &ours) == DI_NOMEM) {
         why = di_err_text(err != DI_OK ? err : DI_NOMEM);
+        u->failure->unread++;
         err = DI_OK;
     } else if (ours.bytes.p != NULL && slice_equal(ours.bytes, theirs.bytes)) {
         if (!t->copies && strcmp(item->path, item->name) == 0 && item->rfc != 0)
@@ -281,13 +291,16 @@ enum di_err update_take(struct update *u, const char *dir)
     struct taking t = {.update = u,
                        .source_fd = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
                        .copies = dir != NULL};
-    enum di_err err =
-        t.source_fd < 0 ? di_err_from_errno(errno) : library_texts(source, add_text, &t);
+    enum di_err err = t.source_fd < 0 ? di_err_from_errno(errno)
+                                      : library_texts(source, add_text, refuse_unreadable, &t);
     if (err == DI_OK)
         add_companions(&t);
     if (err == DI_OK && t.is_short)
         err = DI_NOMEM;
     err = err == DI_OK ? take_all(&t) : update_fail(u, err, "cannot read", source, NULL);
+    if (err == DI_OK && u->failure->unread > 0)
+        err = update_fail(u, DI_REMOTE, "cannot read all of", source,
+                          "what could be read is in the library");
     for (size_t i = 0; i < t.count; i++) {
         free(t.items[i].path);
         free(t.items[i].title);

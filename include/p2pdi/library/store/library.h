@@ -127,10 +127,11 @@ enum di_err library_review(const char *dir, library_left_out_fn *left_out, void 
                            size_t *documents) DI_MUST_CHECK;
 /*
  * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
- * be quick it does not read them, so one may be no text after all (no_text.h).
+ * be quick it does not read them, so one may be no text after all (no_text.h). unreadable may
+ * be NULL; it gets each directory and text that is left out because it cannot be read.
  */
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),
-                          void *arg) DI_MUST_CHECK;
+                          library_left_out_fn *unreadable, void *arg) DI_MUST_CHECK;
 
 /* ---- downloads ------------------------------------------------------------------------------ */
 

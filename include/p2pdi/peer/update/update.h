@@ -48,6 +48,7 @@ struct update_config {
 struct update_failure {
     char what[256], why[256];
     const char *missing; /* the program that is not installed, or NULL */
+    size_t unread;       /* files and directories of the source that could not be read */
 };
 
 /*
