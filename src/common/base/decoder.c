@@ -18,6 +18,7 @@ struct decoder {
     size_t checked; /* bytes of zstd's magic number */
     bool begun;     /* libzstd has seen a byte */
     bool ended;
+    struct slice dictionary;
     char out[OUT_BYTES];
 };
 
@@ -88,6 +89,7 @@ enum di_err decoder_begin(struct decoder *d, uint64_t max)
 
 enum di_err decoder_use(struct decoder *d, struct slice dictionary)
 {
+    d->dictionary = dictionary;
     size_t n = ZSTD_DCtx_refPrefix(d->context, dictionary.p, dictionary.n);
     return ZSTD_isError(n) ? DI_NOMEM : DI_OK;
 }
@@ -163,6 +165,27 @@ static bool is_window_allowed(const unsigned char *frame, size_t size)
     return is_single ? size <= (size_t)1 << WINDOW_LOG_MAX : frame[5] <= (WINDOW_LOG_MAX - 10) << 3;
 }
 
+/*
+ * In pieces libzstd accepts a little more than in one go, such as an empty compressed block. Another
+ * peer may have taken such a frame in pieces and passed it on, so it is good here, too.
+ */
+static enum di_err decode_in_pieces(struct decoder *d, const void *frame, size_t len, void *out,
+                                    size_t text_len)
+{
+    const struct slice dictionary = d->dictionary;
+    ZSTD_inBuffer in = {.src = frame, .size = 1};
+    ZSTD_outBuffer text = {.dst = out, .size = text_len};
+    if (decoder_begin(d, text_len) != DI_OK || decoder_use(d, dictionary) != DI_OK)
+        return DI_NOMEM;
+    size_t n = ZSTD_decompressStream(d->context, &text, &in);
+    in.size = len;
+    if (!ZSTD_isError(n))
+        n = ZSTD_decompressStream(d->context, &text, &in);
+    if (ZSTD_isError(n))
+        return error_of(n);
+    return n == 0 && text.pos == text_len ? DI_OK : DI_PROTOCOL;
+}
+
 enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void *out,
                           size_t text_len)
 {
@@ -173,7 +196,7 @@ enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void
         return DI_PROTOCOL;
     size_t n = ZSTD_decompressDCtx(d->context, out, text_len, frame, len);
     if (ZSTD_isError(n))
-        return error_of(n);
+        return decode_in_pieces(d, frame, len, out, text_len);
     return n == text_len ? DI_OK : DI_PROTOCOL;
 }
 
