@@ -187,3 +187,12 @@ document() {
         }'
     } >"$dir/rfc$number.txt"
 }
+
+# respecting_modes: prints a value for $P2PDI with which even root cannot read a file without permission.
+respecting_modes() {
+    local drop=''
+    ((EUID != 0)) || drop='setpriv --bounding-set -dac_override,-dac_read_search'
+    printf '#!/bin/bash\nexec %s %q "$@"\n' "$drop" "$P2PDI" >"$work/p2pdi.modes"
+    chmod +x "$work/p2pdi.modes"
+    echo "$work/p2pdi.modes"
+}

@@ -42,6 +42,14 @@ has sign.log 'rfc8605.txt: it has CRLF' 'rfc8606.txt: it is a web page'
 rm lib/rfc860[56].txt
 verify 0 lib
 
+# Nothing is signed while a text cannot be read.
+chmod 0 lib/rfc8603.txt
+P2PDI=$(respecting_modes) expect 6 sign sign --with librarian --share lib --yes
+has sign.err 'cannot read rfc8603.txt'
+P2PDI=$(respecting_modes) verify 0 lib
+has verify.err 'rfc8603.txt cannot be read' '1 missing'
+chmod u+rw lib/rfc8603.txt
+
 # The older list is good for a machine that has seen no other, and refused on this one.
 verify 0 old fresh
 verify 5 old

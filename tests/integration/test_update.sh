@@ -52,17 +52,13 @@ expect 6 none update --from missing --share b
 expect 2 web update --from http://127.0.0.1/ --share b
 [[ ! -e b ]] || fail "a library was made for nothing"
 
-# What cannot be read is named, and the rest is taken. Root would read everything.
+# What cannot be read is named, and the rest is taken.
 document locked 8601
 document locked 8602
 document locked/below 8603
 chmod 0 locked/rfc8602.txt locked/below
-limited=()
-((EUID != 0)) || limited=(setpriv --bounding-set '-dac_override,-dac_read_search')
-code=0
-"${limited[@]}" "$P2PDI" update --from locked --share c >locked.log 2>locked.err || code=$?
+P2PDI=$(respecting_modes) expect 1 locked update --from locked --share c
 chmod u+rwx locked/below
-((code == 1)) || fail "exit code $code: $(<locked.err)"
 has locked.err 'rfc8602.txt is not taken' 'below is not taken' '1 new, 0 replaced, 2 not taken; the update is not complete'
 
 if [[ -z ${OWN_NETWORK-} ]] || ! command -v rsync >/dev/null; then

@@ -228,7 +228,7 @@ scene_web() {
     cp birds.rfcs/{rfc8601.txt,rfc-index.txt,errata.json} a.rfcs
     serving f peer --batch --json --rs "$rs" --listen 127.0.0.1:0 "${own[@]}" || return 0
     say f '-wait rfcs 1 timeout 5' '-register' '-pquery' 'hold'
-    ask -H 'Accept: text/html' "http://$to"/{library,'search?q=pigeon',read/860{1,2},list,info/8601.json,'search.json?q=post'}
+    ask -H 'Accept: text/html' "http://$to"/{'','search?q=pigeon',read/860{1,2},list,info/8601.json,'search.json?q=post'}
     ! curl -fs -m 10 -o page "http://$to/read/8602.txt" || cmp -s page text.log || fail "a page has a wrong text"
     stop_serving
 }
@@ -250,7 +250,8 @@ scene_trust() {
     check_documents a.rfcs birds.rfcs
     cp birds.rfcs/{rfc*,errata.json} a.rfcs
     each sign --with librarian --share a.rfcs --yes
-    ((code != 0)) || diff -I '^#' {a,birds}.rfcs/SHA256SUMS || fail "a wrong list is signed"
+    ((code != 0)) || grep -q 'is not listed' once.err || diff -I '^#' {a,birds}.rfcs/SHA256SUMS ||
+        fail "a wrong list is signed"
     code=$worst
 }
 

@@ -48,9 +48,10 @@ static bool on_file(void *arg, const struct surveyed *f)
         return true;
     }
     if (f->err != DI_OK || !ARRAY_ROOM(s->next.entries, s->next.count, s->cap)) {
-        s->code = events_fail(s->events, CLI_EXIT_OPEN, "p2pdi library, with the same --share",
-                              di_err_text(f->err != DI_OK ? f->err : DI_NOMEM),
-                              "cannot read %.150s", f->path);
+        s->code =
+            events_fail(s->events, CLI_EXIT_OPEN, "p2pdi library, with the same --share",
+                        f->file == 0 ? f->doubt : di_err_text(f->err != DI_OK ? f->err : DI_NOMEM),
+                        "cannot read %.150s", f->path);
         return false;
     }
     s->next.entries[s->next.count++] = (struct sums_entry){f->file, f->sha256};

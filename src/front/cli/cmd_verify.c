@@ -172,6 +172,13 @@ struct comparison {
 static bool compare_file(void *arg, const struct surveyed *f)
 {
     struct comparison *c = arg;
+
+    if (f->file == 0) { /* what the list names of it counts as missing */
+        if (c->events != NULL)
+            log_write(LOG_WARN, "%s cannot be read: %s", f->path, f->doubt);
+        return true;
+    }
+
     const enum trust_verdict verdict = trust_judge(f->file, &f->sha256);
 
     numbers_add(&c->here, f->file);

@@ -56,12 +56,19 @@ static void on_text(void *arg, uint32_t rfc, const char *name)
     visit_file(arg, &(struct surveyed){.file = rfc, .path = name});
 }
 
+static void on_unreadable(void *arg, const char *path, const char *why)
+{
+    struct survey *v = arg;
+    if (v->goes_on)
+        v->goes_on = v->visit(v->arg, &(struct surveyed){.path = path, .err = DI_IO, .doubt = why});
+}
+
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
 {
     struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .goes_on = true};
     struct companions *all = NULL;
     struct companion_file f;
-    enum di_err err = library_texts(dir, on_text, NULL, &v);
+    enum di_err err = library_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)
         err = companions_new(dir_fd, NULL, &all);
     if (err != DI_OK)

@@ -5,7 +5,8 @@
 #include "p2pdi/library/companion/sums.h"
 
 struct surveyed {
-    uint32_t file;    /* see SUMS_COMPANION */
+    /* See SUMS_COMPANION. 0: a text or directory that a peer cannot read either; doubt says why. */
+    uint32_t file;
     const char *path; /* below the library; valid during the call */
     enum di_err err;  /* it cannot be read, and what follows is empty */
     struct sha256 sha256;
