@@ -246,7 +246,8 @@ static void merge(struct rfc_text *t, const struct writer *w, struct rfc_line *l
             lines[count++] = t->lines[i];
     }
     for (size_t i = 0; i < link_count; i++)
-        links[i].target_line = moved[links[i].target_line];
+        if (links[i].rfc == 0)
+            links[i].target_line = moved[links[i].target_line];
     for (struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
          s++) {
         s->line = moved[s->line];
