@@ -196,7 +196,7 @@ enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void
         return DI_PROTOCOL;
     size_t n = ZSTD_decompressDCtx(d->context, out, text_len, frame, len);
     if (ZSTD_isError(n))
-        return decode_in_pieces(d, frame, len, out, text_len);
+        return error_of(n) == DI_NOMEM ? DI_NOMEM : decode_in_pieces(d, frame, len, out, text_len);
     return n == text_len ? DI_OK : DI_PROTOCOL;
 }
 
