@@ -48,7 +48,8 @@ TEST(a_whole_session)
         {0, "\t\r", SHOWS, "The Title of Number 2"},
         {0, "q", SHOWS, "2 here"},
         {0, "\033", HIDES, "\\Number 7"}, /* else the next start would show only that one */
-        {0, "L", SHOWS, "not registered"},
+        /* L would ask first if the screen still counts the last download as running. */
+        {0, ":leave\r", SHOWS, "not registered"},
         {0},
     };
 
