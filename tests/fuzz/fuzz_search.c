@@ -1,14 +1,14 @@
 /* Any bytes as typed words, as the query of a page, and as each of a peer's answers. */
 #include "../../src/peer/web/routes.h"
 
-#include "p2pdi/library/search/search_json.h"
+#include "p2pdi/library/consult/search_json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void try_words(struct slice bytes, struct query *q)
+static void try_words(struct slice bytes, struct search_query *q)
 {
     struct slice found;
     if (query_parse(bytes, q) != DI_OK)
@@ -21,7 +21,7 @@ static void try_words(struct slice bytes, struct query *q)
             abort();
 }
 
-static void try_scores(struct slice bytes, const struct query *q)
+static void try_scores(struct slice bytes, const struct search_query *q)
 {
     struct holdings holdings = {0};
     struct scores scores = {0};
@@ -56,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct rfc_info info;
     struct wire_fault fault;
     struct visit visit;
-    struct query q;
+    struct search_query q;
     try_words(bytes, &q);
     try_scores(bytes, &q);
     try_facts(bytes);

@@ -182,7 +182,7 @@ static struct {
     bool has_hits, has_briefs;
 } answers;
 
-static void child_find(void *library, const struct query *q)
+static void child_find(void *library, const struct search_query *q)
 {
     (void)library;
     answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;

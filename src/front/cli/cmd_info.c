@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/rfc_set.h"
-#include "p2pdi/library/search/search_json.h"
+#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 

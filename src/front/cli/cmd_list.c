@@ -18,7 +18,7 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <ctype.h>
 #include <stdio.h>

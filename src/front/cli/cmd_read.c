@@ -12,8 +12,8 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/search/notes_of.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/notes_of.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>

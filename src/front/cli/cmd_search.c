@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/consult.h"
 
-#include "p2pdi/library/search/search_json.h"
+#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ struct searched {
 };
 
 /* Appends the text, with the words of the query in bold type. */
-static void append_marked(struct buf *out, const struct query *q, struct slice text)
+static void append_marked(struct buf *out, const struct search_query *q, struct slice text)
 {
     struct slice found;
     for (const char *from = text.p, *end = text.p + text.n; from < end; from = text.p) {
@@ -30,7 +30,7 @@ static void append_marked(struct buf *out, const struct query *q, struct slice t
 }
 
 /* Breaks the line of context between words, so that it keeps its margin on a terminal. */
-static void append_context(struct buf *out, const struct query *q, struct slice text)
+static void append_context(struct buf *out, const struct search_query *q, struct slice text)
 {
     size_t columns = consult_columns();
     size_t room = columns < COLUMNS_MIN ? text.n : columns - sizeof MARGIN;
@@ -44,7 +44,7 @@ static void append_context(struct buf *out, const struct query *q, struct slice 
     }
 }
 
-static void append_hit(struct buf *out, const struct query *q, const struct search_hit *hit)
+static void append_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
 {
     char name[RFC_TITLE_SIZE + 32];
     (void)snprintf(name, sizeof name, "RFC %u  %s", hit->rfc, hit->title);
@@ -71,7 +71,7 @@ static void append_hit(struct buf *out, const struct query *q, const struct sear
     append_context(out, q, slice_of(hit->text));
 }
 
-static enum cli_exit print_hits(struct events *e, const struct query *q,
+static enum cli_exit print_hits(struct events *e, const struct search_query *q,
                                 const struct search_results *r)
 {
     struct buf out;

@@ -6,8 +6,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/library/search/notes_of.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/notes_of.h"
+#include "p2pdi/library/consult/others.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>
@@ -33,7 +33,7 @@ struct librarian {
     bool stop;
     struct others *others; /* that are being asked */
     bool has_query;        /* one waits: */
-    struct query query;
+    struct search_query query;
     bool has_found; /* there is news: */
     struct tui_found found;
     size_t documents, looked_at; /* how many the screen has; how many it had at the last look */
@@ -143,7 +143,7 @@ static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
         tell(arg, &f);
 }
 
-static void search_texts(struct librarian *l, const struct query *q)
+static void search_texts(struct librarian *l, const struct search_query *q)
 {
     const struct search_request request = {.query = *q, .limit = HITS};
     struct tui_found f = {.is_over = true};
@@ -182,7 +182,7 @@ static void run(void *arg)
     lock_acquire(&l->lock);
     while (!l->stop) {
         if (l->has_query) {
-            const struct query q = l->query;
+            const struct search_query q = l->query;
             l->has_query = false;
             lock_release(&l->lock);
             search_texts(l, &q);
@@ -213,7 +213,7 @@ static bool wake_locked(struct librarian *l)
     return l->stop || l->thread.started || thread_start(&l->thread, "librarian", run, l) == DI_OK;
 }
 
-static void on_find(void *arg, const struct query *q)
+static void on_find(void *arg, const struct search_query *q)
 {
     struct librarian *l = arg;
     lock_acquire(&l->lock);

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/search/search.h"
+#include "p2pdi/library/consult/search.h"
 
 #include <ctype.h>
 #include <pwd.h>

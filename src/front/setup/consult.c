@@ -7,7 +7,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <stdlib.h>
 

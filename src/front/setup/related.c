@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/text.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>

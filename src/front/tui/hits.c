@@ -20,7 +20,7 @@ void hits_close(struct hits *h)
     *h = (struct hits){0};
 }
 
-void hits_open(struct hits *h, const struct query *q)
+void hits_open(struct hits *h, const struct search_query *q)
 {
     hits_close(h);
     h->is_open = true;

@@ -8,7 +8,7 @@
 
 struct hits {
     bool is_open;
-    struct query query;
+    struct search_query query;
     struct tui_found found;
     size_t at, top;   /* the chosen hit, and the first visible one */
     size_t page;      /* how many are visible */
@@ -16,7 +16,7 @@ struct hits {
 };
 
 /* Opens the page without results. */
-void hits_open(struct hits *h, const struct query *q);
+void hits_open(struct hits *h, const struct search_query *q);
 void hits_close(struct hits *h);
 /* NULL: there are none. */
 const struct search_hit *hits_chosen(const struct hits *h);

@@ -307,7 +307,7 @@ void open_pager(struct app *a)
 
 void open_hits(struct app *a, const char *words)
 {
-    struct query q;
+    struct search_query q;
 
     if (query_parse(slice_of(words), &q) != DI_OK) {
         app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);

@@ -3,7 +3,7 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/search/notes_of.h"
+#include "p2pdi/library/consult/notes_of.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 

@@ -5,8 +5,8 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/search/notes_of.h"
-#include "p2pdi/library/search/search_json.h"
+#include "p2pdi/library/consult/notes_of.h"
+#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -241,7 +241,7 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
         if (wrong != NULL)
             wire_fault_set(fault, slice_equal(name, SLICE("q")) ? 414 : 400, "%s", wrong);
     }
-    const struct query *q = &v->request.query;
+    const struct search_query *q = &v->request.query;
     if (fault->status != 0 || !(v->route->needs & NEEDS_WORDS))
         return true;
     if (v->route->write == search_page && (q->rfc != 0 || q->typed[0] == '\0'))

@@ -3,12 +3,12 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-static void put_marked(struct buf *out, const struct query *q, const char *text)
+static void put_marked(struct buf *out, const struct search_query *q, const char *text)
 {
     struct slice rest = slice_of(text), found;
     while (query_find(q, &rest, &found) >= 0) {
@@ -18,7 +18,7 @@ static void put_marked(struct buf *out, const struct query *q, const char *text)
     html_put(out, "%s", text);
 }
 
-static void put_hit(struct buf *out, const struct query *q, const struct search_hit *hit)
+static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
 {
     html_put(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">", hit->rfc,
              hit->rfc, hit->title);
@@ -75,7 +75,7 @@ static void put_doubts(struct buf *out, const struct page_source *from,
 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
-    const struct query *q = &v->request.query;
+    const struct search_query *q = &v->request.query;
     struct search_request other = v->request;
     struct search_results results;
     char title[QUERY_BYTES_MAX + 32];

@@ -3,7 +3,7 @@
 #define P2PDI_WEB_VISIT_H
 
 #include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/library/search/search.h"
+#include "p2pdi/library/consult/search.h"
 
 #define ORIGIN_SIZE 512
 

@@ -3,8 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
-#include "p2pdi/library/search/indexer.h"
-#include "p2pdi/library/search/others.h"
+#include "p2pdi/library/consult/others.h"
+#include "p2pdi/library/fulltext/indexer.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/download/borrow.h"

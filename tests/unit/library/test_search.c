@@ -4,7 +4,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/search/search.h"
+#include "p2pdi/library/consult/search.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -292,7 +292,7 @@ TEST_WITH(work_in_the_background_keeps_what_it_did_before_it_gave_way, shelf_set
 TEST(a_text_that_two_libraries_hold_counts_once)
 {
     struct scores libraries[2] = {0};
-    struct query q;
+    struct search_query q;
     double scores[2];
     const struct lineage none = {.count = 0};
     assert_int_equal(query_parse(SLICE("doves"), &q), DI_OK);

@@ -9,8 +9,8 @@
 #include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/search/briefs.h"
-#include "p2pdi/library/search/search.h"
+#include "p2pdi/library/consult/briefs.h"
+#include "p2pdi/library/consult/search.h"
 
 struct consult {
     struct options options; /* with the running peer's library and servers */

@@ -12,8 +12,8 @@
 #include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/library/search/briefs.h"
-#include "p2pdi/library/search/search.h"
+#include "p2pdi/library/consult/briefs.h"
+#include "p2pdi/library/consult/search.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -101,7 +101,7 @@ struct tui_config {
      */
     bool (*briefs)(void *library, size_t documents, struct briefs *out);
     /* Begins a search of the texts, in place of the one before. Does not wait. */
-    void (*find)(void *library, const struct query *q);
+    void (*find)(void *library, const struct search_query *q);
     /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
     bool (*found)(void *library, struct tui_found *out);
     void *library; /* for these four callbacks */

@@ -1,0 +1,66 @@
+/*
+ * The full-text index of a library: search.db, beside its cards. Like these it is made anew if it is
+ * missing or damaged, and several processes may use it. One thread at a time uses a struct fulltext.
+ * After a failure its functions find nothing, and fulltext_status tells why.
+ */
+#ifndef P2PDI_FULLTEXT_FULLTEXT_H
+#define P2PDI_FULLTEXT_FULLTEXT_H
+
+#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/library/cards/cards.h"
+#include "p2pdi/library/fulltext/rank.h"
+
+#define HIT_TEXT_SIZE 240
+#define HIT_CURRENT_MAX 16
+
+/* A result of a search. Its strings are clean (text_clean). */
+struct search_hit {
+    uint32_t rfc;
+    char title[RFC_TITLE_SIZE];
+    enum rfc_status status;
+    unsigned year; /* 0: not known */
+    bool is_obsolete;
+    uint32_t current[HIT_CURRENT_MAX]; /* the RFCs that are in force in its place */
+    size_t current_count;
+    char section[RFC_SECTION_SIZE]; /* "": the best place has no number */
+    char section_title[RFC_TITLE_SIZE];
+    char text[HIT_TEXT_SIZE]; /* a line from there; query_find tells which words to mark */
+    bool
+        is_unchecked; /* with --trust: another peer has sent the line, and the list cannot vouch for it */
+};
+
+struct fulltext;
+
+/* Borrows the cards until fulltext_close, and uses their place. Indexes nothing. */
+enum di_err fulltext_open(struct cards *cards, struct fulltext **out) DI_MUST_CHECK;
+void fulltext_close(struct fulltext *f);
+/* DI_CORRUPT: the file was damaged, and is deleted. Open it again. */
+enum di_err fulltext_status(const struct fulltext *f) DI_MUST_CHECK;
+
+struct fulltext_work {
+    /*
+     * For work in the background, else NULL: should it end now, with DI_IN_USE? Such work also ends
+     * if a command wants to index. What was done is kept.
+     */
+    bool (*gives_way)(void *arg);
+    /* Called before each text that it looks at, and at the end. May be NULL. */
+    void (*progress)(void *arg, size_t done, size_t total, uint64_t bytes);
+    void *arg;
+};
+
+/* Does it have the texts that the cards list? */
+bool fulltext_is_complete(struct fulltext *f);
+/* Indexes what is new or changed. A cancel loses only the last seconds of the work. */
+enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work) DI_MUST_CHECK;
+
+/* Adds the RFCs that it has. */
+void fulltext_held(struct fulltext *f, struct number_set *out);
+/* Adds the RFCs whose texts cite that one. */
+void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out);
+/* Fills empty scores for the RFCs that have a chance to be among the best. */
+void fulltext_scores(struct fulltext *f, const struct search_query *q, struct scores *out);
+/* Fills in section and text of hits, of which only rfc is set. Reads these RFCs' files. */
+void fulltext_locate(struct fulltext *f, const struct search_query *q,
+                     struct search_hit *const *hits, size_t count);
+
+#endif

@@ -1,0 +1,105 @@
+/* Keeps briefs, and gathers them from cards. Run by the caller's thread. */
+#include "p2pdi/library/consult/briefs.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void briefs_fini(struct briefs *b)
+{
+    free(b->at);
+    lineage_fini(&b->lineage);
+    *b = (struct briefs){0};
+}
+
+/* Returns the place of the first brief whose number is not lower. */
+static size_t place_of(const struct briefs *b, uint32_t rfc)
+{
+    size_t low = 0;
+    for (size_t high = b->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (b->at[middle].rfc < rfc)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct brief briefs_get(const struct briefs *b, uint32_t rfc)
+{
+    size_t i = place_of(b, rfc);
+    return i < b->count && b->at[i].rfc == rfc ? b->at[i] : (struct brief){0};
+}
+
+enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
+{
+    bool is_vague = own == RFC_STATUS_UNKNOWN || own == RFC_STATUS_STANDARDS_TRACK;
+    return is_vague && other != RFC_STATUS_UNKNOWN ? other : own;
+}
+
+void briefs_add(struct briefs *b, struct brief brief)
+{
+    size_t i = place_of(b, brief.rfc);
+    if (i < b->count && b->at[i].rfc == brief.rfc) {
+        if (b->at[i].year == 0)
+            b->at[i].year = brief.year;
+        b->at[i].status = briefs_better_status(b->at[i].status, brief.status);
+    } else if (b->count < NUMBER_SET_MAX && ARRAY_ROOM(b->at, b->count, b->cap)) {
+        memmove(b->at + i + 1, b->at + i, (b->count++ - i) * sizeof *b->at);
+        b->at[i] = brief;
+    }
+}
+
+void briefs_add_all(struct briefs *b, const struct briefs *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        briefs_add(b, more->at[i]);
+    lineage_add_all(&b->lineage, &more->lineage);
+}
+
+static bool add_card(void *arg, const struct card_brief *card)
+{
+    briefs_add(arg, (struct brief){card->rfc, card->year, card->status});
+    return true;
+}
+
+static bool is_meant(const struct briefs_question *q, uint32_t rfc)
+{
+    return q->rfcs != NULL ? number_set_has(q->rfcs, rfc) : rfc >= q->first && rfc <= q->last;
+}
+
+/* Adds the steps that lead from these RFCs to those that are in force. */
+static void add_successors(struct briefs *b, const struct lineage *all,
+                           const struct briefs_question *q)
+{
+    const struct lineage_step *steps = all->steps[LINEAGE_LATER];
+    struct number_set reached = {0};
+    for (size_t i = 0; i < all->count; i++) {
+        struct number_set chain = {0};
+        if (is_meant(q, steps[i].from) && !number_set_has(&reached, steps[i].from))
+            lineage_follow(all, steps[i].from, LINEAGE_LATER, &chain);
+        number_set_add_all(&reached, &chain);
+        number_set_fini(&chain);
+    }
+    for (size_t i = 0; i < all->count; i++)
+        if (number_set_has(&reached, steps[i].from))
+            lineage_add(&b->lineage, steps[i].from, steps[i].to);
+    number_set_fini(&reached);
+}
+
+void briefs_add_cards(struct briefs *b, struct cards *cards, const struct briefs_question *q)
+{
+    struct number_set parts = {0};
+    const struct number_set *rfcs = q->series != RFC_SERIES_NONE ? &parts : q->rfcs;
+    if (q->series != RFC_SERIES_NONE)
+        cards_series(cards, q->series, q->series_number, &parts);
+    else
+        add_successors(b, cards_lineage(cards), q);
+    if (rfcs == NULL)
+        cards_each(cards, q->first, q->last, add_card, b);
+    for (size_t i = 0; rfcs != NULL && i < rfcs->count; i++)
+        cards_each(cards, rfcs->at[i], rfcs->at[i], add_card, b);
+    number_set_fini(&parts);
+}

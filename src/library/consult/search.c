@@ -1,0 +1,182 @@
+/*
+ * A search in two rounds: every library tells its scores, and then each tells the section and a line
+ * of the winners that it holds. Run by the caller's thread.
+ */
+#include "others_impl.h"
+
+#include "p2pdi/library/companion/trust.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Library 0 is this one, and library i the other peer i - 1. */
+struct searching {
+    const struct search *from;
+    const struct search_query *query;
+    struct scores libraries[1 + OTHERS_MAX];
+    struct lineage lineage; /* of all of them; empty without other peers */
+    struct ranking ranking;
+};
+
+static void append_path(struct buf *out, const char *page, const struct search_query *q)
+{
+    buf_printf(out, "/%s?q=", page);
+    for (const char *p = q->typed; *p != '\0'; p++)
+        if (text_is_digit(*p) || (text_lower(*p) >= 'a' && text_lower(*p) <= 'z'))
+            buf_append_char(out, *p);
+        else
+            buf_printf(out, "%%%02X", (unsigned char)*p);
+}
+
+static void ask_for_scores(struct searching *s, struct others *o)
+{
+    struct buf path;
+    buf_init(&path, WIRE_HEAD_MAX);
+    append_path(&path, "scores.json", s->query);
+    others_ask(o, &s->libraries[0].held, s->libraries[0].held.count > 0,
+               (struct slice){buf_bytes(&path), path.len});
+    buf_fini(&path);
+    for (size_t i = 0; i < o->count; i++) {
+        struct other *p = &o->at[i];
+        if (p->state != OTHER_ANSWERED)
+            continue;
+        if (!search_json_read_scores(other_answer(p), &s->libraries[1 + i])) {
+            p->state = OTHER_SILENT;
+            continue;
+        }
+        number_set_add_all(&s->libraries[1 + i].held, &p->holdings.rfcs);
+        lineage_add_all(&s->lineage, &p->holdings.lineage);
+    }
+}
+
+static void ask_for_hits(const struct searching *s, struct others *o, struct search_hit *hits)
+{
+    const struct ranking *r = &s->ranking;
+    for (size_t i = 0; i < o->count; i++) {
+        struct number_set rfcs = {0};
+        for (size_t k = 0; k < r->count; k++)
+            if (r->best[k].library == 1 + i)
+                (void)number_set_add(&rfcs, r->best[k].rfc);
+        buf_clear(&o->at[i].question);
+        if (rfcs.count > 0) {
+            append_path(&o->at[i].question, "search.json", s->query);
+            buf_append_str(&o->at[i].question, "&rfcs=");
+            number_set_format(&rfcs, &o->at[i].question);
+        }
+        number_set_fini(&rfcs);
+    }
+    others_ask_again(o);
+    for (size_t i = 0; i < o->count; i++) {
+        struct search_results theirs = {0};
+        if (o->at[i].question.len > 0 && o->at[i].state == OTHER_ANSWERED &&
+            !search_json_read_results(other_answer(&o->at[i]), &theirs))
+            o->at[i].state = OTHER_SILENT;
+        for (size_t k = 0; k < r->count; k++)
+            for (size_t h = 0; h < theirs.count && r->best[k].library == 1 + i; h++)
+                if (theirs.hits[h].rfc == hits[k].rfc) {
+                    hits[k] = theirs.hits[h];
+                    hits[k].is_unchecked = trust_is_on();
+                }
+        free(theirs.hits);
+    }
+}
+
+static bool copy_brief(void *arg, const struct card_brief *brief)
+{
+    struct search_hit *hit = arg;
+    (void)text_clean(hit->title, sizeof hit->title, slice_of(brief->title));
+    hit->status = briefs_better_status(brief->status, hit->status);
+    hit->year = brief->year;
+    return false;
+}
+
+/* What this library knows of an RFC goes before what a peer says. */
+static void add_card(const struct search *s, const struct lineage *lineage, struct search_hit *hit)
+{
+    struct number_set current = {0};
+    if (s->cards != NULL)
+        cards_each(s->cards, hit->rfc, hit->rfc, copy_brief, hit);
+    hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
+    lineage_current(lineage, hit->rfc, &current);
+    for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
+         hit->current_count++)
+        hit->current[hit->current_count] = current.at[hit->current_count];
+    number_set_fini(&current);
+}
+
+static void make_hits(const struct searching *s, struct search_results *out)
+{
+    const struct ranking *r = &s->ranking;
+    struct search_hit *own[SEARCH_LIMIT_MAX];
+    size_t own_count = 0;
+    for (out->count = 0; out->count < r->count; out->count++) {
+        out->hits[out->count].rfc = r->best[out->count].rfc;
+        if (r->best[out->count].library == 0)
+            own[own_count++] = &out->hits[out->count];
+    }
+    if (own_count > 0)
+        fulltext_locate(s->from->fulltext, s->query, own, own_count);
+    if (own_count < r->count)
+        ask_for_hits(s, s->from->others, out->hits);
+    for (size_t i = 0; i < out->count; i++)
+        add_card(s->from, r->lineage, &out->hits[i]);
+}
+
+enum di_err search_status(const struct search *s)
+{
+    return s->fulltext != NULL ? fulltext_status(s->fulltext)
+           : s->cards != NULL  ? cards_status(s->cards)
+                               : DI_OK;
+}
+
+enum di_err search_find(const struct search *from, const struct search_request *request,
+                        struct search_results *out)
+{
+    struct searching s = {.from = from, .query = &request->query};
+    size_t count = 1 + (from->others != NULL ? from->others->count : 0);
+    *out = (struct search_results){0};
+    const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
+    if (own != NULL && count > 1)
+        lineage_add_all(&s.lineage, own);
+    if (from->fulltext != NULL)
+        fulltext_scores(from->fulltext, s.query, &s.libraries[0]);
+    enum di_err err = search_status(from);
+    if (err == DI_OK && count > 1)
+        ask_for_scores(&s, from->others);
+    s.ranking = (struct ranking){.query = s.query,
+                                 .lineage = own != NULL && count == 1 ? own : &s.lineage,
+                                 .only_current = request->only_current,
+                                 .limit = request->limit < SEARCH_LIMIT_MAX ? request->limit
+                                                                            : SEARCH_LIMIT_MAX};
+    if (err == DI_OK)
+        err = rank(s.libraries, count, &s.ranking);
+    if (err == DI_OK && (out->hits = calloc(s.ranking.count + 1, sizeof *out->hits)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK)
+        make_hits(&s, out);
+    out->has_all_words = s.ranking.has_all_words;
+    for (size_t i = 0; i < count; i++) {
+        out->has_searched |= s.libraries[i].held.count > 0;
+        scores_fini(&s.libraries[i]);
+    }
+    free(s.ranking.best);
+    lineage_fini(&s.lineage);
+    return err != DI_OK ? err : search_status(from);
+}
+
+enum di_err search_describe(const struct search *s, const struct search_query *q,
+                            const struct number_set *rfcs, struct search_results *out)
+{
+    struct search_hit *hits[SEARCH_LIMIT_MAX];
+    size_t count = rfcs->count < SEARCH_LIMIT_MAX ? rfcs->count : SEARCH_LIMIT_MAX;
+    *out = (struct search_results){.hits = calloc(count + 1, sizeof *out->hits)};
+    if (out->hits == NULL)
+        return DI_NOMEM;
+    for (; out->count < count; out->count++) {
+        hits[out->count] = &out->hits[out->count];
+        hits[out->count]->rfc = rfcs->at[out->count];
+        add_card(s, cards_lineage(s->cards), hits[out->count]);
+    }
+    fulltext_locate(s->fulltext, q, hits, count);
+    return search_status(s);
+}

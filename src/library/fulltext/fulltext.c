@@ -1,0 +1,275 @@
+/* Opens the full-text index, and brings it up to date. Run by the thread that opened it. */
+#include "fulltext_impl.h"
+
+#include "p2pdi/common/base/hash.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NOTE_COMPLETE "complete" /* for which state of the cards */
+#define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
+#define NOTE_RESTARTS "restarts" /* how often the index was emptied */
+#define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
+#define MERGE_PAGES 500                  /* of the index in one transaction */
+#define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
+
+/* Give it a new version when rfc_text finds other sections or parts, too. */
+static const struct sqlite_schema schema = {
+    .application_id = 0x50324453, /* "P2DS" */
+    .version = 3,
+    .is_cache = true,
+    .is_shared = true,
+    .create =
+        DB_NOTES "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest,"
+                 " content = '', tokenize = 'ascii');"
+                 /* A table of words that fits the processor's cache; see merge_segments. */
+                 "INSERT INTO texts (texts, rank) VALUES ('hashsize', 3000000), ('automerge', 0),"
+                 " ('usermerge', 8), ('crisismerge', 500);"
+                 "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
+                 " columnsize = 0, tokenize = 'porter ascii');"
+                 "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest);"
+                 "CREATE TABLE passages (rfc INTEGER PRIMARY KEY, packed);"
+                 "CREATE TABLE cite (cited, row, PRIMARY KEY (cited, row)) WITHOUT ROWID;"
+                 "CREATE TABLE cited (rfc INTEGER PRIMARY KEY, count);"
+                 "CREATE TABLE dead (row INTEGER PRIMARY KEY);",
+};
+
+enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
+{
+    struct fulltext *f = calloc(1, sizeof *f);
+    if (f == NULL)
+        return DI_NOMEM;
+    f->cards = cards;
+    db_open(&f->db, cards_place(cards), "search.db", &schema);
+    enum di_err err = f->db.err;
+    if (err == DI_OK)
+        *out = f;
+    else
+        fulltext_close(f);
+    return err;
+}
+
+void fulltext_close(struct fulltext *f)
+{
+    if (f != NULL)
+        db_close(&f->db);
+    free(f);
+}
+
+enum di_err fulltext_status(const struct fulltext *f)
+{
+    return cards_status(f->cards) != DI_OK ? cards_status(f->cards) : f->db.err;
+}
+
+/* The index tells titles, which are searched with the texts. Never 0, which a new file has. */
+static int64_t cards_state(struct fulltext *f)
+{
+    return cards_stamp(f->cards) | 1;
+}
+
+bool fulltext_is_complete(struct fulltext *f)
+{
+    return db_note(&f->db, NOTE_COMPLETE) == cards_state(f);
+}
+
+void fulltext_held(struct fulltext *f, struct number_set *out)
+{
+    sqlite3_stmt *row = db_ask(&f->db, "SELECT value FROM note WHERE name = ?", "s", NOTE_HELD);
+    while (db_next(&f->db, row))
+        if (!number_set_parse(out, slice_of(db_text(row, 0))))
+            db_fail(&f->db, out->failed ? DI_NOMEM : DI_CORRUPT);
+}
+
+void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out)
+{
+    sqlite3_stmt *rows =
+        db_ask(&f->db, "SELECT row FROM cite WHERE cited = ? AND row NOT IN dead", "u", rfc);
+    while (db_next(&f->db, rows))
+        (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
+}
+
+/* ---- updating -------------------------------------------------------------------------------- */
+
+struct update {
+    struct fulltext *f;
+    const struct fulltext_work *work;
+    struct number_set pending;
+    size_t done;
+    uint64_t bytes;
+    int64_t restarts;
+    struct buf text, passages;
+};
+
+static int64_t mix(int64_t key, struct slice bytes)
+{
+    return (int64_t)(hash_sip13((const uint64_t[2]){(uint64_t)key}, bytes.p, bytes.n) >> 1 | 1);
+}
+
+/* Writes the title of a text. Returns a stamp of the text and its title, or 0 if it is not here. */
+static int64_t wanted_stamp(struct fulltext *f, uint32_t rfc, char title[RFC_TITLE_SIZE])
+{
+    const int64_t stamp = cards_text_stamp(f->cards, rfc, title);
+    db_fail(&f->db, cards_status(f->cards) == DI_OK ? DI_OK : DI_CANCELLED);
+    return stamp == 0 ? 0 : mix(stamp, slice_of(title));
+}
+
+static bool is_indexed(struct fulltext *f, uint32_t rfc, int64_t stamp)
+{
+    return db_run(&f->db, "SELECT stamp FROM doc WHERE rfc = ?", "u", rfc) == stamp;
+}
+
+static void find_pending(struct update *u)
+{
+    struct db *db = &u->f->db;
+    struct number_set all = {0};
+    char title[RFC_TITLE_SIZE];
+    if (db_run(db, "SELECT (SELECT count(*) FROM dead) > ? + (SELECT count(*) FROM doc) / 4", "u",
+               DEAD_FEW) != 0) {
+        db_script(db, "INSERT INTO texts (texts) VALUES ('delete-all'); DELETE FROM doc;"
+                      "INSERT INTO called (called) VALUES ('delete-all'); DELETE FROM cite;"
+                      "DELETE FROM passages; DELETE FROM dead");
+        db_set_note(db, NOTE_RESTARTS, db_note(db, NOTE_RESTARTS) + 1);
+    }
+    u->restarts = db_note(db, NOTE_RESTARTS);
+    u->done = 0;
+    number_set_fini(&u->pending);
+    db_set_note(db, NOTE_COMPLETE, 0);
+    cards_texts(u->f->cards, &all);
+    fulltext_held(u->f, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (!is_indexed(u->f, all.at[i], wanted_stamp(u->f, all.at[i], title)))
+            (void)number_set_add(&u->pending, all.at[i]);
+    db_fail(db, u->pending.failed ? DI_NOMEM : DI_OK);
+    number_set_fini(&all);
+}
+
+static void index_text(struct update *u, uint32_t rfc)
+{
+    struct db *db = &u->f->db;
+    char title[RFC_TITLE_SIZE] = "";
+    int64_t stamp = wanted_stamp(u->f, rfc, title), digest = 0;
+    if (is_indexed(u->f, rfc, stamp)) /* by another process, since it was found pending */
+        return;
+    buf_clear(&u->text);
+    enum di_err err = cards_read_text(u->f->cards, rfc, &u->text);
+    struct slice text = {buf_bytes(&u->text), u->text.len};
+    db_fail(db, err == DI_NOMEM || err == DI_LIMIT ? err : DI_OK);
+    if (err == DI_OK)
+        digest = mix(mix(0, slice_of(title)), text);
+    u->bytes += text.n;
+    /* Statements that may change several rows make FTS5 write all that it has gathered. */
+    int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", rfc);
+    if (db_run(db, "SELECT digest = ? FROM doc WHERE rfc = ?", "iu", digest, rfc) != 0) {
+        /* A copy or a backup changes only the file's times. */
+        (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ?", "iu", stamp, rfc);
+        return;
+    }
+    if (old != 0) {
+        (void)db_run(db, "INSERT INTO dead VALUES (?)", "i", old);
+        (void)db_run(db, "DELETE FROM doc WHERE rfc = ?", "u", rfc);
+    }
+    if (err != DI_OK)
+        return;
+    int64_t row = rfc;
+    while (db_run(db, "SELECT 1 FROM dead WHERE row = ?", "i", row) != 0)
+        row += INT64_C(1) << ROW_RFC_BITS;
+    buf_clear(&u->passages);
+    fulltext_add(u->f, row, title, text, &u->passages);
+    (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?)", "uiii", rfc, row, stamp, digest);
+    (void)db_run(db, "REPLACE INTO passages VALUES (?, ?)", "ub", rfc,
+                 (struct slice){buf_bytes(&u->passages), u->passages.len});
+}
+
+static void tell(const struct update *u)
+{
+    if (u->work->progress != NULL)
+        u->work->progress(u->work->arg, u->done, u->pending.count, u->bytes);
+}
+
+static bool must_give_way(const struct update *u)
+{
+    return u->work->gives_way != NULL &&
+           (u->work->gives_way(u->work->arg) || db_is_pressed(&u->f->db));
+}
+
+/* Returns why it ended early, if the work so far is good. */
+static enum di_err index_batch(struct update *u)
+{
+    struct db *db = &u->f->db;
+    uint64_t end = u->bytes + BATCH_BYTES;
+    for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
+        tell(u);
+        if (must_give_way(u))
+            return DI_IN_USE;
+        index_text(u, u->pending.at[u->done]);
+    }
+    return DI_OK;
+}
+
+static void note_held(struct db *db)
+{
+    struct number_set held = {0};
+    struct buf ranges;
+    buf_init(&ranges, SIZE_MAX / 2);
+    db_numbers(db, db_ask(db, "SELECT rfc FROM doc ORDER BY rfc", ""), &held);
+    number_set_format(&held, &ranges);
+    db_fail(db, buf_status(&ranges));
+    (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD,
+                 (struct slice){buf_bytes(&ranges), ranges.len});
+    buf_fini(&ranges);
+    number_set_fini(&held);
+}
+
+/*
+ * FTS5 writes a segment whenever its table of words is full, and a query looks up each word in each
+ * segment. So they are merged at the end, if they are many. Each step frees the pages for the next.
+ */
+static enum di_err merge_segments(struct update *u)
+{
+    struct db *db = &u->f->db;
+    while (!must_give_way(u)) {
+        int before = sqlite3_total_changes(db->sql);
+        (void)db_run(db, "INSERT INTO texts (texts, rank) VALUES ('merge', ?)", "u", MERGE_PAGES);
+        if (!db_goes_on(db) || sqlite3_total_changes(db->sql) - before < 2) /* 1: the statement */
+            return DI_OK;
+        db_script(db, "COMMIT; BEGIN IMMEDIATE");
+    }
+    return DI_IN_USE;
+}
+
+enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work)
+{
+    struct update u = {.f = f, .work = work};
+    enum di_err ended = DI_OK;
+    if (fulltext_is_complete(f))
+        return fulltext_status(f);
+    if (work->gives_way == NULL)
+        db_press(&f->db);
+    else if (db_is_pressed(&f->db))
+        return DI_IN_USE;
+    buf_init(&u.text, FULLTEXT_TEXT_MAX);
+    buf_init(&u.passages, PASSAGES_MAX);
+    db_begin(&f->db);
+    int64_t state = cards_state(f);
+    find_pending(&u);
+    while ((ended = index_batch(&u)) == DI_OK && u.done < u.pending.count && f->db.err == DI_OK) {
+        note_held(&f->db);
+        db_end(&f->db);
+        db_begin(&f->db);
+        if (db_note(&f->db, NOTE_RESTARTS) != u.restarts) /* by another process, meanwhile */
+            find_pending(&u);
+    }
+    note_held(&f->db);
+    db_script(&f->db, "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
+                      "INSERT INTO cited SELECT cited, count(*) FROM cite GROUP BY cited");
+    if (ended == DI_OK)
+        ended = merge_segments(&u);
+    if (ended == DI_OK)
+        db_set_note(&f->db, NOTE_COMPLETE, state);
+    db_end(&f->db);
+    tell(&u);
+    buf_fini(&u.text);
+    buf_fini(&u.passages);
+    number_set_fini(&u.pending);
+    return fulltext_status(f) != DI_OK ? fulltext_status(f) : ended;
+}

@@ -1,0 +1,89 @@
+/* The thread "indexer". */
+#include "p2pdi/library/fulltext/indexer.h"
+
+#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/library/fulltext/fulltext.h"
+
+#include <stdlib.h>
+
+struct indexer {
+    struct search_place place;
+    struct chore chore;
+    enum di_err told; /* the last failure that was logged; only for the thread */
+};
+
+static bool is_stopped(void *chore)
+{
+    return atomic_load(&((struct chore *)chore)->stop);
+}
+
+static bool has_changed(void *chore)
+{
+    return chore_is_due(chore);
+}
+
+/* Returns whether it has to be done again. */
+static bool update(void *arg)
+{
+    struct indexer *x = arg;
+    struct cards *cards = NULL;
+    struct fulltext *index = NULL;
+    enum di_err err = cards_open(&x->place, CARDS_ALL | CARDS_LIST_ANEW, &cards);
+    if (err == DI_OK)
+        err = fulltext_open(cards, &index);
+    if (err == DI_OK)
+        err = fulltext_update(index,
+                              &(struct fulltext_work){.gives_way = has_changed, .arg = &x->chore});
+    fulltext_close(index);
+    cards_close(cards);
+    bool is_new = err != x->told;
+    x->told = err;
+    if (err == DI_IN_USE || (err == DI_CORRUPT && is_new))
+        return true;
+    if (err != DI_OK && err != DI_CANCELLED && is_new)
+        log_write(LOG_WARN, "the texts cannot be indexed in %s: %s; --search=no does without",
+                  x->place.state, di_err_text(err));
+    return false;
+}
+
+enum di_err indexer_new(const char *state, const char *library, struct indexer **out)
+{
+    struct indexer *x = calloc(1, sizeof *x);
+    if (x == NULL)
+        return DI_NOMEM;
+    x->place = (struct search_place){state, library, is_stopped, &x->chore};
+    chore_init(&x->chore, update, x);
+    *out = x;
+    return DI_OK;
+}
+
+void indexer_start(struct indexer *x)
+{
+    if (x != NULL && chore_start(&x->chore, "indexer") != DI_OK)
+        log_write(LOG_WARN, "the texts are not indexed: no thread could be started");
+}
+
+void indexer_free(struct indexer *x)
+{
+    if (x != NULL)
+        chore_fini(&x->chore);
+    free(x);
+}
+
+void indexer_on_change(struct indexer *x)
+{
+    if (x != NULL)
+        chore_on_change(&x->chore);
+}
+
+void indexer_hurry(struct indexer *x)
+{
+    if (x != NULL)
+        chore_hurry(&x->chore);
+}
+
+bool indexer_is_behind(struct indexer *x)
+{
+    return chore_is_behind(&x->chore);
+}
