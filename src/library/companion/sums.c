@@ -2,19 +2,27 @@
 #include "p2pdi/library/companion/sums.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/rfc/rfc_facts.h"
+#include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/library/folder/hidden.h"
 
+#include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define HEAD "# p2pdi library list 1\n# serial "
 #define EDITIONS "# editions "
 #define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999 */
+#define NEXT_FILE SUMS_FILE ".next"      /* see sums_write */
+#define NEXT_PATH HIDDEN_FOLDER "/" NEXT_FILE
 #define HEX_DIGITS (SHA256_HEX_SIZE - 1)
 
 /* ---- the text -------------------------------------------------------------------------------- */
@@ -191,45 +199,159 @@ bool sums_is_file_name(const char *name)
     return strcmp(name, SUMS_FILE) == 0 || strcmp(name, SUMS_SIGNATURE_FILE) == 0;
 }
 
-static enum di_err append_file(int dir_fd, const char *name, struct buf *out)
+/* Undoes what Windows and editors do to a text: its encoding, its line ends and its last line. */
+static void append_restored(struct slice bytes, struct buf *out)
 {
-    struct file_id id;
-    char *bytes = NULL;
-    const enum di_err err = beneath_read(dir_fd, name, SUMS_MAX, &bytes, &id);
-    if (err == DI_OK)
-        buf_append(out, bytes, id.size_bytes);
-    free(bytes);
-    return err != DI_OK ? err : buf_status(out);
+    struct buf text;
+    buf_init(&text, SUMS_MAX);
+    (void)text_decode(&(struct text_decoder){0}, bytes, true, &text);
+    size_t len = text.len;
+    while (len > 0 && isspace((unsigned char)buf_bytes(&text)[len - 1]))
+        len--;
+    buf_append(out, buf_bytes(&text), len);
+    buf_append_char(out, '\n');
+    buf_fini(&text);
 }
 
-const char *sums_read(int dir_fd, struct sums **out)
+static const char *join(struct slice signature, struct slice text, bool restores, struct sums **out)
 {
     struct buf body;
     buf_init(&body, SUMS_MAX);
-    enum di_err err = append_file(dir_fd, SUMS_SIGNATURE_FILE, &body);
-    if (err == DI_OK)
-        err = append_file(dir_fd, SUMS_FILE, &body);
-    const char *why = err == DI_OK ? sums_new((struct slice){buf_bytes(&body), body.len}, out)
-                      : err == DI_NOT_FOUND ? "there is no " SUMS_SIGNATURE_FILE " beside it"
-                      : err == DI_INVALID   ? "it is a link, or no regular file"
-                                            : di_err_text(err);
+    if (restores) {
+        append_restored(signature, &body);
+        append_restored(text, &body);
+    } else {
+        buf_append(&body, signature.p, signature.n);
+        buf_append(&body, text.p, text.n);
+    }
+    const char *why = buf_status(&body) == DI_OK
+                          ? sums_new((struct slice){buf_bytes(&body), body.len}, out)
+                          : di_err_text(buf_status(&body));
     buf_fini(&body);
     return why;
 }
 
+static const char *why_no_text(struct slice bytes)
+{
+    struct no_text seen = {0};
+    no_text_add(&seen, bytes);
+    return no_text_why(&seen);
+}
+
+/* Tells how a text was saved that holds only once it is restored. NULL: as p2pdi writes it. */
+static const char *how_saved(struct slice s)
+{
+    if (memchr(s.p, '\0', s.n) != NULL)
+        return "as UTF-16";
+    if (memchr(s.p, '\r', s.n) != NULL)
+        return "with CRLF line ends";
+    return begins_with(s, SLICE("\xef\xbb\xbf")) ? "with a byte order mark" : NULL;
+}
+
+static const char *check_pair(struct slice signature, struct slice text, struct sums **out)
+{
+    if (join(signature, text, false, out) == NULL)
+        return NULL;
+    const char *why = join(signature, text, true, out);
+    if (why == NULL) {
+        const char *how = how_saved(text) != NULL ? how_saved(text) : how_saved(signature);
+        (*out)->resaved = how != NULL ? how : "with other white space at the end";
+        return NULL;
+    }
+    if (why_no_text(text) != NULL)
+        return why_no_text(text);
+    if (signature.n == 0)
+        return SUMS_SIGNATURE_FILE " is empty";
+    if (why_no_text(signature) != NULL)
+        return SUMS_SIGNATURE_FILE " is a web page, or another file that is no signature";
+    return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is cut off" : why;
+}
+
+static const char *why_no_signature(int dir_fd, enum di_err err)
+{
+    struct file_id id;
+    if (err != DI_NOT_FOUND)
+        return err == DI_INVALID ? SUMS_SIGNATURE_FILE " is a link, or no regular file"
+                                 : SUMS_SIGNATURE_FILE " cannot be read";
+    if (beneath_stat(dir_fd, SUMS_SIGNATURE_FILE ".txt", &id) == DI_OK)
+        return "its signature was saved as " SUMS_SIGNATURE_FILE ".txt: take .txt off that name";
+    return "there is no " SUMS_SIGNATURE_FILE " beside it";
+}
+
+/* Reads the library's signature with the text at that path. */
+static const char *read_pair(int dir_fd, const char *path, struct sums **out)
+{
+    struct file_id signature_id, text_id;
+    char *signature = NULL, *text = NULL;
+    const char *why = NULL;
+    const enum di_err signature_err =
+        beneath_read(dir_fd, SUMS_SIGNATURE_FILE, SUMS_MAX, &signature, &signature_id);
+    const enum di_err err = beneath_read(dir_fd, path, SUMS_MAX, &text, &text_id);
+    if (err != DI_OK)
+        why = err == DI_INVALID ? "it is a link, or no regular file" : di_err_text(err);
+    else if (signature_err != DI_OK)
+        why = why_no_signature(dir_fd, signature_err);
+    else
+        why = check_pair((struct slice){signature, signature_id.size_bytes},
+                         (struct slice){text, text_id.size_bytes}, out);
+    free(signature);
+    free(text);
+    return why;
+}
+
+const char *sums_read(int dir_fd, struct sums **out)
+{
+    if (read_pair(dir_fd, SUMS_FILE, out) == NULL || read_pair(dir_fd, NEXT_PATH, out) == NULL)
+        return NULL;
+    return read_pair(dir_fd, SUMS_FILE, out); /* a writer may have finished meanwhile */
+}
+
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
 {
-    char head[sizeof HEAD + 20];
-    struct slice text = {head, 0};
+    char head[2 * (sizeof HEAD + 20)]; /* enough in UTF-16, too */
+    struct buf text;
+    size_t len = 0;
     int fd = -1;
     enum di_err err = beneath_open(dir_fd, SUMS_FILE, &fd, NULL);
     if (err != DI_OK)
         return err;
-    err = file_read(fd, 0, head, sizeof head, &text.n);
+    err = file_read(fd, 0, head, sizeof head, &len);
     (void)close(fd);
-    return err != DI_OK || take_serial(&text, serial) ? err : DI_INVALID;
+    buf_init(&text, SUMS_MAX);
+    append_restored((struct slice){head, len}, &text);
+    if (err == DI_OK)
+        err = buf_status(&text);
+    if (err == DI_OK && !take_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
+        err = DI_INVALID;
+    buf_fini(&text);
+    return err;
 }
 
+static enum di_err name_next(int hidden_fd, int dir_fd)
+{
+    if (renameat(hidden_fd, NEXT_FILE, dir_fd, SUMS_FILE) != 0)
+        return di_err_from_errno(errno);
+    return disk_sync(dir_fd, fsync, NULL);
+}
+
+/* If a writer was killed, the text in NEXT_FILE may be the only one that fits the signature. */
+static enum di_err finish_last(int hidden_fd, int dir_fd)
+{
+    struct sums *last = NULL;
+    struct file_id id;
+    uint64_t serial = 0;
+    if (beneath_stat(hidden_fd, NEXT_FILE, &id) != DI_OK ||
+        sums_read_serial(dir_fd, &serial) == DI_INVALID ||
+        read_pair(dir_fd, NEXT_PATH, &last) != NULL)
+        return DI_OK;
+    sums_unref(last);
+    return name_next(hidden_fd, dir_fd);
+}
+
+/*
+ * No call replaces two files at once. So the new text waits in the hidden folder, where sums_read
+ * finds it, and the rename of the signature decides which of the two texts holds.
+ */
 enum di_err sums_write(int dir_fd, const struct sums *s)
 {
     const struct slice signature = {s->body.p, s->body.n - s->text.n};
@@ -238,9 +360,33 @@ enum di_err sums_write(int dir_fd, const struct sums *s)
     enum di_err err = hidden_open(dir_fd, &hidden_fd);
     if (err != DI_OK)
         return err;
-    err = beneath_store(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
+    if (flock(hidden_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        err = DI_IN_USE;
     if (err == DI_OK)
-        err = beneath_store(hidden_fd, dir_fd, SUMS_FILE, s->text, &id);
+        err = finish_last(hidden_fd, dir_fd);
+    if (err == DI_OK)
+        err = beneath_store(hidden_fd, hidden_fd, NEXT_FILE, s->text, &id);
+    if (err == DI_OK)
+        err = beneath_store(hidden_fd, dir_fd, SUMS_SIGNATURE_FILE, signature, &id);
+    if (err == DI_OK)
+        err = name_next(hidden_fd, dir_fd);
     (void)close(hidden_fd);
+    return err;
+}
+
+enum di_err sums_renew(int dir_fd, const struct sums *s)
+{
+    struct sums *own = NULL;
+    uint64_t serial = 0;
+    enum di_err err = sums_read_serial(dir_fd, &serial);
+    if (err == DI_NOT_FOUND)
+        return sums_write(dir_fd, s);
+    if (err != DI_OK || sums_read(dir_fd, &own) != NULL)
+        return DI_INVALID;
+    if (!sha256_equal(&own->signer, &s->signer))
+        err = DI_MISMATCH;
+    else
+        err = s->serial > own->serial ? sums_write(dir_fd, s) : DI_EXISTS;
+    sums_unref(own);
     return err;
 }

@@ -170,6 +170,11 @@ static void read_library_locked(int dir_fd)
     const enum di_err err = sums_read_serial(dir_fd, &serial);
     const bool reads = err == DI_OK || (trust_is_on() && err != DI_NOT_FOUND);
     const char *why = reads ? sums_read(dir_fd, &list) : NULL;
+    if (list != NULL && list->resaved != NULL)
+        log_write(LOG_WARN,
+                  SUMS_FILE " or its signature was saved %s: the list holds, but not for "
+                            "ssh-keygen or an earlier p2pdi",
+                  list->resaved);
     if (!trust_is_on())
         set_list_locked(list);
     else if (list != NULL)

@@ -35,6 +35,8 @@ struct sums {
     struct slice body; /* the signature, then the text: so a list travels and is remembered */
     struct slice text;
     struct sha256 sha256; /* of body */
+    /* How somebody has saved the files that sums_read had to restore: "as UTF-16". NULL: none. */
+    const char *resaved;
 
     /* Private. */
     char *owned;
@@ -64,14 +66,26 @@ bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer)
 /* ---- the two files in a library's directory -------------------------------------------------- */
 
 bool sums_is_file_name(const char *name);
-/* Reads the two. Returns why they are no list; NULL: they are. */
+/*
+ * Reads the two, also if they went through Windows. Returns why they are no list; NULL: they are. Anybody
+ * may have signed it, and nobody comes to trust it by this call.
+ */
 const char *sums_read(int dir_fd, struct sums **out);
 /*
  * Tells the serial that SUMS_FILE claims to have. DI_NOT_FOUND. DI_INVALID: the file is none of
  * p2pdi's, and must be left alone.
  */
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
-/* Replaces the two. If that is interrupted, SUMS_FILE is still the old one. */
+/*
+ * Replaces the two. Whenever the process or the machine stops, sums_read finds the old list or the new
+ * one. DI_IN_USE: another process is writing a list.
+ */
 enum di_err sums_write(int dir_fd, const struct sums *s) DI_MUST_CHECK;
+/*
+ * Writes a list that nobody need trust, if the library has none, or an earlier one of the same signer.
+ * Else the library's stays. DI_EXISTS: it is as new, or newer. DI_MISMATCH: it has another signer.
+ * DI_INVALID: it does not hold, and sums_read tells why. Errors of sums_write.
+ */
+enum di_err sums_renew(int dir_fd, const struct sums *s) DI_MUST_CHECK;
 
 #endif
