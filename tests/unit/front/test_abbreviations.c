@@ -34,9 +34,34 @@ static const struct {
     {"demo", "rfcs peers files seed"},
     {"library", "share"},
     {"doctor", "rs listen share state classic discover trace"},
+    /* 59a7c775 */
+    {"update", "share from state key trust unlisted"},
+    {"get", "rs listen share state workers downloads compress up down announce key trust "
+            "unlisted web with-references classic discover trace bell"},
+    {"mirror", "rs listen share state workers downloads compress precompress up down announce "
+               "key trust unlisted web search classic discover trace bell"},
+    {"search", "rs share state key trust unlisted search current limit classic discover trace"},
+    {"read", "rs share state key trust unlisted search classic discover trace"},
+    {"info", "rs share state key trust unlisted search classic discover trace"},
+    {"ls", "rs share state key classic discover trace"},
+    {"rs", "listen state workers key web discover trace"},
+    {"peer", "rs listen share state workers downloads compress precompress up down announce "
+             "key trust unlisted batch command web manual mirror search classic discover trace "
+             "bell"},
+    {"peers", "rs key classic discover trace"},
+    {"top", "state key trace"},
+    {"key", "key"},
+    {"sign", "share with yes"},
+    {"verify", "rs share state compress down key trust unlisted classic discover repair trace"},
+    {"library", "share"},
+    {"doctor", "rs listen share state announce key trust unlisted web classic discover trace"},
+    {"demo", "rfcs peers files seed"},
+    {"experiment", "up task repeat machines join rfcs peers files seed out"},
 };
 
-static const char *const samples[] = {"1", "127.0.0.1:1", "1m", "never", "yes"};
+static const char *const samples[] = {
+    "1",   "127.0.0.1:1", "1m",  "never",
+    "yes", "40001",       "all", "SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90"};
 
 /* Does the command take the abbreviation for that option, with some value that suits it? */
 static bool means(const char *command, struct slice abbreviation, struct slice name)
@@ -52,7 +77,7 @@ static bool means(const char *command, struct slice abbreviation, struct slice n
         id++;
     assert_true(id < OPTION_COUNT);
     for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]) && !taken; i++) {
-        char first[] = "command", word[64], help[] = "--help";
+        char first[] = "command", word[128], help[] = "--help";
         char *argv[] = {first, word, help, NULL};
         struct problem problem = {0};
         struct options o;
