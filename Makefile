@@ -56,6 +56,7 @@ FUZZ_C     := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 BENCH_C    := $(sort $(wildcard tests/bench/bench_*.c))
 ALL_C      := $(MAIN_C) $(LIB_C) $(TEST_C) $(TOOL_C) $(SHOT_C) $(HELPER_C) $(FUZZ_C) $(BENCH_C) $(wildcard tests/fuzz/replay.c)
 PYTHON      = $(sort $(shell grep -rlE '^\#!.*python' tests --exclude-dir=corpus; find tests -name '*.py'))
+TIDY_C      = $(MAIN_C) $(LIB_C) $(filter-out $(shell grep '^tests/' tests/linters/untidy),$(shell find tests -name '*.c' | sort))
 PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
 SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
@@ -147,9 +148,9 @@ check: ## install what is missing, build, and run all tests (T=unit/common/test_
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) run-tests
 
-torture: ## what must hold under faults, in full: hours (T=kill_peer: one; SEED=7: again)
+torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test
-	$(Q)FULL=1 $(MAKE) $(AGAIN) run-tests TEST_JOBS=1 T='$(addprefix torture/test_,$(or $(T),$(filter-out $(SOAK_ROWS),$(ROWS))))'
+	$(Q)FULL=1 $(MAKE) $(AGAIN) run-tests TEST_JOBS=1 T='$(addprefix torture/test_,$(or $(T),$(filter-out $(SOAK_ROWS),$(ROWS)))) $(if $(T),,sim/test_week)'
 
 soak: ## starts and stops, a million requests, a thousand peers that come back, in full
 	$(Q)contrib/deps build test
@@ -341,11 +342,12 @@ header-lint:
 	$(Q)for h in $(PUBLIC_H:include/%=%); do \
 	    echo "#include <$$h>" | $(COMPILE) -Werror -fsyntax-only -x c - || exit 1; \
 	done
-# With the compiler's warnings, which clang-tidy shows as well.
+# With the compiler's warnings, which clang-tidy shows as well. Some files: make tidy-lint TIDY_C='a.c b.c'
 tidy-lint:
-	$(call say,TIDY,$(words $(MAIN_C) $(LIB_C)) files)
-	$(Q)printf '%s\n' $(MAIN_C) $(LIB_C) | xargs -r -n 1 -P $$(getconf _NPROCESSORS_ONLN) sh -c \
-	    'o=$$(clang-tidy --quiet --checks="clang-diagnostic-*" "$$0" -- -std=c17 $(OUR_CPPFLAGS) $(WARN) -Wcomma 2>&1) \
+	$(call say,TIDY,$(words $(TIDY_C)) files)
+	$(Q)printf '%s\n' $(TIDY_C) | xargs -r -n 1 -P $$(getconf _NPROCESSORS_ONLN) sh -c \
+	    'case $$0 in tests/*) set -- -include tests/linters/cmocka_ends.h;; esac; \
+	     o=$$(clang-tidy --quiet --checks="clang-diagnostic-*" "$$0" -- -std=c17 $(OUR_CPPFLAGS) $(WARN) -Wcomma "$$@" 2>&1) \
 	     || { printf "%s\n" "$$o"; exit 1; }'
 # Of the system's headers it sees those that are nothing but macros.
 cppcheck-lint:

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define WEEKS 3
@@ -21,7 +20,7 @@
 static uint64_t seed(void)
 {
     const char *given = getenv("SEED");
-    uint64_t n = (uint64_t)time(NULL);
+    uint64_t n = 1;
 
     if (given != NULL)
         (void)text_parse_u64(slice_of(given), UINT64_MAX / 2, &n);

@@ -4,12 +4,20 @@
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../integration/lib.sh"
 
-# A failing run's output is shown, so the seed is in it.
-RANDOM=${SEED:=$RANDOM}
+# A failing run's output is shown, so the seed is in it. Do not draw within $(...) or a pipeline: bash seeds those anew.
+RANDOM=${SEED:=1}
 echo "seed $SEED"
 
 # full SHORT LONG: the count of this run.
 full() { if [[ -n ${FULL-} ]]; then echo "$2"; else echo "$1"; fi; }
+
+# seeds COUNT: the seeds of so many rounds, from SEED on; only SEED if that comes from tests/seeds. A row that begins each
+# round with RANDOM=$seed, and prints that seed, can repeat one round of a long run.
+seeds() {
+    local count=$1
+    [[ -z ${ONLY_SEED-} ]] || count=1
+    seq "$SEED" $((SEED + count - 1))
+}
 
 # tool NAME: the path of tests/torture/tool_NAME.
 tool() { echo "${BUILD:?is not set: run this through make check T=torture/...}/tests/torture/tool_$1"; }

@@ -5,8 +5,11 @@
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-# draw N: a number below it.
-draw() { echo $(((RANDOM * 32768 + RANDOM) % $1)); }
+# $((any % N)) draws a number below N.
+any='RANDOM * 32768 + RANDOM'
+
+# noise BYTES: so many random bytes.
+noise() { LC_ALL=C awk -v n="$1" -v seed="$RANDOM" 'BEGIN { srand(seed); while (n-- > 0) printf "%c", rand() * 256 }'; }
 
 ledger() {
     echo "$*" >&"${ledger[1]}"
@@ -76,13 +79,13 @@ damage() {
 
 cut_at() { truncate -s "$2" "$1"; }
 zero_at() { dd if=/dev/zero of="$1" bs="$2" seek="$3" count=1 conv=notrunc status=none; }
-noise_at() { dd if=/dev/urandom of="$1" bs=4096 seek="$2" count=1 conv=notrunc status=none; }
+noise_at() { noise 4096 >page && dd if=page of="$1" bs=4096 seek="$2" conv=notrunc status=none; }
 
 size=$(stat -c %s "stopped/$db")
 for at in 0 1 15 16 99 100 4095 4096 8192 $((size - 4096)) $((size - 1)); do damage stopped cut_at "$db" "$at"; done
-for ((i = 0; i < $(full 4 200); i++)); do damage stopped cut_at "$db" "$(draw "$size")"; done
-for ((i = 0; i < $(full 8 400); i++)); do damage stopped zero_at "$db" 512 "$(draw $((size / 512)))"; done
-for ((i = 0; i < $(full 4 200); i++)); do damage stopped noise_at "$db" "$(draw $((size / 4096)))"; done
+for ((i = 0; i < $(full 4 200); i++)); do damage stopped cut_at "$db" $((any % size)); done
+for ((i = 0; i < $(full 8 400); i++)); do damage stopped zero_at "$db" 512 $((any % (size / 512))); done
+for ((i = 0; i < $(full 4 200); i++)); do damage stopped noise_at "$db" $((any % (size / 4096))); done
 damage killed rm "$db"
 damage killed cut_at "$db" 0
 damage killed rm -f "$db-shm"
@@ -98,7 +101,7 @@ try
 size=$(stat -c %s "killed/$db-wal")
 truncate -s 0 cuts
 for ((i = 0; i < $(full 4 100); i++)); do
-    at=$(draw "$size")
+    at=$((any % size))
     what="the log is cut off at $at"
     rm -rf rs.state
     cp -r killed rs.state
@@ -143,7 +146,7 @@ serve() {
     offer b 40
     curl -fsS "http://$at/index.tsv" | tail -n +2 | awk -F '\t' '{ print $7, $1, $2 }' | sort | cmp - listed ||
         fail "$what: the index is wrong"
-    n=91$(printf %03d $((RANDOM % 40)))
+    n=$((91000 + RANDOM % 40))
     curl -fsS "http://$at/rfc/$n.txt" | cmp - "b.rfcs/rfc$n.txt" || fail "$what: serves RFC $n wrongly"
     say b quit
     ended b 0
@@ -156,8 +159,8 @@ length=$(stat -c %s "b.master/$cookie")
 for ((cut = 0; cut < length; cut += $(full 7 1))); do serve 'registering as new' cut_at "$cookie" "$cut"; done
 size=$(stat -c %s "b.master/$hashes")
 for cut in 0 100 4096 $((size - 1)); do serve 'made anew' cut_at "$hashes" "$cut"; done
-for ((i = 0; i < $(full 2 100); i++)); do serve '' zero_at "$hashes" 512 "$(draw $((size / 512)))"; done
-for ((i = 0; i < $(full 1 50); i++)); do serve '' noise_at "$hashes" "$(draw $((size / 4096)))"; done
+for ((i = 0; i < $(full 2 100); i++)); do serve '' zero_at "$hashes" 512 $((any % (size / 512))); done
+for ((i = 0; i < $(full 1 50); i++)); do serve '' noise_at "$hashes" $((any % (size / 4096))); done
 
 # ---- parts of downloads ---------------------------------------------------------------------------------------
 
@@ -172,10 +175,10 @@ for ((round = 0; round < $(full 1 50); round++)); do
         part=a.rfcs/.${name%.txt}.$sum.part
         size=$(stat -c %s "b.rfcs/$name")
         case $((RANDOM % 7)) in
-        0) head -c "$(draw "$size")" "b.rfcs/$name" >"$part" ;;
-        1) cp "b.rfcs/$name" "$part" && zero_at "$part" 512 "$(draw $((size / 512)))" ;;
+        0) head -c $((any % size)) "b.rfcs/$name" >"$part" ;;
+        1) cp "b.rfcs/$name" "$part" && zero_at "$part" 512 $((any % (size / 512))) ;;
         2) { cat "b.rfcs/$name" && echo more; } >"$part" ;;
-        3) head -c "$(draw "$size")" /dev/urandom >"$part" ;;
+        3) noise $((any % size)) >"$part" ;;
         4) cp "b.rfcs/$name" "$part" ;;
         5) : >"$part" ;;
         6) : ;; # nothing of it

@@ -18,7 +18,7 @@ runs=${RUNS:-$(full 40 2000)} part=${PART:-$(full 6 1)}
 # Coverage wants all of them, once.
 [[ ${VARIANT-} != cover ]] || runs=400 part=1
 random=(once later)
-read -ra modes <<<"${MODES:-$(full "${random[RANDOM % 2]}" 'once later on')}"
+read -ra modes <<<"${MODES:-$(full "${random[SEED % 2]}" 'once later on')}"
 all_failed=0 all_runs=0
 good=$P2PDI
 patience=20
@@ -314,7 +314,7 @@ offer h 6
 
 export FAILING_STATE=$work/places FAILING_LOG=$work/places.log FAILING_ONE_IN=$part FAILING_SEED=$SEED
 small=(consult consult_others web verify update trust key)
-further=$(full "${small[RANDOM % ${#small[@]}]}" "${small[*]} dictionary precompress")
+further=$(full "${small[SEED % ${#small[@]}]}" "${small[*]} dictionary precompress")
 for scene in ${SCENES:-get batch lists rs peer peer_screen rs_screen lab $further}; do
     for mode in "${modes[@]}"; do
         rm -f places

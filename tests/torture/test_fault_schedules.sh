@@ -3,13 +3,14 @@
 # its delay, its rate, the size of its segments, and which connections are reset, closed, half closed, stalled or
 # refused. Each download ends in time: with all documents, or with the exit code and an event for each missing document
 # that names the holders and their errors. No wrong document is visible.
-# SCHEDULES=n; NUMBER=i runs only the i-th.
+# SCHEDULES=n. Each schedule has a seed of its own.
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"
 
 schedules=${SCHEDULES:-$(full 3 200)} limit_s=90
 numbers=(91000 91001 91002 91003 91004)
-for n in "${numbers[@]}"; do text truth "$n" $((1000 + RANDOM % 100000)); done
+RANDOM=1 # the documents are the same for every seed
+for n in "${numbers[@]}"; do text truth "$n" $((1000 + RANDOM * 3)); done
 holders=(one two three)
 for name in "${holders[@]}"; do serve "$name" truth; done
 start_rs rs
@@ -46,7 +47,7 @@ remove_proxies() {
 # One download; sets $ended_with.
 download() {
     local i=$1 name worst=60 hopeless='' from
-    RANDOM=$((SEED + i))
+    RANDOM=$i
     ((RANDOM % 10)) || hopeless=yes
     for name in "${holders[@]}"; do
         draw "$worst"
@@ -88,7 +89,8 @@ download() {
 }
 
 declare -A count
-for ((i = ${NUMBER:-0}; i < ${NUMBER:-$((schedules - 1))} + 1; i++)); do
+for i in $(seeds "$schedules"); do
+    echo "seed $i"
     told="schedule $i:"
     rm -rf a.rfcs a.state
     before=${EPOCHREALTIME/./}
@@ -99,7 +101,7 @@ for ((i = ${NUMBER:-0}; i < ${NUMBER:-$((schedules - 1))} + 1; i++)); do
 done
 codes=''
 for code in "${!count[@]}"; do codes+=", ${count[$code]} ended with $code"; done
-row "$((i - ${NUMBER:-0})) schedules$codes; all right or with the exact error"
+row "$((i - SEED + 1)) schedules$codes; all right or with the exact error"
 for name in "${holders[@]}"; do
     say "$name" quit
     ended "$name" 0

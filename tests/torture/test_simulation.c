@@ -16,7 +16,6 @@
 #include <string.h>
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -38,8 +37,8 @@
 #define REPLAYS 3
 #define JOBS_MAX 64
 
-static uint64_t seed;
-static bool is_full;
+static uint64_t seed = 1;
+static bool is_full, is_only_seed;
 
 static bool is_sanitized(void)
 {
@@ -125,12 +124,13 @@ static void start_share(uint64_t from, unsigned count, unsigned jobs, FILE **out
 
 static void every_world_keeps_what_must_hold(void **state)
 {
-    unsigned count = is_full ? FULL_WORLDS : scaled(SHORT_WORLDS);
+    unsigned count = is_only_seed ? 1 : is_full ? FULL_WORLDS : scaled(SHORT_WORLDS);
     unsigned jobs = (unsigned)get_nprocs() < JOBS_MAX ? (unsigned)get_nprocs() : JOBS_MAX;
     struct share all = {0};
     FILE *from[JOBS_MAX] = {NULL};
 
     (void)state;
+    jobs = jobs < count ? jobs : count;
     for (unsigned j = 0; j < jobs; j++)
         start_share(seed + j, count - j, jobs, &from[j]);
     for (unsigned j = 0; j < jobs; j++) {
@@ -274,17 +274,19 @@ int main(int argc, char **argv)
         cmocka_unit_test(every_world_keeps_what_must_hold),
     };
     /* The other two test the simulation itself. The release build does that. */
-    const struct CMUnitTest sanitized_tests[] = {
+    const struct CMUnitTest worlds_alone[] = {
         cmocka_unit_test(every_world_keeps_what_must_hold),
     };
 
     if (argc > 1)
         return tell_one(argv[1], argc > 2 ? argv[2] : NULL);
     is_full = full != NULL && full[0] != '\0';
-    if (given != NULL && text_parse_u64(slice_of(given), UINT64_MAX / 2, &seed))
-        printf("seed %ju, as wished\n", (uintmax_t)seed);
-    else
-        printf("seed %ju\n", (uintmax_t)(seed = (uint64_t)time(NULL) % 1000000 * 1000));
-    return is_sanitized() ? cmocka_run_group_tests(sanitized_tests, NULL, NULL)
-                          : cmocka_run_group_tests(tests, NULL, NULL);
+    is_only_seed = getenv("ONLY_SEED") != NULL;
+    if (given != NULL && !text_parse_u64(slice_of(given), UINT64_MAX / 2, &seed)) {
+        fprintf(stderr, "SEED is no number: %s\n", given);
+        return 2;
+    }
+    printf("seed %ju\n", (uintmax_t)seed);
+    return is_sanitized() || is_only_seed ? cmocka_run_group_tests(worlds_alone, NULL, NULL)
+                                          : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,8 +17,9 @@ registrars() {
 
 active() { curl -fsS "http://$rs/metrics" | sed -n 's/^p2pdi_peers_active{.*} //p'; }
 
-# Where the system gives no ports away while the server is gone: the peers know it by this one.
-start rs rs --listen "127.0.0.1:$((20000 + RANDOM % 10000))" --state "$work/rs.state" --json
+# Where the system gives no ports away while the server is gone: the peers know it by this one. It does not come from the
+# seed, which other runs on this machine have, too.
+start rs rs --listen "127.0.0.1:$((20000 + $$ % 10000))" --state "$work/rs.state" --json
 event rs listening
 rs=127.0.0.1:$(field port)
 coproc registrars { exec "$(tool registrars)" "$peers" "${rs##*:}" "$work/state" "$SEED" 2>registrars.err; }

@@ -47,7 +47,10 @@ stop() {
 }
 
 # a_moment MS: as long as is drawn, below that. Nothing is waited for but time.
-a_moment() { read -r -t "0.$(printf %06d $((RANDOM * 1000 * $1 / 32768)))" -u "$never" _ || true; }
+a_moment() {
+    local us=$((RANDOM * 1000 * $1 / 32768))
+    read -r -t "0.$(printf %06d "$us")" -u "$never" _ || true
+}
 mkfifo never
 exec {never}<>never
 

@@ -10,8 +10,9 @@ mkdir -p "$tree/tests/unit" "$tree/tests/integration" "$tree/build/tests/unit"
 cp "$tests/run" "$tree/tests/run"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers"
+: >"$tree/tests/seeds"
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL # those that the outer runner set
 
 program() { # NAME, what it does on standard input
     : >"$tree/tests/unit/test_$1.c"
@@ -28,7 +29,7 @@ expect() { # TEST EXIT-CODE CLOSING-LINE [TEXT]; all tests of a variant are "var
     if [[ $test == variant:* ]]; then
         variant=${test#*:} test=''
     fi
-    out=$(TEST_TIMEOUT=1 V='' "$tree/tests/run" "$variant" "$tree/build" ${test:+"$test"} 2>&1) || rc=$?
+    out=$(TEST_TIMEOUT=${limit-100} V='' "$tree/tests/run" "$variant" "$tree/build" ${test:+"$test"} 2>&1) || rc=$?
     if [[ $rc != "$2" || ${out##*$'\n'} != "$3" || $out != *"${4-}"* ]]; then
         printf 'expected %s, %s, "%s" of %s; got %s:\n%s\n' "$2" "$3" "${4-}" "$1" "$rc" "$out"
         failures=$((failures + 1))
@@ -117,7 +118,20 @@ expect integration/test_bad 1 '0 passed, 1 failed, 0 skipped' 'why not'
 script away <<<'echo first; echo needs a network; exit 77'
 expect integration/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'
-expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (ended after 1 s)\n'
+limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (ended after 1 s)\n'
+
+# The seed is always the same, but for a full run. Seeds that once failed run as well, unless a seed is given.
+script seeded <<'END'
+[[ $SEED:${ONLY_SEED-} == 1: ]] || { echo "seed $SEED:${ONLY_SEED-}"; exit 1; }
+END
+expect integration/test_seeded 0 '1 passed, 0 failed, 0 skipped'
+FULL=1 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' '| seed '
+printf '# a comment\nintegration/test_seeded 77 why\nintegration/test_good 78\n' >"$tree/tests/seeds"
+expect integration/test_seeded 1 '1 passed, 1 failed, 0 skipped' 'seed 77:1'
+SEED=5 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' 'seed 5:'
+echo 'integration/test_gone 77' >"$tree/tests/seeds"
+expect integration/test_seeded 2 "tests/seeds: 'integration/test_gone 77' is not a test and a seed"
+: >"$tree/tests/seeds"
 
 script report <<<'echo "==1==ERROR: AddressSanitizer: heap-use-after-free"'
 expect integration/test_report 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'
@@ -133,7 +147,7 @@ expect integration/test_daemon 1 '0 passed, 1 failed, 0 skipped' 'x.c:1:2'
 # What a test leaves running is ended with it: the reader of the pipe then sees its end. The pipe is
 # opened before the process starts: one that is ended on its way there would leave the reader waiting.
 mkfifo "$tree/fifo"
-script leaves <<<"exec >'$tree/fifo' 2>&1; sleep 60 &"
+script leaves <<<"exec >'$tree/fifo' 2>&1; sleep 600 &"
 timeout 100 cat "$tree/fifo" &
 reader=$!
 expect integration/test_leaves 0 '1 passed, 0 failed, 0 skipped'
