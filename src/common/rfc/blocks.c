@@ -199,9 +199,13 @@ enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, si
     size_t n = 0, cap = 0;
     bool in_code = false;
 
-    for (size_t line = 0; line < t->count; line++) {
+    for (size_t line = 0, step = 0; line < t->count; line++) {
         if (t->lines[line].len == 0)
             continue;
+        if (rfc_text_is_cancelled(t, step++)) {
+            free(all);
+            return DI_CANCELLED;
+        }
 
         struct rfc_block b = read_block(t, line, &in_code);
 

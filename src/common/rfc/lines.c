@@ -1,7 +1,6 @@
 /* See lines.h. */
 #include "lines.h"
 
-#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text_file.h"
 
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 
 #define TAB_STOP 8
 #define CELLS_MAX (RFC_LINE_SIZE / 4 - 1) /* a character takes up to four bytes */
+#define EMPTY_RUN_MAX 4                   /* lines; pages_fold treats all longer runs alike */
 
 struct slice lines_plain(struct slice bytes, struct buf *plain)
 {
@@ -115,46 +115,84 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
 
 /* ---- all lines ------------------------------------------------------------------------------- */
 
-static bool add_line(struct rfc_text *t, size_t *cap, struct rfc_line line)
+enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 {
-    if (!ARRAY_ROOM(t->lines, t->count, *cap))
-        return false;
-    t->lines[t->count++] = line;
-    return true;
+    size_t more = 2 * *cap + 16 < most ? 2 * *cap + 16 : most;
+    void *array;
+
+    if (more <= *cap)
+        return DI_LIMIT;
+    memcpy((void *)&array, items, sizeof(array)); /* its type is the caller's */
+    array = realloc(array, more * item_size);
+    if (array == NULL)
+        return DI_NOMEM;
+    memcpy(items, (void *)&array, sizeof(array));
+    *cap = more;
+    /* cppcheck-suppress memleak ; the caller's pointer has it */
+    return DI_OK;
+}
+
+struct reading {
+    struct rfc_text *t;
+    struct slice rest;
+    struct buf bytes;
+    size_t cap;
+    uint32_t source;
+    size_t empty_run;
+};
+
+static enum di_err add_line(struct reading *r, struct rfc_line line)
+{
+    enum di_err err = ROOM_UP_TO(LINES_MAX(r->t), r->t->lines, r->t->count, r->cap);
+
+    if (err == DI_OK) {
+        r->t->lines[r->t->count++] = line;
+        buf_commit(&r->bytes, line.len + 1U);
+    }
+    return err;
+}
+
+static enum di_err read_line(struct reading *r)
+{
+    char *at = buf_reserve(&r->bytes, RFC_LINE_SIZE + 1);
+    struct rfc_line line = {.source = r->source};
+    enum di_err err = DI_OK;
+    bool page_ends;
+
+    if (at == NULL)
+        return buf_status(&r->bytes);
+    line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
+    line.indent = (uint16_t)strspn(at, " ");
+    r->source += r->rest.p[-1] == '\n';
+    r->empty_run = line.len > 0 || page_ends ? 0 : r->empty_run + 1;
+    if (r->empty_run > EMPTY_RUN_MAX)
+        return DI_OK;
+    if (page_ends) {
+        memmove(at + 1, at, line.len + 1U);
+        *at = '\0';
+        err = add_line(r, (struct rfc_line){.source = line.source, .part = LINE_PAGE_BREAK});
+    }
+    return err == DI_OK ? add_line(r, line) : err;
 }
 
 enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
-    struct buf plain, all;
-    struct slice rest = lines_plain(bytes, &plain);
-    bool ok = buf_status(&plain) == DI_OK, page_ends;
-    uint32_t source = 1;
-    size_t cap = 0, size;
+    struct buf plain;
+    struct reading r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
+    enum di_err err = buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
+    size_t size;
     char *at;
 
-    buf_init(&all, SIZE_MAX / 2);
-    ok = ok && buf_reserve(&all, rest.n + RFC_LINE_SIZE + 1) != NULL;
-    while (ok && rest.n > 0 && (at = buf_reserve(&all, RFC_LINE_SIZE + 1)) != NULL) {
-        size_t len = lines_next(&rest, at, &page_ends), indent = strspn(at, " ");
-
-        if (page_ends) {
-            memmove(at + 1, at, len + 1);
-            *at = '\0';
-            ok = add_line(t, &cap, (struct rfc_line){.source = source, .part = LINE_PAGE_BREAK});
-        }
-        ok =
-            ok && add_line(t, &cap,
-                           (struct rfc_line){
-                               .source = source, .len = (uint16_t)len, .indent = (uint16_t)indent});
-        buf_commit(&all, len + 1 + page_ends);
-        source += rest.p[-1] == '\n';
-    }
-    ok = ok && buf_status(&all) == DI_OK;
+    t->size_bytes = bytes.n;
+    buf_init(&r.bytes, BYTES_MAX(t));
+    (void)buf_reserve(&r.bytes, bytes.n + RFC_LINE_SIZE + 1); /* or it is copied as it grows */
+    for (size_t step = 0; err == DI_OK && r.rest.n > 0; step++)
+        err = rfc_text_is_cancelled(t, step) ? DI_CANCELLED : read_line(&r);
+    if (buf_status(&r.bytes) == DI_NOMEM)
+        err = DI_NOMEM;
     buf_fini(&plain);
-    t->bytes = buf_detach(&all, &at, &size);
-    if (!ok)
-        return DI_NOMEM;
+    t->bytes = buf_detach(&r.bytes, &at, &size);
     for (size_t i = 0; i < t->count; at += t->lines[i++].len + 1)
         t->lines[i].text = at;
-    return DI_OK;
+    return err;
 }

@@ -4,8 +4,6 @@
  */
 #include "parse.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,8 +20,8 @@ struct cited {
 struct finder {
     struct rfc_text *t;
     const struct rfc_reference **by_label;
-    size_t cap, line;
-    bool failed;
+    size_t cap, line, steps;
+    enum di_err err;                /* the first one sticks */
     const char *start;              /* of the paragraph */
     struct cited last;              /* the citation before; end is NULL if there is none */
     const char *awaited;            /* the citation that a section has named, and */
@@ -39,6 +37,14 @@ static const char *skip_blanks(const char *s)
     }
 }
 
+/* Counts a step of the work. Returns false if the work must end. */
+static bool goes_on(struct finder *f)
+{
+    if (f->err == DI_OK && rfc_text_is_cancelled(f->t, f->steps++))
+        f->err = DI_CANCELLED;
+    return f->err == DI_OK;
+}
+
 /* Adds a link. Of one that is broken over lines, the part in the last line is kept. */
 static void add(struct finder *f, const char *from, const char *to, struct rfc_link link)
 {
@@ -51,10 +57,10 @@ static void add(struct finder *f, const char *from, const char *to, struct rfc_l
 
     if (link.rfc == 0 && link.target_line == f->line)
         return;
-    if (!ARRAY_ROOM(t->links, t->link_count, f->cap)) {
-        f->failed = true;
+    if (f->err == DI_OK)
+        f->err = ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->cap);
+    if (f->err != DI_OK)
         return;
-    }
     link.line = f->line;
     link.from = from < l->text ? l->indent : (uint16_t)(from - l->text);
     link.to = (uint16_t)(to - l->text);
@@ -84,10 +90,10 @@ static const struct rfc_reference *find_label(const struct finder *f, const char
         else
             high = middle;
     }
-    return n > 0 && low < f->t->reference_count &&
-                   slice_equal_nocase(slice_of(f->by_label[low]->label), (struct slice){s, n})
-               ? f->by_label[low]
-               : NULL;
+    if (n == 0 || low == f->t->reference_count ||
+        !slice_equal_nocase(slice_of(f->by_label[low]->label), (struct slice){s, n}))
+        return NULL;
+    return f->by_label[low];
 }
 
 /* Reads "[HTTP]" or "RFC 793", or the "[1" or ", 2" of "[1, 2]". */
@@ -188,8 +194,7 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
     s = skip_blanks(n > 0 ? words + n : s);
-    if (n > 0 ? scan_word(s, "this |the present |the current ") > 0
-              : scan_word(s, "above|below") > 0)
+    if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
     for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
         s += i > 0 && *s == '(';
@@ -268,12 +273,14 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
             whose = OWNER_CITED;
             owner = f->last;
         }
+        f->last.end = NULL; /* no later section follows it directly */
     }
     if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
         return end;
     link.rfc = whose == OWNER_CITED ? owner.rfc : 0;
     link.reference = whose == OWNER_CITED ? owner.reference : NULL;
-    for (const char *p = first; p != NULL; s = p = next_section(end, is_plural, is_letter)) {
+    for (const char *p = first; p != NULL && goes_on(f);
+         s = p = next_section(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
         add_section(f, s, end, link);
     }
@@ -323,7 +330,7 @@ static void read_paragraph(struct finder *f, const char *s)
 
     f->start = s;
     f->last.end = NULL;
-    while ((s = next_start(s, end)) < end) {
+    while ((s = next_start(s, end)) < end && goes_on(f)) {
         if (*s != '[' && s > f->start && (is_alnum(s[-1]) || s[-1] == '/')) {
             s++;
         } else if (read_citation(f, s, &c)) {
@@ -377,7 +384,7 @@ enum di_err links_find(struct rfc_text *t)
     for (size_t i = 0; i < t->reference_count; i++)
         f.by_label[i] = &t->references[i];
     qsort((void *)f.by_label, t->reference_count, sizeof(void *), compare_labels);
-    for (size_t line = 0, end; line < t->count && !f.failed; line = end) {
+    for (size_t line = 0, end; line < t->count && goes_on(&f); line = end) {
         const struct rfc_line *l = &t->lines[line];
 
         f.line = line;
@@ -394,7 +401,7 @@ enum di_err links_find(struct rfc_text *t)
         set_separators(t, line, end, '\0');
     }
     free((void *)f.by_label);
-    return f.failed ? DI_NOMEM : DI_OK;
+    return f.err;
 }
 
 const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count)

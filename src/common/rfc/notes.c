@@ -154,9 +154,9 @@ static void add_list(struct writer *w, const char *title, const struct rfc_relat
     add_built(w, &text);
 }
 
-static void add_erratum(struct writer *w, const struct rfc_erratum *e,
-                        const struct rfc_erratum_place *place)
+static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
 {
+    const struct rfc_erratum *e = place->erratum;
     struct buf text;
 
     w->note = e->state == RFC_ERRATUM_VERIFIED ? RFC_NOTE_VERIFIED : RFC_NOTE_UNVERIFIED;
@@ -189,15 +189,11 @@ static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
         if (w->count > 0)
             add_line(w, "", SLICE(""));
     }
-    for (size_t done = 0; done < n->errata_count && err == DI_OK; done++) {
-        size_t next = 0;
+    for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
+        bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
 
-        for (size_t i = 0; i < n->errata_count; i++)
-            next = places[i].before < places[next].before ? i : next;
-        if ((shown & (n->errata[next].state == RFC_ERRATUM_VERIFIED ? RFC_NOTES_VERIFIED
-                                                                    : RFC_NOTES_UNVERIFIED)) != 0)
-            add_erratum(w, &n->errata[next], &places[next]);
-        places[next].before = SIZE_MAX;
+        if ((shown & (is_verified ? RFC_NOTES_VERIFIED : RFC_NOTES_UNVERIFIED)) != 0)
+            add_erratum(w, &places[i]);
     }
     free(places);
     return w->failed ? DI_NOMEM : err;
@@ -289,7 +285,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
         merge(t, &w, lines, links, moved);
         t->note_bytes = bytes;
     } else {
-        err = DI_NOMEM;
+        err = err != DI_OK ? err : DI_NOMEM;
         free(links);
         free(lines);
         free(bytes);

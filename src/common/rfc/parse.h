@@ -1,4 +1,7 @@
-/* The steps of rfc_text_new, each of which needs those before it, and what they share. Pure. */
+/*
+ * The steps of rfc_text_new, each of which needs those before it, and what they share. Pure. A step
+ * that returns DI_LIMIT has left out what did not fit (lines.h), and the next one can go on.
+ */
 #ifndef P2PDI_RFC_PARSE_H
 #define P2PDI_RFC_PARSE_H
 

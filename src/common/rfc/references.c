@@ -5,8 +5,6 @@
  */
 #include "parse.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -44,6 +42,7 @@ static enum rfc_reference_kind kind_named(const char *title, enum rfc_reference_
 static size_t entry_end(const struct rfc_text *t, size_t first)
 {
     char label[RFC_LABEL_SIZE];
+    bool has_label = scan_label(line_words(&t->lines[first]), label) > 0;
     size_t end = first + 1;
 
     for (; end < t->count && t->lines[end].part == RFC_PART_REFERENCES; end++) {
@@ -52,8 +51,7 @@ static size_t entry_end(const struct rfc_text *t, size_t first)
         /* An entry goes on behind an empty line if the text there is indented under the label. */
         if (l->len == 0 &&
             (end + 1 == t->count || l[1].len == 0 || l[1].indent <= t->lines[first].indent + 1 ||
-             scan_label(line_words(&t->lines[first]), label) == 0 ||
-             scan_label(line_words(l + 1), label) > 0))
+             !has_label || scan_label(line_words(l + 1), label) > 0))
             break;
         if (l->indent <= t->lines[first].indent + 1 && scan_label(line_words(l), label) > 0)
             break;
@@ -76,15 +74,16 @@ static const char *next_rfc(const char *s, uint32_t *rfc)
     return NULL;
 }
 
-static bool add(struct rfc_text *t, size_t *cap, const struct rfc_reference *r)
+static enum di_err add(struct rfc_text *t, size_t *cap, const struct rfc_reference *r)
 {
-    if (!ARRAY_ROOM(t->references, t->reference_count, *cap))
-        return false;
-    t->references[t->reference_count++] = *r;
-    return true;
+    enum di_err err = ROOM_UP_TO(REFERENCES_MAX(t), t->references, t->reference_count, *cap);
+
+    if (err == DI_OK)
+        t->references[t->reference_count++] = *r;
+    return err;
 }
 
-static bool add_entry(struct rfc_text *t, size_t *cap, struct rfc_reference r)
+static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_reference r)
 {
     char text[ENTRY_SIZE];
     uint32_t rfc;
@@ -99,35 +98,49 @@ static bool add_entry(struct rfc_text *t, size_t *cap, struct rfc_reference r)
     if (s == NULL && scan_rfc(r.label, &r.rfc) != strlen(r.label))
         r.rfc = 0;
     if (r.label[0] == '\0' && (r.rfc == 0 || strchr(text, '"') == NULL))
-        return true; /* a remark */
-    if (!add(t, cap, &r))
-        return false;
+        return DI_OK; /* a remark */
+
+    enum di_err err = add(t, cap, &r);
+
     /* A standard of several parts has a title before each further number. */
-    while (s != NULL && (s = strchr(s, '"')) != NULL && (s = next_rfc(s, &rfc)) != NULL) {
+    while (err == DI_OK && s != NULL && (s = strchr(s, '"')) != NULL &&
+           (s = next_rfc(s, &rfc)) != NULL) {
         if (rfc == r.rfc)
             continue;
         r.rfc = rfc;
-        if (!add(t, cap, &r))
-            return false;
+        err = add(t, cap, &r);
     }
-    return true;
+    return err;
+}
+
+/* Beside a normative list, "References" and "Other References" are informative. */
+static void divide_the_rest(struct rfc_text *t)
+{
+    bool has_normative = false;
+
+    for (size_t i = 0; i < t->reference_count; i++)
+        has_normative |= t->references[i].kind == RFC_NORMATIVE;
+    for (size_t i = 0; i < t->reference_count; i++)
+        if (t->references[i].kind == RFC_REFERENCE_UNDIVIDED)
+            t->references[i].kind = has_normative ? RFC_INFORMATIVE : RFC_NORMATIVE;
 }
 
 enum di_err references_find(struct rfc_text *t)
 {
     enum rfc_reference_kind kind = RFC_REFERENCE_UNDIVIDED;
     size_t cap = 0, kind_end = 0;
+    enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < t->count;) {
+    for (size_t i = 0, end, step = 0; i < t->count && err == DI_OK; i = end) {
         const struct rfc_line *l = &t->lines[i];
 
-        if (l->part != RFC_PART_REFERENCES || l->len == 0) {
-            i++;
+        end = i + 1;
+        if (l->part != RFC_PART_REFERENCES || l->len == 0)
             continue;
-        }
+        if (rfc_text_is_cancelled(t, step++))
+            return DI_CANCELLED;
 
         const struct rfc_section *s = rfc_text_section_at(t, i);
-        size_t end = s->line == i ? i + s->heading_lines : entry_end(t, i);
         /* Some lists are divided by a short line that is no section of its own. */
         bool is_title = s->line == i || (*line_words(l) != '[' && l->len - l->indent < 32);
         enum rfc_reference_kind named = kind_named(is_title ? l->text : "", 0);
@@ -138,23 +151,17 @@ enum di_err references_find(struct rfc_text *t)
             kind = named;
             kind_end = s->end;
             t->divides_references = true;
-            end = s->line == i ? end : i + 1;
-        } else if (s->line != i &&
-                   !add_entry(t, &cap,
-                              (struct rfc_reference){.kind = kind, .line = i, .end = end})) {
-            return DI_NOMEM;
         }
-        i = end;
+        if (s->line == i) {
+            end = i + s->heading_lines;
+        } else if (named == RFC_REFERENCE_UNDIVIDED) {
+            end = entry_end(t, i);
+            err = add_entry(t, &cap, (struct rfc_reference){.kind = kind, .line = i, .end = end});
+        }
     }
-    /* Beside a normative list, "References" and "Other References" are informative. */
-    bool has_normative = false;
-
-    for (size_t i = 0; i < t->reference_count; i++)
-        has_normative |= t->references[i].kind == RFC_NORMATIVE;
-    for (size_t i = 0; i < t->reference_count && t->divides_references; i++)
-        if (t->references[i].kind == RFC_REFERENCE_UNDIVIDED)
-            t->references[i].kind = has_normative ? RFC_INFORMATIVE : RFC_NORMATIVE;
-    return DI_OK;
+    if (t->divides_references)
+        divide_the_rest(t);
+    return err;
 }
 
 bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE])

@@ -8,13 +8,10 @@
  */
 #include "heading.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #define LOOK_BACK 200 /* numbered lines between two headings; the best chain so far is tried too */
-#define HEADINGS_MAX 8192 /* so that no text takes long */
 #define SCORE_MIN (-6)
 #define NONE SIZE_MAX
 
@@ -31,7 +28,10 @@ struct candidate {
 struct finder {
     struct rfc_text *t;
     struct candidate *all;
-    size_t count, cap, section_cap;
+    size_t count, cap;
+    const char **chosen; /* the numbers in the chain, sorted */
+    size_t chosen_count;
+    size_t section_cap, numbered_cap;
     bool is_indented; /* little but headings stands at the margin */
     bool in_appendix, is_nested;
 };
@@ -53,7 +53,9 @@ static int step_cost(const struct heading *a, const struct heading *b)
     skipped = skipped < 0 ? 0 : skipped;
     for (int i = same + 1; i < b->levels; i++)
         skipped += b->level[i];
-    return skipped == 0 ? 0 : skipped < 4 ? 3 + skipped : skipped < 12 ? 8 : 14;
+    if (skipped < 4)
+        return skipped == 0 ? 0 : 3 + skipped;
+    return skipped < 12 ? 8 : 14;
 }
 
 /* Returns what it costs that a heading looks unlike the usual one of its depth, which may be NULL. */
@@ -148,50 +150,149 @@ static void doubt_empty_ones(struct finder *f)
     }
 }
 
+/* Adds the line as a candidate if it has a number; twice if that may be roman or a letter. */
+static enum di_err add_candidates(struct finder *f, size_t line, bool is_unnumbered)
+{
+    char first = *line_words(&f->t->lines[line]);
+    int readings = is_upper(first) ? 2 : text_is_digit(first);
+    struct heading h;
+
+    for (int roman = 0; roman < readings; roman++) {
+        if (!heading_numbered(f->t, line, roman, &h) || h.score < SCORE_MIN)
+            continue;
+        if (is_unnumbered && h.levels == 1 && h.indent > 0 && !h.is_named)
+            h.score -= 5; /* where chapters have no numbers, this is rather a list */
+
+        enum di_err err = ROOM_UP_TO(HEADINGS_MAX, f->all, f->count, f->cap);
+
+        if (err != DI_OK)
+            return err;
+        f->all[f->count++] = (struct candidate){.h = h};
+    }
+    return DI_OK;
+}
+
 static enum di_err find_candidates(struct finder *f)
 {
     size_t at_margin = 0, filled = 0;
     bool is_unnumbered = false;
-    struct heading h;
+    enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < f->t->count && f->count < HEADINGS_MAX; i++) {
+    for (size_t i = 0; i < f->t->count && err == DI_OK; i++) {
         const struct rfc_line *l = &f->t->lines[i];
         char first = *line_words(l);
 
         filled += l->len > 0;
         at_margin += l->len > 0 && l->indent == 0 && is_lower(first);
         is_unnumbered |= l->indent == 0 && first == 'I' && strcasecmp(l->text, "Introduction") == 0;
-        for (int roman = 0; roman < (is_upper(first) ? 2 : text_is_digit(first)); roman++) {
-            if (!heading_numbered(f->t, i, roman, &h) || h.score < SCORE_MIN)
-                continue;
-            if (is_unnumbered && h.levels == 1 && h.indent > 0 && !h.is_named)
-                h.score -= 5; /* where chapters have no numbers, this is rather a list */
-            if (!ARRAY_ROOM(f->all, f->count, f->cap))
-                return DI_NOMEM;
-            f->all[f->count++] = (struct candidate){.h = h};
-        }
+        err = rfc_text_is_cancelled(f->t, i) ? DI_CANCELLED : add_candidates(f, i, is_unnumbered);
     }
     f->is_indented = at_margin * 20 < filled;
+    return err;
+}
+
+/* ---- numbers --------------------------------------------------------------------------------- */
+
+/* "3" and "3.0" are the same section. */
+static size_t length_without_zero(const char *number)
+{
+    size_t n = strlen(number);
+
+    return n > 2 && number[n - 2] == '.' && number[n - 1] == '0' ? n - 2 : n;
+}
+
+/* Puts shorter numbers first. Letters may have any case. */
+static int compare_numbers(const char *a, const char *b)
+{
+    size_t n = length_without_zero(a), other = length_without_zero(b);
+
+    if (n != other)
+        return n < other ? -1 : 1;
+    return strncasecmp(a, b, n);
+}
+
+/* Returns the place in by_number where a number is, or belongs. */
+static size_t place_of_number(const struct rfc_text *t, const char *number)
+{
+    size_t low = 0, high = t->numbered_count;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+
+        if (compare_numbers(t->sections[t->by_number[middle]].number, number) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number)
+{
+    size_t at = place_of_number(t, number);
+
+    if (at == t->numbered_count)
+        return NULL;
+
+    const struct rfc_section *s = &t->sections[t->by_number[at]];
+
+    return compare_numbers(s->number, number) == 0 ? s : NULL;
+}
+
+/* Enters the last section into by_number. */
+static enum di_err add_number(struct finder *f)
+{
+    struct rfc_text *t = f->t;
+    size_t at = place_of_number(t, t->sections[t->section_count - 1].number);
+    enum di_err err = ROOM_UP_TO(HEADINGS_MAX, t->by_number, t->numbered_count, f->numbered_cap);
+
+    if (err != DI_OK)
+        return err;
+    memmove(&t->by_number[at + 1], &t->by_number[at],
+            (t->numbered_count++ - at) * sizeof(*t->by_number));
+    t->by_number[at] = (uint16_t)(t->section_count - 1);
     return DI_OK;
 }
 
-/* ---- sections -------------------------------------------------------------------------------- */
+static int compare_strings(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static enum di_err sort_chosen(struct finder *f)
+{
+    f->chosen = (const char **)calloc(f->count + 1, sizeof(*f->chosen));
+    if (f->chosen == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < f->count; i++)
+        if (f->all[i].is_chosen)
+            f->chosen[f->chosen_count++] = f->all[i].h.number;
+    qsort((void *)f->chosen, f->chosen_count, sizeof(*f->chosen), compare_strings);
+    return DI_OK;
+}
 
 /* Has another section this number? From its first line on, the chain has the first right. */
 static bool is_taken(const struct finder *f, const struct candidate *c, size_t first)
 {
-    for (size_t i = 0; i < f->count && !c->is_chosen && c->h.line > first; i++)
-        if (f->all[i].is_chosen && strcmp(f->all[i].h.number, c->h.number) == 0)
-            return true;
-    return rfc_text_section(f->t, c->h.number) != NULL;
+    const char *number = c->h.number;
+
+    if (!c->is_chosen && c->h.line > first &&
+        bsearch((const void *)&number, (const void *)f->chosen, f->chosen_count, sizeof(number),
+                compare_strings) != NULL)
+        return true;
+    return rfc_text_section(f->t, number) != NULL;
 }
 
-static bool add_section(struct finder *f, const struct heading *h, bool has_number, int depth)
+/* ---- sections -------------------------------------------------------------------------------- */
+
+static enum di_err add_section(struct finder *f, const struct heading *h, bool has_number,
+                               int depth)
 {
     struct rfc_text *t = f->t;
+    enum di_err err = ROOM_UP_TO(HEADINGS_MAX, t->sections, t->section_count, f->section_cap);
 
-    if (!ARRAY_ROOM(t->sections, t->section_count, f->section_cap))
-        return false;
+    if (err != DI_OK)
+        return err;
 
     struct rfc_section *s = &t->sections[t->section_count++];
     struct rfc_line *l = &t->lines[h->line];
@@ -205,11 +306,11 @@ static bool add_section(struct finder *f, const struct heading *h, bool has_numb
     }
     join_lines(t, h->line, h->line + h->lines, s->title, sizeof(s->title));
     l->indent = indent;
-    return true;
+    return has_number ? add_number(f) : DI_OK;
 }
 
 /* An appendix that begins again with 1 has numbers of its own, which name no section of the RFC. */
-static bool add_numbered(struct finder *f, const struct candidate *c, size_t first)
+static enum di_err add_numbered(struct finder *f, const struct candidate *c, size_t first)
 {
     const struct heading *h = &c->h;
     bool is_appendix = h->level[0] >= HEADING_APPENDIX, taken = is_taken(f, c, first);
@@ -224,7 +325,7 @@ static bool add_numbered(struct finder *f, const struct candidate *c, size_t fir
  * Adds a heading without a number. Between numbered ones it must be a usual one. Elsewhere it may
  * also be underlined, or stand at the margin of an indented text.
  */
-static bool add_plain(struct finder *f, size_t line, bool is_between)
+static enum di_err add_plain(struct finder *f, size_t line, bool is_between)
 {
     static const struct rfc_section none = {0};
     const struct rfc_text *t = f->t;
@@ -234,7 +335,7 @@ static bool add_plain(struct finder *f, size_t line, bool is_between)
     bool is_usual, counts;
 
     if (!heading_plain(t, line, &h, &is_usual))
-        return true;
+        return DI_OK;
     if (is_usual)
         counts =
             (t->section_count == 0 || h.indent <= t->lines[last->line].indent || h.is_centred) &&
@@ -242,24 +343,28 @@ static bool add_plain(struct finder *f, size_t line, bool is_between)
     else
         counts = !is_between &&
                  (h.score > 0 || (h.indent == 0 && f->is_indented && last->number[0] == '\0'));
-    return !counts || add_section(f, &h, false,
-                                  names_references(line_words(&t->lines[line])) &&
-                                      names_references(last->title));
+    if (!counts)
+        return DI_OK;
+    return add_section(f, &h, false,
+                       names_references(line_words(&t->lines[line])) &&
+                           names_references(last->title));
 }
 
 static enum di_err make_sections(struct finder *f)
 {
     size_t next = 0, first = NONE, last = 0;
-    bool ok = true;
+    enum di_err err = sort_chosen(f);
 
     for (size_t i = 0; i < f->count; i++) {
         if (f->all[i].is_chosen && first == NONE)
             first = f->all[i].h.line;
         last = f->all[i].is_chosen ? f->all[i].h.line : last;
     }
-    for (size_t line = 0; line < f->t->count && f->t->section_count < HEADINGS_MAX && ok;) {
+    for (size_t line = 0, step = 0; line < f->t->count && err == DI_OK; step++) {
         struct candidate *c = NULL;
 
+        if (rfc_text_is_cancelled(f->t, step))
+            return DI_CANCELLED;
         for (; next < f->count && f->all[next].h.line <= line; next++) {
             const struct heading *h = &f->all[next].h;
             bool is_title = f->t->section_count == 0 && first != NONE; /* as "X.509 Names" */
@@ -269,15 +374,15 @@ static enum di_err make_sections(struct finder *f)
                 c = &f->all[next];
         }
         if (c == NULL) {
-            ok = add_plain(f, line, line > first && line < last);
+            err = add_plain(f, line, line > first && line < last);
             line++;
             continue;
         }
 
-        ok = add_numbered(f, c, first);
+        err = add_numbered(f, c, first);
         line += c->h.lines;
     }
-    return ok ? DI_OK : DI_NOMEM;
+    return err;
 }
 
 static void find_ends(struct rfc_text *t)
@@ -300,33 +405,18 @@ enum di_err sections_find(struct rfc_text *t)
     struct finder f = {.t = t};
     enum di_err err = find_candidates(&f);
 
-    if (err == DI_OK) {
+    if (err == DI_OK || err == DI_LIMIT) {
         doubt_empty_ones(&f);
         choose_chain(&f);
-        err = make_sections(&f);
+
+        enum di_err made = make_sections(&f);
+
+        err = made != DI_OK ? made : err;
         find_ends(t);
     }
+    free((void *)f.chosen);
     free(f.all);
     return err;
-}
-
-/* "3" and "3.0" are the same section. */
-static struct slice without_zero(const char *number)
-{
-    size_t n = strlen(number);
-
-    return (struct slice){number, n > 2 && strcmp(number + n - 2, ".0") == 0 ? n - 2 : n};
-}
-
-const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number)
-{
-    struct slice wanted = without_zero(number);
-
-    for (size_t i = 0; i < t->section_count && wanted.n > 0; i++)
-        if (text_lower(t->sections[i].number[0]) == text_lower(*number) &&
-            slice_equal_nocase(without_zero(t->sections[i].number), wanted))
-            return &t->sections[i];
-    return NULL;
 }
 
 const struct rfc_section *rfc_text_section_at(const struct rfc_text *t, size_t line)

@@ -150,7 +150,7 @@ bool reader_next_erratum(struct reader *r)
         size_t line = (start + i) % t->count;
         const struct rfc_line *l = &t->lines[line];
 
-        if (l->note != RFC_NOTE_NONE && l->note != RFC_NOTE_SUCCESSORS && l->len > 0 &&
+        if ((l->note == RFC_NOTE_VERIFIED || l->note == RFC_NOTE_UNVERIFIED) && l->len > 0 &&
             (line == 0 || l[-1].len == 0)) {
             r->has_found = true;
             r->found_line = line;
@@ -360,7 +360,8 @@ static unsigned style_of(const struct reader *r, size_t line)
     static const unsigned of_note[] = {[RFC_NOTE_NONE] = STYLE_TEXT,
                                        [RFC_NOTE_VERIFIED] = STYLE_GOOD,
                                        [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
-                                       [RFC_NOTE_SUCCESSORS] = STYLE_BUSY};
+                                       [RFC_NOTE_SUCCESSORS] = STYLE_BUSY,
+                                       [RFC_NOTE_LIMIT] = STYLE_BUSY};
     const struct document *d = r->document;
     const struct rfc_section *s = rfc_text_section_at(d->text, line);
     unsigned style =

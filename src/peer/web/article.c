@@ -1,7 +1,6 @@
 /* Turns the blocks, links and errata of a text into HTML. Pure. */
 #include "article.h"
 
-#include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/blocks.h"
@@ -17,24 +16,18 @@
 #define CONTENTS_DEPTH 3   /* deeper sections are not listed */
 #define FOLDED_HEAD_MAX 40 /* lines; a longer head has more than the top of the page says */
 
-/* An id that an earlier section has is "". */
+/* Numbers are unique in a text. A name that an earlier section has is "". */
 struct anchors {
     char number[RFC_ANCHOR_SIZE]; /* "section-8.3" */
     char name[RFC_ANCHOR_SIZE];   /* "name-content-type" */
-    uint32_t number_hash, name_hash;
-};
-
-struct placed {
-    size_t before; /* that line */
-    const struct rfc_erratum *erratum;
 };
 
 struct article {
     struct buf *out;
     const struct rfc_text *text;
-    struct anchors *anchors; /* by section */
-    bool *is_target;         /* by line: a link leads to it as "line-N" */
-    struct placed *errata;   /* in the order of the text */
+    struct anchors *anchors;          /* by section */
+    bool *is_target;                  /* by line: a link leads to it as "line-N" */
+    struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
     unsigned margin; /* the indentation of ordinary paragraphs */
 };
@@ -76,9 +69,22 @@ static void name_of(const char *title, char out[RFC_ANCHOR_SIZE])
     out[n > strlen("name-") ? n : 0] = '\0';
 }
 
-static void find_anchors(struct article *a)
+static int compare_names(const void *x, const void *y)
 {
-    for (size_t i = 0; i < a->text->section_count; i++) {
+    const char *a = *(char *const *)x, *b = *(char *const *)y;
+    int order = strcmp(a, b);
+
+    return order != 0 ? order : (a > b) - (a < b);
+}
+
+static enum di_err find_anchors(struct article *a)
+{
+    size_t count = a->text->section_count;
+    char **names = (char **)calloc(count + 1, sizeof(*names));
+
+    if (names == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < count; i++) {
         const struct rfc_section *s = &a->text->sections[i];
         struct anchors *own = &a->anchors[i];
 
@@ -86,15 +92,14 @@ static void find_anchors(struct article *a)
             (void)snprintf(own->number, sizeof(own->number), "%s%s", prefix_of(s->number),
                            s->number);
         name_of(s->title, own->name);
-        own->number_hash = hash_bytes(own->number, strlen(own->number));
-        own->name_hash = hash_bytes(own->name, strlen(own->name));
-        for (const struct anchors *other = a->anchors; other < own; other++) {
-            if (other->number_hash == own->number_hash && strcmp(other->number, own->number) == 0)
-                own->number[0] = '\0';
-            if (other->name_hash == own->name_hash && strcmp(other->name, own->name) == 0)
-                own->name[0] = '\0';
-        }
+        names[i] = own->name;
     }
+    qsort((void *)names, count, sizeof(*names), compare_names);
+    for (size_t i = count; i-- > 1;)
+        if (strcmp(names[i], names[i - 1]) == 0)
+            names[i][0] = '\0';
+    free((void *)names);
+    return DI_OK;
 }
 
 /* Returns the id of the section that begins at that line; "": there is none. */
@@ -188,17 +193,23 @@ static void put_heading(const struct article *a, const struct rfc_block *b)
     html_put(a->out, "</a></h%d>\n", level);
 }
 
+static const char *class_of(const struct rfc_line *first, const struct rfc_block *b)
+{
+    if (b->marker == 0)
+        return b->hanging > 0 ? " hanging" : "";
+    if (first->part == RFC_PART_REFERENCES && first->text[first->indent] == '[')
+        return " item reference";
+    return " item";
+}
+
 static void put_paragraph(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_line *first = &a->text->lines[b->line];
     unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / STEP : 0;
-    bool is_reference = first->part == RFC_PART_REFERENCES && first->text[first->indent] == '[';
     size_t from = first->indent + (size_t)b->marker;
 
     html_put(a->out, "<p class=\"i%u%s\">", steps < STEPS_MAX ? steps : STEPS_MAX,
-             b->marker == 0 ? (b->hanging > 0 ? " hanging" : "")
-             : is_reference ? " item reference"
-                            : " item");
+             class_of(first, b));
     if (b->marker > 0) {
         html_put(a->out, "<span>");
         put_words(a, b->line, first->indent, from);
@@ -293,28 +304,6 @@ static void put_errata_before(struct article *a, size_t line)
         put_erratum(a->out, a->errata[a->errata_written++].erratum);
 }
 
-static int compare_placed(const void *x, const void *y)
-{
-    const struct placed *a = x, *b = y;
-
-    if (a->before != b->before)
-        return a->before < b->before ? -1 : 1;
-    return (a->erratum > b->erratum) - (a->erratum < b->erratum);
-}
-
-static enum di_err place_errata(struct article *a, const struct rfc_notes *n)
-{
-    struct rfc_erratum_place *places = calloc(n->errata_count + 1, sizeof(*places));
-    enum di_err err =
-        places == NULL ? DI_NOMEM : rfc_errata_place(a->text, n->errata, n->errata_count, places);
-
-    for (size_t i = 0; i < n->errata_count && err == DI_OK; i++)
-        a->errata[a->errata_count++] = (struct placed){places[i].before, &n->errata[i]};
-    qsort(a->errata, a->errata_count, sizeof(*a->errata), compare_placed);
-    free(places);
-    return err;
-}
-
 /* ---- the whole ------------------------------------------------------------------------------- */
 
 /* The page has a head and contents of its own. So those of the text are folded, under this caption. */
@@ -386,34 +375,46 @@ static void put_contents(const struct article *a)
     html_put(a->out, "</ol></nav>\n");
 }
 
+static enum di_err put_article(struct article *a, const struct rfc_block *blocks, size_t count)
+{
+    const struct rfc_text *t = a->text;
+
+    find_targets(a);
+    a->margin = commonest_indent(blocks, count);
+    if (t->section_count > 0)
+        html_put(a->out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>\n");
+    for (size_t i = 0; i < count && buf_status(a->out) == DI_OK; i++) {
+        if (rfc_text_is_cancelled(t, i))
+            return DI_CANCELLED;
+        put_block(a, &blocks[i]);
+    }
+    put_errata_before(a, t->count);
+    html_put(a->out, "</article>\n");
+    if (t->section_count > 0)
+        put_contents(a);
+    return DI_OK;
+}
+
 enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes)
 {
     struct article a = {.out = out,
                         .text = t,
                         .anchors = calloc(t->section_count + 1, sizeof(*a.anchors)),
                         .is_target = calloc(t->count + 1, sizeof(*a.is_target)),
-                        .errata = calloc(notes->errata_count + 1, sizeof(*a.errata))};
+                        .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
+                        .errata_count = notes->errata_count};
     struct rfc_block *blocks = NULL;
     size_t count = 0;
-    enum di_err err = a.anchors == NULL || a.is_target == NULL || a.errata == NULL
-                          ? DI_NOMEM
-                          : place_errata(&a, notes);
+    enum di_err err = DI_NOMEM;
 
+    if (a.anchors != NULL && a.is_target != NULL && a.errata != NULL)
+        err = rfc_errata_place(t, notes->errata, a.errata_count, a.errata);
     if (err == DI_OK)
         err = rfc_blocks_find(t, &blocks, &count);
-    if (err == DI_OK) {
-        find_anchors(&a);
-        find_targets(&a);
-        a.margin = commonest_indent(blocks, count);
-        if (t->section_count > 0)
-            html_put(out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>\n");
-        for (size_t i = 0; i < count; i++)
-            put_block(&a, &blocks[i]);
-        put_errata_before(&a, t->count);
-        html_put(out, "</article>\n");
-        if (t->section_count > 0)
-            put_contents(&a);
-    }
+    if (err == DI_OK)
+        err = find_anchors(&a);
+    if (err == DI_OK)
+        err = put_article(&a, blocks, count);
     free(blocks);
     free(a.errata);
     free(a.is_target);

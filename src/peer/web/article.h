@@ -6,7 +6,7 @@
 
 /*
  * Writes the text with the errata at their places, and ends the <article> that the caller has begun.
- * Then writes the contents. The page must be read/N. DI_NOMEM.
+ * Then writes the contents. The page must be read/N. DI_NOMEM, DI_CANCELLED.
  */
 enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes)
     DI_MUST_CHECK;

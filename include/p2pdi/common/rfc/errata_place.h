@@ -15,9 +15,14 @@ struct rfc_erratum_place {
     enum rfc_placed how;
     size_t line, end;
     size_t before; /* show it before this line: behind that paragraph. May be the count of lines */
+    const struct rfc_erratum *erratum;
 };
 
-/* Fills a place for each erratum. DI_NOMEM. */
+/*
+ * Fills a place for each erratum, in the order of the text. The search for their old texts may cost
+ * as much as some passes over the text. The errata that are left then go by the number of their
+ * section. DI_NOMEM, DI_CANCELLED.
+ */
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
                              size_t count, struct rfc_erratum_place *places) DI_MUST_CHECK;
 

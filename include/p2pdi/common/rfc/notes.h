@@ -7,8 +7,6 @@
 #include "p2pdi/common/rfc/errata_json.h"
 #include "p2pdi/common/rfc/text.h"
 
-#define RFC_NOTE_MARK "!! " /* begins each line that is not the RFC's own */
-
 /* All zero: nothing is known. */
 struct rfc_notes {
     unsigned year;
@@ -36,8 +34,8 @@ enum rfc_notes_shown {
 
 /*
  * Puts notes between the lines of a text that has none yet, each erratum at its place. Sections,
- * references and links move with their lines. shown: a sum of enum rfc_notes_shown. DI_NOMEM: the
- * text is as it was.
+ * references and links move with their lines. shown: a sum of enum rfc_notes_shown. DI_NOMEM,
+ * DI_CANCELLED: the text is as it was.
  */
 enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
     DI_MUST_CHECK;

@@ -1,6 +1,10 @@
 /*
  * The text of an RFC as every reader needs it: lines without page breaks, sections, references and
  * links. The terminal, the web pages and the search use this, and parse nothing themselves. Pure.
+ *
+ * Any peer can plant a text. So the work grows with its size and no faster, and parsing takes at
+ * most ten times its size in memory; a text below 1 MiB counts as 1 MiB. If a text has more lines,
+ * headings, references or links than fit, the rest is left out, and a note at its end says so.
  */
 #ifndef P2PDI_RFC_TEXT_H
 #define P2PDI_RFC_TEXT_H
@@ -28,8 +32,16 @@ enum rfc_part {
     RFC_PART_REFERENCES,
 };
 
-/* Whose words a line has. Only rfc_notes_insert adds lines that are not the RFC's own. */
-enum rfc_note { RFC_NOTE_NONE, RFC_NOTE_VERIFIED, RFC_NOTE_UNVERIFIED, RFC_NOTE_SUCCESSORS };
+#define RFC_NOTE_MARK "!! " /* begins each line that is not the RFC's own */
+
+/* Whose words a line has. rfc_notes_insert adds the errata and the successors. */
+enum rfc_note {
+    RFC_NOTE_NONE,
+    RFC_NOTE_VERIFIED,
+    RFC_NOTE_UNVERIFIED,
+    RFC_NOTE_SUCCESSORS,
+    RFC_NOTE_LIMIT,
+};
 
 struct rfc_line {
     const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
@@ -79,13 +91,22 @@ struct rfc_link {
     const struct rfc_reference *reference; /* the entry whose label it uses; NULL: none */
 };
 
-/* All arrays are in the order of the text. */
+struct rfc_cancel {
+    bool (*is_cancelled)(void *arg); /* NULL: never */
+    void *arg;
+};
+
+/* The arrays are in the order of the text. */
 struct rfc_text {
     uint32_t rfc;
+    size_t size_bytes; /* of the file */
+    struct rfc_cancel cancel;
     struct rfc_line *lines;
     size_t count;
     struct rfc_section *sections;
     size_t section_count;
+    uint16_t *by_number; /* the indexes of the sections that have a number, sorted by it */
+    size_t numbered_count;
     struct rfc_reference *references;
     size_t reference_count;
     bool divides_references; /* into normative and informative; false: all are undivided */
@@ -100,7 +121,22 @@ struct rfc_text {
  * line ends. Copies them. DI_NOMEM.
  */
 enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+/*
+ * Does the same, or ends with DI_CANCELLED. The text keeps `cancel`. Finding its blocks, placing its
+ * errata and writing its page ask it, too.
+ */
+enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
+                                     struct rfc_text **out) DI_MUST_CHECK;
 void rfc_text_free(struct rfc_text *t);
+
+#define RFC_CANCEL_STEPS 1024
+
+/* Should a loop over the text end? The loop counts its steps from 0; only few of them ask. */
+static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
+{
+    return step % RFC_CANCEL_STEPS == 0 && t->cancel.is_cancelled != NULL &&
+           t->cancel.is_cancelled(t->cancel.arg);
+}
 
 /* Finds a section by its number, such as "4.2" or "a.1". NULL: there is none. */
 const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
