@@ -12,6 +12,7 @@
 #include "p2pdi/library/folder/beneath.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -159,6 +160,20 @@ const char *trust_receive(struct slice body)
     why = adopt_locked(list);
     lock_release(&trust.changing);
     return why;
+}
+
+bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[TRUST_WHAT_SIZE])
+{
+    char name[SSHSIG_SIGNER_SIZE], date[SUMS_DATE_SIZE];
+    uint64_t serial = 0;
+    if (!trust_is_on() || !sums_find_item(field, &serial, signer) || trust_has_signer(signer) ||
+        serial <= trust.serial)
+        return false;
+    sshsig_format_signer(signer, name);
+    sums_format_date(serial, date);
+    (void)snprintf(what, TRUST_WHAT_SIZE, "a list of %s whose signer is not one of --trust: %s",
+                   date, name);
+    return true;
 }
 
 /* ---- the library's files --------------------------------------------------------------------- */

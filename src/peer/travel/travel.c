@@ -14,12 +14,16 @@
 #define DOUBLINGS_MAX 10
 /* While a signed list comes, a second holder is asked after so long, a third after twice as long. */
 #define LIST_GAP_US (2 * CLOCK_US_PER_S)
+#define TOLD_MAX 64                        /* refusals that are logged while one list is in force */
+#define FAR_FUTURE_S INT64_C(250000000000) /* before the year 10000 */
 
 struct offer {
     struct addr holder;
     struct companion_edition edition; /* all 0: the place is free, or the holder has failed */
     unsigned failures;
-    int64_t again_us; /* what it says counts from then on */
+    int64_t again_us;               /* what it says counts from then on */
+    enum di_err err;                /* of its last download, */
+    struct companion_edition tried; /* which was for this edition */
 };
 
 struct travel {
@@ -35,6 +39,10 @@ struct travel {
     bool is_busy;
     unsigned lists;       /* downloads of signed lists that are under way */
     int64_t next_list_us; /* when one more may begin */
+    bool heard_of_future[COMPANION_COUNT];
+    struct sha256 told[TOLD_MAX];
+    size_t told_count;
+    uint64_t told_serial; /* of the list that was in force then */
 };
 
 enum di_err travel_new(struct peer_env *env, struct travel **out)
@@ -71,6 +79,24 @@ void travel_free(struct travel *t)
     free(t);
 }
 
+/* Is that refusal new? Neighbours repeat their offers in each answer, and the log tells of one once. */
+static bool is_news(struct travel *t, struct slice cause)
+{
+    struct sha256 id;
+    sha256_of(cause.p, cause.n, &id);
+    lock_acquire(&t->lock);
+    if (t->told_serial != trust_serial())
+        t->told_count = 0;
+    t->told_serial = trust_serial();
+    bool is_new = t->told_count < TOLD_MAX;
+    for (size_t i = 0; i < t->told_count && is_new; i++)
+        is_new = !sha256_equal(&id, &t->told[i]);
+    if (is_new)
+        t->told[t->told_count++] = id;
+    lock_release(&t->lock);
+    return is_new;
+}
+
 /* ---- one download ---------------------------------------------------------------------------- */
 
 /* out has the limit for that file. */
@@ -89,7 +115,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     return err;
 }
 
-static void bring(struct peer_env *env, const struct addr *holder, enum companion c)
+static enum di_err bring(struct peer_env *env, const struct addr *holder, enum companion c)
 {
     struct companions *all = library_companions(env->library);
     char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
@@ -110,13 +136,15 @@ static void bring(struct peer_env *env, const struct addr *holder, enum companio
         log_write(LOG_WARN, "%s from %s is not taken: %s", companion_name(c), from,
                   why != NULL ? why : di_err_text(err));
     }
+    return err;
 }
 
 /* ---- the signed list ------------------------------------------------------------------------- */
 
-static enum di_err bring_list(struct peer_env *env, const struct addr *holder, uint64_t serial,
+static enum di_err bring_list(struct travel *t, const struct addr *holder, uint64_t serial,
                               struct net_waker *waker)
 {
+    struct peer_env *env = t->env;
     char from[ADDR_TEXT_SIZE];
     struct buf body;
     buf_init(&body, SUMS_MAX);
@@ -128,9 +156,10 @@ static enum di_err bring_list(struct peer_env *env, const struct addr *holder, u
     if (trust_serial() >= serial)
         return DI_OK;
     addr_format(holder, from);
-    if (err != DI_CANCELLED)
-        log_write(LOG_WARN, "the signed list from %s is refused: %s", from,
-                  why != NULL ? why : "it is older than the peer had said");
+    if (why == NULL)
+        why = "it is older than the peer had said";
+    if (err != DI_CANCELLED && is_news(t, slice_of(why)))
+        log_write(LOG_WARN, "the signed list from %s is refused: %s", from, why);
     return err != DI_OK ? err : DI_PROTOCOL;
 }
 
@@ -149,13 +178,51 @@ static enum di_err get_list(struct travel *t, const struct addr *holder, uint64_
                           (LIST_GAP_US << (t->lists < DOUBLINGS_MAX ? t->lists : DOUBLINGS_MAX));
         t->lists++;
         lock_release(&t->lock);
-        err = bring_list(t->env, holder, serial, waker);
+        err = bring_list(t, holder, serial, waker);
         lock_acquire(&t->lock);
         t->lists--;
         cond_broadcast(&t->changed);
     }
     lock_release(&t->lock);
     return err;
+}
+
+/* ---- offers that are refused unseen ---------------------------------------------------------- */
+
+static void tell_of_other_signer(struct travel *t, const struct addr *holder, struct slice value)
+{
+    char from[ADDR_TEXT_SIZE], what[TRUST_WHAT_SIZE];
+    struct sha256 signer;
+    if (!trust_is_other_newer(value, &signer, what) ||
+        !is_news(t, (struct slice){(const char *)signer.byte, sizeof signer.byte}))
+        return;
+    addr_format(holder, from);
+    log_write(LOG_WARN, "%s offers %s; " TRUST_OTHER_HINT, from, what);
+}
+
+/* believed: the editions of the value that are not dated in the future. */
+static void tell_of_future(struct travel *t, const struct addr *holder, struct slice value,
+                           const struct companion_edition believed[COMPANION_COUNT])
+{
+    char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE], today[TEXT_RFC3339_SIZE];
+    struct companion_edition named[COMPANION_COUNT];
+    companion_parse_field(value, FAR_FUTURE_S, named);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (!companion_is_newer(named[c], believed[c]) || !trust_allows_edition(c, named[c]))
+            continue;
+        lock_acquire(&t->lock);
+        t->heard_of_future[c] = true;
+        lock_release(&t->lock);
+        if (!is_news(t, slice_of(companion_name(c))))
+            continue;
+        addr_format(holder, from);
+        text_format_rfc3339(named[c].date_s, date);
+        text_format_rfc3339(clock_wall_s(), today);
+        log_write(LOG_WARN,
+                  "%s from %s is not taken: it is dated %.10s, and this machine's clock says "
+                  "%.10s; set the clock if that is wrong",
+                  companion_name(c), from, date, today);
+    }
 }
 
 /* ---- which one ------------------------------------------------------------------------------- */
@@ -197,12 +264,14 @@ static void run(void *arg)
         t->is_busy = true;
         lock_release(&t->lock);
         struct companion_file here;
-        bring(t->env, &taken.holder, c);
+        const enum di_err err = bring(t->env, &taken.holder, c);
         (void)companions_newest(library_companions(t->env->library), c, &here);
         lock_acquire(&t->lock);
         const bool has_failed = companion_is_newer(taken.edition, here.edition);
         o->again_us = has_failed ? clock_mono_us() + (AGAIN_US << taken.failures) : 0;
         o->failures = has_failed ? taken.failures + (taken.failures < DOUBLINGS_MAX) : 0;
+        o->err = err;
+        o->tried = taken.edition;
         t->is_busy = false;
         cond_broadcast(&t->changed);
     }
@@ -248,6 +317,8 @@ enum di_err travel_on_heard(struct travel *t, const struct addr *holder, struct 
     if (trust_is_on() && sums_find_item(value, &serial, &signer) && trust_has_signer(&signer))
         err = get_list(t, holder, serial, waker);
     companion_parse_field(value, clock_wall_s(), editions);
+    tell_of_other_signer(t, holder, value);
+    tell_of_future(t, holder, value, editions);
     lock_acquire(&t->lock);
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
         note_offer(t->offers[c], holder,
@@ -266,12 +337,52 @@ void travel_sync(struct travel *t, bool on)
     lock_release(&t->lock);
 }
 
-void travel_get(struct travel *t)
+/* Does the outcome of a download show that the holder has no such edition? */
+static bool is_flawed(enum di_err err)
 {
+    return err == DI_OK || err == DI_EXISTS || err == DI_INVALID || err == DI_MISMATCH ||
+           err == DI_PROTOCOL || err == DI_LIMIT || err == DI_NOT_FOUND;
+}
+
+/* Failures count as long as their holders are not asked again. *is_unoffered: nothing has failed. */
+static bool is_lacking_locked(struct travel *t, enum companion c, int64_t since_us,
+                              bool *is_unoffered)
+{
+    struct companion_file here;
+    const bool has_one = companions_newest(library_companions(t->env->library), c, &here);
+    bool is_lacking = !has_one && t->heard_of_future[c];
+    *is_unoffered = false;
+    for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+        if (o->again_us <= since_us || !companion_is_newer(o->tried, here.edition))
+            continue;
+        if (o->err == DI_IN_USE) /* another process is storing it */
+            return false;
+        is_lacking = is_lacking || !has_one || !is_flawed(o->err);
+    }
+    *is_unoffered = !is_lacking && !has_one && trust_is_on() &&
+                    trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT;
+    return is_lacking || *is_unoffered;
+}
+
+unsigned travel_get(struct travel *t)
+{
+    const int64_t begun_us = clock_mono_us();
+    bool is_unoffered[COMPANION_COUNT];
+    unsigned lacking = 0;
     lock_acquire(&t->lock);
     t->gets++;
     while (!stop_is_requested(&t->env->stop) && (t->is_busy || stir_locked(t)))
         cond_wait(&t->changed, &t->lock);
     t->gets--;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_lacking_locked(t, c, begun_us, &is_unoffered[c]))
+            lacking |= 1U << c;
     lock_release(&t->lock);
+    if (stop_is_requested(&t->env->stop))
+        return lacking;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_unoffered[c])
+            log_write(LOG_WARN, "no peer that answers offers the %s of the signed list",
+                      companion_name(c));
+    return lacking;
 }

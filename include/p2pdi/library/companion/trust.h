@@ -30,6 +30,14 @@ bool trust_has_signer(const struct sha256 *signer);
 void trust_look(int dir_fd);
 /* Takes a list from a peer. Returns why it does not, for people; NULL: it is in force. */
 const char *trust_receive(struct slice body);
+/*
+ * Does a peer's field Companions name a list that would be the newest here, if its signer were trusted?
+ * Then `what` says so for people. Only the peer vouches for that date and that signer.
+ */
+#define TRUST_WHAT_SIZE 160
+#define TRUST_OTHER_HINT                                                                           \
+    "ask your librarian whether the key has changed; only then add it to --trust"
+bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[TRUST_WHAT_SIZE]);
 /* Writes a trusted list into a library that has none, or an older one. Logs a failure. */
 void trust_keep(int dir_fd);
 

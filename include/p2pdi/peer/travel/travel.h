@@ -28,7 +28,12 @@ enum di_err travel_on_heard(struct travel *t, const struct addr *holder, struct 
                             struct net_waker *waker) DI_MUST_CHECK;
 /* While this is on, every newer edition is downloaded as soon as it is heard of. */
 void travel_sync(struct travel *t, bool on);
-/* Downloads the newer editions that were heard of, and waits for that. A failure is logged. */
-void travel_get(struct travel *t);
+/*
+ * Downloads the newer editions that were heard of, and waits for that. Returns a bit, 1 << c, for each
+ * companion that is still lacking, and logs why. It is lacking if the signed list names another
+ * edition, or if a newer one could not be fetched or stored. An offer that is flawed or dated in the
+ * future counts only while no edition is here.
+ */
+unsigned travel_get(struct travel *t);
 
 #endif
