@@ -235,15 +235,19 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
         const char *section, *original;
         struct rfc_erratum_place place;
     } cases[] = {
-        {"9", "the next message to the\r\n|  receiver\r\n   ^^^^", {RFC_PLACED_BY_TEXT, 6, 8, 9}},
+        {"9",
+         "the next message to the\r\n|  receiver\r\n   ^^^^",
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL}},
         {"",
          "message\n\nDoe   [Page 3]\n\f\nRFC 100  T  May 1999\n\nto",
-         {RFC_PLACED_BY_TEXT, 6, 8, 9}},
-        {"", "...\nlooks at each of them and keeps a copy\n...", {RFC_PLACED_BY_TEXT, 7, 8, 9}},
-        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13}},
-        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11}},
-        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11}},
-        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0}},
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL}},
+        {"",
+         "...\nlooks at each of them and keeps a copy\n...",
+         {RFC_PLACED_BY_TEXT, 7, 8, 9, NULL}},
+        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13, NULL}},
+        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL}},
+        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL}},
+        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0, NULL}},
     };
 
     read_text("Top\n\n1.  One" WORDS PROSE "\n2.  Two" WORDS);
