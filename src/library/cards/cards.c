@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define RELATIONS "SELECT older, newer, is_listed FROM relation"
+
 /* A row of the table `relation` is what one card says: `newer` obsoletes or updates `older`. */
 static bool is_obsoleting(enum rfc_relation r)
 {
@@ -40,6 +42,73 @@ enum di_err cards_status(const struct cards *c)
     return c->db.err;
 }
 
+bool cards_are_stale(const struct cards *c)
+{
+    return c->is_stale;
+}
+
+struct cards_edition cards_edition(struct cards *c, enum cards_part part)
+{
+    struct cards_edition e = {0};
+    sqlite3_stmt *row = db_ask(
+        &c->db, "SELECT stamp, chosen_by, verdict, sha256 FROM edition WHERE part = ?", "u", part);
+    while (db_next(&c->db, row)) {
+        e.stamp = sqlite3_column_int64(row, 0);
+        e.chosen_by = sqlite3_column_int64(row, 1);
+        e.verdict = (enum rfc_list_verdict)db_u32(row, 2);
+        e.is_read = sha256_parse(slice_of(db_text(row, 3)), &e.sha256);
+    }
+    return e;
+}
+
+bool cards_are_signed(struct cards *c, enum cards_part part)
+{
+    if (!trust_is_on())
+        return false;
+    const struct cards_edition e = cards_edition(c, part);
+    const enum companion file = part == CARDS_INDEX ? COMPANION_INDEX : COMPANION_ERRATA;
+    return e.is_read && trust_judge(SUMS_COMPANION(file), &e.sha256) == TRUST_RIGHT;
+}
+
+enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc)
+{
+    struct sha256 digest;
+    struct buf text;
+    enum trust_verdict verdict = trust_judge(rfc, NULL);
+    if (!trust_is_on() || verdict != TRUST_RIGHT)
+        return verdict;
+    buf_init(&text, SIZE_MAX / 2);
+    verdict = TRUST_UNLISTED;
+    if (cards_read_text(c, rfc, &text) == DI_OK) {
+        sha256_of(buf_bytes(&text), text.len, &digest);
+        verdict = trust_judge(rfc, &digest);
+    }
+    buf_fini(&text);
+    return verdict;
+}
+
+bool cards_is_unchecked(struct cards *c, uint32_t rfc)
+{
+    enum { NO_CARD, FROM_TEXT, FROM_INDEX };
+    if (!trust_is_on())
+        return false;
+    switch (db_run(&c->db, "SELECT 1 + is_listed FROM card WHERE rfc = ?", "u", rfc)) {
+    case NO_CARD:
+        return false;
+    case FROM_TEXT:
+        return cards_judge_text(c, rfc) != TRUST_RIGHT;
+    default:
+        return !cards_are_signed(c, CARDS_INDEX);
+    }
+}
+
+/* Does a row of `relation` count? Only a signed text may add to what the signed index says. */
+static bool relation_counts(struct cards *c, sqlite3_stmt *row)
+{
+    return db_u32(row, 2) != 0 || !cards_are_signed(c, CARDS_INDEX) ||
+           !cards_is_unchecked(c, db_u32(row, 1));
+}
+
 const char *cards_trouble(struct cards *c, enum cards_part part)
 {
     static const char *const sentences[][2] = {
@@ -51,21 +120,24 @@ const char *cards_trouble(struct cards *c, enum cards_part part)
             {"rfc-index.txt is dated in the future: is this machine's clock right?"},
     };
     bool is_errata = part == CARDS_ERRATA;
-    int64_t verdict = db_note(&c->db, is_errata ? NOTE_ERRATA_VERDICT : NOTE_INDEX_VERDICT);
-    return verdict > 0 && verdict <= RFC_LIST_FUTURE ? sentences[verdict][is_errata] : NULL;
+    const struct cards_edition e = cards_edition(c, part);
+    if (!e.is_read && e.chosen_by != 0 && e.verdict == RFC_LIST_WHOLE)
+        return is_errata ? "errata.json differs from the signed list, and is not used"
+                         : "rfc-index.txt differs from the signed list, and is not used";
+    return e.verdict > 0 && e.verdict <= RFC_LIST_FUTURE ? sentences[e.verdict][is_errata] : NULL;
 }
 
 static void read_relatives(struct cards *c, uint32_t rfc, enum rfc_relation r,
                            struct rfc_relatives *out)
 {
-    sqlite3_stmt *rows = db_ask(
-        &c->db,
-        is_by_newer(r) ? "SELECT newer FROM relation WHERE obsoletes = ? AND older = ? ORDER BY 1"
-                       : "SELECT older FROM relation WHERE obsoletes = ? AND newer = ? ORDER BY 1",
-        "uu", is_obsoleting(r), rfc);
+    sqlite3_stmt *rows =
+        db_ask(&c->db,
+               is_by_newer(r) ? RELATIONS " WHERE obsoletes = ? AND older = ? ORDER BY 2"
+                              : RELATIONS " WHERE obsoletes = ? AND newer = ? ORDER BY 1",
+               "uu", is_obsoleting(r), rfc);
     while (db_next(&c->db, rows))
-        if (out->count < RFC_RELATIVES_MAX)
-            out->rfcs[out->count++] = db_u32(rows, 0);
+        if (out->count < RFC_RELATIVES_MAX && relation_counts(c, rows))
+            out->rfcs[out->count++] = db_u32(rows, is_by_newer(r) ? 1 : 0);
 }
 
 bool cards_get(struct cards *c, uint32_t rfc, struct rfc_card *out)
@@ -120,10 +192,10 @@ const struct lineage *cards_lineage(struct cards *c)
 {
     if (c->has_lineage)
         return &c->lineage;
-    sqlite3_stmt *rows =
-        db_ask(&c->db, "SELECT older, newer FROM relation WHERE obsoletes = 1 ORDER BY 1, 2", "");
+    sqlite3_stmt *rows = db_ask(&c->db, RELATIONS " WHERE obsoletes = 1 ORDER BY 1, 2", "");
     while (db_next(&c->db, rows))
-        lineage_add(&c->lineage, db_u32(rows, 0), db_u32(rows, 1));
+        if (relation_counts(c, rows))
+            lineage_add(&c->lineage, db_u32(rows, 0), db_u32(rows, 1));
     c->has_lineage = true;
     return &c->lineage;
 }
@@ -167,7 +239,8 @@ const struct search_place *cards_place(const struct cards *c)
 
 int64_t cards_stamp(struct cards *c)
 {
-    return db_note(&c->db, NOTE_TEXTS) ^ db_note(&c->db, NOTE_INDEX);
+    const struct cards_edition index = cards_edition(c, CARDS_INDEX);
+    return db_note(&c->db, NOTE_TEXTS) ^ index.stamp ^ index.chosen_by;
 }
 
 int64_t cards_text_stamp(struct cards *c, uint32_t rfc, char title[RFC_TITLE_SIZE])

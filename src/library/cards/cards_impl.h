@@ -5,19 +5,29 @@
 #include "p2pdi/library/cards/db.h"
 
 /* Notes. A stamp is a number that changes with what it stands for. */
-#define NOTE_INDEX "index"                 /* the stamp of the files that may be the index */
-#define NOTE_ERRATA "errata"               /* the same for the errata */
-#define NOTE_INDEX_VERDICT "index verdict" /* an enum rfc_list_verdict */
-#define NOTE_ERRATA_VERDICT "errata verdict"
 #define NOTE_LISTED "listed" /* when the library was last listed, in microseconds since 1970 */
 #define NOTE_TEXTS "texts"   /* the stamp of the table `text` */
+
+/* A row of the table `edition`: the rfc-index.txt or errata.json that the cards were read from. */
+struct cards_edition {
+    int64_t stamp; /* of the library's own file and the received one; 0: there is neither */
+    /* The stamp of the digest in the signed list, if that has ruled out a file; else 0. */
+    int64_t chosen_by;
+    enum rfc_list_verdict verdict;
+    bool is_read; /* then this is its digest: */
+    struct sha256 sha256;
+};
 
 struct cards {
     struct db db;
     int dir_fd; /* of the library */
     struct lineage lineage;
     bool has_lineage;
+    bool is_stale;
 };
+
+/* Returns zeros if that part was never read. */
+struct cards_edition cards_edition(struct cards *c, enum cards_part part);
 
 /* Stores a card. is_listed: it comes from the index. */
 void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed);

@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/common/base/random.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/rfc_index_txt.h"
 #include "p2pdi/common/rfc/text.h"
@@ -20,14 +19,16 @@
 
 #define FEW_TEXTS 1000 /* a library with no more is listed every time */
 #define LIST_AGAIN_US (60 * CLOCK_US_PER_S)
+#define WRITER_US (300 * CLOCK_US_PER_MS) /* so long CARDS_NO_WAIT waits */
 #define DISK_STEP_US (2 * CLOCK_US_PER_S) /* some disks tell time in such steps */
 
 static const struct sqlite_schema schema = {
     .application_id = 0x50324443, /* "P2DC" */
-    .version = 1,
+    .version = 2,
     .is_cache = true,
     .is_shared = true,
     .create = DB_NOTES
+    "CREATE TABLE edition (part INTEGER PRIMARY KEY, stamp, chosen_by, verdict, sha256);"
     "CREATE TABLE card (rfc INTEGER PRIMARY KEY, title, authors, year, month, day, status,"
     " series, series_number, is_listed);"
     "CREATE TABLE relation (obsoletes, older, newer, is_listed,"
@@ -40,6 +41,12 @@ static const struct sqlite_schema schema = {
     "CREATE TABLE folder (name PRIMARY KEY) WITHOUT ROWID;",
 };
 
+/* Never returns 0. */
+static int64_t stamp_bytes(const void *bytes, size_t len)
+{
+    return (int64_t)(hash_sip13((const uint64_t[2]){0}, bytes, len) >> 2 | 1);
+}
+
 /* Returns 0 if there is no such file. */
 static int64_t stamp_of(const struct cards *c, const char *name)
 {
@@ -48,7 +55,7 @@ static int64_t stamp_of(const struct cards *c, const char *name)
     if (linked_stat(c->dir_fd, name, &id, &is_link) != DI_OK)
         return 0;
     id.inode = 0;
-    return (int64_t)(hash_sip13((const uint64_t[2]){0}, &id, sizeof id) >> 2 | 1);
+    return stamp_bytes(&id, sizeof id);
 }
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
@@ -71,13 +78,13 @@ static bool put_erratum(void *ctx, const struct rfc_erratum *e)
 static const struct list {
     enum cards_part part;
     enum companion companion;
-    const char *stamp, *verdict; /* notes */
     const char *forget;
 } lists[] = {
-    {CARDS_INDEX, COMPANION_INDEX, NOTE_INDEX, NOTE_INDEX_VERDICT,
-     "DELETE FROM card; DELETE FROM relation"},
-    {CARDS_ERRATA, COMPANION_ERRATA, NOTE_ERRATA, NOTE_ERRATA_VERDICT, "DELETE FROM erratum"},
+    {CARDS_INDEX, COMPANION_INDEX, "DELETE FROM card; DELETE FROM relation"},
+    {CARDS_ERRATA, COMPANION_ERRATA, "DELETE FROM erratum"},
 };
+
+#define LIST_COUNT (sizeof lists / sizeof lists[0])
 
 static int64_t received_stamp(const struct cards *c, const struct list *l)
 {
@@ -91,49 +98,98 @@ static int64_t list_stamp(const struct cards *c, const struct list *l)
     return stamp_of(c, companion_name(l->companion)) + received_stamp(c, l) / 2;
 }
 
+/* Returns a stamp of the digest that the signed list has for that file; 0 if there is none. */
+static int64_t signed_stamp(const struct list *l)
+{
+    struct sums *sums = trust_is_on() ? trust_list() : NULL;
+    const struct sha256 *digest =
+        sums != NULL ? sums_find(sums, SUMS_COMPANION(l->companion)) : NULL;
+    const int64_t stamp = digest != NULL ? stamp_bytes(digest, sizeof *digest) : 0;
+    sums_unref(sums);
+    return stamp;
+}
+
+static bool is_refused(const struct list *l, const struct cards_edition *e)
+{
+    return e->is_read && trust_judge(SUMS_COMPANION(l->companion), &e->sha256) == TRUST_DIFFERS;
+}
+
+static bool list_is_stale(struct cards *c, const struct list *l)
+{
+    const struct cards_edition e = cards_edition(c, l->part);
+    return e.stamp != list_stamp(c, l) || is_refused(l, &e) ||
+           (e.chosen_by != 0 && e.chosen_by != signed_stamp(l));
+}
+
 /*
- * Stores what the newest edition has. If none counts, the user's own serves as far as it goes.
- * *may_pass: the disk failed or descriptors were short, so the same file may be readable later.
+ * Lets `companions` choose between the library's own file and a received one. If neither counts, out
+ * stays as it is. Returns false if a file could not be read, so that the choice may be wrong.
  */
-static enum rfc_list_verdict read_list(struct cards *c, const struct list *l, bool *may_pass)
+static bool choose_file(struct cards *c, const struct list *l, struct companion_file *out)
 {
     struct companions *both = NULL;
     struct companion_file newest;
-    struct file_id id = {0};
-    const char *path = companion_name(l->companion);
+    db_fail(&c->db, companions_new(c->dir_fd, NULL, &both));
+    if (both == NULL)
+        return false;
+    companions_look(both);
+    if (companions_newest(both, l->companion, &newest))
+        *out = newest;
+    const bool is_sure = !companions_is_unread(both, l->companion);
+    companions_free(both);
+    return is_sure;
+}
+
+static void store_list(struct cards *c, const struct list *l, struct slice text,
+                       struct cards_edition *e)
+{
+    sha256_of(text.p, text.n, &e->sha256);
+    e->is_read = true;
+    if (is_refused(l, e)) {
+        e->is_read = false;
+        e->chosen_by = signed_stamp(l);
+    } else if (l->companion == COMPANION_INDEX) {
+        e->verdict = rfc_index_txt_read(text, clock_wall_s(), put_listed, c).verdict;
+    } else {
+        e->verdict = rfc_errata_read(text, clock_wall_s(), put_erratum, c).verdict;
+    }
+}
+
+/* Stores the edition that counts. If none does, the library's own file serves as far as it goes. */
+static struct cards_edition read_list(struct cards *c, const struct list *l)
+{
+    struct cards_edition e = {.stamp = list_stamp(c, l)};
+    const bool has_own = stamp_of(c, companion_name(l->companion)) != 0;
+    struct companion_file file = {0};
     char *bytes = NULL;
-    if (received_stamp(c, l) != 0)
-        db_fail(&c->db, companions_new(c->dir_fd, NULL, &both));
-    if (both != NULL) {
-        companions_look(both);
-        path = companions_newest(both, l->companion, &newest) ? newest.path : path;
-        companions_free(both);
+    bool is_final = true;
+    (void)snprintf(file.path, sizeof file.path, "%s%s", has_own ? "" : HIDDEN_FOLDER "/",
+                   companion_name(l->companion));
+    if (has_own && received_stamp(c, l) != 0) {
+        e.chosen_by = signed_stamp(l);
+        is_final = choose_file(c, l, &file);
     }
-    enum di_err err = companion_read(c->dir_fd, path, l->companion, &bytes, &id);
+    const enum di_err err = companion_read(c->dir_fd, file.path, l->companion, &bytes, &file.id);
     db_fail(&c->db, err == DI_NOMEM ? err : DI_OK);
-    *may_pass =
-        err == DI_IO || (err == DI_LIMIT && id.size_bytes <= companion_max_bytes(l->companion));
-    if (err != DI_OK) {
-        free(bytes);
-        return err == DI_NOT_FOUND ? RFC_LIST_WHOLE : RFC_LIST_OTHER;
-    }
-    struct slice text = {bytes, id.size_bytes};
-    struct rfc_list_edition edition = l->companion == COMPANION_INDEX
-                                          ? rfc_index_txt_read(text, clock_wall_s(), put_listed, c)
-                                          : rfc_errata_read(text, clock_wall_s(), put_erratum, c);
+    if (err == DI_OK)
+        store_list(c, l, (struct slice){bytes, file.id.size_bytes}, &e);
+    else if (err != DI_NOT_FOUND)
+        e.verdict = RFC_LIST_OTHER;
     free(bytes);
-    return edition.verdict;
+    if (!is_final || companion_error_may_pass(l->companion, err, &file.id))
+        e.stamp = ~e.stamp; /* the next cards_open tries again */
+    return e;
 }
 
 static void update_list(struct cards *c, const struct list *l)
 {
-    int64_t stamp = list_stamp(c, l);
-    if (stamp == db_note(&c->db, l->stamp))
-        return;
-    bool may_pass = false;
+    char digest[SHA256_HEX_SIZE] = "";
     db_script(&c->db, l->forget);
-    db_set_note(&c->db, l->verdict, read_list(c, l, &may_pass));
-    db_set_note(&c->db, l->stamp, may_pass ? ~stamp : stamp);
+    const struct cards_edition e = read_list(c, l);
+    if (e.is_read)
+        sha256_format(&e.sha256, digest);
+    (void)db_run(&c->db, "REPLACE INTO edition VALUES (?, ?, ?, ?, ?)", "uiius", l->part, e.stamp,
+                 e.chosen_by, e.verdict, digest);
 }
 
 /* ---- texts ----------------------------------------------------------------------------------- */
@@ -164,7 +220,7 @@ static void forget_text(struct cards *c, uint32_t rfc)
 struct listed {
     struct cards *cards;
     struct number_set found;
-    bool changed;
+    int64_t stamp; /* of all that were found */
 };
 
 static void on_text(void *arg, uint32_t rfc, const char *name)
@@ -173,6 +229,7 @@ static void on_text(void *arg, uint32_t rfc, const char *name)
     struct db *db = &l->cards->db;
     int64_t stamp = stamp_of(l->cards, name);
     (void)number_set_add(&l->found, rfc);
+    l->stamp = stamp_bytes((const int64_t[]){l->stamp, rfc, stamp}, 3 * sizeof(int64_t));
     for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
         (void)db_run(db, "INSERT OR IGNORE INTO folder VALUES (?)", "b",
                      (struct slice){name, (size_t)(slash - name)});
@@ -181,7 +238,6 @@ static void on_text(void *arg, uint32_t rfc, const char *name)
         return;
     forget_text(l->cards, rfc);
     (void)db_run(db, "INSERT INTO text VALUES (?, ?, ?)", "usi", rfc, name, stamp);
-    l->changed = true;
 }
 
 static void list_texts(struct cards *c)
@@ -194,12 +250,9 @@ static void list_texts(struct cards *c)
     db_fail(&c->db, library_texts(c->db.place.library, on_text, NULL, &l));
     db_fail(&c->db, l.found.failed ? DI_NOMEM : DI_OK);
     for (size_t i = 0; i < before.count; i++)
-        if (!number_set_has(&l.found, before.at[i])) {
+        if (!number_set_has(&l.found, before.at[i]))
             forget_text(c, before.at[i]);
-            l.changed = true;
-        }
-    if (l.changed)
-        db_set_note(&c->db, NOTE_TEXTS, (int64_t)random_cookie());
+    db_set_note(&c->db, NOTE_TEXTS, l.stamp);
     number_set_fini(&before);
     number_set_fini(&l.found);
 }
@@ -252,20 +305,35 @@ static void read_first_pages(struct cards *c)
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
+/* Were the cards ever filled, and from no file that the signed list refuses? */
+static bool earlier_will_do(struct cards *c, unsigned parts)
+{
+    bool will_do = (parts & CARDS_EARLIER_WILL_DO) &&
+                   (db_note(&c->db, NOTE_LISTED) != 0 || cards_edition(c, CARDS_INDEX).is_read);
+    for (const struct list *l = lists; l < lists + LIST_COUNT; l++) {
+        const struct cards_edition e = cards_edition(c, l->part);
+        will_do &= !(parts & l->part) || !is_refused(l, &e);
+    }
+    return will_do;
+}
+
 static void update(struct cards *c, unsigned parts)
 {
     bool lists_texts = (parts & CARDS_TEXTS) && ((parts & CARDS_LIST_ANEW) || needs_listing(c));
-    bool is_stale = lists_texts;
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
-        is_stale |=
-            (parts & lists[i].part) && list_stamp(c, &lists[i]) != db_note(&c->db, lists[i].stamp);
-    if (!is_stale ||
-        ((parts & CARDS_NO_WAIT) && db_note(&c->db, NOTE_LISTED) != 0 && db_is_written(&c->db)))
+    bool has_news = false;
+    for (const struct list *l = lists; l < lists + LIST_COUNT; l++)
+        has_news |= (parts & l->part) && list_is_stale(c, l);
+    if (!has_news && !lists_texts)
         return;
+    if ((parts & CARDS_NO_WAIT) && !db_wait_for_writer(&c->db, WRITER_US)) {
+        c->is_stale = has_news;
+        db_fail(&c->db, earlier_will_do(c, parts) ? DI_OK : DI_IN_USE);
+        return;
+    }
     db_begin(&c->db);
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0] && c->db.err == DI_OK; i++)
-        if (parts & lists[i].part)
-            update_list(c, &lists[i]);
+    for (const struct list *l = lists; l < lists + LIST_COUNT && c->db.err == DI_OK; l++)
+        if ((parts & l->part) && list_is_stale(c, l))
+            update_list(c, l);
     if (lists_texts && c->db.err == DI_OK)
         list_texts(c);
     read_first_pages(c);
@@ -293,7 +361,7 @@ static enum di_err open_once(const struct search_place *place, unsigned parts, s
         return DI_NOMEM;
     }
     c->dir_fd = dir_fd;
-    db_open(&c->db, place, "cards.db", &schema);
+    db_open(&c->db, place, (parts & CARDS_IN_MEMORY) ? NULL : "cards.db", &schema);
     update(c, parts);
     enum di_err err = c->db.err;
     if (err == DI_OK)

@@ -37,7 +37,7 @@ static int is_cancelled(void *arg)
 
 static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
 {
-    while (set_lock(db, lock, F_WRLCK) != 0) {
+    while (db->lock_fd >= 0 && set_lock(db, lock, F_WRLCK) != 0) {
         if (errno != EAGAIN && errno != EACCES)
             return di_err_from_errno(errno);
         if (is_cancelled(&db->place))
@@ -68,6 +68,17 @@ bool db_is_written(const struct db *db)
     return is_held_by_another(db, DB_LOCK_WRITE);
 }
 
+bool db_wait_for_writer(struct db *db, int64_t wait_us)
+{
+    const int64_t until_us = clock_mono_us() + wait_us;
+    while (db_is_written(db)) {
+        if (clock_mono_us() >= until_us || !db_goes_on(db))
+            return false;
+        clock_nap();
+    }
+    return true;
+}
+
 static ino_t inode_of(const char *path)
 {
     struct stat st;
@@ -85,7 +96,7 @@ void db_fail(struct db *db, enum di_err err)
     if (db->err != DI_OK)
         return;
     db->err = err;
-    if (err != DI_CORRUPT || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
+    if (err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
     if (inode_of(db->path) == db->inode) /* else another process has made it anew already */
         delete_locked(db);
@@ -112,10 +123,15 @@ static enum di_err open_locks(struct db *db, const char *name)
     return db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
 }
 
-void db_open(struct db *db, const struct search_place *place, const char *name,
-             const struct sqlite_schema *schema)
+static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema)
 {
-    *db = (struct db){.place = *place, .lock_fd = -1};
+    if (sqlite3_open(":memory:", &db->sql) != SQLITE_OK)
+        return DI_NOMEM;
+    return sqlite_run(db->sql, schema->create);
+}
+
+static enum di_err open_file(struct db *db, const char *name, const struct sqlite_schema *schema)
+{
     enum di_err err = open_locks(db, name);
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
@@ -128,7 +144,14 @@ void db_open(struct db *db, const struct search_place *place, const char *name,
         db->inode = inode_of(db->path);
         (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
     }
-    db->err = err;
+    return err;
+}
+
+void db_open(struct db *db, const struct search_place *place, const char *name,
+             const struct sqlite_schema *schema)
+{
+    *db = (struct db){.place = *place, .lock_fd = -1};
+    db->err = name == NULL ? open_memory(db, schema) : open_file(db, name, schema);
     /* NORMAL: a power cut may cost the last transactions, never the file. */
     db_script(db, "PRAGMA synchronous = NORMAL");
     db_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */

@@ -142,6 +142,20 @@ enum di_err companion_read(int dir_fd, const char *path, enum companion c, char 
     return beneath_read(dir_fd, path, companion_max_bytes(c), bytes, id);
 }
 
+bool companion_error_may_pass(enum companion c, enum di_err err, const struct file_id *id)
+{
+    /* DI_LIMIT also means that descriptors are short. */
+    return err == DI_IO || err == DI_NOMEM ||
+           (err == DI_LIMIT && id->size_bytes <= companion_max_bytes(c));
+}
+
+static const char *why_unread(enum di_err err)
+{
+    if (err == DI_LIMIT)
+        return "it is too large";
+    return err == DI_INVALID ? "it is a link, or no regular file" : di_err_text(err);
+}
+
 static void judge(enum companion c, struct slice bytes, struct companion_file *f)
 {
     f->why = companion_judge(c, bytes, clock_wall_s(), &f->edition);
@@ -158,7 +172,7 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
     enum di_err err = beneath_stat(all->dir_fd, f.path, &id);
     if (err != DI_OK && err != DI_NOT_FOUND)
         id.mtime_ns = err; /* a state of its own */
-    if (file_id_equal(&id, &f.id))
+    if (file_id_equal(&id, &f.id) && !f.is_unread)
         return false;
     f.id = id;
     f.why = NULL;
@@ -167,9 +181,8 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
     if (reads && (err = companion_read(all->dir_fd, f.path, c, &bytes, &f.id)) == DI_OK)
         judge(c, (struct slice){bytes, f.id.size_bytes}, &f);
     else if (err != DI_OK && err != DI_NOT_FOUND)
-        f.why = err == DI_LIMIT     ? "it is too large"
-                : err == DI_INVALID ? "it is a link, or no regular file"
-                                    : di_err_text(err);
+        f.why = why_unread(err);
+    f.is_unread = companion_error_may_pass(c, err, &id);
     free(bytes);
     set_file(all, c, &f);
     return reads && f.edition.count > 0;
@@ -216,6 +229,11 @@ void companions_own(struct companions *all, enum companion c, struct companion_f
     *out = get_file(all, c, false);
 }
 
+bool companions_is_unread(struct companions *all, enum companion c)
+{
+    return get_file(all, c, false).is_unread || get_file(all, c, true).is_unread;
+}
+
 enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
 {
     struct file_id id;
@@ -233,6 +251,7 @@ enum di_err companions_receive(struct companions *all, enum companion c, struct 
 {
     struct companion_file newest, f = get_file(all, c, true);
     int hidden_fd = -1;
+    f.is_unread = false;
     judge(c, bytes, &f);
     if (f.why == NULL && !trust_allows(SUMS_COMPANION(c), &f.sha256))
         f.why = "it is not the one of the signed list";

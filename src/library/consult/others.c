@@ -97,6 +97,18 @@ struct others_report others_report(const struct others *o)
     return r;
 }
 
+bool others_cover(const struct others *o, const struct number_set *rfcs)
+{
+    bool covers = true;
+    for (size_t i = 0; i < rfcs->count && covers; i++) {
+        covers = false;
+        for (const struct other *p = o->at; p < o->at + o->count && !covers; p++)
+            covers = p->state == OTHER_ANSWERED && !p->holdings.is_indexing &&
+                     number_set_has(&p->holdings.rfcs, rfcs->at[i]);
+    }
+    return covers;
+}
+
 /* Waits a moment, unless it is too late for another try. */
 static bool tries_again(int64_t began_us)
 {
@@ -126,7 +138,7 @@ static bool is_needed_locked(const struct others *o, const struct other *peer)
         size_t holders = number_set_has(o->held, rfc) ? HOLDERS_ENOUGH : 0;
         for (const struct other *p = o->at; p < o->at + o->count && holders < HOLDERS_ENOUGH; p++)
             holders += (p->state == OTHER_ASKED || p->state == OTHER_ANSWERED) &&
-                       number_set_has(&p->holdings.rfcs, rfc);
+                       !p->holdings.is_indexing && number_set_has(&p->holdings.rfcs, rfc);
         if (holders < HOLDERS_ENOUGH)
             return true;
     }

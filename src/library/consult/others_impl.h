@@ -54,6 +54,8 @@ void others_ask_again(struct others *o);
  * the first reply on.
  */
 void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us);
+/* Have the peers that answered the last question indexed all these RFCs, and finished indexing? */
+bool others_cover(const struct others *o, const struct number_set *rfcs);
 
 static inline struct slice other_answer(const struct other *peer)
 {

@@ -28,13 +28,26 @@ static void append_path(struct buf *out, const char *page, const struct search_q
             buf_printf(out, "%%%02X", (unsigned char)*p);
 }
 
+/* An unfinished index weighs words and counts citations by a part of its texts. */
+static void prefer_finished(struct searching *s, const struct others *o)
+{
+    for (size_t i = 0; i <= o->count; i++) {
+        const bool is_partial = i == 0 ? s->from->is_partial : o->at[i - 1].holdings.is_indexing;
+        if (is_partial && others_cover(o, &s->libraries[i].held)) {
+            scores_fini(&s->libraries[i]);
+            s->libraries[i] = (struct scores){0};
+        }
+    }
+}
+
 static void ask_for_scores(struct searching *s, struct others *o)
 {
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
+    const struct number_set none = {0}, *held = s->from->is_partial ? &none : &s->libraries[0].held;
+    const bool is_signed = s->from->cards != NULL && cards_are_signed(s->from->cards, CARDS_INDEX);
     append_path(&path, "scores.json", s->query);
-    others_ask(o, &s->libraries[0].held, s->libraries[0].held.count > 0,
-               (struct slice){buf_bytes(&path), path.len});
+    others_ask(o, held, held->count > 0, (struct slice){buf_bytes(&path), path.len});
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
         struct other *p = &o->at[i];
@@ -45,8 +58,10 @@ static void ask_for_scores(struct searching *s, struct others *o)
             continue;
         }
         number_set_add_all(&s->libraries[1 + i].held, &p->holdings.rfcs);
-        lineage_add_all(&s->lineage, &p->holdings.lineage);
+        if (!is_signed)
+            lineage_add_all(&s->lineage, &p->holdings.lineage);
     }
+    prefer_finished(s, o);
 }
 
 static void ask_for_hits(const struct searching *s, struct others *o, struct search_hit *hits)
@@ -94,6 +109,8 @@ static bool copy_brief(void *arg, const struct card_brief *brief)
 static void add_card(const struct search *s, const struct lineage *lineage, struct search_hit *hit)
 {
     struct number_set current = {0};
+    if (s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX))
+        hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
     if (s->cards != NULL)
         cards_each(s->cards, hit->rfc, hit->rfc, copy_brief, hit);
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
@@ -124,9 +141,9 @@ static void make_hits(const struct searching *s, struct search_results *out)
 
 enum di_err search_status(const struct search *s)
 {
-    return s->fulltext != NULL ? fulltext_status(s->fulltext)
-           : s->cards != NULL  ? cards_status(s->cards)
-                               : DI_OK;
+    if (s->fulltext != NULL)
+        return fulltext_status(s->fulltext);
+    return s->cards != NULL ? cards_status(s->cards) : DI_OK;
 }
 
 enum di_err search_find(const struct search *from, const struct search_request *request,

@@ -208,6 +208,8 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
         write_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
+    if (info->is_unchecked)
+        json_bool(out, "unchecked", true);
     json_bool(out, "text_known", info->has_text);
     json_array_begin(out, "sections");
     for (size_t i = 0; i < info->section_count; i++) {

@@ -9,6 +9,8 @@
 #define NOTE_COMPLETE "complete" /* for which state of the cards */
 #define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
 #define NOTE_RESTARTS "restarts" /* how often the index was emptied */
+#define NOTE_UNREAD "unread"     /* how many texts the last update could not read */
+#define NOTE_CUT "cut"           /* how many rows of `doc` have is_cut */
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
 #define MERGE_PAGES 500                  /* of the index in one transaction */
 #define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
@@ -16,7 +18,7 @@
 /* Give it a new version when rfc_text finds other sections or parts, too. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 3,
+    .version = 4,
     .is_cache = true,
     .is_shared = true,
     .create =
@@ -27,7 +29,7 @@ static const struct sqlite_schema schema = {
                  " ('usermerge', 8), ('crisismerge', 500);"
                  "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
                  " columnsize = 0, tokenize = 'porter ascii');"
-                 "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest);"
+                 "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest, is_cut);"
                  "CREATE TABLE passages (rfc INTEGER PRIMARY KEY, packed);"
                  "CREATE TABLE cite (cited, row, PRIMARY KEY (cited, row)) WITHOUT ROWID;"
                  "CREATE TABLE cited (rfc INTEGER PRIMARY KEY, count);"
@@ -72,6 +74,27 @@ bool fulltext_is_complete(struct fulltext *f)
     return db_note(&f->db, NOTE_COMPLETE) == cards_state(f);
 }
 
+size_t fulltext_unread(struct fulltext *f)
+{
+    return (size_t)db_note(&f->db, NOTE_UNREAD);
+}
+
+size_t fulltext_cut(struct fulltext *f)
+{
+    return (size_t)db_note(&f->db, NOTE_CUT);
+}
+
+bool fulltext_is_written(const struct fulltext *f)
+{
+    return db_is_written(&f->db);
+}
+
+bool fulltext_take_over(struct fulltext *f, int64_t wait_us)
+{
+    db_press(&f->db);
+    return db_wait_for_writer(&f->db, wait_us);
+}
+
 void fulltext_held(struct fulltext *f, struct number_set *out)
 {
     sqlite3_stmt *row = db_ask(&f->db, "SELECT value FROM note WHERE name = ?", "s", NOTE_HELD);
@@ -94,7 +117,7 @@ struct update {
     struct fulltext *f;
     const struct fulltext_work *work;
     struct number_set pending;
-    size_t done;
+    size_t done, unread;
     uint64_t bytes;
     int64_t restarts;
     struct buf text, passages;
@@ -118,11 +141,22 @@ static bool is_indexed(struct fulltext *f, uint32_t rfc, int64_t stamp)
     return db_run(&f->db, "SELECT stamp FROM doc WHERE rfc = ?", "u", rfc) == stamp;
 }
 
+void fulltext_pending(struct fulltext *f, struct number_set *out)
+{
+    struct number_set all = {0};
+    char title[RFC_TITLE_SIZE];
+    cards_texts(f->cards, &all);
+    fulltext_held(f, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (!is_indexed(f, all.at[i], wanted_stamp(f, all.at[i], title)))
+            (void)number_set_add(out, all.at[i]);
+    db_fail(&f->db, out->failed ? DI_NOMEM : DI_OK);
+    number_set_fini(&all);
+}
+
 static void find_pending(struct update *u)
 {
     struct db *db = &u->f->db;
-    struct number_set all = {0};
-    char title[RFC_TITLE_SIZE];
     if (db_run(db, "SELECT (SELECT count(*) FROM dead) > ? + (SELECT count(*) FROM doc) / 4", "u",
                DEAD_FEW) != 0) {
         db_script(db, "INSERT INTO texts (texts) VALUES ('delete-all'); DELETE FROM doc;"
@@ -131,16 +165,10 @@ static void find_pending(struct update *u)
         db_set_note(db, NOTE_RESTARTS, db_note(db, NOTE_RESTARTS) + 1);
     }
     u->restarts = db_note(db, NOTE_RESTARTS);
-    u->done = 0;
+    u->done = u->unread = 0;
     number_set_fini(&u->pending);
     db_set_note(db, NOTE_COMPLETE, 0);
-    cards_texts(u->f->cards, &all);
-    fulltext_held(u->f, &all);
-    for (size_t i = 0; i < all.count; i++)
-        if (!is_indexed(u->f, all.at[i], wanted_stamp(u->f, all.at[i], title)))
-            (void)number_set_add(&u->pending, all.at[i]);
-    db_fail(db, u->pending.failed ? DI_NOMEM : DI_OK);
-    number_set_fini(&all);
+    fulltext_pending(u->f, &u->pending);
 }
 
 static void index_text(struct update *u, uint32_t rfc)
@@ -152,10 +180,15 @@ static void index_text(struct update *u, uint32_t rfc)
         return;
     buf_clear(&u->text);
     enum di_err err = cards_read_text(u->f->cards, rfc, &u->text);
-    struct slice text = {buf_bytes(&u->text), u->text.len};
-    db_fail(db, err == DI_NOMEM || err == DI_LIMIT ? err : DI_OK);
+    const bool is_cut = u->text.len > FULLTEXT_TEXT_MAX;
+    struct slice text = {buf_bytes(&u->text), is_cut ? FULLTEXT_TEXT_MAX : u->text.len};
+    db_fail(db, err == DI_NOMEM ? err : DI_OK);
+    if (err != DI_OK && err != DI_NOT_FOUND) { /* what was indexed before stays meanwhile */
+        u->unread++;
+        return;
+    }
     if (err == DI_OK)
-        digest = mix(mix(0, slice_of(title)), text);
+        digest = mix(mix(is_cut, slice_of(title)), text);
     u->bytes += text.n;
     /* Statements that may change several rows make FTS5 write all that it has gathered. */
     int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", rfc);
@@ -175,7 +208,8 @@ static void index_text(struct update *u, uint32_t rfc)
         row += INT64_C(1) << ROW_RFC_BITS;
     buf_clear(&u->passages);
     fulltext_add(u->f, row, title, text, &u->passages);
-    (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?)", "uiii", rfc, row, stamp, digest);
+    (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", rfc, row, stamp, digest,
+                 is_cut);
     (void)db_run(db, "REPLACE INTO passages VALUES (?, ?)", "ub", rfc,
                  (struct slice){buf_bytes(&u->passages), u->passages.len});
 }
@@ -216,6 +250,7 @@ static void note_held(struct db *db)
     db_fail(db, buf_status(&ranges));
     (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD,
                  (struct slice){buf_bytes(&ranges), ranges.len});
+    db_set_note(db, NOTE_CUT, db_run(db, "SELECT count(*) FROM doc WHERE is_cut", ""));
     buf_fini(&ranges);
     number_set_fini(&held);
 }
@@ -241,13 +276,13 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
 {
     struct update u = {.f = f, .work = work};
     enum di_err ended = DI_OK;
-    if (fulltext_is_complete(f))
+    if (fulltext_is_complete(f) && fulltext_unread(f) == 0)
         return fulltext_status(f);
     if (work->gives_way == NULL)
         db_press(&f->db);
     else if (db_is_pressed(&f->db))
         return DI_IN_USE;
-    buf_init(&u.text, FULLTEXT_TEXT_MAX);
+    buf_init(&u.text, FULLTEXT_TEXT_MAX + 1);
     buf_init(&u.passages, PASSAGES_MAX);
     db_begin(&f->db);
     int64_t state = cards_state(f);
@@ -264,8 +299,10 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
                       "INSERT INTO cited SELECT cited, count(*) FROM cite GROUP BY cited");
     if (ended == DI_OK)
         ended = merge_segments(&u);
-    if (ended == DI_OK)
+    if (ended == DI_OK) {
         db_set_note(&f->db, NOTE_COMPLETE, state);
+        db_set_note(&f->db, NOTE_UNREAD, (int64_t)u.unread);
+    }
     db_end(&f->db);
     tell(&u);
     buf_fini(&u.text);

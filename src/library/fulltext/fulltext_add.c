@@ -10,6 +10,7 @@
 /* So many words around a citation tell what the text calls the RFC. "TCP/IP" or "4.2.1" is one. */
 #define WORDS_BEFORE 4
 #define WORDS_AFTER 2
+#define NEAR_BYTES 256 /* no farther, or each link in a long line would cost that line */
 
 static void append_folded(struct buf *out, struct slice text, uint32_t *words)
 {
@@ -34,10 +35,16 @@ static void append_words(struct buf *out, struct slice text, uint32_t *words)
 
 static enum text_column column_of(const struct rfc_line *line)
 {
-    return line->part == RFC_PART_BODY       ? TEXT_BODY
-           : line->part == RFC_PART_HEADING  ? TEXT_HEADINGS
-           : line->part == RFC_PART_ABSTRACT ? TEXT_ABSTRACT
-                                             : TEXT_REST;
+    switch (line->part) {
+    case RFC_PART_BODY:
+        return TEXT_BODY;
+    case RFC_PART_HEADING:
+        return TEXT_HEADINGS;
+    case RFC_PART_ABSTRACT:
+        return TEXT_ABSTRACT;
+    default:
+        return TEXT_REST;
+    }
 }
 
 /* Takes that many lines off the front of a text, and returns their size. */
@@ -116,13 +123,14 @@ static void add_text(struct fulltext *f, int64_t row, const char *title, const s
 static struct slice last_words(struct slice text, unsigned *wanted)
 {
     size_t from = text.n;
-    for (; from > 0 && *wanted > 0; from--)
+    for (; from > 0 && *wanted > 0 && text.n - from < NEAR_BYTES; from--)
         *wanted -= text.p[from - 1] != ' ' && (from == 1 || text.p[from - 2] == ' ');
     return (struct slice){text.p + from, text.n - from};
 }
 
 static struct slice first_words(struct slice text, unsigned wanted)
 {
+    text.n = text.n < NEAR_BYTES ? text.n : NEAR_BYTES;
     struct slice rest = text;
     for (; wanted > 0 && rest.n > 0; wanted--)
         (void)slice_split(slice_trim(rest), ' ', &rest);
@@ -137,8 +145,10 @@ static void append_calling(const struct rfc_text *t, const struct rfc_link *link
     uint32_t words = 0;
     append_folded(out, last_words((struct slice){line->text, link->from}, &before), &words);
     if (link->line > 0)
-        append_folded(out, last_words(slice_of(line[-1].text), &before), &words);
-    append_folded(out, first_words(slice_of(line->text + link->to), WORDS_AFTER), &words);
+        append_folded(out, last_words((struct slice){line[-1].text, line[-1].len}, &before),
+                      &words);
+    const struct slice after = {line->text + link->to, (size_t)(line->len - link->to)};
+    append_folded(out, first_words(after, WORDS_AFTER), &words);
     const char *label = link->reference != NULL ? link->reference->label : "";
     if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
         append_folded(out, slice_of(label), &words);
@@ -173,7 +183,7 @@ static void add_citations(struct fulltext *f, int64_t row, const struct rfc_text
             links[count++] = &t->links[i];
     qsort((void *)links, count, sizeof(const struct rfc_link *), by_cited);
     buf_init(&words, FULLTEXT_TEXT_MAX);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
         uint32_t cited = links[i]->rfc;
         /* In the list of references, the words before the number are the end of a title. */
         if (t->lines[links[i]->line].part != RFC_PART_REFERENCES)

@@ -33,9 +33,8 @@ enum text_column {
 #define CITED_BITS 17
 #define CITED_END (1U << CITED_BITS)
 
-#define MATCH_MAX 8192                      /* of an expression for FTS5 */
-#define FULLTEXT_TEXT_MAX ((size_t)4 << 20) /* of a longer file only the beginning is indexed */
-#define PASSAGES_MAX ((size_t)1 << 20)      /* bytes for one text */
+#define MATCH_MAX 8192                 /* of an expression for FTS5 */
+#define PASSAGES_MAX ((size_t)1 << 20) /* bytes for one text */
 
 struct fulltext {
     struct db db;

@@ -7,10 +7,15 @@
 
 #include <stdlib.h>
 
+#define RETRIES                                                                                    \
+    3 /* for texts that cannot be read; after these, only a question or a change has them tried */
+
 struct indexer {
     struct search_place place;
     struct chore chore;
-    enum di_err told; /* the last failure that was logged; only for the thread */
+    /* Only for the thread. */
+    enum di_err told; /* the last failure that was logged */
+    unsigned retries;
 };
 
 static bool is_stopped(void *chore)
@@ -35,10 +40,14 @@ static bool update(void *arg)
     if (err == DI_OK)
         err = fulltext_update(index,
                               &(struct fulltext_work){.gives_way = has_changed, .arg = &x->chore});
+    const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
     fulltext_close(index);
     cards_close(cards);
     bool is_new = err != x->told;
     x->told = err;
+    x->retries = has_unread ? x->retries + 1 : 0;
+    if (has_unread)
+        return x->retries <= RETRIES;
     if (err == DI_IN_USE || (err == DI_CORRUPT && is_new))
         return true;
     if (err != DI_OK && err != DI_CANCELLED && is_new)

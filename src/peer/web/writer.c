@@ -158,7 +158,8 @@ static enum di_err open_files(struct writer *w, const struct visit *v, struct pa
     if (v->route->needs & NEEDS_ONLY_CARDS)
         return cards_open(&place, parts_for(w, v, from), &from->search.cards);
     enum di_err err =
-        cards_open(&place, CARDS_INDEX | CARDS_ERRATA | CARDS_NO_WAIT, &from->search.cards);
+        cards_open(&place, CARDS_INDEX | CARDS_ERRATA | CARDS_NO_WAIT | CARDS_EARLIER_WILL_DO,
+                   &from->search.cards);
     if (err == DI_CANCELLED) /* the indexer has no deadline for reading a new list */
         indexer_hurry(w->with->indexer);
     if (err != DI_OK || w->with->indexer == NULL)

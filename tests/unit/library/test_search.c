@@ -13,6 +13,17 @@
 #define BODY(first, second) "1.  One\n\n   " first "\n\n2.  Two\n\n   " second "\n"
 
 static struct search_hit first_hit;
+static bool disk_fails;
+
+/* ld: -Wl,--wrap=cards_read_text */
+enum di_err __real_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out);
+enum di_err __wrap_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out);
+enum di_err __wrap_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
+{
+    /* The cards read only the first page, and succeed. */
+    return disk_fails && out->max >= FULLTEXT_TEXT_MAX ? DI_IO
+                                                       : __real_cards_read_text(c, rfc, out);
+}
 
 /* Brings all up to date, searches, and writes the numbers of the results. */
 static enum di_err try_search(const struct shelf *shelf, const char *words, char out[100],
@@ -262,6 +273,15 @@ TEST_WITH(several_make_one_index_at_the_same_time, shelf_setup, shelf_teardown)
         assert_int_equal(r->err, DI_OK);
         assert_string_equal(r->found, "60");
     }
+}
+
+TEST_WITH(a_text_that_cannot_be_read_is_tried_again, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp.", ""));
+    disk_fails = true;
+    assert_finds(*state, "carp", "");
+    disk_fails = false;
+    assert_finds(*state, "carp", "1");
 }
 
 static bool after_two(void *calls)

@@ -13,6 +13,7 @@
 #include "p2pdi/common/rfc/card.h"
 #include "p2pdi/common/rfc/errata_json.h"
 #include "p2pdi/library/cards/lineage.h"
+#include "p2pdi/library/companion/trust.h"
 
 struct search_place {
     const char *state;   /* what --state names */
@@ -33,7 +34,10 @@ enum cards_part {
     CARDS_TEXTS = 4,
     CARDS_ALL = 7,
     CARDS_LIST_ANEW = 8, /* with CARDS_TEXTS: the library is listed in any case */
-    CARDS_NO_WAIT = 16   /* while another brings them up to date, the earlier cards will do */
+    /* These say what happens if another thread or process writes the file. The default is to wait. */
+    CARDS_NO_WAIT = 16,         /* after a moment, cards_open fails with DI_IN_USE */
+    CARDS_EARLIER_WILL_DO = 32, /* with CARDS_NO_WAIT: it takes the cards as they were, if it may */
+    CARDS_IN_MEMORY = 64        /* the file is not used, and all parts are read anew */
 };
 
 struct cards;
@@ -46,6 +50,8 @@ enum di_err cards_open(const struct search_place *place, unsigned parts, struct 
 void cards_close(struct cards *c);
 /* DI_CORRUPT: the file was damaged, and is deleted. Open it again. */
 enum di_err cards_status(const struct cards *c) DI_MUST_CHECK;
+/* Has it taken the earlier cards? */
+bool cards_are_stale(const struct cards *c);
 /* A sentence for people if the library's index, or its errata, cannot be used in full; else NULL. */
 const char *cards_trouble(struct cards *c, enum cards_part part);
 
@@ -69,6 +75,15 @@ void cards_series(struct cards *c, enum rfc_series series, uint32_t number, stru
 const struct lineage *cards_lineage(struct cards *c);
 /* Visits the errata of an RFC in the order of their ids. Returns false if there is no errata.json. */
 bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *arg);
+
+/* These three are for --trust. Without it they return false, false and TRUST_RIGHT. */
+
+/* Was that part read from the file that the signed list names? */
+bool cards_are_signed(struct cards *c, enum cards_part part);
+/* Has the RFC a card that comes neither from the signed index nor from a signed text? */
+bool cards_is_unchecked(struct cards *c, uint32_t rfc);
+/* Reads and hashes the text. One that cannot be read counts as TRUST_UNLISTED. */
+enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc);
 
 bool cards_has_texts(struct cards *c);
 /* Adds the RFCs whose texts are here. */

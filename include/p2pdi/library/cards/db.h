@@ -27,7 +27,10 @@ struct db {
     } prepared[DB_STATEMENTS_MAX];
 };
 
-/* Opens the file of that name for the library. Call db_close also after a failure. */
+/*
+ * Opens the file of that name for the library. With the name NULL, the database is in memory and
+ * private. Call db_close also after a failure.
+ */
 void db_open(struct db *db, const struct search_place *place, const char *name,
              const struct sqlite_schema *schema);
 void db_close(struct db *db);
@@ -64,6 +67,8 @@ void db_set_note(struct db *db, const char *name, int64_t value);
 void db_begin(struct db *db);
 /* Does another thread or process write at the moment? */
 bool db_is_written(const struct db *db);
+/* Waits at most that long until nobody else writes. Returns false if somebody still does. */
+bool db_wait_for_writer(struct db *db, int64_t wait_us);
 /* Commits, or rolls back after a failure, and lets others write. */
 void db_end(struct db *db);
 /* Says to those who write in the background that this process wants to, until db_close. */

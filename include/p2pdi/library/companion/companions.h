@@ -17,6 +17,7 @@ struct companion_file {
     char path[32]; /* below the library: "errata.json", ".p2pdi/errata.json" */
     bool is_received;
     const char *why; /* it does not count, for people; NULL: it counts, or is not there */
+    bool is_unread;  /* reading it has failed, and is tried again at the next look */
     struct companion_edition edition; /* all 0 unless it counts */
     struct sha256 sha256;
     struct file_id id;
@@ -39,6 +40,8 @@ uint64_t companions_changes(struct companions *all);
 bool companions_newest(struct companions *all, enum companion c, struct companion_file *out);
 /* Tells the user's own file, whether it counts or not. */
 void companions_own(struct companions *all, enum companion c, struct companion_file *out);
+/* Has the last look failed to read one of its two files? */
+bool companions_is_unread(struct companions *all, enum companion c);
 /* Opens a file that one of these has told, for reading. DI_IN_USE: it has changed since. */
 enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
     DI_MUST_CHECK;
@@ -54,5 +57,7 @@ enum di_err companions_receive(struct companions *all, enum companion c, struct 
 /* Reads a whole file that may be that companion; free *bytes. A link is not followed. DI_LIMIT: too large. */
 enum di_err companion_read(int dir_fd, const char *path, enum companion c, char **bytes,
                            struct file_id *id) DI_MUST_CHECK;
+/* May the same file be readable later, after companion_read has returned err and id? */
+bool companion_error_may_pass(enum companion c, enum di_err err, const struct file_id *id);
 
 #endif

@@ -17,6 +17,7 @@ struct search {
     struct cards *cards;
     struct fulltext *fulltext;
     struct others *others; /* others.h */
+    bool is_partial;       /* the full-text index lacks texts that are here */
     bool skips_text;       /* search_info does not read the text, because the caller has it */
 };
 
@@ -68,8 +69,10 @@ enum info_list {
 struct rfc_info {
     struct rfc_card card; /* for its relatives, see lists */
     struct number_set lists[INFO_LIST_COUNT];
-    bool has_text;   /* false: sections and references are not known */
-    bool has_errata; /* false: nobody has errata.json */
+    bool has_text;     /* false: sections and references are not known */
+    bool has_errata;   /* false: nobody has errata.json */
+    bool is_cut;       /* the text is too long: later sections and references are missing */
+    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
     } * sections;

@@ -10,6 +10,7 @@
 #include "p2pdi/library/cards/cards.h"
 #include "p2pdi/library/fulltext/rank.h"
 
+#define FULLTEXT_TEXT_MAX ((size_t)4 << 20) /* of a longer file only the beginning is indexed */
 #define HIT_TEXT_SIZE 240
 #define HIT_CURRENT_MAX 16
 
@@ -25,8 +26,7 @@ struct search_hit {
     char section[RFC_SECTION_SIZE]; /* "": the best place has no number */
     char section_title[RFC_TITLE_SIZE];
     char text[HIT_TEXT_SIZE]; /* a line from there; query_find tells which words to mark */
-    bool
-        is_unchecked; /* with --trust: another peer has sent the line, and the list cannot vouch for it */
+    bool is_unchecked;        /* with --trust: the signed list does not vouch for all of this */
 };
 
 struct fulltext;
@@ -48,9 +48,22 @@ struct fulltext_work {
     void *arg;
 };
 
-/* Does it have the texts that the cards list? */
+/* Has it dealt with all the texts that the cards list? */
 bool fulltext_is_complete(struct fulltext *f);
-/* Indexes what is new or changed. A cancel loses only the last seconds of the work. */
+/* Adds the RFCs whose texts are new, changed or gone since they were indexed. */
+void fulltext_pending(struct fulltext *f, struct number_set *out);
+/* Counts the texts that the last update could not read. The next one tries them again. */
+size_t fulltext_unread(struct fulltext *f);
+/* Counts the texts that are longer than FULLTEXT_TEXT_MAX. */
+size_t fulltext_cut(struct fulltext *f);
+/* Does another thread or process update it at the moment? */
+bool fulltext_is_written(const struct fulltext *f);
+/* Asks work in the background to give way, and waits at most that long. False: another still writes. */
+bool fulltext_take_over(struct fulltext *f, int64_t wait_us);
+/*
+ * Waits until nobody else writes, and indexes what is new or changed. A cancel loses only the last
+ * seconds of the work.
+ */
 enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work) DI_MUST_CHECK;
 
 /* Adds the RFCs that it has. */
