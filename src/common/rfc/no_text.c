@@ -30,6 +30,10 @@ static const struct {
     SIGN("%PDF-", "it is a PDF: name it .pdf"),
     SIGN("%!PS", "it is PostScript"),
     SIGN("{\\rtf", "it is rich text (RTF)"),
+    SIGN("\xd0\xcf\x11\xe0", "it is a document of Microsoft Office"),
+    SIGN("bplist00", "it is a web page, saved as an archive"),
+    SIGN("[InternetShortcut]", "it is a link to a web page"),
+    SIGN("StatusCode  ", "it is what PowerShell prints of a download: save that with -OutFile"),
     SIGN("\x89PNG", "it is a picture"),
     SIGN("\xff\xd8\xff", "it is a picture"),
     SIGN("version https://git-lfs", "it is a placeholder of Git LFS: run git lfs pull"),
@@ -51,12 +55,19 @@ static const char *const refusals[] = {
     "unavailable", "gateway",   "server error", "error code",   "bad request",
 };
 
+static bool is_byte_order_mark(struct slice s)
+{
+    return slice_equal(s, SLICE("\xef\xbb\xbf")) || slice_equal(s, SLICE("\xff\xfe")) ||
+           slice_equal(s, SLICE("\xfe\xff"));
+}
+
+/* Without its zeros, ASCII that was saved as UTF-16 is ASCII again. */
 static void add_to_head(struct no_text *t, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.n && t->head_len < sizeof t->head; i++) {
-        if (t->head_len > 0 || !isspace((unsigned char)bytes.p[i]))
+        if (bytes.p[i] != '\0' && (t->head_len > 0 || !isspace((unsigned char)bytes.p[i])))
             t->head[t->head_len++] = bytes.p[i];
-        if (t->head_len == 3 && memcmp(t->head, "\xef\xbb\xbf", 3) == 0) /* a byte order mark */
+        if (t->head_len <= 3 && is_byte_order_mark((struct slice){t->head, t->head_len}))
             t->head_len = 0;
     }
 }
@@ -84,13 +95,29 @@ static bool has_word_at(struct slice s, size_t at, const char *word)
     return s.n - at >= w.n && slice_equal_nocase((struct slice){s.p + at, w.n}, w);
 }
 
+static bool has_word(struct slice s, const char *word)
+{
+    for (size_t at = 0; at < s.n; at++)
+        if (has_word_at(s, at, word))
+            return true;
+    return false;
+}
+
 static bool is_refusal(struct slice s)
 {
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++)
-        for (size_t at = 0; at < s.n; at++)
-            if (has_word_at(s, at, refusals[i]))
-                return true;
+        if (has_word(s, refusals[i]))
+            return true;
     return false;
+}
+
+/* Browsers save a page in one file as a mail (RFC 2557). Its sender is "<Saved by Blink>" or the like. */
+static bool is_mhtml(struct slice s)
+{
+    return has_word_at(s, 0, "From: <Saved by") ||
+           ((has_word_at(s, 0, "From:") || has_word_at(s, 0, "MIME-Version:") ||
+             has_word_at(s, 0, "Content-Type:")) &&
+            has_word(s, "multipart/related"));
 }
 
 static bool is_json(struct slice s)
@@ -109,19 +136,23 @@ static size_t count_lines(struct slice s)
 const char *no_text_why(const struct no_text *t)
 {
     const struct slice head = {t->head, t->head_len};
-    if (head.n == 0)
-        return "it has only white space";
+    if (t->size_bytes == 0)
+        return "it is empty";
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
         if (head.n >= signs[i].start.n && memcmp(head.p, signs[i].start.p, signs[i].start.n) == 0)
             return signs[i].why;
     if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
         return "it has zeros in place of text, as after a crash or an unfinished download";
+    if (head.n == 0)
+        return "it has only white space";
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
         if (has_word_at(head, 0, tags[i]))
             return "it is a web page";
+    if (is_mhtml(head))
+        return "it is a web page, saved as MHTML";
     if (is_json(head))
         return "it is JSON, such as the error message of a server";
-    if (t->size_bytes < sizeof t->head && count_lines(head) <= 2 && is_refusal(head))
+    if (head.n < sizeof t->head && count_lines(head) <= 2 && is_refusal(head))
         return "it is the error message of a server";
     return NULL;
 }

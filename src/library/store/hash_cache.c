@@ -54,22 +54,24 @@ static void close_db(struct hash_cache *hc)
 /*
  * Releases that do not look into texts also write rows for error pages, and they may use the file
  * between two of our runs. So a trigger notes each of their rows as unchecked. It is off for our own
- * connection.
+ * connection. A file without the table rules_2 has rows from before no_text.c knew UTF-16 and MHTML.
  */
 static enum di_err note_unchecked(sqlite3 *db)
 {
     int count = 0;
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
-    enum di_err err =
-        sqlite_query_int(db, "SELECT count(*) FROM sqlite_master WHERE name = 'unchecked'", &count);
-    if (err != DI_OK || count > 0)
+    enum di_err err = sqlite_query_int(
+        db, "SELECT count(*) FROM sqlite_master WHERE name IN ('unchecked', 'rules_2')", &count);
+    if (err != DI_OK || count == 2)
         return err;
-    return sqlite_end(db,
-                      sqlite_run(db, "BEGIN;"
-                                     "CREATE TABLE unchecked (name TEXT PRIMARY KEY) WITHOUT ROWID;"
-                                     "INSERT INTO unchecked SELECT name FROM hash;"
-                                     "CREATE TRIGGER added AFTER INSERT ON hash BEGIN"
-                                     " INSERT OR IGNORE INTO unchecked VALUES (new.name); END"));
+    return sqlite_end(
+        db,
+        sqlite_run(db, "BEGIN;"
+                       "CREATE TABLE IF NOT EXISTS rules_2 (unused);"
+                       "CREATE TABLE IF NOT EXISTS unchecked (name TEXT PRIMARY KEY) WITHOUT ROWID;"
+                       "INSERT OR IGNORE INTO unchecked SELECT name FROM hash;"
+                       "CREATE TRIGGER IF NOT EXISTS added AFTER INSERT ON hash BEGIN"
+                       " INSERT OR IGNORE INTO unchecked VALUES (new.name); END"));
 }
 
 static enum di_err open_db(struct hash_cache *hc)

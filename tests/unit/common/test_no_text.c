@@ -27,6 +27,10 @@ TEST(what_went_wrong_is_named)
         {"<!DOCTYPE html><title>Not Found</title>", 0, "", "web page"},
         {"\xef\xbb\xbf\r\n\r\n  <HTML>", 0, "", "web page"},
         {"<?xml version=\"1.0\"?><Error>", 0, "", "web page"},
+        {"From: <Saved by Blink>\r\nSnapshot-Content-Location: x\r\n", 0, "", "MHTML"},
+        {"MIME-Version: 1.0\r\nContent-Type: multipart/related;", 0, "", "MHTML"},
+        {"\r\n\r\nStatusCode        : 200\r\n", 0, "", "PowerShell"},
+        {"", 0, "", "empty"},
         {"404: Not Found", 0, "", "error message"},
         {"{ \"message\": \"slow down\" }", 0, "", "JSON"},
         {"\x1f\x8b\x08", 5, "x", "gzip"},
@@ -43,8 +47,29 @@ TEST(what_went_wrong_is_named)
     }
 }
 
+/* Of that ASCII in UTF-16 behind that mark, given byte by byte. */
+static const char *why_in_utf16(const char *mark, bool is_big_endian, const char *text)
+{
+    struct no_text t = {0};
+    no_text_add(&t, slice_of(mark));
+    for (size_t i = 0; i < 2 * strlen(text); i++)
+        no_text_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
+    return no_text_why(&t);
+}
+
+TEST(utf16_hides_no_page)
+{
+    static const char *const marks[] = {"\xff\xfe", "\xfe\xff", "", ""};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "\r\n<!DOCTYPE html>\r\n"));
+        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "404: Not Found\r\n"));
+        assert_null(why_in_utf16(marks[i], i % 2 == 1, "\r\nNetwork Working Group\r\n"));
+    }
+}
+
 TEST(odd_texts_pass)
 {
+    assert_null(why("From: A. Author\nSubject: An old note\n", 0, ""));
     assert_null(why("<ARCHIVE>NOTE.TXT;1, 1-JAN-74\n", 0, ""));
     assert_null(why("An old text, padded to the end of its block\n", 700, ""));
     assert_null(why("This one is only on paper.\n", 0, ""));

@@ -140,6 +140,7 @@ TEST_WITH(rows_of_an_older_release_are_kept_as_unchecked, make_dir, NULL)
     static const char *const older[] = {
         "DROP TRIGGER added; DROP TABLE unchecked",                           /* it made the file */
         "INSERT OR REPLACE INTO hash SELECT * FROM hash WHERE name < 'rfc2'", /* it used ours */
+        "DROP TABLE rules_2", /* it knew fewer kinds of pages */
     };
     for (size_t i = 0; i < sizeof older / sizeof older[0]; i++) {
         sqlite3 *db = NULL;
@@ -154,7 +155,7 @@ TEST_WITH(rows_of_an_older_release_are_kept_as_unchecked, make_dir, NULL)
         put_rows(hc, 1);
         assert_false(is_unchecked(hc, 0));
         assert_true(is_unchecked(hc, 1));
-        assert_int_equal(is_unchecked(hc, 2), i == 0);
+        assert_int_equal(is_unchecked(hc, 2), i != 1);
         hash_cache_close(hc);
     }
 }

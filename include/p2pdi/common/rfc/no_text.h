@@ -11,7 +11,7 @@
 
 /* What was seen of a file. Begin with all zero. */
 struct no_text {
-    char head[NO_TEXT_HEAD_BYTES]; /* from the first byte that is no white space */
+    char head[NO_TEXT_HEAD_BYTES]; /* without zeros, and without white space at the start */
     size_t head_len;
     uint64_t size_bytes;
     uint64_t zeros;     /* at the end of what was seen */
