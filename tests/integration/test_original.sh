@@ -103,6 +103,14 @@ expect 3 full peer --classic --rs "127.0.0.1:$port" --share got3.rfcs --state fu
     --batch=register.batch
 has full.err 'list is full'
 
+# A document over the limit is named as too large, and not as one that nobody has.
+start_rs large_rs
+mkdir large
+head -c $(((16 << 20) + 1)) /dev/zero | tr '\0' x >large/91007_Large.txt
+original large_peer peer "${rs#*:}" large
+"$P2PDI" get 91007 --rs "$rs" --share got.rfcs --state large.state 2>large.err && fail "it has come"
+has large.err 'RFC 91007' 'limit'
+
 say ours quit
 ended ours 0
 say ours2 quit

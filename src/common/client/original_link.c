@@ -16,8 +16,9 @@
 #define DOCUMENT_MAX ((size_t)16 << 20)   /* it is kept in memory; the original has RFCs as text */
 #define ANSWER_MAX (DOCUMENT_MAX + WIRE_HEAD_MAX)
 #define RECV_BYTES ((size_t)64 << 10)
-#define UNSENT UINT64_MAX /* as the length of a document that its peer does not send */
-#define SELF 1            /* what an RS without peer ids calls this peer */
+#define UNSENT UINT64_MAX    /* as the length of a document that its peer does not send */
+#define TOO_LARGE UINT32_MAX /* as the length of one over DOCUMENT_MAX: no peer asks for so much */
+#define SELF 1               /* what an RS without peer ids calls this peer */
 #define READING_US (60 * CLOCK_US_PER_S)  /* documents that are new in an index */
 #define REPEAT_US (100 * CLOCK_US_PER_MS) /* so that the RS reads two messages, not one */
 #define SENDING_US (2 * CLOCK_US_PER_S)   /* for a peer to begin a document */
@@ -328,14 +329,14 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
 
 /*
  * Reads a document. Its peer expects the question for the index before. DI_NOT_FOUND: it does not
- * have the document, or cannot send it.
+ * have the document, or cannot send it. DI_LIMIT: it is too large; *facts says so, too.
  */
 static enum di_err read_document(struct original_link *l, uint32_t rfc, struct buf *text,
                                  struct rfc_facts *facts)
 {
     struct net_stream *s = NULL;
     const int64_t begun_us = clock_mono_us();
-    buf_init(text, DOCUMENT_MAX);
+    buf_init(text, DOCUMENT_MAX + RECV_BYTES);
     enum di_err err = ask_index(l, &s, text);
     buf_clear(text);
     if (err == DI_OK)
@@ -345,9 +346,14 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
         if (err == DI_TIMEOUT && clock_mono_us() < l->pace.deadline_us)
             err = give_up(l, rfc);
     }
-    while (err == DI_OK)
+    while (err == DI_OK && text->len <= DOCUMENT_MAX)
         err = hear(l, s, text, PEER_CALL_US);
     net_stream_close(s);
+    if (err == DI_OK) {
+        *facts = (struct rfc_facts){.size_bytes = TOO_LARGE};
+        originals_set_facts(l->all, &l->to, rfc, facts);
+        return DI_LIMIT;
+    }
     if (err != DI_CLOSED)
         return err;
     if (text->len == 0)
@@ -381,10 +387,10 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
             return;
         enum di_err err = read_document(l, rfc.rfc, &text, &rfc.facts);
         buf_fini(&text);
-        if (err != DI_OK && err != DI_PROTOCOL && err != DI_NOT_FOUND) /* too long, or gone */
-            rows->err = err;
-        if (err != DI_OK)
+        if (err != DI_OK && err != DI_LIMIT) {
+            rows->err = err == DI_PROTOCOL || err == DI_NOT_FOUND ? DI_OK : err;
             return;
+        }
     }
     if (rfc.facts.size_bytes == UNSENT)
         return;
