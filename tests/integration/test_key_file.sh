@@ -44,13 +44,16 @@ expect 0 show key show --key link
 add 0 "$(<show.log)" --key copy
 cmp copy other
 expect 2 unknown key drop 00000000 --key other
+cp other other.backup
 expect 0 drop key drop "$name" --key other
 has_not other "$key"
+has drop.err 'other.backup still has that key'
 
 # What cannot be trusted stops the start.
 : >empty
 echo "$typo" >damaged
-chmod 600 empty damaged
+echo "<html><pre>$key" >page
+chmod 600 empty damaged page
 chmod 644 copy
 while read -r which says; do
     expect 2 bad rs --listen 127.0.0.1:0 --state state --key "$which"
@@ -59,6 +62,7 @@ done <<END
 missing not found
 empty there is no key in it
 damaged a character of the key is wrong
+page it is a web page
 copy chmod o-rw 'copy'
 . not a regular file
 END

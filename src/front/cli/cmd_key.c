@@ -7,22 +7,26 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/key.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/state.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 struct key_command {
     struct events *events;
     const char *path;
-    const char *name; /* of the key to drop */
+    char target[PATH_MAX]; /* the same, or where its link leads: a link stays a link */
+    const char *name;      /* of the key to drop */
     struct key_list list;
 };
 
@@ -53,30 +57,49 @@ static bool fill(int fd, const char *old, const struct buf *text)
 }
 
 /* Replaces the file in one step, since running programs read it at any time. */
-static enum di_err replace(char *path, const struct buf *text)
+static enum di_err replace(const char *path, const char *unfinished, const struct buf *text)
 {
-    char temporary[PATH_MAX + 8];
-
-    make_directories(path);
-    snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-
-    int fd = mkostemp(temporary, O_CLOEXEC);
+    const int fd = open(unfinished, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0)
         return di_err_from_errno(errno);
 
-    bool is_done = fill(fd, path, text) && rename(temporary, path) == 0;
-    enum di_err err = is_done ? DI_OK : di_err_from_errno(errno);
+    const bool is_done = fill(fd, path, text) && rename(unfinished, path) == 0;
+    const enum di_err err = is_done ? DI_OK : di_err_from_errno(errno);
 
     close(fd);
-    if (!is_done) {
-        (void)unlink(temporary);
-        return err;
-    }
-    fd = open(dirname(temporary), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        err = disk_sync(fd, fsync, NULL);
-        close(fd);
+    if (!is_done)
+        (void)unlink(unfinished);
+    return err;
+}
+
+/*
+ * Replaces the file, or removes it if the text is empty. The new file always
+ * has the same name at first, so the next change deletes the keys that a killed program left there. The
+ * lock on the directory keeps it from deleting the file of a program that still runs.
+ */
+static enum di_err change(const struct key_command *k, const struct buf *text)
+{
+    char unfinished[PATH_MAX + 16], dir[PATH_MAX];
+    enum di_err err = DI_OK;
+
+    snprintf(unfinished, sizeof(unfinished), "%s.unfinished", k->target);
+    snprintf(dir, sizeof(dir), "%s", k->target);
+    make_directories(dir);
+
+    const int dir_fd = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (dir_fd >= 0)
+        (void)flock(dir_fd, LOCK_EX); /* some disks have no locks */
+    (void)unlink(unfinished);
+    if (text->len > 0)
+        err = replace(k->target, unfinished, text);
+    else if (unlink(k->path) != 0)
+        err = di_err_from_errno(errno);
+    if (dir_fd >= 0) {
+        if (err == DI_OK)
+            err = disk_sync(dir_fd, fsync, NULL);
+        close(dir_fd);
     }
     return err;
 }
@@ -84,20 +107,15 @@ static enum di_err replace(char *path, const struct buf *text)
 /* Writes the list. An empty one removes the file. */
 static enum cli_exit save(const struct key_command *k)
 {
-    char path[PATH_MAX];
     struct buf text;
 
-    if (realpath(k->path, path) == NULL) /* a link stays a link */
-        snprintf(path, sizeof(path), "%s", k->path);
     buf_init(&text, KEY_FILE_MAX);
     key_list_format(&k->list, &text);
 
     enum di_err err = buf_status(&text);
 
-    if (k->list.count == 0)
-        err = unlink(k->path) == 0 ? DI_OK : di_err_from_errno(errno);
-    else if (err == DI_OK)
-        err = replace(path, &text);
+    if (err == DI_OK)
+        err = change(k, &text);
     buf_fini(&text);
     return err == DI_OK ? CLI_EXIT_OK
                         : events_fail(k->events, CLI_EXIT_OPEN, "--key OTHER-FILE",
@@ -245,6 +263,27 @@ static enum cli_exit run_add(struct key_command *k)
     return code;
 }
 
+/*
+ * Names the files beside the key file that still have the dropped key. An editor or an earlier release
+ * may have left them, but so may the user: they are not deleted.
+ */
+static void tell_of_copies(const struct key_command *k)
+{
+    char pattern[PATH_MAX + 1], why[KEY_WHY_SIZE];
+    struct key_list copy;
+    glob_t found;
+
+    snprintf(pattern, sizeof(pattern), "%s*", k->target);
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        if (key_list_load(found.gl_pathv[i], &copy, why) == DI_OK &&
+            key_list_find(&copy, slice_of(k->name)) != NULL)
+            log_write(LOG_WARN, "%.200s still has that key: delete it unless you need it",
+                      found.gl_pathv[i]);
+    globfree(&found);
+}
+
 static enum cli_exit run_drop(struct key_command *k)
 {
     const struct key *found = key_list_find(&k->list, slice_of(k->name));
@@ -264,6 +303,8 @@ static enum cli_exit run_drop(struct key_command *k)
                    k->list.count > 0
                        ? "running programs end its connections"
                        : "it was the last one, so p2pdi is open to anybody from its next start on");
+    if (code == CLI_EXIT_OK)
+        tell_of_copies(k);
     return code;
 }
 
@@ -300,6 +341,8 @@ enum cli_exit cmd_key(const struct options *o, struct events *e)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
                            k.path == NULL ? "HOME is not set" : "the setting `key` is none",
                            "no place to keep keys");
+    if (realpath(k.path, k.target) == NULL)
+        snprintf(k.target, sizeof(k.target), "%s", k.path);
     k.name = o->arg_count > 1 ? o->args[1] : NULL;
 
     enum di_err err = key_list_load(k.path, &k.list, why);

@@ -2,19 +2,40 @@
 #include "p2pdi/front/setup/membership.h"
 
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/service/gate.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+/* Tells what a browser or a word processor has saved in place of keys. NULL: nothing of that kind. */
+static const char *why_no_text(const char *path)
+{
+    char bytes[2 * NO_TEXT_HEAD_BYTES];
+    struct no_text seen = {0};
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+    if (fd < 0)
+        return NULL;
+
+    const ssize_t len = pread(fd, bytes, sizeof(bytes), 0);
+
+    close(fd);
+    no_text_add(&seen, (struct slice){bytes, len > 0 ? (size_t)len : 0});
+    return seen.head_len > 0 ? no_text_why(&seen) : NULL;
+}
 
 enum cli_exit membership_fail(struct events *e, const char *path, enum di_err err, const char *why)
 {
     struct problem p;
     const char q = quote_of(path);
+    const char *kind = err == DI_INVALID ? why_no_text(path) : NULL;
 
-    problem_set(&p, "", why, "cannot use key file %.200s", path);
+    problem_set(&p, "", kind != NULL ? kind : why, "cannot use key file %.200s", path);
     if (err == DI_IN_USE)
         problem_hint(&p, "chmod o-rw %c%.200s%c", q, path, q);
     else if (err == DI_NOT_FOUND)
