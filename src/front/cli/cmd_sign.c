@@ -1,12 +1,13 @@
 /*
- * `p2pdi sign`: lists the library's files with their SHA-256, and has ssh-keygen sign that. So p2pdi
- * never sees the secret key. Main thread.
+ * `p2pdi sign`: lists the library's files with their SHA-256, has that signed (sign_key.h), and asks
+ * before it writes a list that may surprise the peers that follow it. Main thread.
  */
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/vouched.h"
+#include "sign_key.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
@@ -14,22 +15,20 @@
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/library/store/survey.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#define REMOVED_MAX 100 /* texts that may go without a question, unless that is most of them */
 
 struct signing {
     struct events *events;
+    struct sign_key key;
     int dir_fd;
     struct sums last; /* the list that the library has; without entries if there is none */
     struct sums next;
     size_t cap;
     size_t added, changed, removed, doubted;
+    bool drops_many;
     size_t elsewhere;   /* files that have another path than the list says */
     enum cli_exit code; /* of the survey */
 };
@@ -71,12 +70,24 @@ static bool on_file(void *arg, const struct surveyed *f)
 
 static void tell_removed(struct signing *s)
 {
+    size_t texts = 0, texts_gone = 0;
+
     for (size_t i = 0; i < s->last.count; i++) {
-        if (sums_find(&s->next, s->last.entries[i].file) == NULL) {
-            vouched_print_file(s->events, "removed", s->last.entries[i].file, NULL);
+        const uint32_t file = s->last.entries[i].file;
+
+        texts += file < SUMS_COMPANION(0);
+        if (sums_find(&s->next, file) == NULL) {
+            vouched_print_file(s->events, "removed", file, NULL);
             s->removed++;
+            texts_gone += file < SUMS_COMPANION(0);
         }
     }
+    s->drops_many = texts_gone > texts / 2 || texts_gone > REMOVED_MAX;
+    if (s->drops_many)
+        log_write(LOG_WARN,
+                  "%zu of the %zu texts of the last list are gone, and peers that trust you will "
+                  "no longer take them; is a disk not mounted?",
+                  texts_gone, texts);
 }
 
 /* Reads the last list. Its signature must be right, or a forged line would hide a change. */
@@ -87,93 +98,69 @@ static enum cli_exit read_last(const char *dir, struct signing *s, struct sums *
     const char *why = err == DI_OK ? sums_read(s->dir_fd, last) : NULL;
 
     if (err != DI_OK && err != DI_NOT_FOUND)
-        return events_fail(s->events, CLI_EXIT_OPEN, "give it another name",
+        return events_fail(s->events, CLI_EXIT_OPEN,
+                           err == DI_INVALID ? "give it another name"
+                                             : "ls -l, for its owner and mode",
                            err == DI_INVALID ? "p2pdi sign has not made it" : di_err_text(err),
                            "%.150s/" SUMS_FILE " is not replaced", dir);
     if (why != NULL) {
         log_write(LOG_WARN, "the last " SUMS_FILE " cannot tell what has changed: %s", why);
         s->doubted++;
     }
-    if (*last != NULL)
-        s->last =
-            (struct sums){.serial = serial, .entries = (*last)->entries, .count = (*last)->count};
+    s->last.serial = serial;
+    if (*last != NULL) {
+        s->last = (struct sums){
+            .serial = (*last)->serial, .entries = (*last)->entries, .count = (*last)->count};
+        s->key.usual = &(*last)->signer;
+    }
     const uint64_t now_s = (uint64_t)clock_wall_s();
     s->next.serial = now_s > s->last.serial ? now_s : s->last.serial + 1;
     return CLI_EXIT_OK;
 }
 
-static enum cli_exit ask(const struct options *o, const struct signing *s)
+/* Is it another signer than the last list's? Then it warns, also with --yes. */
+static bool is_other_signer(const struct signing *s, const struct sha256 *signer)
 {
+    char usual[SSHSIG_SIGNER_SIZE], other[SSHSIG_SIGNER_SIZE];
+
+    if (s->key.usual == NULL || sha256_equal(s->key.usual, signer))
+        return false;
+    sshsig_format_signer(s->key.usual, usual);
+    sshsig_format_signer(signer, other);
+    log_write(LOG_WARN, "the last list has another signer, %s; this key is %s", usual, other);
+    log_write(LOG_WARN, "peers that trust only the last signer will take nothing new");
+    return true;
+}
+
+/* Only the signature tells for certain whose key it is, so the question comes after it. */
+static enum cli_exit ask(const struct options *o, const struct signing *s, const struct sums *list)
+{
+    const char *why = "some texts have changed, or are doubtful";
+    const char *hint = "look at them, then p2pdi sign --yes, with the same options";
     struct input in;
     struct slice line;
-    bool yes = options_flag(o, OPT_YES) || s->changed + s->doubted == 0;
+    bool yes = options_flag(o, OPT_YES);
 
+    if (is_other_signer(s, &list->signer)) {
+        why = "it is another key than that of the last list";
+        hint = "--with the usual key; or --yes, and give all peers the new fingerprint";
+    } else if (s->drops_many) {
+        why = "many texts of the last list are gone";
+        hint = "bring them back; or p2pdi sign --yes, with the same options";
+    } else if (s->changed + s->doubted == 0) {
+        yes = true;
+    }
     if (!yes && isatty(STDIN_FILENO) == 1) {
-        events_say(s->events,
-                   "peers that trust you will replace their copies with these. Sign? [y/N]");
+        if (s->changed + s->doubted > 0)
+            events_say(s->events, "peers that trust this key will replace their copies with these");
+        events_say(s->events, "%s. Sign? [y/N]", why);
         input_init(&in, true);
         if (input_line(&in, &line) == INPUT_LINE)
             (void)options_parse_typed_flag(line, &yes);
         input_fini(&in);
     }
     return yes ? CLI_EXIT_OK
-               : events_fail(s->events, CLI_EXIT_INCOMPLETE,
-                             "look at them, then p2pdi sign --yes, with the same options",
-                             "some texts have changed, or are doubtful", "nothing is signed");
-}
-
-/* ---- ssh-keygen ------------------------------------------------------------------------------ */
-
-/* It keeps the terminal, to ask for a passphrase. Returns why it failed; NULL: it did not. */
-static const char *run_ssh_keygen(const char *key, const char *file)
-{
-    const char *const words[] = {"ssh-keygen", "-q", "-Y", "sign", "-n", SUMS_NAMESPACE,
-                                 "-f",         key,  "--", file,   NULL};
-    const char *const *argv = words;
-    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
-    posix_spawnattr_t attr;
-    sigset_t none;
-    pid_t pid = 0;
-    int status = 0;
-
-    memcpy(&args, &argv, sizeof(args));
-    sigemptyset(&none);
-    posix_spawnattr_init(&attr);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-    posix_spawnattr_setsigmask(&attr, &none);
-    const int errnum = posix_spawnp(&pid, words[0], NULL, &attr, args, environ);
-    posix_spawnattr_destroy(&attr);
-    if (errnum != 0)
-        return errnum == ENOENT ? "ssh-keygen is not installed; it is part of OpenSSH's client"
-                                : strerror(errnum);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? NULL : "ssh-keygen has failed";
-}
-
-/* Signs in a private directory, where nobody can swap the text. Returns why it failed, or NULL. */
-static const char *sign_text(const char *key, struct slice text, struct sums **out)
-{
-    const char *tmp = getenv("TMPDIR");
-    char dir[STATE_PATH_SIZE], file[sizeof(dir) + sizeof(SUMS_FILE)];
-    struct file_id id;
-
-    snprintf(dir, sizeof(dir), "%s/p2pdi-sign.XXXXXX", tmp != NULL && *tmp != '\0' ? tmp : "/tmp");
-    if (mkdtemp(dir) == NULL)
-        return "no temporary directory can be made: see TMPDIR";
-    snprintf(file, sizeof(file), "%s/" SUMS_FILE, dir);
-
-    const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const enum di_err err = beneath_store(fd, fd, SUMS_FILE, text, &id);
-    const char *why = err != DI_OK ? di_err_text(err) : run_ssh_keygen(key, file);
-
-    if (why == NULL)
-        why = sums_read(fd, out);
-    (void)unlinkat(fd, SUMS_FILE, 0);
-    (void)unlinkat(fd, SUMS_SIGNATURE_FILE, 0);
-    (void)close(fd);
-    (void)rmdir(dir);
-    return why;
+               : events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, why, "nothing is signed");
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
@@ -211,29 +198,36 @@ static enum cli_exit print_signed(const struct signing *s, const struct sums *li
     return code;
 }
 
+static enum cli_exit write_list(const struct signing *s, const struct sums *list)
+{
+    const enum di_err err = sums_write(s->dir_fd, list);
+
+    if (err == DI_OK)
+        return print_signed(s, list);
+    return events_fail(s->events, CLI_EXIT_OPEN,
+                       err == DI_IN_USE ? "the same command again"
+                                        : "p2pdi doctor, with the same --share",
+                       err == DI_IN_USE ? "another program is writing it" : di_err_text(err),
+                       "cannot write " SUMS_FILE);
+}
+
 static enum cli_exit sign_and_write(const struct options *o, const struct signing *s)
 {
-    const char *key = options_text(o, OPT_WITH);
+    enum cli_exit code = CLI_EXIT_OPEN;
     struct sums *list = NULL;
+    struct problem p;
     struct buf text;
 
     buf_init(&text, SUMS_MAX - SSHSIG_MAX);
     sums_format(&s->next, &text);
-
-    const char *why = buf_status(&text) != DI_OK
-                          ? di_err_text(buf_status(&text))
-                          : sign_text(key, (struct slice){buf_bytes(&text), text.len}, &list);
-    const enum di_err err = list != NULL ? sums_write(s->dir_fd, list) : DI_OK;
-    enum cli_exit code = CLI_EXIT_OK;
-
-    if (list == NULL)
-        code = events_fail(s->events, CLI_EXIT_OPEN, VOUCHED_KEY_HINT, why,
-                           "cannot sign with %.150s", key);
-    else if (err != DI_OK)
-        code = events_fail(s->events, CLI_EXIT_OPEN, "p2pdi doctor, with the same --share",
-                           di_err_text(err), "cannot write " SUMS_FILE);
+    if (buf_status(&text) == DI_OK)
+        list = sign_key_sign(&s->key, (struct slice){buf_bytes(&text), text.len}, &p);
     else
-        code = print_signed(s, list);
+        problem_set(&p, "", di_err_text(buf_status(&text)), "cannot make the list");
+    if (list == NULL)
+        events_problem(s->events, &p);
+    else if ((code = ask(o, s, list)) == CLI_EXIT_OK)
+        code = write_list(s, list);
     sums_unref(list);
     buf_fini(&text);
     return code;
@@ -251,30 +245,28 @@ static enum cli_exit sign(const struct options *o, struct signing *s)
                            err != DI_OK ? di_err_text(err) : "it has no RFC",
                            "cannot sign library %.150s", dir);
     tell_removed(s);
-
-    enum cli_exit code = ask(o, s);
-
-    return code == CLI_EXIT_OK ? sign_and_write(o, s) : code;
+    return sign_and_write(o, s);
 }
 
 enum cli_exit cmd_sign(const struct options *o, struct events *e)
 {
-    const char *key = options_text(o, OPT_WITH);
-    struct signing s = {.events = e};
+    struct signing s = {.events = e, .key.path = options_text(o, OPT_WITH)};
     struct sums *last = NULL;
+    struct problem p;
 
-    if (key == NULL)
+    if (s.key.path == NULL)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi sign --with ~/.ssh/id_ed25519",
                            "--with must name an SSH key", "sign");
-    if (access(key, R_OK) != 0)
-        return events_fail(e, CLI_EXIT_USAGE, VOUCHED_KEY_HINT, strerror(errno),
-                           "cannot sign with %.150s", key);
 
     enum cli_exit code = vouched_open_library(o, e, &s.dir_fd);
 
     if (code != CLI_EXIT_OK)
         return code;
     code = read_last(options_text(o, OPT_SHARE), &s, &last);
+    if (code == CLI_EXIT_OK && !sign_key_is_readable(&s.key, &p)) {
+        events_problem(e, &p);
+        code = CLI_EXIT_USAGE;
+    }
     if (code == CLI_EXIT_OK)
         code = sign(o, &s);
     sums_unref(last);

@@ -37,7 +37,8 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_UNLISTED] = "Also takes the RFCs that the signed list lacks. It has an effect only with "
                      "`--trust`.",
     [OPT_WITH] = "Names the SSH key that signs the list. The key must be of type Ed25519.",
-    [OPT_YES] = "Signs changed and doubtful texts without asking first.",
+    [OPT_YES] = "Signs without asking first: also changed and doubtful texts, a list that has lost "
+                "many texts, and with another key than the last list.",
     [OPT_BATCH] = "Runs the commands in the file, or those from standard input if no file is "
                   "named. BATCH LANGUAGE lists the commands.",
     [OPT_COMMAND] = "Runs these commands of the batch language, with `;` between them, and ends.",
