@@ -1,10 +1,10 @@
-"""A peer that names a newer signed list than it sends: false_list.py RS SIGNER BODY-FILE"""
+"""A peer that names a newer signed list than it sends: false_list.py RS SIGNER BODY-FILE [MORE-COMPANIONS]"""
 import hashlib
 import socket
 import socketserver
 import sys
 
-rs, signer, path = sys.argv[1:]
+rs, signer, path, *more = sys.argv[1:]
 
 
 class Handler(socketserver.StreamRequestHandler):
@@ -15,7 +15,7 @@ class Handler(socketserver.StreamRequestHandler):
         with open(path, "rb") as f:
             body = f.read() if first.startswith(b"GET Companion") else b""
         head = (f"P2P-DI/1.0 {'200 OK' if body else '404 Not Found'}\r\nConnection: close\r\n"
-                f"Companions: SHA256SUMS 99999999999 1 {signer}\r\n"
+                f"Companions: SHA256SUMS 99999999999 1 {signer}{''.join(more)}\r\n"
                 f"SHA-256: {hashlib.sha256(body).hexdigest()}\r\nContent-Length: {len(body)}\r\n\r\n")
         if first:
             self.wfile.write(head.encode() + body)

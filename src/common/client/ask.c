@@ -171,6 +171,30 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
     return asker_index_again(a, peer, NULL, deadline_us, visit, arg);
 }
 
+/* A peer with more documents than the limit answers 416, and sends the field all the same. */
+enum di_err asker_companions_field(struct asker *a, const struct addr *peer, int64_t deadline_us,
+                                   struct buf *out)
+{
+    char host[ADDR_HOST_SIZE];
+    struct reply reply;
+    addr_format_host(peer, host);
+    struct wire_request request = {.method = WIRE_GET_INDEX,
+                                   .host = slice_of(host),
+                                   .scope_own = true,
+                                   .limit = 1,
+                                   .close = true};
+    struct patience patience = {.deadline_us = deadline_us, .waker = a->waker};
+    if (originals_has(a->sink.originals, peer))
+        return DI_OK;
+    enum di_err err = client_call(&a->sink, peer, &request, &patience, NULL, &reply);
+    if (err != DI_OK)
+        return err;
+    if (reply.head.companions.p != NULL)
+        buf_append(out, reply.head.companions.p, reply.head.companions.n);
+    reply_fini(&reply);
+    return buf_status(out);
+}
+
 enum di_err asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
                           int64_t deadline_us)
 {

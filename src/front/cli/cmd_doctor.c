@@ -19,7 +19,6 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/join/firewall.h"
 
 #include <errno.h>
@@ -44,18 +43,6 @@ static void check_key(struct doctor *d)
 
     if (membership_describe(text))
         doctor_report(d, CLI_EXIT_OK, "key", "", "%s", text);
-}
-
-static void check_trust(struct doctor *d)
-{
-    char date[SUMS_DATE_SIZE];
-
-    sums_format_date(trust_serial(), date);
-    if (trust_is_on() && trust_serial() > 0)
-        doctor_report(d, CLI_EXIT_OK, "trust", "", "the signed list of %s is in force", date);
-    else if (trust_is_on())
-        doctor_report(d, CLI_EXIT_OK, "trust", "p2pdi get N, with the same --trust",
-                      "no signed list is here yet");
 }
 
 /* ---- the port -------------------------------------------------------------------------------- */
@@ -386,7 +373,7 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     if (e->level == EVENTS_NORMAL)
         log_set_level(LOG_ERROR); /* the results tell the same */
     check_key(&d);
-    check_trust(&d);
+    doctor_check_list(&d);
     doctor_check_state(&d);
     doctor_check_library(&d);
     d.options = nearby_server(o, e, &nearby);
@@ -404,6 +391,8 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
                       "not tried: the original's server does not connect back");
     else if (d.peer != NULL && d.answered != NULL)
         check_as_peer(&d);
+    if (d.answered != NULL && !d.is_stranger)
+        doctor_check_signers(&d);
     if (d.answered != NULL)
         advise_on_firewall(&d, d.answered);
     check_terminal(&d);

@@ -30,5 +30,8 @@ void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
 /* Check the two directories (doctor_disks.c). The first one opens d->state. */
 void doctor_check_state(struct doctor *d);
 void doctor_check_library(struct doctor *d);
+/* Check the signed list that is here, and those of the peers of d->answered (doctor_list.c). */
+void doctor_check_list(struct doctor *d);
+void doctor_check_signers(struct doctor *d);
 
 #endif

@@ -63,6 +63,9 @@ enum di_err asker_look_up(struct asker *a, const struct addr *peer, const struct
  */
 enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
                            int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
+/* Asks a peer only for its field Companions. The empty out gets the value, if there is one. */
+enum di_err asker_companions_field(struct asker *a, const struct addr *peer, int64_t deadline_us,
+                                   struct buf *out) DI_MUST_CHECK;
 /* GET Companion: the empty out gets its bytes, and has the limit for them. Errors as in client.h. */
 enum di_err asker_companion(struct asker *a, const struct addr *peer, const char *name,
                             int64_t deadline_us, struct buf *out) DI_MUST_CHECK;

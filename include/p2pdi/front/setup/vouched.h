@@ -5,8 +5,6 @@
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/options/options.h"
 
-#define VOUCHED_KEY_HINT "ssh-keygen -t ed25519 -f FILE, then p2pdi sign --with FILE"
-
 /*
  * Hands --trust and --unlisted to the process, before a command runs. The child processes of a command
  * without these options trust nobody.
@@ -17,13 +15,5 @@ enum cli_exit vouched_open_library(const struct options *o, struct events *e, in
     DI_MUST_CHECK;
 /* Prints what is the matter with a file (see SUMS_COMPANION). why may be NULL. */
 void vouched_print_file(struct events *e, const char *state, uint32_t file, const char *why);
-
-/*
- * Has the library a signed list, and files that it lacks or names with other bytes? Then `what` says so,
- * with the first names. Reads the whole library if it has a list.
- */
-#define VOUCHED_WHAT_SIZE 256
-#define VOUCHED_SIGN_HINT "p2pdi sign, if you are the librarian"
-bool vouched_has_unsigned(const char *dir, char what[VOUCHED_WHAT_SIZE]);
 
 #endif

@@ -1,0 +1,156 @@
+/* The checks of `p2pdi doctor` for signed lists. Main thread; threads "ask N" ask the peers. */
+#include "doctor.h"
+#include "p2pdi/front/console/signals.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/survey.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define SIGN_HINT "p2pdi sign, if you are the librarian"
+#define NAMED_MAX 3   /* of the files that are not signed */
+#define ASKED_MAX 256 /* peers */
+#define ASK_US (2 * CLOCK_US_PER_S)
+
+/* ---- the library's list ---------------------------------------------------------------------- */
+
+struct unsigned_files {
+    const struct sums *list;
+    size_t count;
+    char names[NAMED_MAX * (SUMS_NAME_SIZE + 2)];
+};
+
+static bool note_if_unsigned(void *arg, const struct surveyed *f)
+{
+    struct unsigned_files *u = arg;
+    const struct sha256 *listed = sums_find(u->list, f->file);
+    const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
+    char name[SUMS_NAME_SIZE];
+
+    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256)) &&
+        u->count++ < NAMED_MAX) {
+        const size_t len = strlen(u->names);
+
+        sums_format_name(f->file, name);
+        snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
+    }
+    return signals_exit_code() == 0;
+}
+
+static void check_unsigned(struct doctor *d, const char *dir, int dir_fd, const struct sums *list)
+{
+    struct unsigned_files u = {.list = list};
+
+    if (library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0)
+        doctor_report(d, NOTE, "signed", SIGN_HINT "; else p2pdi verify --trust SIGNER",
+                      "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count,
+                      u.count == 1 ? "file is" : "files are", u.count == 1 ? "it" : "them", u.names,
+                      u.count > NAMED_MAX ? ", ..." : "");
+}
+
+static void check_library(struct doctor *d, const char *dir, int dir_fd)
+{
+    struct sums *list = NULL;
+    uint64_t serial = 0;
+    const enum di_err err = sums_read_serial(dir_fd, &serial);
+
+    /* A file of that name that another program wrote matters only to who needs a list. */
+    if (err == DI_NOT_FOUND || (err == DI_INVALID && !trust_is_on()))
+        return;
+
+    const char *why = sums_read(dir_fd, &list);
+
+    if (why != NULL) {
+        doctor_report(d, NOTE, "signed", "a new copy of it and of its signature; or " SIGN_HINT,
+                      SUMS_FILE " does not hold: %s", why);
+        return;
+    }
+    if (list->serial != serial)
+        doctor_report(d, NOTE, "signed", SIGN_HINT,
+                      "a program was stopped while it wrote " SUMS_FILE
+                      ": the list holds, but not for ssh-keygen or an earlier p2pdi");
+    check_unsigned(d, dir, dir_fd, list);
+    sums_unref(list);
+}
+
+void doctor_check_list(struct doctor *d)
+{
+    const char *dir = options_text(d->options, OPT_SHARE);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    char date[SUMS_DATE_SIZE];
+
+    sums_format_date(trust_serial(), date);
+    if (trust_is_on() && trust_serial() > 0)
+        doctor_report(d, CLI_EXIT_OK, "trust", "", "the signed list of %s is in force", date);
+    else if (trust_is_on())
+        doctor_report(d, CLI_EXIT_OK, "trust", "p2pdi get N, with the same --trust",
+                      "no signed list is here yet");
+    if (dir_fd < 0)
+        return;
+    check_library(d, dir, dir_fd);
+    (void)close(dir_fd);
+}
+
+/* ---- the lists of others --------------------------------------------------------------------- */
+
+struct asking {
+    struct asker *asker;
+    int64_t deadline_us;
+    size_t count;
+    struct offer {
+        struct addr peer;
+        struct sha256 signer;
+        char what[TRUST_WHAT_SIZE]; /* "": it has no newer list of another signer */
+    } offers[ASKED_MAX];
+};
+
+static bool add_peer(void *arg, const struct wire_peer_row *row)
+{
+    struct asking *a = arg;
+
+    a->offers[a->count++].peer = row->addr;
+    return a->count < ASKED_MAX;
+}
+
+static void ask_peer(void *arg, size_t i)
+{
+    struct asking *a = arg;
+    struct offer *o = &a->offers[i];
+    struct buf field;
+
+    buf_init(&field, WIRE_HEAD_MAX);
+    if (asker_companions_field(a->asker, &o->peer, a->deadline_us, &field) == DI_OK)
+        (void)trust_is_other_newer((struct slice){buf_bytes(&field), field.len}, &o->signer,
+                                   o->what);
+    buf_fini(&field);
+}
+
+static bool is_first_of_signer(const struct asking *a, const struct offer *o)
+{
+    for (const struct offer *before = a->offers; before < o; before++)
+        if (before->what[0] != '\0' && sha256_equal(&before->signer, &o->signer))
+            return false;
+    return true;
+}
+
+void doctor_check_signers(struct doctor *d)
+{
+    struct asking a = {.asker = d->asker};
+    char name[ADDR_TEXT_SIZE];
+
+    if (!trust_is_on() ||
+        asker_peers(d->asker, d->answered, clock_mono_us() + ASK_US, add_peer, &a) != DI_OK)
+        return;
+    a.deadline_us = clock_mono_us() + ASK_US;
+    at_once_run(&(struct at_once){.count = a.count, .ask = ask_peer, .arg = &a});
+    for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
+        addr_format(&o->peer, name);
+        if (o->what[0] != '\0' && is_first_of_signer(&a, o))
+            doctor_report(d, NOTE, "signer", TRUST_OTHER_HINT, "%s offers %s", name, o->what);
+    }
+}
