@@ -13,7 +13,6 @@
 static struct policy_facts gather(const struct holder_search *s)
 {
     struct queries *q = s->with;
-    struct catalog_counts n;
     struct policy_facts f = {0};
     if (s->err == DI_OK && !stop_is_requested(&q->env->stop))
         f.lacks = s->state.gives_up ? downloads_lack_holders(q->downloads)
@@ -22,8 +21,6 @@ static struct policy_facts gather(const struct holder_search *s)
         return f;
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     f.neighbours.any_unasked = f.neighbours.any_unasked && !s->lacks_memory;
-    catalog_count(q->catalog, &n);
-    f.is_index_known = n.entries > n.owned && f.neighbours.any_told && !f.neighbours.any_in_part;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
     return f;
@@ -84,6 +81,8 @@ static void ask_rs(struct holder_search *s)
     const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
                                       .first_us = now_us + PEER_PROMPT_US,
                                       .waker = s->with->env->stop.waker};
+    if (neighbours_is_partial(s->with->neighbours))
+        neighbours_want_all(s->with->neighbours);
     if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_CANCELLED)
         s->err = DI_CANCELLED;
 }
@@ -108,6 +107,8 @@ enum di_err holder_search_for_get(struct queries *with, const struct peer_get *w
         if (step == POLICY_LIST) {
             tell_news(&s); /* the last answer must not wait for the RS */
             ask_rs(&s);
+            if (neighbours_is_partial(with->neighbours))
+                ask_rs(&s); /* this time it waits for the slower server */
         } else if (step == POLICY_PAUSE) {
             pause_search(&s);
         } else if (step == POLICY_AWAIT) {

@@ -121,6 +121,14 @@ bool neighbours_is_sample(struct neighbours *n)
     return sample;
 }
 
+bool neighbours_is_partial(struct neighbours *n)
+{
+    lock_acquire(&n->lock);
+    bool is_partial = n->too_many > 0 && n->too_many <= LIST_MAX;
+    lock_release(&n->lock);
+    return is_partial;
+}
+
 void neighbours_want_all(struct neighbours *n)
 {
     lock_acquire(&n->lock);

@@ -9,11 +9,15 @@
 /* A neighbour that has just answered about single documents need not be asked again. */
 #define AGAIN_US (5 * CLOCK_US_PER_S)
 
-/* A get of many documents is content with the indexes of some neighbours. */
 static bool has_more_to_ask(const struct policy_search *s, const struct policy_facts *f)
 {
-    return s->only == NULL && f->neighbours.any_unasked &&
-           (s->gives_up || s->few.count > 0 || !f->is_index_known);
+    return s->only == NULL && f->neighbours.any_unasked;
+}
+
+/* A holder may have come, and one that failed may have left. A get asks once if none has failed. */
+static bool needs_list(const struct policy_search *s, const struct policy_facts *f)
+{
+    return s->gives_up || f->neighbours.any_failed || (s->only == NULL && !s->has_listed);
 }
 
 /* Nobody is left to ask. */
@@ -32,17 +36,13 @@ static enum policy_step decide(const struct policy_search *s, const struct polic
         return POLICY_END;
     switch (s->last) {
     case POLICY_BEGIN:
-        if (!s->gives_up && s->only == NULL && f->is_index_known && !any_failed)
-            return POLICY_END;
-        return POLICY_ASK;
     case POLICY_MORE:
         return POLICY_ASK;
     case POLICY_ASK:
     case POLICY_RETRY:
         if (has_more_to_ask(s, f))
             return POLICY_MORE;
-        /* A holder may have come, and one that failed may have left. */
-        return s->gives_up || any_failed ? POLICY_LIST : finish(s, f);
+        return needs_list(s, f) ? POLICY_LIST : finish(s, f);
     case POLICY_LIST:
         if (has_more_to_ask(s, f))
             return POLICY_MORE;
@@ -62,6 +62,7 @@ enum policy_step policy_next(struct policy_search *s, const struct policy_facts 
     s->last = decide(s, f);
     if (s->last == POLICY_ASK || s->last == POLICY_RETRY)
         s->has_retried = s->last == POLICY_RETRY;
+    s->has_listed = s->has_listed || s->last == POLICY_LIST;
     return s->last;
 }
 

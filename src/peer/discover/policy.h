@@ -37,14 +37,13 @@ struct policy_search {
     int64_t since_us;        /* older answers do not count */
 
     enum policy_step last;
-    bool has_retried;
+    bool has_retried, has_listed;
 };
 
 struct policy_facts {
     bool lacks; /* something is still missing; if not, the other facts are not read */
     struct neighbours_survey neighbours;
-    bool is_index_known; /* indexes have come, and they name documents of others */
-    bool may_answer;     /* neighbours_may_answer; is read only after POLICY_LIST */
+    bool may_answer; /* neighbours_may_answer; is read only after POLICY_LIST */
 };
 
 /* Decides the next step, and notes it in s. */

@@ -7,7 +7,7 @@
 #define NOW (1000 * S)
 
 /* What a search finds before a step. Something is missing, unless it is FOUND. */
-enum { FOUND = 1, UNASKED = 2, FAILED = 4, KNOWN = 8, MAY_ANSWER = 16, FIRST_INDEX = 32 };
+enum { FOUND = 1, UNASKED = 2, FAILED = 4, MAY_ANSWER = 8, FIRST_INDEX = 16 };
 /* What kind of search it is. */
 enum { GET = 0, SEEKER = 1, FEW = 2, ONLY = 4 };
 
@@ -27,7 +27,6 @@ static struct policy_facts facts_of(unsigned is)
                                  .neighbours = {.any_unasked = is & UNASKED,
                                                 .any_failed = is & FAILED,
                                                 .any_first_index = is & FIRST_INDEX},
-                                 .is_index_known = is & KNOWN,
                                  .may_answer = is & MAY_ANSWER};
 }
 
@@ -39,15 +38,16 @@ static const struct {
     struct { unsigned facts; enum policy_step step; } steps[10];
 } searches[] = {
     {"nothing is missing", GET, {THEN(FOUND, END)}},
-    {"a get asks the neighbours, and not the RS", GET, {THEN(UNASKED, ASK), THEN(KNOWN, END)}},
-    {"a get uses the indexes that are here", GET, {THEN(KNOWN | UNASKED, END)}},
-    {"it asks if a neighbour has failed", GET, {THEN(KNOWN | FAILED, ASK)}},
-    {"some indexes are enough for a get", GET,
-     {THEN(UNASKED, ASK), THEN(UNASKED, MORE), THEN(UNASKED, ASK), THEN(UNASKED | KNOWN, END)}},
+    {"a get asks the neighbours, then the RS", GET, {THEN(UNASKED, ASK), THEN(0, LIST), THEN(0, END)}},
+    {"it asks those again that it knows", GET, {THEN(0, ASK)}},
+    {"it asks all of them", GET,
+     {THEN(UNASKED, ASK), THEN(UNASKED, MORE), THEN(UNASKED, ASK), THEN(UNASKED, MORE)}},
+    {"also those that have just come, but the RS only once", GET,
+     {THEN(0, ASK), THEN(0, LIST), THEN(UNASKED, MORE), THEN(UNASKED, ASK), THEN(0, END)}},
     {"all are asked for a short range", GET | FEW,
-     {THEN(UNASKED, ASK), THEN(UNASKED | KNOWN, MORE), THEN(UNASKED | KNOWN, ASK), THEN(FOUND, END)}},
+     {THEN(UNASKED, ASK), THEN(UNASKED, MORE), THEN(UNASKED, ASK), THEN(FOUND, END)}},
     {"a named holder is always asked, and no other", GET | ONLY,
-     {THEN(KNOWN, ASK), THEN(UNASKED, END)}},
+     {THEN(0, ASK), THEN(UNASKED, END)}},
     {"one that failed gets a second try", GET,
      {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, RETRY), THEN(FAILED, LIST), THEN(FAILED, END)}},
     {"one that failed and left gets none", GET, {THEN(0, ASK), THEN(FAILED, LIST), THEN(0, END)}},
@@ -55,10 +55,10 @@ static const struct {
      {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED | MAY_ANSWER, RETRY), THEN(FAILED, LIST),
       THEN(FAILED | MAY_ANSWER, PAUSE), THEN(FAILED, RETRY), THEN(0, END)}},
     {"a get waits for the index that another thread asked for", GET,
-     {THEN(0, ASK), THEN(FIRST_INDEX, AWAIT), THEN(FIRST_INDEX, AWAIT), THEN(0, END)}},
-    {"a short range needs no index", GET | FEW, {THEN(0, ASK), THEN(FIRST_INDEX, END)}},
-    {"the seeker stops at the first holder", SEEKER | FEW, {THEN(KNOWN, ASK), THEN(FOUND, END)}},
-    {"it asks all before it gives up", SEEKER, {THEN(KNOWN, ASK), THEN(KNOWN | UNASKED, MORE)}},
+     {THEN(0, ASK), THEN(0, LIST), THEN(FIRST_INDEX, AWAIT), THEN(FIRST_INDEX, AWAIT), THEN(0, END)}},
+    {"a short range needs no index", GET | FEW, {THEN(0, ASK), THEN(0, LIST), THEN(FIRST_INDEX, END)}},
+    {"the seeker stops at the first holder", SEEKER | FEW, {THEN(0, ASK), THEN(FOUND, END)}},
+    {"it asks all before it gives up", SEEKER, {THEN(0, ASK), THEN(UNASKED, MORE)}},
     {"also those that have just come", SEEKER, {THEN(0, ASK), THEN(0, LIST), THEN(UNASKED, MORE)}},
     {"a slow index gets more time", SEEKER,
      {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, RETRY), THEN(FAILED, LIST), THEN(FAILED, GIVE_UP)}},

@@ -67,6 +67,8 @@ enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct a
 size_t neighbours_active(struct neighbours *n);
 /* Are there too many peers? Then the RS names only a sample, and does not tell changes of it. */
 bool neighbours_is_sample(struct neighbours *n);
+/* Is it a sample only because one of several servers has not answered yet? */
+bool neighbours_is_partial(struct neighbours *n);
 /* The next PQUERY asks for all peers, however many there are. */
 void neighbours_want_all(struct neighbours *n);
 /* The user named this address: it may be used although the RS did not list it. */
@@ -113,8 +115,6 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 struct neighbours_survey {
     bool any_unasked;     /* since since_us */
     bool any_failed;      /* its last answer did not come or was useless */
-    bool any_told;        /* its index has come */
-    bool any_in_part;     /* it has answered only about single documents */
     bool any_first_index; /* a thread waits for its first index */
 };
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us);
