@@ -74,7 +74,6 @@ void peer_status(struct peer *p, struct peer_status *out)
     out->pending = downloads_pending(p->downloads);
     out->scanned = catalog_is_scanned(p->catalog);
     out->only_downloads = p->env.cfg.only_downloads;
-    out->saw_too_large = p->env.saw_too_large;
     out->syncing = downloads_wants_all(p->downloads);
 }
 

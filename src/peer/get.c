@@ -276,8 +276,21 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
     }
     get->result.differing = checked.differing;
     get->result.replaced = checked.replaced;
+    get->result.last_flawed = checked.last_flawed;
+    get->result.last_undecided = checked.last_undecided;
     numbers_fini(&held);
     return err;
+}
+
+static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
+{
+    for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++) {
+        const uint32_t rfc = p->env.too_large[i];
+        if (rfc != 0 && select_means(what, rfc) && trust_allows(rfc, NULL) &&
+            !catalog_has(p->catalog, rfc))
+            return rfc;
+    }
+    return 0;
 }
 
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
@@ -295,7 +308,10 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
         err = get_and_check(p, what, &get, asks_rs ? clock_mono_us() - asked_us : 0);
     if (err == DI_OK && what->all && !get.result.cancelled)
-        travel_get(p->travel);
+        get.result.companions = travel_get(p->travel);
+    get.result.too_large = find_too_large(p, what);
+    get.result.is_sample =
+        neighbours_is_sample(p->neighbours) && !neighbours_is_partial(p->neighbours);
     wait_tell_missing(&get);
     wait_fini(&get);
     if (joining)

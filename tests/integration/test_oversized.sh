@@ -32,7 +32,7 @@ names 100,000 0 peer -c rfcquery "${asked[@]}"
 names 100,000 1 get all "${asked[@]}"
 
 oversized table 1 1000000000
-names '256 MiB' 0 get all "${asked[@]}"
+names '256 MiB' 1 get all "${asked[@]}"
 
 oversized pickle 200000 0
 names '4 MiB' 0 ls --rs "$rs"

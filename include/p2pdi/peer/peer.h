@@ -151,7 +151,6 @@ struct peer_status {
     bool scanned;
     bool only_downloads; /* it offers nothing, and so it never registers */
     bool syncing;        /* between peer_sync and peer_sync_end */
-    bool saw_too_large;  /* another peer offered a document that is too large to download */
 };
 void peer_status(struct peer *p, struct peer_status *out);
 

@@ -4,8 +4,6 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/companion/trust.h"
-#include "p2pdi/peer/catalog/catalog.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -42,101 +40,6 @@ static enum cli_exit code_of(enum di_err err)
 
 /* ---- downloading ----------------------------------------------------------------------------- */
 
-/* Appends what is missing, such as "8001-8003, 8609". */
-static void append_missing(const struct peer_result *r, struct buf *out)
-{
-    for (size_t i = 0; i < r->missing_count && i < PEER_MISSING_MAX; i++) {
-        const struct rfc_range *m = &r->missing[i];
-        buf_printf(out, "%s%" PRIu32, i > 0 ? ", " : "", m->first);
-        if (m->last != m->first)
-            buf_printf(out, "-%" PRIu32, m->last);
-    }
-    if (r->missing_count > PEER_MISSING_MAX)
-        buf_append_str(out, " and more");
-}
-
-/*
- * Reports failed downloads. The exit code is 5 if a document ended with a mismatch, 4 if nobody has
- * anything that was asked for, otherwise 1 (manual, "EXIT STATUS").
- */
-static enum cli_exit report_failures(struct batch_session *s, const struct batch_command *c,
-                                     const struct peer_result *r)
-{
-    enum cli_exit code = CLI_EXIT_INCOMPLETE;
-    const char *hint = "p2pdi peers", *why = "every holder failed, or there was none";
-    char list[64] = "p2pdi ls";
-
-    if (r->mismatch > 0) {
-        code = CLI_EXIT_MISMATCH;
-        why = di_err_text(DI_MISMATCH);
-    } else if (r->done == 0 && r->nobody == r->failed &&
-               !batch_knows(s, (struct batch_search){.get = c, .own = true})) {
-        if (c->count == 1 && c->ranges[0].first == c->ranges[0].last) /* other formats are listed */
-            snprintf(list, sizeof(list), "p2pdi ls %" PRIu32, c->ranges[0].first);
-        return events_fail(s->events, CLI_EXIT_NOBODY, list,
-                           "none of the active peers that answer has it as text",
-                           "nothing to download");
-    } else if (r->local > 0) {
-        hint = "p2pdi doctor, with the same --share";
-        why = "they could not be stored here";
-    }
-    struct buf missing;
-    buf_init(&missing, 1024);
-    append_missing(r, &missing);
-    (void)events_fail(s->events, code, hint, why, "%zu of %zu RFCs failed (%.*s)", r->failed,
-                      r->failed + r->done, (int)missing.len, buf_bytes(&missing));
-    buf_fini(&missing);
-    return code;
-}
-
-/*
- * Reports what the signed list has kept out. An unlisted RFC is an error only if it was asked for by
- * its number.
- */
-static enum cli_exit report_refused(struct batch_session *s, const struct peer_get *get)
-{
-    struct catalog *catalog = peer_modules(s->peer).catalog;
-    struct numbers refused = {0};
-    size_t unlisted = 0, wrong = 0;
-    uint32_t first_wrong = 0;
-    char date[SUMS_DATE_SIZE], why[128];
-    enum cli_exit code = CLI_EXIT_OK;
-
-    if (trust_serial() == 0)
-        return events_fail(s->events, CLI_EXIT_NOBODY, "p2pdi sign, on the signer's machine",
-                           "no peer that answers has a list by a signer of --trust",
-                           "nothing is downloaded");
-    sums_format_date(trust_serial(), date);
-    snprintf(why, sizeof(why), "it is not in the signed list of %s", date);
-    for (const struct rfc_range *r = get->ranges; r < get->ranges + get->count; r++)
-        if (r->first == r->last && !trust_allows(r->first, NULL) && !catalog_has(catalog, r->first))
-            code = events_fail(s->events, CLI_EXIT_NOBODY, "the same command with --unlisted", why,
-                               "cannot get RFC %" PRIu32, r->first);
-    select_refused(catalog, get, &refused);
-    for (size_t i = 0; i < refused.count; i++) {
-        if (!trust_allows(refused.n[i], NULL))
-            unlisted++;
-        else if (wrong++ == 0)
-            first_wrong = refused.n[i];
-    }
-    numbers_fini(&refused);
-    if (unlisted > 0 && code == CLI_EXIT_OK)
-        events_say(s->events,
-                   "%zu left out, since the signed list of %s lacks them; --unlisted takes them",
-                   unlisted, date);
-    if (wrong == 0)
-        return code;
-    char more[32] = "";
-    if (wrong > 1)
-        snprintf(more, sizeof(more), " and %zu more", wrong - 1);
-    snprintf(why, sizeof(why),
-             "the peers that answer have only versions that differ from the signed list of %s",
-             date);
-    return events_fail(s->events, CLI_EXIT_MISMATCH,
-                       "the same command again, when the signer's peer runs", why,
-                       "cannot get RFC %" PRIu32 "%s", first_wrong, more);
-}
-
 /* Finds a peer by id or HOST:PORT. Gets the list of peers if it does not know the id yet. */
 static enum cli_exit find_peer(struct batch_session *s, struct slice word, struct addr *out)
 {
@@ -154,48 +57,6 @@ static enum cli_exit find_peer(struct batch_session *s, struct slice word, struc
                        "there is no peer '%.*s'", shown(word), word.p);
 }
 
-/* Reports that documents may be missing, because a peer that may hold them did not answer. */
-static void report_silent(struct batch_session *s, const struct peer_result *r)
-{
-    char name[ADDR_TEXT_SIZE];
-    size_t named = r->silent_count < PEER_SILENT_MAX ? r->silent_count : PEER_SILENT_MAX;
-    const char *hint = PEER_LONG_INDEX_HINT;
-    struct buf names;
-
-    buf_init(&names, 1024);
-    for (size_t i = 0; i < named; i++) {
-        if (r->silent[i].why != SCHED_LONG_INDEX)
-            hint = "the same command again, later";
-        addr_format(&r->silent[i].holder, name);
-        buf_printf(&names, "%s%s (%s)", i > 0 ? ", " : "", name, sched_why_text(r->silent[i].why));
-    }
-    if (r->silent_count > named)
-        buf_printf(&names, " and %zu more", r->silent_count - named);
-    (void)events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, "what nobody else has is missing here",
-                      "no answer from %.*s", (int)names.len, buf_bytes(&names));
-    buf_fini(&names);
-}
-
-/* Without this "0 files" looks as if something had gone wrong. */
-static void say_why_nothing(struct batch_session *s, const struct batch_command *c)
-{
-    struct peer_status status;
-    const char *why = "no other peer has anything";
-
-    peer_status(s->peer, &status);
-    if (!c->all && (!trust_is_on() || (c->count == 1 && c->ranges[0].first == c->ranges[0].last)))
-        why = "it is here already";
-    else if (trust_is_on())
-        why = "what others have of the signed list is here already";
-    else if (status.saw_too_large)
-        why = "what others have is here already, or too large";
-    else if (batch_knows(s, (struct batch_search){.others = true}))
-        why = "everything that others have is here already";
-    else if (status.peers == 0)
-        why = "no other peer is active";
-    events_say(s->events, "nothing to download: %s", why);
-}
-
 static enum cli_exit run_get(struct batch_session *s, const struct batch_command *c)
 {
     struct peer_get get = {.ranges = c->ranges,
@@ -209,24 +70,7 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
     if (code != CLI_EXIT_OK)
         return code;
     enum di_err err = peer_get(s->peer, &get, &result);
-    if (err != DI_OK)
-        return code_of(err);
-    if (trust_is_on() && !result.cancelled && (code = report_refused(s, &get)) != CLI_EXIT_OK)
-        return code;
-    if (result.failed > 0)
-        return report_failures(s, c, &result);
-    if (result.done == 0 && !result.cancelled && c->count > 0 && result.silent_count == 0 &&
-        !batch_knows(s, (struct batch_search){.get = c, .own = true, .others = true}))
-        return report_failures(s, c, &result); /* a range of which nobody has anything */
-    if (result.silent_count > 0 && !result.cancelled &&
-        !select_is_final(peer_modules(s->peer).catalog, &get)) { /* single numbers have failed */
-        report_silent(s, &result);
-        s->incomplete = s->incomplete || !c->may_fail;
-    } else if (result.done + result.replaced == 0 && !result.cancelled &&
-               signals_exit_code() == 0) {
-        say_why_nothing(s, c);
-    }
-    return CLI_EXIT_OK;
+    return err != DI_OK ? code_of(err) : batch_check_goal(s, c, &get, &result);
 }
 
 static void run_cancel(struct batch_session *s, const struct batch_command *c)

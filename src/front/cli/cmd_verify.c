@@ -14,6 +14,8 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/survey.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,19 +39,66 @@ static void on_event(void *arg, const struct peer_event *ev)
     }
 }
 
-/*
- * The library does not offer a file that is plainly no RFC, so that RFC seems to be missing. But the
- * user has a file under its name, which differs from what the others have.
- */
-static bool has_other_file(const struct options *o, uint32_t rfc)
+/* What a file is that has an RFC's name, although the library does not count it as that RFC. */
+enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_UNREADABLE, OTHER_NO_TEXT };
+
+static enum other_file other_file(const struct options *o, uint32_t rfc)
 {
     char path[STATE_PATH_SIZE];
     struct stat st;
 
     snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", options_text(o, OPT_SHARE), rfc);
-    return lstat(path, &st) == 0;
+    if (lstat(path, &st) != 0)
+        return OTHER_NONE;
+    if (st.st_size == 0)
+        return OTHER_EMPTY;
+    return eaccess(path, R_OK) != 0 && errno == EACCES ? OTHER_UNREADABLE : OTHER_NO_TEXT;
 }
 
+/* The paths of the library that cannot be read. */
+struct unreadable {
+    struct events *events; /* NULL: nothing is printed */
+    size_t count;
+};
+
+static bool note_unreadable(void *arg, const struct surveyed *f)
+{
+    struct unreadable *u = arg;
+
+    if (f->err != DI_OK && u->events != NULL)
+        (void)events_fail(u->events, CLI_EXIT_INCOMPLETE, "",
+                          f->file == 0 && f->doubt != NULL ? f->doubt : di_err_text(f->err),
+                          "%.200s cannot be read", f->path);
+    u->count += f->err != DI_OK;
+    return signals_exit_code() == 0;
+}
+
+static enum cli_exit fail_unreadable(struct events *e, size_t count)
+{
+    return events_fail(e, CLI_EXIT_INCOMPLETE, "ls -ld on the paths above: they must be readable",
+                       "", "%zu %s of the library could not be compared", count,
+                       count == 1 ? "path" : "paths");
+}
+
+/* ---- with what the peers have ---------------------------------------------------------------- */
+
+/* Names the folders and files that the peer has left out because it cannot read them. */
+static size_t tell_unreadable(const struct options *o, struct events *e)
+{
+    const char *dir = options_text(o, OPT_SHARE);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct unreadable u = {.events = e};
+    const enum di_err err =
+        dir_fd >= 0 ? library_survey(dir, dir_fd, note_unreadable, &u) : di_err_from_errno(errno);
+
+    if (err != DI_CANCELLED)
+        (void)note_unreadable(&u, &(struct surveyed){.path = dir, .err = err});
+    if (dir_fd >= 0)
+        (void)close(dir_fd);
+    return u.count;
+}
+
+/* The RFC seems to be missing, but the user has a file that differs from what the others have. */
 static void check_other_file(const struct options *o, struct events *e, struct peer *peer,
                              uint32_t rfc, struct verified *v)
 {
@@ -93,9 +142,10 @@ static enum cli_exit print_rest(const struct options *o, struct events *e, struc
 
     (void)select_known(peer_modules(peer).catalog, 1, WIRE_RFC_MAX, NULL, &lacking);
     for (size_t i = 0; i < lacking.count; i++) {
-        if (has_other_file(o, lacking.n[i]))
+        const enum other_file other = other_file(o, lacking.n[i]);
+        if (other == OTHER_EMPTY || other == OTHER_NO_TEXT)
             check_other_file(o, e, peer, lacking.n[i], v);
-        else
+        else if (other == OTHER_NONE)
             numbers_add(&missing, lacking.n[i]);
     }
     v->missing = missing.count;
@@ -119,6 +169,7 @@ static enum cli_exit conclude(const struct options *o, struct events *e, struct 
 {
     struct sched_tried silent;
     char name[ADDR_TEXT_SIZE];
+    const size_t unreadable = tell_unreadable(o, e);
 
     if (v->copies.differing > 0)
         return events_fail(e, CLI_EXIT_MISMATCH,
@@ -126,6 +177,8 @@ static enum cli_exit conclude(const struct options *o, struct events *e, struct 
                                ? "p2pdi doctor, with the same options"
                                : "p2pdi verify --repair, with the same options",
                            "", "the library differs from what the others have");
+    if (unreadable > 0)
+        return fail_unreadable(e, unreadable);
     if (v->copies.undecided > 0)
         return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
                            "another version is offered, but could not be had",
@@ -166,18 +219,17 @@ static enum cli_exit verify(const struct options *o, struct events *e, struct pe
 struct comparison {
     struct events *events;          /* NULL: nothing is printed */
     struct numbers here, differing; /* ascending; see SUMS_COMPANION */
+    struct numbers unread;          /* ascending: files that are here, and cannot be read */
     size_t unlisted;
+    struct unreadable unreadable;
 };
 
 static bool compare_file(void *arg, const struct surveyed *f)
 {
     struct comparison *c = arg;
 
-    if (f->file == 0) { /* what the list names of it counts as missing */
-        if (c->events != NULL)
-            log_write(LOG_WARN, "%s cannot be read: %s", f->path, f->doubt);
-        return true;
-    }
+    if (f->err != DI_OK)
+        return note_unreadable(&c->unreadable, f);
 
     const enum trust_verdict verdict = trust_judge(f->file, &f->sha256);
 
@@ -187,8 +239,43 @@ static bool compare_file(void *arg, const struct surveyed *f)
     c->unlisted += verdict == TRUST_UNLISTED;
     if (verdict != TRUST_RIGHT && c->events != NULL)
         vouched_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted", f->file,
-                           f->err != DI_OK ? di_err_text(f->err) : f->doubt);
+                           f->doubt);
     return signals_exit_code() == 0;
+}
+
+static void comparison_fini(struct comparison *c)
+{
+    numbers_fini(&c->here);
+    numbers_fini(&c->differing);
+    numbers_fini(&c->unread);
+}
+
+static enum di_err sort_numbers(struct numbers *s)
+{
+    if (s->count > 0)
+        qsort(s->n, s->count, sizeof(*s->n), numbers_compare);
+    return s->err;
+}
+
+/* A listed RFC is not just missing if it has a file that is empty or cannot be read. */
+static enum di_err compare_other_files(const struct options *o, struct comparison *c)
+{
+    struct sums *list = trust_list();
+
+    for (size_t i = 0; i < list->count && list->entries[i].file < SUMS_COMPANION(0); i++) {
+        const uint32_t rfc = list->entries[i].file;
+        const bool is_here = c->here.count > 0 && bsearch(&rfc, c->here.n, c->here.count,
+                                                          sizeof(rfc), numbers_compare) != NULL;
+        const enum other_file other = is_here ? OTHER_NONE : other_file(o, rfc);
+        if (other == OTHER_EMPTY) {
+            (void)compare_file(c, &(struct surveyed){.file = rfc, .doubt = "it is empty"});
+            (void)sort_numbers(&c->here);
+        } else if (other != OTHER_NONE) {
+            numbers_add(&c->unread, rfc);
+        }
+    }
+    sums_unref(list);
+    return c->here.err != DI_OK ? c->here.err : sort_numbers(&c->differing);
 }
 
 static enum cli_exit compare(const struct options *o, struct events *e, struct comparison *c)
@@ -209,7 +296,7 @@ static enum cli_exit compare(const struct options *o, struct events *e, struct c
     } else {
         enum di_err err = library_survey(dir, dir_fd, compare_file, c);
         if (err == DI_OK)
-            err = c->here.err != DI_OK ? c->here.err : c->differing.err;
+            err = compare_other_files(o, c);
         if (err != DI_OK)
             code = events_fail(e, CLI_EXIT_INCOMPLETE, "p2pdi doctor, with the same options",
                                di_err_text(err), "cannot read library %.150s", dir);
@@ -232,6 +319,7 @@ static enum cli_exit print_totals(struct events *e, const struct comparison *c, 
     for (size_t i = 0; i < list->count; i++)
         numbers_add(&missing, list->entries[i].file);
     numbers_remove(&missing, &c->here);
+    numbers_remove(&missing, &c->unread);
     v.missing = missing.count;
     while (missing.count > 0 && missing.n[missing.count - 1] >= SUMS_COMPANION(0))
         vouched_print_file(e, "missing", missing.n[--missing.count], NULL);
@@ -255,7 +343,7 @@ static enum cli_exit print_totals(struct events *e, const struct comparison *c, 
 /* Needs no network. replaced: what a repair has done before. */
 static enum cli_exit verify_by_list(const struct options *o, struct events *e, size_t replaced)
 {
-    struct comparison c = {.events = e};
+    struct comparison c = {.events = e, .unreadable.events = e};
     enum cli_exit code = compare(o, e, &c);
 
     if (code == CLI_EXIT_OK)
@@ -266,8 +354,9 @@ static enum cli_exit verify_by_list(const struct options *o, struct events *e, s
                                ? "the same command again, when the signer's peer runs"
                                : "p2pdi verify --repair, with the same options",
                            "", "the library differs from the signed list");
-    numbers_fini(&c.here);
-    numbers_fini(&c.differing);
+    if (code == CLI_EXIT_OK && c.unreadable.count > 0)
+        code = fail_unreadable(e, c.unreadable.count);
+    comparison_fini(&c);
     return code;
 }
 
@@ -298,8 +387,7 @@ static enum cli_exit repair_by_list(const struct options *o, struct events *e, s
     enum cli_exit code = compare(o, e, &c);
     if (code == CLI_EXIT_OK)
         code = verify_by_list(o, e, unlisted.replaced + replace(peer, &c.differing));
-    numbers_fini(&c.here);
-    numbers_fini(&c.differing);
+    comparison_fini(&c);
     return code;
 }
 

@@ -14,13 +14,22 @@ struct survey {
     bool goes_on;
 };
 
+/* The first line tells. Many real RFCs begin with the byte order mark of UTF-8. */
+static const char *why_from_windows(struct slice head)
+{
+    const char *end = memchr(head.p, '\n', head.n);
+    if (head.n >= 2 && (memcmp(head.p, "\xff\xfe", 2) == 0 || memcmp(head.p, "\xfe\xff", 2) == 0))
+        return "it was saved as UTF-16";
+    return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line ends" : NULL;
+}
+
 static enum di_err read_file(int dir_fd, struct surveyed *s)
 {
     char bytes[1 << 16];
     struct sha256_stream hash;
     struct no_text text = {0};
     struct file_id id;
-    bool has_crlf = false;
+    const char *from_windows = NULL;
     int fd = -1;
     enum di_err err = linked_open(dir_fd, s->path, &fd, &id);
     if (err != DI_OK)
@@ -31,15 +40,15 @@ static enum di_err read_file(int dir_fd, struct surveyed *s)
         err = file_read(fd, at, bytes, sizeof bytes, &got);
         sha256_add(&hash, bytes, got);
         no_text_add(&text, (struct slice){bytes, got});
-        const char *end = at == 0 ? memchr(bytes, '\n', got) : NULL; /* the first line tells */
-        has_crlf = has_crlf || (end != NULL && end > bytes && end[-1] == '\r');
+        if (at == 0)
+            from_windows = why_from_windows((struct slice){bytes, got});
     }
     (void)close(fd);
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file < SUMS_COMPANION(0) && (s->doubt = no_text_why(&text)) == NULL && has_crlf)
-        s->doubt = "it has CRLF line ends";
+    if (s->file < SUMS_COMPANION(0) && (s->doubt = no_text_why(&text)) == NULL)
+        s->doubt = from_windows;
     return DI_OK;
 }
 

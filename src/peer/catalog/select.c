@@ -50,6 +50,19 @@ void numbers_remove(struct numbers *s, const struct numbers *those)
         s->count = kept;
 }
 
+size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < sorted->count; i++) {
+        const bool is_new = i == 0 || sorted->n[i] != sorted->n[i - 1] + 1;
+        count += is_new;
+        if (count <= max)
+            out[count - 1] =
+                (struct rfc_range){is_new ? sorted->n[i] : out[count - 1].first, sorted->n[i]};
+    }
+    return count;
+}
+
 void numbers_fini(struct numbers *s)
 {
     free(s->n);
@@ -176,6 +189,17 @@ static bool refuse_row(void *arg, const struct rfc_entry *e)
 void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out)
 {
     catalog_walk(c, RFC_SCOPE_ALL, NULL, refuse_row, &(struct refusals){what, out, 0});
+}
+
+void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out)
+{
+    struct sums *list = trust_is_on() ? trust_list() : NULL;
+    for (size_t i = 0; list != NULL && i < list->count; i++) {
+        const uint32_t file = list->entries[i].file;
+        if (file < SUMS_COMPANION(0) && select_means(what, file) && !catalog_has(c, file))
+            numbers_add(out, file);
+    }
+    sums_unref(list);
 }
 
 /* ---- offers ---------------------------------------------------------------------------------- */

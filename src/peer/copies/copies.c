@@ -29,7 +29,7 @@ struct outcome {
     uint32_t rfc;      /* key */
     uint64_t question; /* see question_of */
     uint64_t told;     /* marks the two editions of the last report */
-    bool differs, is_undecided;
+    bool differs, is_flawed, is_undecided;
     int64_t again_us, again_pause_us; /* 0: nothing failed */
     UT_hash_handle hh;
 };
@@ -177,12 +177,12 @@ static bool judge(struct copies *c, struct trial *t, enum copies_replace replace
     o->question = question_of(t);
     trial_run(t, c->env, &c->with);
     o->differs = t->winner != 0;
+    o->is_flawed = t->all[0].evidence.flaw != FLAW_NONE;
     o->is_undecided = t->is_undecided && !o->differs;
     o->again_us = 0;
     /* A vote that an absent edition might have won replaces nothing. */
-    bool has_lost = t->all[0].evidence.flaw != FLAW_NONE
-                        ? replace != COPIES_REPLACE_NONE
-                        : replace == COPIES_REPLACE_ALL && !t->is_undecided;
+    bool has_lost = o->is_flawed ? replace != COPIES_REPLACE_NONE
+                                 : replace == COPIES_REPLACE_ALL && !t->is_undecided;
     enum di_err err = o->differs && has_lost ? trial_replace(t, c->env, &c->with) : DI_OK;
     if (o->differs && has_lost && err == DI_OK) {
         o->question = o->told = 0;
@@ -209,6 +209,10 @@ static enum di_err check_one_locked(struct copies *c, uint32_t rfc, enum copies_
             (o->again_us != 0 && clock_mono_us() >= o->again_us))
             out->replaced += judge(c, &t, replace, o);
         out->differing += o->differs;
+        if (o->differs && o->is_flawed)
+            out->last_flawed = rfc;
+        if (o->is_undecided)
+            out->last_undecided = rfc;
         out->undecided += o->is_undecided;
         if (o->again_us != 0 && o->again_us < c->again_us)
             c->again_us = o->again_us;

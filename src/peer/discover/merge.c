@@ -37,11 +37,13 @@ static bool take_row(const struct merge *m, struct wire_index_row *row, struct r
     if (row->rfc == 0 || row->rfc > WIRE_RFC_MAX)
         return false;
     if (row->size_bytes > LIBRARY_DOCUMENT_MAX) {
-        if (!atomic_exchange(&m->q->env->saw_too_large, true))
-            log_write(
-                LOG_WARN,
-                "RFC %u of another peer is left out, like all documents over the limit of 256 MiB",
-                row->rfc);
+        const size_t earlier = m->q->env->too_large_count++;
+        m->q->env->too_large[earlier % ENV_TOO_LARGE_MAX] = row->rfc;
+        if (earlier == 0)
+            log_write(LOG_WARN,
+                      "RFC %u of another peer is too large and is left out: the limit is 256 MiB, "
+                      "and 16 MiB for the original's peers",
+                      row->rfc);
         return false;
     }
     *e = (struct rfc_entry){

@@ -210,17 +210,8 @@ void wait_tell_missing(struct wait *w)
 {
     struct peer_result *r = &w->result;
     struct numbers sorted = {0};
-    if (numbers_sorted(&w->failed, &sorted) == DI_OK) {
-        for (size_t i = 0; i < sorted.count; i++) {
-            if (i == 0 || sorted.n[i] != sorted.n[i - 1] + 1)
-                r->missing_count++;
-            if (r->missing_count > PEER_MISSING_MAX)
-                continue;
-            struct rfc_range *last = &r->missing[r->missing_count - 1];
-            last->first = last->first == 0 ? sorted.n[i] : last->first;
-            last->last = sorted.n[i];
-        }
-    }
+    if (numbers_sorted(&w->failed, &sorted) == DI_OK)
+        r->missing_count = numbers_ranges(&sorted, r->missing, PEER_MISSING_MAX);
     numbers_fini(&sorted);
     numbers_fini(&w->failed);
 }

@@ -27,11 +27,11 @@
       "ask peers what they have and add it to the index. PEER is the id of a peer or its "         \
       "`HOST:PORT`. Without one, all known peers are asked")                                       \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
-      "download RFCs. The peer first asks for peers and indexes if it has none, and again every "  \
-      "second until it is done. With `serial` it gets one RFC at a time. The command ends when "   \
-      "all are here, or when every holder has failed and no new one is found. A range, `all` and " \
-      "`missing` mean the RFCs that are in the index. If a peer did not answer, the commands go "  \
-      "on, but the program ends with 1")                                                           \
+      "download RFCs. The peer asks who has them, and again every second until it is done. With "  \
+      "`serial` it gets one RFC at a time. The command ends when all are here, or when every "     \
+      "holder has failed and no new one is found. A range, `all` and `missing` mean the RFCs "     \
+      "that peers offer, or those of the signed list. If some of these are still lacking, or a "   \
+      "peer did not answer, the commands go on, but the program ends with 1")                      \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
       "cancel downloads, also those that wait. Without numbers all are cancelled")                 \
     X(SYNC, "sync", "[off]",                                                                       \

@@ -14,7 +14,7 @@ struct batch_session {
     struct input *input; /* its end ends `hold`; NULL: only a signal does */
     bool at_prompt;      /* a user types the commands, and is told that they have worked */
     bool manual;         /* `hold` does not register; `leave` sets it, too */
-    bool incomplete;     /* a get could not ask every peer: see batch_end */
+    bool incomplete;     /* a get fell short of its goal: see batch_end */
     bool quit;           /* `quit` was given */
     bool asked_server;   /* for the list of peers */
     bool asked_indexes;  /* of peers */
@@ -24,10 +24,15 @@ struct batch_session {
 /* A failure has been reported when this returns. */
 enum cli_exit batch_run(struct batch_session *s, const struct batch_command *c) DI_MUST_CHECK;
 /*
- * The exit code of a session whose last command ended with that code. A get that could not ask
- * every peer does not end the script, since what follows may be `hold`. But it is no success.
+ * The exit code of a session whose last command ended with that code. A get that has brought all
+ * that it could reach does not end the script, since what follows may be `hold`. But if something is
+ * still lacking, it is no success.
  */
 enum cli_exit batch_end(const struct batch_session *s, enum cli_exit code) DI_MUST_CHECK;
+/* Compares the library with the goal of a get that has ended, and reports what is lacking (goal.c). */
+enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_command *c,
+                               const struct peer_get *get, const struct peer_result *r)
+    DI_MUST_CHECK;
 /* For peers, index, transfers, status and help (batch_print.c). */
 enum cli_exit batch_print(struct batch_session *s, const struct batch_command *c) DI_MUST_CHECK;
 /* Does the index have a row of such a document (batch_print.c)? */

@@ -44,6 +44,8 @@ int numbers_compare(const void *a, const void *b);
 void numbers_remove(struct numbers *s, const struct numbers *those);
 /* Copies the numbers in ascending order, each once. out is empty before. */
 enum di_err numbers_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
+/* Joins ascending numbers into ranges. Writes the first max, and returns how many there are. */
+size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max);
 /*
  * Adds the documents from first to last that other peers offer and this one lacks. from (may be
  * NULL): only those that this peer offers.
@@ -64,6 +66,8 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
                           struct numbers *out) DI_MUST_CHECK;
 /* Adds those of its documents that are not here, and are offered only in versions that are not allowed. */
 void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out);
+/* Adds those of its documents that the trusted list names and that are not here, ascending. */
+void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* All offers of these documents, which are ascending, in a heap array. */
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;

@@ -30,6 +30,8 @@ struct copies_result {
     size_t differing; /* of these: they lose, and are still here */
     size_t replaced;
     size_t undecided; /* an edition that may win could not be had */
+    /* The last RFC that is undecided, and the last that differs and has a flaw; 0: none. */
+    uint32_t last_undecided, last_flawed;
 };
 
 enum di_err copies_new(struct peer_env *env, const struct copies_parts *parts, struct copies **out)

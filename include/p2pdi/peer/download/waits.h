@@ -17,11 +17,16 @@ struct waits;
 
 struct peer_result {
     size_t done, failed;
-    size_t nobody;              /* of the failed: no known peer had them */
-    size_t mismatch;            /* of the failed: a holder sent wrong content */
-    size_t local;               /* of the failed: could not be written here */
-    size_t voted;               /* holders differed, and only the vote decided */
-    size_t differing, replaced; /* of the copies that were here: see struct copies_result */
+    size_t nobody;   /* of the failed: no known peer had them */
+    size_t mismatch; /* of the failed: a holder sent wrong content */
+    size_t local;    /* of the failed: could not be written here */
+    size_t voted;    /* holders differed, and only the vote decided */
+    /* Of the copies that were here: see struct copies_result. */
+    size_t differing, replaced;
+    uint32_t last_flawed, last_undecided;
+    uint32_t too_large;  /* a document that is not here, and is offered over the limit; 0: none */
+    unsigned companions; /* the bit 1 << c for each companion that is still lacking */
+    bool is_sample;      /* there are too many peers, so only some were asked */
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
     struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them, and why */

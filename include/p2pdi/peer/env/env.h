@@ -59,6 +59,8 @@ struct peer_config {
     void *arg;            /* for both */
 };
 
+#define ENV_TOO_LARGE_MAX 16
+
 struct peer_env {
     /* Set before threads start, constant afterwards. */
     struct peer_config cfg;
@@ -72,7 +74,9 @@ struct peer_env {
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
     atomic_bool told_unstored; /* the user knows, and none was stored since */
-    atomic_bool saw_too_large; /* another peer offered a document over LIBRARY_DOCUMENT_MAX */
+    /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
+    _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];
+    atomic_size_t too_large_count; /* of all such offers */
 };
 
 /* Initialises all but addr, down and library, with copies of what cfg points to, except for cfg->state. */

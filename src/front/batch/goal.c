@@ -1,0 +1,334 @@
+/*
+ * Compares the library with the goal of a get: the signed list, and what the peers offer. Each check
+ * names what is lacking, its cause, and what helps. The thread of the session.
+ */
+#include "p2pdi/front/batch/batch_run.h"
+
+#include "p2pdi/front/console/signals.h"
+
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/peer/catalog/catalog.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define LATER "the same command again, later"
+#define WITH_SIGNER "the same command again, when the signer's peer runs"
+#define NAMES_SIZE 200
+
+struct goal {
+    struct batch_session *session;
+    struct events *events;
+    struct catalog *catalog;
+    const struct batch_command *command;
+    const struct peer_get *get;
+    const struct peer_result *result;
+    char list_date[SUMS_DATE_SIZE];
+    struct numbers differing; /* listed, and offered only in other versions; ascending */
+    size_t unlisted;          /* offered, and not listed */
+};
+
+/* Writes the first ranges of `count`, such as "8001-8003, 8609 and more". */
+static const char *name_ranges(const struct rfc_range *r, size_t count, char out[NAMES_SIZE])
+{
+    struct buf text;
+
+    buf_init(&text, NAMES_SIZE);
+    for (size_t i = 0; i < count && i < PEER_MISSING_MAX; i++) {
+        buf_printf(&text, "%s%" PRIu32, i > 0 ? ", " : "", r[i].first);
+        if (r[i].last != r[i].first)
+            buf_printf(&text, "-%" PRIu32, r[i].last);
+    }
+    snprintf(out, NAMES_SIZE, "%.*s%s", (int)text.len, buf_bytes(&text),
+             count > PEER_MISSING_MAX ? " and more" : "");
+    buf_fini(&text);
+    return out;
+}
+
+static const char *name_numbers(const struct numbers *sorted, char out[NAMES_SIZE])
+{
+    struct rfc_range ranges[PEER_MISSING_MAX];
+    return name_ranges(ranges, numbers_ranges(sorted, ranges, PEER_MISSING_MAX), out);
+}
+
+static bool is_one_number(const struct peer_get *get)
+{
+    return !get->all && get->count == 1 && get->ranges[0].first == get->ranges[0].last;
+}
+
+/* ---- what the signed list keeps out ---------------------------------------------------------- */
+
+static enum di_err sort_out_refused(struct goal *g)
+{
+    struct numbers refused = {0};
+
+    select_refused(g->catalog, g->get, &refused);
+    for (size_t i = 0; i < refused.count; i++) {
+        if (trust_allows(refused.n[i], NULL))
+            numbers_add(&g->differing, refused.n[i]);
+        else
+            g->unlisted++;
+    }
+    const enum di_err err = refused.err != DI_OK ? refused.err : g->differing.err;
+    numbers_fini(&refused);
+    return err;
+}
+
+/* An unlisted RFC is no part of the goal, unless the user asked for it by its number. */
+static enum cli_exit check_unlisted(const struct goal *g)
+{
+    enum cli_exit code = CLI_EXIT_OK;
+    char why[128];
+
+    snprintf(why, sizeof(why), "it is not in the signed list of %s", g->list_date);
+    for (size_t i = 0; i < g->get->count; i++) {
+        const struct rfc_range *r = &g->get->ranges[i];
+        if (r->first == r->last && !trust_allows(r->first, NULL) &&
+            !catalog_has(g->catalog, r->first))
+            code = events_fail(g->events, CLI_EXIT_NOBODY, "the same command with --unlisted", why,
+                               "cannot get RFC %" PRIu32, r->first);
+    }
+    if (g->unlisted > 0 && code == CLI_EXIT_OK)
+        events_say(g->events,
+                   "%zu left out, since the signed list of %s lacks them; --unlisted takes them",
+                   g->unlisted, g->list_date);
+    return code;
+}
+
+static enum cli_exit check_differing(const struct goal *g)
+{
+    char why[128], names[NAMES_SIZE];
+
+    if (g->differing.count == 0)
+        return CLI_EXIT_OK;
+    snprintf(why, sizeof(why),
+             "the peers that answer have only versions that differ from the signed list of %s",
+             g->list_date);
+    return events_fail(g->events, CLI_EXIT_MISMATCH, WITH_SIGNER, why, "cannot get RFC%s %s",
+                       g->differing.count == 1 ? "" : "s", name_numbers(&g->differing, names));
+}
+
+/* ---- downloads that failed ------------------------------------------------------------------- */
+
+/* Does nobody have anything that was asked for, not even this peer? */
+static bool has_found_nothing(const struct goal *g)
+{
+    const struct peer_result *r = g->result;
+    struct batch_search here = {.get = g->command, .own = true};
+
+    if (r->done > 0 || r->nobody < r->failed)
+        return false;
+    if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > 0))
+        return false;
+    here.others = r->failed == 0; /* another check tells why their offers were not taken */
+    return !batch_knows(g->session, here);
+}
+
+static enum cli_exit check_downloads(const struct goal *g)
+{
+    const struct peer_result *r = g->result;
+    enum cli_exit code = CLI_EXIT_INCOMPLETE;
+    const char *hint = "p2pdi peers", *why = "every holder failed, or there was none";
+    char names[NAMES_SIZE] = "p2pdi ls";
+
+    if (is_one_number(g->get) && r->too_large != 0)
+        return CLI_EXIT_INCOMPLETE; /* check_size says why */
+    if (is_one_number(g->get) &&
+        (g->differing.count > 0 || !trust_allows(g->get->ranges[0].first, NULL)))
+        return CLI_EXIT_OK; /* the checks of the list have said why */
+    if (has_found_nothing(g)) {
+        if (is_one_number(g->get)) /* other formats are listed */
+            snprintf(names, sizeof(names), "p2pdi ls %" PRIu32, g->get->ranges[0].first);
+        return events_fail(g->events, CLI_EXIT_NOBODY, names,
+                           "none of the active peers that answer has it as text",
+                           "nothing to download");
+    }
+    if (r->failed == 0)
+        return CLI_EXIT_OK;
+    if (r->mismatch > 0) {
+        code = CLI_EXIT_MISMATCH;
+        why = di_err_text(DI_MISMATCH);
+    } else if (r->local > 0) {
+        hint = "p2pdi doctor, with the same --share";
+        why = "they could not be stored here";
+    }
+    return events_fail(g->events, code, hint, why, "%zu of %zu RFCs failed (%s)", r->failed,
+                       r->failed + r->done, name_ranges(r->missing, r->missing_count, names));
+}
+
+/* ---- what is lacking besides ----------------------------------------------------------------- */
+
+/* With `from`, the goal is only what that peer has. */
+static enum cli_exit check_listed(const struct goal *g)
+{
+    struct numbers lacking = {0};
+    enum cli_exit code = CLI_EXIT_OK;
+    char names[NAMES_SIZE], why[128];
+
+    if (!g->get->has_from)
+        select_listed(g->catalog, g->get, &lacking);
+    numbers_remove(&lacking, &g->differing);
+    snprintf(why, sizeof(why), "the signed list of %s has %s, but no peer that answers",
+             g->list_date, lacking.count == 1 ? "it" : "them");
+    if (lacking.err != DI_OK)
+        code = events_fail(g->events, CLI_EXIT_INCOMPLETE, LATER, di_err_text(lacking.err),
+                           "the library was not compared with the signed list");
+    else if (lacking.count > g->result->failed) /* otherwise check_downloads names them all */
+        code = events_fail(g->events, CLI_EXIT_INCOMPLETE, WITH_SIGNER, why, "%zu %s lacking (%s)",
+                           lacking.count, lacking.count == 1 ? "RFC is" : "RFCs are",
+                           name_numbers(&lacking, names));
+    numbers_fini(&lacking);
+    return code;
+}
+
+static enum cli_exit check_companions(const struct goal *g)
+{
+    enum cli_exit code = CLI_EXIT_OK;
+
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if ((g->result->companions & 1U << c) == 0 || g->get->has_from)
+            continue;
+        if (trust_is_on() && trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT)
+            code = events_fail(g->events, CLI_EXIT_INCOMPLETE, WITH_SIGNER,
+                               "no peer has delivered the edition of the signed list",
+                               "%s is lacking", companion_name(c));
+        else
+            code =
+                events_fail(g->events, CLI_EXIT_INCOMPLETE,
+                            g->events->level == EVENTS_QUIET ? "the same command without -q" : "",
+                            "a peer offers it, but it was not taken; a warning says why",
+                            "the newest %s is lacking", companion_name(c));
+    }
+    return code;
+}
+
+static enum cli_exit check_size(const struct goal *g)
+{
+    if (g->result->too_large == 0)
+        return CLI_EXIT_OK;
+    return events_fail(g->events, CLI_EXIT_INCOMPLETE, "ask its holder to check that file",
+                       "what a peer offers under this number is too large for an RFC",
+                       "RFC %" PRIu32 " is lacking", g->result->too_large);
+}
+
+/* A copy that only loses the vote may well be right, so it stays with a warning. */
+static enum cli_exit check_copies(const struct goal *g)
+{
+    if (g->result->last_flawed != 0)
+        return events_fail(g->events, CLI_EXIT_INCOMPLETE, "p2pdi verify, with the same options",
+                           "the right version could not be stored here",
+                           "RFC %" PRIu32 " here still has a flaw", g->result->last_flawed);
+    if (g->result->last_undecided != 0)
+        return events_fail(g->events, CLI_EXIT_INCOMPLETE, LATER,
+                           "another version is offered, but could not be had",
+                           "RFC %" PRIu32 " here could not be compared", g->result->last_undecided);
+    return CLI_EXIT_OK;
+}
+
+/* Peers that were not heard may have more. Single numbers that only they have, have failed. */
+static enum cli_exit check_unheard(const struct goal *g)
+{
+    const struct peer_result *r = g->result;
+    const size_t named = r->silent_count < PEER_SILENT_MAX ? r->silent_count : PEER_SILENT_MAX;
+    const char *hint = PEER_LONG_INDEX_HINT;
+    char name[ADDR_TEXT_SIZE];
+    struct buf names;
+
+    if ((r->silent_count == 0 && !r->is_sample) || select_is_final(g->catalog, g->get))
+        return CLI_EXIT_OK;
+    if (r->is_sample && !g->get->has_from)
+        log_write(LOG_WARN, "there are too many peers to ask them all, and others may have more; "
+                            "a get of single numbers asks all");
+    if (r->silent_count == 0)
+        return CLI_EXIT_OK;
+    buf_init(&names, 1024);
+    for (size_t i = 0; i < named; i++) {
+        if (r->silent[i].why != SCHED_LONG_INDEX)
+            hint = LATER;
+        addr_format(&r->silent[i].holder, name);
+        buf_printf(&names, "%s%s (%s)", i > 0 ? ", " : "", name, sched_why_text(r->silent[i].why));
+    }
+    if (r->silent_count > named)
+        buf_printf(&names, " and %zu more", r->silent_count - named);
+    (void)events_fail(g->events, CLI_EXIT_INCOMPLETE, hint, "what nobody else has is missing here",
+                      "no answer from %.*s", (int)names.len, buf_bytes(&names));
+    buf_fini(&names);
+    return CLI_EXIT_INCOMPLETE;
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
+
+/* A failure ends a script. After a shortfall the script goes on: see batch_end. */
+static const struct {
+    enum cli_exit (*run)(const struct goal *g);
+    enum { FAILURE, SHORTFALL } kind;
+} checks[] = {
+    {check_unlisted, FAILURE}, {check_differing, FAILURE},    {check_downloads, FAILURE},
+    {check_listed, SHORTFALL}, {check_companions, SHORTFALL}, {check_size, SHORTFALL},
+    {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},
+};
+
+/* Without this "0 files" looks as if something had gone wrong. */
+static const char *why_nothing(const struct goal *g)
+{
+    struct peer_status status;
+
+    if (is_one_number(g->get) || (!g->get->all && !trust_is_on()))
+        return "it is here already";
+    if (trust_is_on() && g->get->has_from)
+        return "what that peer has of the signed list is here already";
+    if (trust_is_on())
+        return g->get->all ? "everything in the signed list is here already"
+                           : "what the signed list has of these is here already";
+    if (batch_knows(g->session, (struct batch_search){.others = true}))
+        return "everything that others have is here already";
+    peer_status(g->session->peer, &status);
+    return status.peers == 0 ? "no other peer is active" : "no other peer has anything";
+}
+
+/* Of the codes 1, 4 and 5 the highest counts (manual, "EXIT STATUS"). */
+static enum cli_exit run_checks(const struct goal *g)
+{
+    const struct peer_result *r = g->result;
+    enum cli_exit worst = CLI_EXIT_OK;
+    bool is_short = false;
+
+    for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
+        const enum cli_exit code = checks[i].run(g);
+        if (checks[i].kind == SHORTFALL)
+            is_short = is_short || code != CLI_EXIT_OK;
+        else if (code > worst)
+            worst = code;
+    }
+    if (is_short && !g->command->may_fail)
+        g->session->incomplete = true;
+    if (worst == CLI_EXIT_OK && !is_short && r->done + r->replaced == 0 && signals_exit_code() == 0)
+        events_say(g->events, "nothing to download: %s", why_nothing(g));
+    return worst;
+}
+
+enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_command *c,
+                               const struct peer_get *get, const struct peer_result *r)
+{
+    struct goal g = {.session = s,
+                     .events = s->events,
+                     .catalog = peer_modules(s->peer).catalog,
+                     .command = c,
+                     .get = get,
+                     .result = r};
+
+    if (r->cancelled) /* the user has given up the goal */
+        return check_downloads(&g);
+    if (trust_is_on() && trust_serial() == 0)
+        return events_fail(s->events, CLI_EXIT_NOBODY, "p2pdi sign, on the signer's machine",
+                           "no peer that answers has a list by a signer of --trust",
+                           "nothing is downloaded");
+    sums_format_date(trust_serial(), g.list_date);
+    const enum di_err err = trust_is_on() ? sort_out_refused(&g) : DI_OK;
+    const enum cli_exit code =
+        err == DI_OK ? run_checks(&g)
+                     : events_fail(s->events, CLI_EXIT_INCOMPLETE, LATER, di_err_text(err),
+                                   "the library was not compared with the signed list");
+    numbers_fini(&g.differing);
+    return code;
+}
