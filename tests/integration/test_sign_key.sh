@@ -33,6 +33,7 @@ saved() {
     crlf) sed 's/$/\r/' ;;
     mark) printf '\xef\xbb\xbf' && cat ;;
     utf16) sed 's/$/\r/' | iconv -t UTF-16 ;;
+    blanks) sed 's/$/  /' && echo ;;
     cut) head -c -20 ;;
     page) echo '<!DOCTYPE html><html><pre>' && cat ;;
     esac
@@ -81,6 +82,7 @@ done <<END
 0 SHA256SUMS crlf CRLF
 0 SHA256SUMS mark byte order mark
 0 SHA256SUMS utf16 UTF-16
+0 SHA256SUMS blanks white space
 5 SHA256SUMS cut cut off
 5 SHA256SUMS page web page
 0 SHA256SUMS.sig crlf CRLF

@@ -6,7 +6,6 @@
 
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/folder/beneath.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +13,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -151,13 +151,24 @@ static void fail_temporary(const char *tmp, enum di_err err, struct problem *p)
                 "cannot write into %.150s", tmp);
 }
 
+static enum di_err write_file(const char *path, struct slice text)
+{
+    FILE *f = fopen(path, "wxe");
+
+    if (f == NULL)
+        return di_err_from_errno(errno);
+
+    const bool is_written = fwrite(text.p, 1, text.n, f) == text.n;
+
+    return fclose(f) == 0 && is_written ? DI_OK : di_err_from_errno(errno);
+}
+
 /* Signs in a private directory, where nobody can swap the text. */
 struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct problem *p)
 {
     const char *tmp = getenv("TMPDIR"), *why = NULL;
     char dir[STATE_PATH_SIZE], file[sizeof(dir) + sizeof(SUMS_FILE)];
     struct sums *list = NULL;
-    struct file_id id;
 
     if (tmp == NULL || *tmp == '\0')
         tmp = "/tmp";
@@ -169,7 +180,7 @@ struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct
     snprintf(file, sizeof(file), "%s/" SUMS_FILE, dir);
 
     const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const enum di_err err = beneath_store(fd, fd, SUMS_FILE, text, &id);
+    const enum di_err err = write_file(file, text);
 
     if (err != DI_OK)
         fail_temporary(tmp, err, p);

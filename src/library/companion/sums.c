@@ -9,7 +9,6 @@
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/library/folder/hidden.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -199,17 +198,17 @@ bool sums_is_file_name(const char *name)
     return strcmp(name, SUMS_FILE) == 0 || strcmp(name, SUMS_SIGNATURE_FILE) == 0;
 }
 
-/* Undoes what Windows and editors do to a text: its encoding, its line ends and its last line. */
+/* Undoes what Windows and editors do to a text: its encoding, and the white space around lines. */
 static void append_restored(struct slice bytes, struct buf *out)
 {
     struct buf text;
     buf_init(&text, SUMS_MAX);
     (void)text_decode(&(struct text_decoder){0}, bytes, true, &text);
-    size_t len = text.len;
-    while (len > 0 && isspace((unsigned char)buf_bytes(&text)[len - 1]))
-        len--;
-    buf_append(out, buf_bytes(&text), len);
-    buf_append_char(out, '\n');
+    for (struct slice rest = {buf_bytes(&text), text.len}; rest.p != NULL;) {
+        const struct slice line = slice_trim(slice_split(rest, '\n', &rest));
+        if (line.n > 0)
+            buf_printf(out, "%.*s\n", (int)line.n, line.p);
+    }
     buf_fini(&text);
 }
 
@@ -250,12 +249,14 @@ static const char *how_saved(struct slice s)
 
 static const char *check_pair(struct slice signature, struct slice text, struct sums **out)
 {
+    struct sums *restored = NULL;
     if (join(signature, text, false, out) == NULL)
         return NULL;
-    const char *why = join(signature, text, true, out);
-    if (why == NULL) {
+    const char *why = join(signature, text, true, &restored);
+    if (restored != NULL) {
         const char *how = how_saved(text) != NULL ? how_saved(text) : how_saved(signature);
-        (*out)->resaved = how != NULL ? how : "with other white space at the end";
+        restored->resaved = how != NULL ? how : "with other white space";
+        *out = restored;
         return NULL;
     }
     if (why_no_text(text) != NULL)
@@ -381,7 +382,9 @@ enum di_err sums_renew(int dir_fd, const struct sums *s)
     enum di_err err = sums_read_serial(dir_fd, &serial);
     if (err == DI_NOT_FOUND)
         return sums_write(dir_fd, s);
-    if (err != DI_OK || sums_read(dir_fd, &own) != NULL)
+    if (err == DI_OK)
+        (void)sums_read(dir_fd, &own);
+    if (own == NULL)
         return DI_INVALID;
     if (!sha256_equal(&own->signer, &s->signer))
         err = DI_MISMATCH;
