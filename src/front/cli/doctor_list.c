@@ -1,60 +1,23 @@
 /* The checks of `p2pdi doctor` for signed lists. Main thread; threads "ask N" ask the peers. */
 #include "doctor.h"
-#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/store/survey.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <unistd.h>
 
-#define SIGN_HINT "p2pdi sign, if you are the librarian"
-#define NAMED_MAX 3   /* of the files that are not signed */
 #define ASKED_MAX 256 /* peers */
 #define ASK_US (2 * CLOCK_US_PER_S)
 
 /* ---- the library's list ---------------------------------------------------------------------- */
 
-struct unsigned_files {
-    const struct sums *list;
-    size_t count;
-    char names[NAMED_MAX * (SUMS_NAME_SIZE + 2)];
-};
-
-static bool note_if_unsigned(void *arg, const struct surveyed *f)
-{
-    struct unsigned_files *u = arg;
-    const struct sha256 *listed = sums_find(u->list, f->file);
-    const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
-    char name[SUMS_NAME_SIZE];
-
-    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256)) &&
-        u->count++ < NAMED_MAX) {
-        const size_t len = strlen(u->names);
-
-        sums_format_name(f->file, name);
-        snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
-    }
-    return signals_exit_code() == 0;
-}
-
-static void check_unsigned(struct doctor *d, const char *dir, int dir_fd, const struct sums *list)
-{
-    struct unsigned_files u = {.list = list};
-
-    if (library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0)
-        doctor_report(d, NOTE, "signed", SIGN_HINT "; else p2pdi verify --trust SIGNER",
-                      "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count,
-                      u.count == 1 ? "file is" : "files are", u.count == 1 ? "it" : "them", u.names,
-                      u.count > NAMED_MAX ? ", ..." : "");
-}
-
 static void check_library(struct doctor *d, const char *dir, int dir_fd)
 {
+    char what[VOUCHED_WHAT_SIZE];
     struct sums *list = NULL;
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
@@ -66,16 +29,19 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
     const char *why = sums_read(dir_fd, &list);
 
     if (why != NULL) {
-        doctor_report(d, NOTE, "signed", "a new copy of it and of its signature; or " SIGN_HINT,
+        doctor_report(d, NOTE, "signed",
+                      "a new copy of it and of its signature; or " VOUCHED_SIGN_HINT,
                       SUMS_FILE " does not hold: %s", why);
         return;
     }
     if (list->serial != serial)
-        doctor_report(d, NOTE, "signed", SIGN_HINT,
+        doctor_report(d, NOTE, "signed", VOUCHED_SIGN_HINT,
                       "a program was stopped while it wrote " SUMS_FILE
                       ": the list holds, but not for ssh-keygen or an earlier p2pdi");
-    check_unsigned(d, dir, dir_fd, list);
     sums_unref(list);
+    if (vouched_has_unsigned(dir, what))
+        doctor_report(d, NOTE, "signed", VOUCHED_SIGN_HINT "; else p2pdi verify --trust SIGNER",
+                      "%s", what);
 }
 
 void doctor_check_list(struct doctor *d)

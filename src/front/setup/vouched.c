@@ -2,14 +2,19 @@
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/survey.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#define NAMED_MAX 3 /* of the files that are not signed */
 
 static int open_share(const struct options *o)
 {
@@ -76,4 +81,49 @@ void vouched_print_file(struct events *e, const char *state, uint32_t file, cons
     }
     events_result(e, &out);
     buf_fini(&out);
+}
+
+/* ---- what is not signed yet ------------------------------------------------------------------ */
+
+struct unsigned_files {
+    struct sums *list;
+    size_t count;
+    char names[NAMED_MAX * (SUMS_NAME_SIZE + 2)];
+};
+
+static bool note_if_unsigned(void *arg, const struct surveyed *f)
+{
+    struct unsigned_files *u = arg;
+    const struct sha256 *listed = sums_find(u->list, f->file);
+    const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
+    char name[SUMS_NAME_SIZE];
+
+    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256)) &&
+        u->count++ < NAMED_MAX) {
+        const size_t len = strlen(u->names);
+
+        sums_format_name(f->file, name);
+        snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
+    }
+    return signals_exit_code() == 0;
+}
+
+bool vouched_has_unsigned(const char *dir, char what[VOUCHED_WHAT_SIZE])
+{
+    struct unsigned_files u = {0};
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (dir_fd < 0)
+        return false;
+
+    const bool has_some = sums_read(dir_fd, &u.list) == NULL &&
+                          library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0;
+
+    snprintf(what, VOUCHED_WHAT_SIZE,
+             "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count,
+             u.count == 1 ? "file is" : "files are", u.count == 1 ? "it" : "them", u.names,
+             u.count > NAMED_MAX ? ", ..." : "");
+    sums_unref(u.list);
+    (void)close(dir_fd);
+    return has_some;
 }

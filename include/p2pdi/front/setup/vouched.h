@@ -16,4 +16,12 @@ enum cli_exit vouched_open_library(const struct options *o, struct events *e, in
 /* Prints what is the matter with a file (see SUMS_COMPANION). why may be NULL. */
 void vouched_print_file(struct events *e, const char *state, uint32_t file, const char *why);
 
+/*
+ * Has the library a signed list, and files that it lacks or names with other bytes? Then `what` says so,
+ * with the first names. Reads the whole library if it has a list.
+ */
+#define VOUCHED_WHAT_SIZE 256
+#define VOUCHED_SIGN_HINT "p2pdi sign, if you are the librarian"
+bool vouched_has_unsigned(const char *dir, char what[VOUCHED_WHAT_SIZE]);
+
 #endif
