@@ -46,6 +46,15 @@ sign a.rfcs
 becomes m.rfcs/rfc8605.txt a.rfcs/rfc8605.txt
 once mirror.err "$new"
 
+# The list names an index that nobody has.
+cp -r a.rfcs with_index
+index 01/02/2020 Title >with_index/rfc-index.txt
+sign with_index
+rm with_index/rfc-index.txt
+"$P2PDI" get all --share with_index --rs "$rs" --state "$work/doctor.state" --trust "$signer" 2>get.err &&
+    fail "get all says that it is done"
+once get.err 'no peer that answers offers the rfc-index.txt'
+
 # To a machine whose clock is behind, an index looks as this one does.
 start_rs future
 : >body

@@ -46,8 +46,8 @@ verify 0 lib
 chmod 0 lib/rfc8603.txt
 P2PDI=$(respecting_modes) expect 6 sign sign --with librarian --share lib --yes
 has sign.err 'cannot read rfc8603.txt'
-P2PDI=$(respecting_modes) verify 0 lib
-has verify.err 'rfc8603.txt cannot be read' '1 missing'
+P2PDI=$(respecting_modes) verify 1 lib
+has verify.err 'rfc8603.txt cannot be read' '0 missing'
 chmod u+rw lib/rfc8603.txt
 
 # The older list is good for a machine that has seen no other, and refused on this one.
