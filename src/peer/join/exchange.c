@@ -9,8 +9,6 @@
 
 #define LINGER_US (CLOCK_US_PER_S / 2)
 #define LINGER_SHORT_US (CLOCK_US_PER_S / 10) /* if there are other servers */
-/* After registering. Without a tether, a copy of this machine could take this peer's record. */
-#define TIE_US (20 * CLOCK_US_PER_MS)
 
 void registrar_tell_locked(struct membership *m)
 {
@@ -152,7 +150,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     wire_version(head->server, m->rs_version);
     m->registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
-    m->tie_us = m->renewed_us + registrar_jitter_locked(r, TIE_US);
+    m->tie_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TIE_US);
     registrar_tell_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_told)

@@ -1,16 +1,30 @@
 /* How a peer deals with wrong and unusual answers, of the registration server and of holders. */
+/* ld: -Wl,--wrap=prng_below */
 #include "../../support/test.h"
 
 #include "../canned.h"
 #include "../peer_world.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/peer/join/registrar.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#define HOUR_US (3600 * CLOCK_US_PER_S) /* a test that waits so long fails */
+
 static struct canned rs, holder;
 static struct node node;
+
+uint64_t __real_prng_below(struct prng *r, uint64_t bound);
+uint64_t __wrap_prng_below(struct prng *r, uint64_t bound);
+
+/* Puts off the KEEP-ALIVE for the tether. It would take an answer that is meant for the test's request. */
+uint64_t __wrap_prng_below(struct prng *r, uint64_t bound)
+{
+    return bound == REGISTRAR_TIE_US ? HOUR_US : __real_prng_below(r, bound);
+}
 
 static int start(void **state)
 {
@@ -72,9 +86,7 @@ ANSWER_TEST(a_busy_server_is_asked_again_when_it_says_or_after_a_second)
     }
     /* That would be too late for the caller, which hears of it at once. */
     canned_say(&rs, WIRE_KEEP_ALIVE, P "429 Too Many Requests" E "Retry-After: 3600" E E, NULL);
-    int64_t begin_us = clock_mono_us();
-    assert_int_equal(peer_keepalive(node.peer, WORLD_WAIT_US), DI_BUSY);
-    assert_true(clock_mono_us() - begin_us < WORLD_WAIT_US);
+    assert_int_equal(peer_keepalive(node.peer, HOUR_US / 2), DI_BUSY);
     assert_int_equal(rs.asked[WIRE_KEEP_ALIVE], 1);
 }
 
@@ -126,12 +138,14 @@ ANSWER_TEST(a_peer_that_left_is_not_registered_again_by_a_late_answer)
     assert_int_equal(enrol(), DI_OK);
     canned_say(&rs, WIRE_REGISTER, REGISTERED, NULL);
     canned_say(&rs, WIRE_PQUERY, UNKNOWN, NOBODY);
-    /* This keeps the registrar busy for a second, so that the others have to wait. */
-    canned_say(&rs, WIRE_KEEP_ALIVE, BUSY "Retry-After: 1" E E, OK);
+    /* This keeps the registrar busy, so that the others have to wait. */
+    canned_say(&rs, WIRE_KEEP_ALIVE, BUSY "Retry-After: 1" E E, NULL);
     call_aside(&keeper, peer_keepalive, WIRE_KEEP_ALIVE);
     call_aside(&asker, peer_pquery, WIRE_PQUERY);
     while (peer_is_registered(node.peer))
         clock_nap();
+    assert_int_equal(peer_leave(node.peer, 1000), DI_TIMEOUT);
+    canned_say(&rs, WIRE_KEEP_ALIVE, OK, NULL);
     assert_int_equal(peer_leave(node.peer, WORLD_WAIT_US), DI_OK);
     thread_join(&asker.thread);
     thread_join(&keeper.thread);
@@ -153,22 +167,26 @@ ANSWER_TEST(a_get_uses_the_registration_of_another_thread)
     assert_int_equal(rs.asked[WIRE_REGISTER], 2);
 }
 
+static enum di_err register_for_an_hour(struct peer *p, int64_t timeout_us)
+{
+    (void)timeout_us;
+    return peer_register(p, HOUR_US);
+}
+
 ANSWER_TEST(a_thread_that_waits_for_another_one_keeps_its_deadline)
 {
     struct aside other;
-    canned_say(&rs, WIRE_REGISTER, BUSY "Retry-After: 20" E E, REGISTERED);
-    call_aside(&other, peer_register, WIRE_REGISTER);
+    canned_say(&rs, WIRE_REGISTER, BUSY "Retry-After: 1800" E E, REGISTERED);
+    call_aside(&other, register_for_an_hour, WIRE_REGISTER);
     assert_int_equal(peer_leave(node.peer, 1000), DI_TIMEOUT);
     assert_int_equal(peer_register(node.peer, 1000), DI_TIMEOUT);
     assert_int_equal(rs.asked[WIRE_LEAVE], 0);
     assert_int_equal(rs.asked[WIRE_REGISTER], 1);
     /* A peer that stops does not wait for a busy server. */
-    int64_t begin_us = clock_mono_us();
     peer_cancel(node.peer);
     assert_int_equal(peer_register(node.peer, WORLD_WAIT_US), DI_CANCELLED);
     thread_join(&other.thread);
     assert_int_equal(other.err, DI_CANCELLED);
-    assert_true(clock_mono_us() - begin_us < 15 * CLOCK_US_PER_S);
 }
 
 /* ---- wrong answers of the server ---- */

@@ -13,6 +13,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/*
+ * About so long after registering, the peer sends a KEEP-ALIVE that makes its tether. Without a tether, a
+ * copy of this machine could take this peer's record.
+ */
+#define REGISTRAR_TIE_US INT64_C(20000)
+
 struct registrar;
 struct rs_client;
 
