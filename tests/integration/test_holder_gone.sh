@@ -27,8 +27,9 @@ kill -KILL "${pid[b]}"
 broken=$(field rfc)
 event a complete
 [[ $(field files) == 4 ]] || fail "not everything came: $line"
-# shellcheck disable=SC2154 # so is c
-grep -q "\"done\".*\"rfc\":$broken,\"from\":\"$c\"" a.log || fail "$broken did not come from $c"
+# Only c has sent anything. The event may still name b, if c had brought all of it in ranges before the kill.
+grep -q "\"done\".*\"rfc\":$broken," a.log || fail "$broken did not come"
+has_not a.log '"event":"failed"'
 say a quit
 ended a 0
 diff -r a.rfcs c.rfcs
