@@ -10,7 +10,7 @@ mkdir -p "$tree/tests/unit" "$tree/tests/integration" "$tree/build/tests/unit"
 cp "$tests/run" "$tree/tests/run"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers"
-: >"$tree/tests/seeds"
+touch "$tree/tests/seeds" "$tree/tests/sanitized"
 failures=0
 unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL # those that the outer runner set
 
@@ -130,8 +130,18 @@ printf '# a comment\nintegration/test_seeded 77 why\nintegration/test_good 78\n'
 expect integration/test_seeded 1 '1 passed, 1 failed, 0 skipped' 'seed 77:1'
 SEED=5 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' 'seed 5:'
 echo 'integration/test_gone 77' >"$tree/tests/seeds"
-expect integration/test_seeded 2 "tests/seeds: 'integration/test_gone 77' is not a test and a seed"
+expect integration/test_seeded 2 "tests/seeds: there is no test 'integration/test_gone'"
 : >"$tree/tests/seeds"
+
+# A sanitizer runs the scripts that are listed for it, or for all.
+printf 'integration/test_good\nintegration/test_bad asan\n' >"$tree/tests/sanitized"
+for want in 'asan test_bad.sh test_good.sh' 'tsan test_good.sh'; do
+    got=$("$tree/tests/run" --list "${want%% *}" "$tree/build" 2>/dev/null | sed -n 's|^integration/||p' | xargs)
+    if [[ $got != "${want#* }" ]]; then
+        echo "expected $want; got $got"
+        failures=$((failures + 1))
+    fi
+done
 
 script report <<<'echo "==1==ERROR: AddressSanitizer: heap-use-after-free"'
 expect integration/test_report 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'

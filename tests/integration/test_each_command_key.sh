@@ -1,0 +1,1 @@
+test_each_command.sh
