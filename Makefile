@@ -71,6 +71,9 @@ BENCH_BIN  := $(BENCH_C:%.c=$(BUILD)/%)
 # The rows of docs/RELIABILITY.md, by the names that T takes.
 ROWS       := $(sort $(patsubst tests/torture/test_%,%,$(basename $(wildcard tests/torture/test_*.c tests/torture/test_*.sh))))
 SOAK_ROWS  := $(filter soak_%,$(ROWS))
+# The other tests that make torture runs: one that takes a seed, and those with a limit for the time on the wall.
+ALSO_FULL   = sim/test_week $(patsubst tests/%,%,$(basename $(shell \
+                  grep -rlE '^ *(in_time |assert_in_time)' tests --include='test_*' --exclude-dir=torture | sort)))
 
 obj = $(patsubst %.c,$(BUILD)/%.o,$(1))
 
@@ -150,7 +153,7 @@ check: ## install what is missing, build, and run all tests (T=unit/common/test_
 
 torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test
-	$(Q)FULL=1 $(MAKE) $(AGAIN) run-tests TEST_JOBS=1 T='$(addprefix torture/test_,$(or $(T),$(filter-out $(SOAK_ROWS),$(ROWS)))) $(if $(T),,sim/test_week)'
+	$(Q)FULL=1 $(MAKE) $(AGAIN) run-tests TEST_JOBS=1 T='$(addprefix torture/test_,$(or $(T),$(filter-out $(SOAK_ROWS),$(ROWS)))) $(if $(T),,$(ALSO_FULL))'
 
 soak: ## starts and stops, a million requests, a thousand peers that come back, in full
 	$(Q)contrib/deps build test

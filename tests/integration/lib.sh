@@ -166,6 +166,9 @@ says() {
     fail "$1 does not say '$2'"
 }
 
+# in_time TOOK MOST WHAT: a limit for the time on the wall. A busy machine breaks it, so only a run with FULL=1 checks it.
+in_time() { [[ -z ${FULL-} ]] || (($1 < $2)) || fail "$3 takes too long: $1, not below $2"; }
+
 has_not() {
     local file=$1 text
     shift

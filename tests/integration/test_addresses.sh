@@ -69,7 +69,7 @@ holder far "10.9.0.1:$port"
 for servers in "rs.test:$port" "dead.test:$port,10.9.0.1:$port" "no-such.test,10.9.0.1:$port"; do
     from=$SECONDS
     "$P2PDI" peers --rs "$servers" >list || fail "peers --rs $servers"
-    ((SECONDS - from < 8)) || fail "peers --rs $servers takes $((SECONDS - from)) s"
+    in_time $((SECONDS - from)) 8 "peers --rs $servers"
     "$P2PDI" get 8609 --rs "$servers" --share "$servers" --state state >/dev/null 2>&1 || fail "get --rs $servers"
 done
 

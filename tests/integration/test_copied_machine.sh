@@ -42,7 +42,7 @@ peer() {
 
 # ask FIRST-LINE: what the server answers the second machine is in answer.log.
 ask() {
-    ./second timeout 10 bash -c "exec 3<>/dev/tcp/10.9.0.1/$port
+    ./second timeout "$patience" bash -c "exec 3<>/dev/tcp/10.9.0.1/$port
         printf '$1\r\nHost: a\r\nConnection: close\r\n\r\n' >&3; cat <&3" >answer.log
 }
 

@@ -51,7 +51,7 @@ event in complete
 
 expect 0 get get 8601 --json --rs "$rs" --share got --state "$work/got.state"
 line=$(grep '"complete"' get.log)
-(($(field us) < 2000000)) || fail "the peer that is not reached delays others: $line"
+in_time "$(field us)" 2000000 'a get beside a peer that is not reached'
 
 "${other[@]}" nft add rule ip nat in iifname v1 tcp dport 40001 dnat to 10.8.0.2
 expect 0 get get 8602 --rs "$rs" --share got --state "$work/got.state"

@@ -53,7 +53,7 @@ document f.rfcs 8603
 start f peer --json --rs "$second" --listen 127.0.0.1:0 --share f.rfcs --state "$work/f.state"
 event c 'done'
 [[ $(field rfc) == 8603 ]] || fail "another document: $line"
-((SECONDS < 4 || patience > 60)) || fail "it learns of a new peer after $SECONDS s"
+in_time "$SECONDS" 4 'learning of a new peer'
 kill -TERM "${pid[f]}"
 ended f 143
 say c keepalive leave
@@ -65,7 +65,7 @@ kill -TERM "${pid[e]}"
 ended e 143
 expect 0 ls ls --rs "$both"
 has ls.log 8601 8602
-((SECONDS < 10 || patience > 60)) || fail "a server that hangs takes $SECONDS s"
+in_time "$SECONDS" 10 'all this beside a server that hangs'
 listed 2 "$second"
 
 # It dies, and another one takes its place, which has no records.

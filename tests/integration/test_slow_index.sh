@@ -10,13 +10,16 @@ for i in {1..6000}; do echo "$i" >"slow.rfcs/rfc$i.txt"; done
 for i in {8601..8630}; do document quick.rfcs "$i" 2000; done
 start_peer quick --up 1m --compress never
 offer quick 30
-start_peer slow --up 20k
+start_peer slow --up 5k
 offer slow 6000
 
 expect 0 get get 8601-8640 --json --rs "$rs" --listen 127.0.0.1:0 --share got.rfcs --state "$work/got.state"
 diff -r quick.rfcs got.rfcs
 line=$(grep '"complete"' get.log)
-(($(field us) < 5000000)) || fail "that took too long: $line"
+in_time "$(field us)" 5000000 'the get'
+# No compression makes the digests in that index shorter.
+sent=$(curl -fsS --noproxy '*' "http://$at/metrics" | sed -n 's/^p2pdi_bytes_sent_total{.*} //p')
+((sent < 6000 * 32)) || fail "the get waited for the long index: $sent bytes were sent"
 
 # Only the short index takes the place of the requests for single documents.
 expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share traced.rfcs --state "$work/traced.state"

@@ -18,5 +18,5 @@ offer walled 1
 expect 1 get get 8601 8602 --json --rs "$rs" --share got --state "$work/got.state"
 [[ -e got/rfc8601.txt ]] || fail "the other document did not come"
 line=$(grep '"complete"' get.log)
-(($(field us) < 8000000)) || fail "that took too long: $line"
+in_time "$(field us)" 8000000 'the get'
 grep '"failed"' get.log | grep -qF 10.9.0.2:40001 || fail "the holder that does not answer is not named"

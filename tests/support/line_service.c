@@ -23,7 +23,7 @@
 
 #include <cmocka.h>
 
-#define WAIT_US (10 * CLOCK_US_PER_S)
+#define WAIT_US (60 * CLOCK_US_PER_S)
 #define FDS_MAX 8192 /* more than a test opens */
 #define ZEROS_MAX ((size_t)1 << 20)
 
@@ -346,7 +346,7 @@ static int connect_with(const struct addr *to, int receive_buffer)
 {
     struct sockaddr_storage sa = {0};
     socklen_t len;
-    struct timeval limit = {.tv_sec = 10};
+    struct timeval limit = {.tv_sec = WAIT_US / CLOCK_US_PER_S};
     const int on = 1;
     int fd;
 

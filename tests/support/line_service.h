@@ -66,10 +66,10 @@ void line_service_answer(struct line_service *ls, unsigned n, const char *text);
 void line_service_answer_shared(struct line_service *ls, unsigned n, const char *head,
                                 const char *shared);
 
-/* Waits until the expression holds; fails the test after ten seconds. */
+/* Waits until the expression holds; fails the test after a minute. */
 #define WAIT_UNTIL(expression)                                                                     \
     do {                                                                                           \
-        int64_t wait_until_end_ = clock_mono_us() + 10 * CLOCK_US_PER_S;                           \
+        int64_t wait_until_end_ = clock_mono_us() + 60 * CLOCK_US_PER_S;                           \
         while (!(expression)) {                                                                    \
             if (clock_mono_us() > wait_until_end_)                                                 \
                 fail_msg("never became true: %s", #expression);                                    \
@@ -78,7 +78,7 @@ void line_service_answer_shared(struct line_service *ls, unsigned n, const char 
     } while (0)
 void line_nap(void);
 
-/* ---- client: a blocking socket; every wait ends after ten seconds and fails the test ---- */
+/* ---- client: a blocking socket; every wait ends after a minute and fails the test ---- */
 
 int line_connect(const struct addr *to);
 /* -1: nobody listens any more. */

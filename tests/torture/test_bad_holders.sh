@@ -1,8 +1,8 @@
 #!/bin/bash
 # Holders go bad in the middle of a download, one case after the other. A holder stalls at 99% of each document,
 # sends a few bytes a second, sends wrong bytes, or never answers; or half of the holders are killed or stopped.
-# Every document arrives unchanged, within 1.5 times the time without the bad holders. All holders send at a limited
-# rate, so that times can be compared.
+# Every document arrives unchanged. In a full run that takes at most 1.5 times the time without the bad holders. All
+# holders send at a limited rate, so that times can be compared.
 # ROUNDS=n, DOCUMENTS=n, BYTES=n of each, RATE=bytes/s of each holder; CASES='lies killed'.
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"
@@ -66,14 +66,13 @@ for ((r = 0; r < rounds; r++)); do
 done
 
 alone=$(median took.alone) figures="without: $alone ms"
-# In short some seconds more: other work of the machine is no bad holder, and a silence that is waited for would be ten.
-most=$((alone * 3 / 2 + $(full 4000 0)))
+most=$((alone * 3 / 2))
 for case in "${cases[@]}"; do
     ms=$(median "took.$case")
     figures+=", $case: $(awk -v a="$ms" -v b="$alone" 'BEGIN { printf "%.2f", a / b }') x"
     ((ms <= most)) || late+=" $case ($ms ms)"
 done
-[[ -z ${late-} ]] || fail "took longer than $most ms:$late; $figures"
+[[ -z ${FULL-} || -z ${late-} ]] || fail "took longer than $most ms:$late; $figures"
 row "$rounds rounds of $documents documents of $bytes bytes; $figures"
 for i in 1 2 3 4; do
     say "good$i" quit

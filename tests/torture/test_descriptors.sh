@@ -45,7 +45,7 @@ for name in rs b; do
     ((served >= 8)) || fail "$name served only $served of $connected that were connected"
     crowd hold 0 0 0 /
     before=${EPOCHREALTIME/./}
-    curl -fsS --retry 100 --retry-delay 0 --retry-max-time 10 --retry-all-errors -o /dev/null "http://$address$path"
+    curl -fsS --retry 100 --retry-delay 0 --retry-max-time "$patience" --retry-all-errors -o /dev/null "http://$address$path"
     took=$((${EPOCHREALTIME/./} - before))
     end_crowd
     figures+="$name: $percent% CPU, $served served, $away sent away, back after $((took / 1000)) ms; "

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -93,7 +94,7 @@ TEST(a_closed_terminal_ends_the_screen)
     v.slave = -1;
 
     /* SIGHUP is ignored there: it has to find out by itself. */
-    int64_t until = clock_mono_us() + 10 * CLOCK_US_PER_S;
+    int64_t until = clock_mono_us() + 60 * CLOCK_US_PER_S;
 
     while (waitpid(v.child, &v.status, WNOHANG) != v.child) {
         struct timespec pause = {.tv_nsec = 1000000};
@@ -120,28 +121,33 @@ static bool prompt_closed(struct vt *v, void *arg)
     return !prompt_open(v, arg);
 }
 
-/* The limit is far above what it takes, because machines stall. */
+/* ld: -Wl,--wrap=set_escdelay */
+static _Atomic(int) *escape_ms; /* shared with the child; NULL: not of interest */
+
+int __real_set_escdelay(int ms);
+int __wrap_set_escdelay(int ms);
+
+int __wrap_set_escdelay(int ms)
+{
+    if (escape_ms != NULL)
+        *escape_ms = ms;
+    return __real_set_escdelay(ms);
+}
+
+/* Unless it is told otherwise, ncurses waits a second for the rest of a sequence. */
 TEST(escape_works_at_once)
 {
-    int64_t best_us = INT64_MAX;
     struct vt v;
 
+    escape_ms =
+        mmap(NULL, sizeof(*escape_ms), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(escape_ms != MAP_FAILED);
     vt_open(&v, SCENE_IDLE, 24, 80, NULL);
-    for (int i = 0; i < 10; i++) {
-        vt_send(&v, ":");
-        vt_wait_for(&v, "the prompt", prompt_open, NULL);
-
-        int64_t begin_us = clock_mono_us();
-
-        vt_send(&v, "\033");
-        vt_wait_for(&v, "no prompt", prompt_closed, NULL);
-
-        int64_t took_us = clock_mono_us() - begin_us;
-
-        best_us = took_us < best_us ? took_us : best_us;
-    }
-    print_message("escape to screen: %lld us\n", (long long)best_us);
-    assert_true(best_us < 250000);
+    vt_send(&v, ":");
+    vt_wait_for(&v, "the prompt", prompt_open, NULL);
+    vt_send(&v, "\033");
+    vt_wait_for(&v, "no prompt", prompt_closed, NULL);
+    assert_in_range(*escape_ms, 1, 100);
     vt_stop(&v);
 }
 

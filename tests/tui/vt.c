@@ -5,6 +5,7 @@
 #include "vt.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -374,10 +375,33 @@ void vt_wait_reversed(struct vt *v, const char *text)
     vt_wait_for(v, text, has_reversed, (void *)(uintptr_t)text);
 }
 
+/* Does a thread of the child run, or wait for a processor? */
+static bool is_at_work(const struct vt *v)
+{
+    char pattern[64], text[128];
+    glob_t threads = {0};
+    bool works = false;
+
+    snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", (int)v->child);
+    (void)glob(pattern, 0, NULL, &threads);
+    for (size_t i = 0; i < threads.gl_pathc && !works; i++) {
+        FILE *f = fopen(threads.gl_pathv[i], "r");
+
+        if (f == NULL)
+            continue;
+        works = fgets(text, sizeof(text), f) != NULL && strstr(text, ") R ") != NULL;
+        fclose(f);
+    }
+    globfree(&threads);
+    return works;
+}
+
 void vt_settle(struct vt *v, int ms)
 {
-    while (vt_read(v, ms))
-        ;
+    int64_t until_us = clock_mono_us() + PATIENCE_US;
+
+    while (vt_read(v, ms) || is_at_work(v) || vt_read(v, 1))
+        assert_true(clock_mono_us() < until_us);
 }
 
 /* ---- plays ----------------------------------------------------------------------------------- */

@@ -86,7 +86,7 @@ int vt_wait_end(struct vt *v);
 void vt_wait_reversed(struct vt *v, const char *text);
 VTermScreenCell vt_cell(struct vt *v, int row, int col);
 void vt_print(struct vt *v);
-/* Reads until nothing has come for ms. */
+/* Reads until nothing has come for ms, and the child rests. */
 void vt_settle(struct vt *v, int ms);
 /*
  * Waits until the whole screen is the one that tests/tui/golden has under that name, for this size

@@ -1,9 +1,11 @@
 /* What the server does with clients that are slow, too many, or gone: deadlines, workers, caps. */
+/* ld: -Wl,--wrap=clock_mono_us */
 #include "../../support/line_service.h"
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +32,64 @@ static int64_t is_open(const struct line_service *ls)
 
 /* ---- deadlines ---- */
 
+/* The clock can be stopped, so that no short deadline passes while the machine keeps a client from sending. */
+static struct {
+    pthread_mutex_t lock;
+    int64_t behind_us;
+    int64_t stands_at_us; /* 0: it runs */
+} test_clock = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+int64_t __real_clock_mono_us(void);
+int64_t __wrap_clock_mono_us(void);
+
+static int64_t now_locked(void)
+{
+    return test_clock.stands_at_us != 0 ? test_clock.stands_at_us
+                                        : __real_clock_mono_us() - test_clock.behind_us;
+}
+
+int64_t __wrap_clock_mono_us(void)
+{
+    pthread_mutex_lock(&test_clock.lock);
+    int64_t now_us = now_locked();
+    pthread_mutex_unlock(&test_clock.lock);
+    return now_us;
+}
+
+/* Puts the clock forward, and lets it stand there. */
+static void stop_clock(int64_t forward_us)
+{
+    pthread_mutex_lock(&test_clock.lock);
+    test_clock.stands_at_us = now_locked() + forward_us;
+    pthread_mutex_unlock(&test_clock.lock);
+}
+
+static void run_clock(void)
+{
+    pthread_mutex_lock(&test_clock.lock);
+    test_clock.behind_us = __real_clock_mono_us() - test_clock.stands_at_us;
+    test_clock.stands_at_us = 0;
+    pthread_mutex_unlock(&test_clock.lock);
+}
+
+/* No time passes until the server has read the request. */
+static int connect_and_send(struct line_service *ls, const char *request)
+{
+    int64_t all = STATS_GET(&ls->stats, bytes_received_total) + (int64_t)strlen(request);
+
+    stop_clock(0);
+
+    int fd = line_connect(net_server_addr(ls->server));
+
+    line_send(fd, request);
+    for (int naps = 0; STATS_GET(&ls->stats, bytes_received_total) < all; naps++) {
+        assert_true(naps < 60000);
+        line_nap();
+    }
+    run_clock();
+    return fd;
+}
+
 TEST(half_a_message_ends_at_the_deadline)
 {
     static const struct {
@@ -47,9 +107,8 @@ TEST(half_a_message_ends_at_the_deadline)
     struct line_service *ls = start_with(cfg);
 
     for (size_t i = 0; i < 4; i++) {
-        int fd = line_connect(net_server_addr(ls->server));
+        int fd = connect_and_send(ls, rows[i].request);
 
-        line_send(fd, rows[i].request);
         line_expect(fd, rows[i].answer);
         line_expect_end(fd, true);
         assert_int_equal(timed_out(ls), i + 1);
@@ -93,8 +152,7 @@ TEST(a_parked_connection_has_no_deadline)
     struct line_service *ls = start_with(cfg);
 
     for (unsigned i = 0; i < 2; i++) {
-        fds[i] = line_connect(net_server_addr(ls->server));
-        line_send(fds[i], i == 0 ? "park\nhalf" : "park\n");
+        fds[i] = connect_and_send(ls, i == 0 ? "park\nhalf" : "park\n");
         line_service_wait(ls, &ls->parked, i + 1);
     }
     shutdown(fds[1], SHUT_WR);
@@ -134,7 +192,7 @@ TEST(a_slow_reader_keeps_its_connection)
     static char got[4096];
     uint64_t have = 0;
 
-    cfg.send_us = CLOCK_US_PER_S; /* longer than a loaded machine lets us rest */
+    cfg.send_us = CLOCK_US_PER_S;
     cfg.send_rate_min = 10000;
 
     struct line_service *ls = start_with(cfg);
@@ -143,16 +201,19 @@ TEST(a_slow_reader_keeps_its_connection)
 
     snprintf(request, sizeof(request), "zeros %d\n", N);
     line_send(fd, request);
-    /* Slowly for some times send_us, then all at once. */
+    /* A read every 2 ms for some times send_us, then all at once. */
+    stop_clock(0);
     for (int64_t end = clock_mono_us() + 3 * cfg.send_us; clock_mono_us() < end;) {
         ssize_t n = recv(fd, got, sizeof(got), 0);
 
         assert_true(n > 0);
         have += (uint64_t)n;
         line_nap();
+        stop_clock(2 * CLOCK_US_PER_MS);
     }
     assert_true(have < N);
     line_expect_zeros(fd, N - have);
+    run_clock();
     assert_int_equal(timed_out(ls), 0);
     close(fd);
     line_service_stop(ls);

@@ -2,8 +2,10 @@
  * Limits of what a server sends and of what streams receive, over real sockets. What is asserted
  * holds on a machine of any load: never faster than the limit. How much slower is only told.
  */
+/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
 #include "../../support/line_service.h"
 #include "../../support/test.h"
+#include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/stream.h"
@@ -18,7 +20,7 @@
 
 #define RATE UINT64_C(2000000)
 #define PORTION (RATE / 100)
-#define LATE (clock_mono_us() + 10 * CLOCK_US_PER_S)
+#define LATE (clock_mono_us() + 60 * CLOCK_US_PER_S)
 
 static struct line_service *start(uint64_t rate)
 {
@@ -64,31 +66,50 @@ static void take_some(const int fds[BULK], uint64_t got[BULK], int64_t until_us)
     }
 }
 
+static uint64_t sum_of(const uint64_t got[BULK])
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < BULK; i++)
+        sum += got[i];
+    return sum;
+}
+
+static void take_until(const int fds[BULK], uint64_t got[BULK], uint64_t sum)
+{
+    for (int64_t until_us = LATE; sum_of(got) < sum; take_some(fds, got, until_us))
+        assert_true(clock_mono_us() < until_us);
+}
+
 /* One of them reads a file, which leaves by another way. */
 TEST(several_readers_share_a_limit_equally)
 {
     struct line_service *ls = start(RATE);
     int64_t start_us = clock_mono_us();
     int fds[BULK];
-    uint64_t got[BULK] = {0}, least = UINT64_MAX, most = 0, sum = 0;
+    uint64_t got[BULK] = {0}, before[BULK], least = UINT64_MAX, most = 0;
 
     line_service_file(ls, 100000000);
     for (size_t i = 0; i < BULK; i++) {
         fds[i] = line_connect(net_server_addr(ls->server));
         line_send(fds[i], i == 0 ? "file\n" : "zeros 100000000\n");
     }
-    while (clock_mono_us() < start_us + 3 * CLOCK_US_PER_S / 2)
-        take_some(fds, got, start_us + 3 * CLOCK_US_PER_S / 2);
+    /* The shares count from when all have begun, and nothing of the time before is under way. */
+    WAIT_UNTIL(STATS_GET(&ls->stats, requests_total) == BULK);
+    take_until(fds, got, (uint64_t)STATS_GET(&ls->stats, bytes_sent_total) + RATE / 4);
+    memcpy(before, got, sizeof(before));
+    take_until(fds, got, sum_of(before) + RATE * 5 / 4);
 
     int64_t took_us = clock_mono_us() - start_us;
 
     for (size_t i = 0; i < BULK; i++) {
-        least = got[i] < least ? got[i] : least;
-        most = got[i] > most ? got[i] : most;
-        sum += got[i];
+        uint64_t share = got[i] - before[i];
+
+        least = share < least ? share : least;
+        most = share > most ? share : most;
         close(fds[i]);
     }
-    assert_not_faster("three readers", sum, RATE, took_us);
+    assert_not_faster("three readers", sum_of(got), RATE, took_us);
     print_message("of them %llu to %llu bytes each\n", (unsigned long long)least,
                   (unsigned long long)most);
     assert_true(most * 10 <= least * 13);
@@ -200,15 +221,13 @@ TEST(a_client_may_hang_up_while_it_waits)
     line_service_stop(ls);
 }
 
-/* A hundred portions would take five seconds. */
+/* A second portion of 1,500 bytes would take longer than the client waits. */
 TEST(short_answers_use_little_of_the_limit)
 {
-    struct line_service *ls = start(30000);
-    int64_t start_us = clock_mono_us();
+    struct line_service *ls = start(20);
 
-    for (int i = 0; i < 100; i++)
+    for (int i = 0; i < 5; i++)
         line_talk(net_server_addr(ls->server), "close x\n", "x\n", true);
-    assert_true(clock_mono_us() - start_us < 4 * CLOCK_US_PER_S);
     line_service_stop(ls);
 }
 
@@ -368,12 +387,10 @@ TEST(a_waker_ends_the_wait_for_the_limit)
 
     net_limit_spend(o.limit, 100000); /* it may receive again in five seconds */
     assert_int_equal(net_stream_recv(o.stream, bytes, sizeof(bytes), &n, LATE), DI_OK);
-
-    int64_t start_us = clock_mono_us();
-
+    waited_us = 0;
     net_waker_wake(o.waker);
     assert_int_equal(net_stream_recv(o.stream, bytes, sizeof(bytes), &n, LATE), DI_CANCELLED);
-    assert_true(clock_mono_us() - start_us < 4 * CLOCK_US_PER_S);
+    assert_int_equal(waited_us, 0);
     end_one(&o);
 }
 

@@ -1,10 +1,13 @@
 /* The server's behaviour as a client sees it: framing, answers, parked requests, closing. */
+/* ld: -Wl,--wrap=setsockopt */
 #include "../../support/line_service.h"
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/tether.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,26 +59,33 @@ ON_A_SERVER(requests_get_their_answers)
     }
 }
 
-ON_A_SERVER(the_answer_on_a_tether_comes_at_once)
+static _Atomic(unsigned) corks;
+
+int __real_setsockopt(int fd, int level, int name, const void *value, socklen_t len);
+int __wrap_setsockopt(int fd, int level, int name, const void *value, socklen_t len);
+
+int __wrap_setsockopt(int fd, int level, int name, const void *value, socklen_t len)
+{
+    corks += level == IPPROTO_TCP && name == TCP_CORK;
+    return __real_setsockopt(fd, level, name, value, len);
+}
+
+/* With TCP_CORK the system holds back the last packet until the close, or for 200 ms. */
+ON_A_SERVER(the_answer_on_a_tether_is_not_held_back)
 {
     struct line_service *ls = *state;
-    int64_t best_us = INT64_MAX;
+    int fd = line_connect(addr_of(state));
 
-    for (int i = 0; i < 5; i++) {
-        int64_t start_us = clock_mono_us();
-        int fd = line_connect(addr_of(state));
-
-        line_send(fd, "tie a\n");
-        line_expect(fd, "a\n");
-        int64_t us = clock_mono_us() - start_us;
-        best_us = us < best_us ? us : best_us;
-        assert_true(net_tether_holds(ls->tether));
-        net_tether_cut(ls->tether);
-        line_expect_end(fd, false);
-        close(fd);
-    }
-    /* The system holds back the last packet of a connection for 200 ms if that is to be closed. */
-    assert_true(best_us < 150 * CLOCK_US_PER_MS);
+    corks = 0;
+    line_send(fd, "tie a\n");
+    line_expect(fd, "a\n");
+    assert_int_equal(corks, 0);
+    assert_true(net_tether_holds(ls->tether));
+    net_tether_cut(ls->tether);
+    line_expect_end(fd, false);
+    close(fd);
+    line_talk(addr_of(state), "close bye\n", "bye\n", true);
+    assert_int_equal(corks, 1);
 }
 
 ON_A_SERVER(pipelined_requests_are_answered_in_order)

@@ -1,5 +1,7 @@
 /* Client connections: deadlines, wakers, ends and their errors. */
+/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
 #include "../../support/test.h"
+#include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
@@ -48,7 +50,7 @@ int __wrap_getaddrinfo(const char *node, const char *service, const struct addri
 }
 
 #define SOON (clock_mono_us() + 20 * CLOCK_US_PER_MS)
-#define LATE (clock_mono_us() + 10 * CLOCK_US_PER_S)
+#define LATE (clock_mono_us() + 60 * CLOCK_US_PER_S)
 
 /* A listening socket on 127.0.0.1. */
 static int listen_somewhere(struct addr *at, int backlog)
@@ -283,8 +285,10 @@ TEST(an_address_that_accepts_is_preferred_to_dead_ones)
     want[1] = list[0];
     want[2] = list[1];
     want[3] = list[3];
+    waited_us = 0;
     assert_true(net_prefer(list, 4, LATE));
-    assert_in_range(clock_mono_us() - from_us, 100 * CLOCK_US_PER_MS, 900 * CLOCK_US_PER_MS);
+    assert_true(clock_mono_us() - from_us >= NET_STAGGER_US);
+    assert_in_range(waited_us, 0, NET_STAGGER_US);
     for (size_t i = 0; i < 4; i++)
         assert_true(addr_equal(&list[i], &want[i]));
     close(other);

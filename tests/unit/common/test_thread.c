@@ -130,7 +130,7 @@ TEST(two_threads_take_turns)
         s.turn = 1;
         cond_broadcast(&s.cond);
         while (s.turn != 0)
-            assert_true(cond_wait_until(&s.cond, &s.lock, clock_mono_us() + 10 * CLOCK_US_PER_S));
+            assert_true(cond_wait_until(&s.cond, &s.lock, clock_mono_us() + 60 * CLOCK_US_PER_S));
     }
     lock_release(&s.lock);
     thread_join(&t);

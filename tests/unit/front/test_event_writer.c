@@ -1,4 +1,5 @@
 /* Output while nobody reads it, or somebody reads slowly. Standard output is a pipe here. */
+#include "../../support/in_time.h"
 #include "../../support/test.h"
 
 #include <poll.h>
@@ -167,7 +168,7 @@ static void say_much(void *arg)
 TEST_WITH(a_slow_reader_makes_room_piece_by_piece, start, NULL)
 {
     const size_t all = EVENT_WRITER_MAX / LINE_BYTES * 5 / 4;
-    int64_t deadline_us = clock_mono_us() + 10 * CLOCK_US_PER_S;
+    int64_t deadline_us = clock_mono_us() + PATIENCE_S * CLOCK_US_PER_S;
     char block[LINE_BYTES * 100];
     struct thread speaker;
 
@@ -190,7 +191,7 @@ TEST_WITH(a_slow_reader_makes_room_piece_by_piece, start, NULL)
     assert_true(made_room && good);
 }
 
-/* The last test: the signal comes once. */
+/* Nobody ever reads, so a program that waits does not end. The last test: the signal comes once. */
 TEST_WITH(a_program_that_must_end_does_not_wait_for_a_reader, start, NULL)
 {
     int64_t began_us;
@@ -208,7 +209,7 @@ TEST_WITH(a_program_that_must_end_does_not_wait_for_a_reader, start, NULL)
     put_back();
     close(read_fd);
     assert_true(good);
-    assert_true(took_us < 2 * CLOCK_US_PER_S);
+    assert_in_time(took_us, 2 * CLOCK_US_PER_S);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* Disks that lack something: the same calls answer as on vfat, FUSE, NFS, and in old containers. */
 /* ld: -Wl,--wrap=syscall,--wrap=fsync,--wrap=fdatasync,--wrap=syncfs,--wrap=flock,--wrap=fcntl */
-/* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=fstatfs */
+/* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=fstatfs,--wrap=clock_nap */
 #include "../../support/test.h"
 
 #include "../records_help.h"
@@ -315,6 +315,17 @@ DISK_TEST(each_file_is_synced_where_the_whole_disk_cannot_be)
     help_library_close(&h);
 }
 
+static _Thread_local unsigned naps;
+
+void __real_clock_nap(void);
+void __wrap_clock_nap(void);
+
+void __wrap_clock_nap(void)
+{
+    naps++;
+    __real_clock_nap();
+}
+
 /* On vfat a second write within two seconds may leave the same times. */
 DISK_TEST(a_file_is_not_read_before_a_later_write_would_show)
 {
@@ -324,9 +335,9 @@ DISK_TEST(a_file_is_not_read_before_a_later_write_would_show)
     file_id_settle(&id);
     assert_true(clock_wall_us() * 1000 - id.ctime_ns >= 2 * second_ns);
     id.ctime_ns -= 2 * second_ns;
-    now_us = clock_mono_us();
+    naps = 0;
     file_id_settle(&id);
-    assert_true(clock_mono_us() - now_us < CLOCK_US_PER_S);
+    assert_int_equal(naps, 0);
 }
 
 DISK_TEST(only_disks_that_others_cannot_change_announce_all_changes)

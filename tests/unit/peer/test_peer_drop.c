@@ -1,7 +1,9 @@
 /* The user cancels downloads that are under way. */
+/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
 #include "../../support/test.h"
 
 #include "../peer_world.h"
+#include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
@@ -11,7 +13,7 @@
 #define SMALL 100000
 #define RATE UINT64_C(200000)
 #define PATIENCE_US (60 * CLOCK_US_PER_S)
-/* A silent holder is given up after ten seconds. A download that ends earlier was cancelled. */
+/* A silent holder is given up after ten seconds. A download that waits less was cancelled. */
 #define SOON_US (5 * CLOCK_US_PER_S)
 
 struct under_way {
@@ -80,6 +82,7 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
 
     int64_t dropped_us = clock_mono_us();
 
+    waited_us = 0;
     assert_int_equal(node_drop(&n, 500, 500), 1);
     thread_join(&thread);
     assert_int_equal(g.err, DI_OK);
@@ -87,7 +90,8 @@ TEST_WITH(a_cancelled_download_ends_and_is_resumed_by_the_next_get, world_setup,
     assert_int_equal(node_seen(&n, PEER_EV_DROPPED, 500, NULL), 1);
     while (look(&n).count > 0 && clock_mono_us() < dropped_us + PATIENCE_US)
         (void)poll(NULL, 0, 5);
-    assert_in_range(clock_mono_us() - dropped_us, 0, SOON_US);
+    assert_int_equal(look(&n).count, 0);
+    assert_in_range(waited_us, 0, SOON_US);
 
     a.bytes = SIZE;
     assert_int_equal(node_get(&n, 500, NULL).done, 1);

@@ -1,4 +1,5 @@
 /* Silent peers and wrong indexes do not keep a peer from the documents of honest peers. */
+#include "../../support/in_time.h"
 #include "../../support/test.h"
 
 #include "../canned.h"
@@ -70,7 +71,7 @@ static void get_one(struct node *n)
     int64_t start_us = clock_mono_us();
 
     assert_int_equal(node_get(n, 500, NULL).done, 1);
-    assert_in_range(clock_mono_us() - start_us, 0, SILENT_US);
+    assert_in_time(clock_mono_us() - start_us, SILENT_US);
 }
 
 #define LIES_TEST(f) TEST_WITH(f, world_setup, world_teardown)

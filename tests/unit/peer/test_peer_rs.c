@@ -1,10 +1,13 @@
 /* A peer and its registration server: registering, renewing, outages and cancelling. */
 /* ld: -Wl,--wrap=downloads_set_neighbours */
+/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
 #include "../../support/test.h"
 
 #include "../peer_world.h"
+#include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/pace.h"
 #include "p2pdi/peer/sched/sched.h"
 
 #include <arpa/inet.h>
@@ -289,12 +292,12 @@ RS_TEST(cancelling_ends_all_waiting)
     for (size_t i = 0; i < 3; i++)
         begin_call(&calls[i]);
     node_wait(&a, PEER_EV_START, 85, 1);
-    int64_t before_us = clock_mono_us();
+    waited_us = 0;
     peer_cancel(a.peer);
     for (size_t i = 0; i < 3; i++)
         assert_int_equal(end_call(&calls[i]), DI_CANCELLED);
     node_stop(&a);
-    assert_true(clock_mono_us() - before_us < 5 * CLOCK_US_PER_S);
+    assert_in_range(waited_us, 0, PEER_CALL_US / 2);
     fake_stop(&stalls);
 }
 
@@ -379,10 +382,10 @@ TEST_WITH(a_server_that_hangs_does_not_keep_a_peer_from_ending, start_by_hand, s
     struct call registering = {.run = do_register};
     begin_call(&registering);
     int fd = take_request("REGISTER", "Port: ");
-    int64_t before_us = clock_mono_us();
+    waited_us = 0;
     peer_cancel(a.peer);
     assert_int_not_equal(end_call(&registering), DI_OK);
     node_stop(&a);
-    assert_true(clock_mono_us() - before_us < 5 * CLOCK_US_PER_S); /* PEER_CALL_US is 10 s */
+    assert_in_range(waited_us, 0, PEER_CALL_US / 2);
     assert_int_equal(close(fd), 0);
 }
