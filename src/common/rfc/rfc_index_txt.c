@@ -301,6 +301,28 @@ struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc
     return edition;
 }
 
+struct text_finder {
+    void (*each)(void *ctx, uint32_t rfc);
+    void *ctx;
+};
+
+/* Reads "(Format: HTML, TXT, PDF)", or "(Format: TXT=21088 bytes)". */
+static bool find_text(void *ctx, uint32_t rfc, struct slice entry)
+{
+    const struct text_finder *f = ctx;
+    struct slice formats = behind(entry, "(Format:");
+    if (formats.p != NULL && behind(slice_split(formats, ')', &formats), "TXT").p != NULL)
+        f->each(f->ctx, rfc);
+    return true;
+}
+
+void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx)
+{
+    struct buf plain;
+    walk(titles_plain(text, &plain), find_text, &(struct text_finder){each, ctx});
+    buf_fini(&plain);
+}
+
 static int compare_at(const void *a, const void *b)
 {
     const struct title_at *x = a;

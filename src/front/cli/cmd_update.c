@@ -1,17 +1,20 @@
 /* `p2pdi update`: fills or refreshes a library, and says what is new. Main thread. */
 #include "commands.h"
 #include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/update/update.h"
 
 #include <stdio.h>
 
 #define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
+#define NAMED_MAX 20  /* files that are lacking, and warnings; the same */
 #define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
 #define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* without a terminal */
 
@@ -21,6 +24,8 @@ struct telling {
     bool has_bar;
     int64_t shown_us;
     size_t counts[UPDATE_CHANGE_KINDS];
+    size_t lacking, doubts;
+    size_t named[LOG_WARN + 1];  /* lines of each level */
     size_t new_count;            /* of RFCs */
     struct buf new_rfcs, others; /* lines for standard output */
 };
@@ -61,21 +66,47 @@ static void format_json(struct telling *t, const struct update_change *c)
     if (c->kind != UPDATE_NEW)
         json_text(out, c->kind == UPDATE_REPLACED ? "kept" : "why",
                   c->kind == UPDATE_REPLACED ? c->kept : c->why);
+    if (c->is_lacking)
+        json_bool(out, "lacking", true);
     event_json_end(out);
+}
+
+/* May one more file be named at that level? */
+static bool has_room(struct telling *t, enum log_level level)
+{
+    if (t->events->level == EVENTS_VERBOSE)
+        return true;
+    if (t->named[level] == NAMED_MAX)
+        log_write(level, "and so on; -v names all files");
+    return t->named[level]++ < NAMED_MAX;
+}
+
+static void on_doubted(void *arg, const char *file, const char *doubt)
+{
+    struct telling *t = arg;
+    t->doubts++;
+    if (has_room(t, LOG_WARN))
+        log_write(LOG_WARN, "%s %s", file, doubt);
 }
 
 static void on_changed(void *arg, const struct update_change *c)
 {
     struct telling *t = arg;
+    const enum log_level level = c->is_lacking ? LOG_ERROR : LOG_WARN;
     t->counts[c->kind]++;
+    t->lacking += c->is_lacking;
     if (t->events->json) {
         format_json(t, c);
-    } else if (c->kind == UPDATE_REFUSED) {
-        log_write(LOG_WARN, "%s is not taken: %s", c->file, c->why);
+    } else if (c->kind == UPDATE_REFUSED || c->kind == UPDATE_ABSENT) {
+        if (has_room(t, level))
+            log_write(level, "%s is %s: %s", c->file,
+                      c->kind == UPDATE_REFUSED ? "not taken" : "lacking", c->why);
     } else if (c->kind == UPDATE_REPLACED) {
         buf_printf(&t->others, "replaced: %s; the old one is ", c->file);
         event_append_clean(&t->others, slice_of(t->library));
-        buf_printf(&t->others, "/%s\n", c->kept);
+        buf_append_char(&t->others, '/');
+        event_append_clean(&t->others, slice_of(c->kept));
+        buf_append_char(&t->others, '\n');
     } else if (c->rfc == 0) {
         buf_printf(&t->others, "new: %s\n", c->file);
     } else {
@@ -85,79 +116,94 @@ static void on_changed(void *arg, const struct update_change *c)
     }
 }
 
-static void tell_result(struct telling *t, size_t offered, bool is_whole)
+static void say_totals(const struct telling *t, const struct update_result *r, bool is_whole)
+{
+    char rest[96] = "the rest is up to date";
+    if (!is_whole)
+        (void)snprintf(rest, sizeof rest, "the update is not complete");
+    else if (r->uncompared > 0)
+        (void)snprintf(rest, sizeof rest, "%zu %s here already, and not compared with the site's",
+                       r->uncompared, r->uncompared == 1 ? "text was" : "texts were");
+    else if (t->doubts > 0)
+        (void)snprintf(rest, sizeof rest, "the rest is as in the source, but see the warnings");
+    events_say(t->events, "%zu new, %zu replaced, %zu not taken; %s", t->counts[UPDATE_NEW],
+               t->counts[UPDATE_REPLACED], t->counts[UPDATE_REFUSED], rest);
+}
+
+static void tell_result(struct telling *t, const struct update_result *r, bool is_whole)
 {
     struct events *e = t->events;
-    const size_t new = t->counts[UPDATE_NEW], replaced = t->counts[UPDATE_REPLACED];
-    const size_t refused = t->counts[UPDATE_REFUSED];
     if (t->new_count > LISTED_MAX && e->level != EVENTS_VERBOSE) {
         buf_clear(&t->new_rfcs);
         buf_printf(&t->new_rfcs, "new: %zu RFCs\n", t->new_count);
     }
     if (e->json) {
         event_json_begin(&t->others, "updated", events_since_start_us(e));
-        json_u64(&t->others, "files", offered);
-        json_u64(&t->others, "new", new);
-        json_u64(&t->others, "replaced", replaced);
-        json_u64(&t->others, "refused", refused);
+        json_u64(&t->others, "files", r->offered);
+        json_u64(&t->others, "new", t->counts[UPDATE_NEW]);
+        json_u64(&t->others, "replaced", t->counts[UPDATE_REPLACED]);
+        json_u64(&t->others, "refused", t->counts[UPDATE_REFUSED]);
+        json_u64(&t->others, "lacking", t->lacking);
+        json_u64(&t->others, "uncompared", r->uncompared);
         event_json_end(&t->others);
     }
     events_result(e, &t->new_rfcs);
     events_result(e, &t->others);
     if (!e->json)
-        events_say(e, "%zu new, %zu replaced, %zu not taken; %s", new, replaced, refused,
-                   is_whole ? "the rest is up to date" : "the update is not complete");
+        say_totals(t, r, is_whole);
 }
 
 static enum cli_exit tell_failure(const struct options *o, struct events *e, enum di_err err,
-                                  const struct update_failure *f)
+                                  const struct update_result *r)
 {
     struct problem p;
-    problem_set(&p, "p2pdi update --from DIRECTORY, or --from rsync://HOST/MODULE", f->why, "%s",
-                f->what);
-    if (f->missing != NULL)
-        problem_hint(&p, "sudo apt install %s, or p2pdi update --from DIRECTORY", f->missing);
-    else if (err == DI_REMOTE && f->unread > 0)
-        problem_hint(&p, "the same command, once what is named above can be read");
-    else if (err != DI_REMOTE && err != DI_INVALID && err != DI_NOT_FOUND)
+    problem_set(&p, r->hint, r->why, "%s", r->what);
+    if (r->hint[0] == '\0' && err != DI_IN_USE && err != DI_REMOTE)
         setup_hint_directory(o, OPT_SHARE, err, options_text(o, OPT_SHARE), &p);
-    if (err == DI_IN_USE)
-        p.hint[0] = '\0';
     events_problem(e, &p);
-    return err == DI_REMOTE    ? CLI_EXIT_INCOMPLETE
-           : err == DI_INVALID ? CLI_EXIT_USAGE
-                               : CLI_EXIT_OPEN;
+    if (err == DI_REMOTE)
+        return CLI_EXIT_INCOMPLETE;
+    return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
+}
+
+/* With --trust alone an update brings nothing that is not signed. */
+static void remind_to_sign(const struct options *o)
+{
+    char what[VOUCHED_WHAT_SIZE];
+    if ((!trust_is_on() || options_flag(o, OPT_UNLISTED)) &&
+        vouched_has_unsigned(options_text(o, OPT_SHARE), what))
+        log_write(LOG_WARN, "%s; run " VOUCHED_SIGN_HINT, what);
 }
 
 enum cli_exit cmd_update(const struct options *o, struct events *e)
 {
-    const char *from = options_text(o, OPT_FROM);
     struct telling t = {.events = e,
                         .library = options_text(o, OPT_SHARE),
                         .has_bar = !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
                         .shown_us = clock_mono_us()};
-    const struct update_source named = {.from = from};
     const struct update_config cfg = {
         .library = t.library,
-        .source = from != NULL ? named : update_rfc_editor,
+        .from = options_text(o, OPT_FROM),
         .cancel_fd = signals_fd(),
         .progress = on_progress,
         .changed = on_changed,
+        .doubted = on_doubted,
         .arg = &t,
     };
-    struct update_failure failure;
-    size_t offered = 0;
+    struct update_result result;
     buf_init(&t.new_rfcs, EVENTS_RESULT_MAX);
     buf_init(&t.others, EVENTS_RESULT_MAX);
-    if (from == NULL && !e->json)
-        events_say(e, "updating from the RFC Editor, %s", cfg.source.from);
-    const enum di_err err = update_run(&cfg, &offered, &failure);
+    if (cfg.from == NULL && !e->json)
+        events_say(e, "updating from the RFC Editor, " UPDATE_EDITOR_RSYNC);
+    const enum di_err err = update_run(&cfg, &result);
     events_bar(e, SLICE(""));
-    if (offered > 0)
-        tell_result(&t, offered, err == DI_OK);
+    if (result.offered > 0 || t.lacking > 0)
+        tell_result(&t, &result, err == DI_OK);
+    if (result.offered > 0 && err != DI_CANCELLED && e->level != EVENTS_QUIET)
+        remind_to_sign(o);
     buf_fini(&t.new_rfcs);
     buf_fini(&t.others);
     if (err == DI_OK || err == DI_CANCELLED)
         return signals_exit_or(CLI_EXIT_OK);
-    return tell_failure(o, e, err, &failure);
+    return tell_failure(o, e, err, &result);
 }

@@ -298,7 +298,7 @@ static const struct {
      "`verify --repair` replace it and keep the old file. A list that is older than one that was "
      "seen is refused.\n"
      "`p2pdi verify --trust FINGERPRINT` needs no network. `update` takes only listed files, too, "
-     "and a newer list from a directory; so the signer updates with `--trust none`. `experiment` "
+     "and the source's newer list; so the signer updates with `--trust none`. `experiment` "
      "and `demo` trust nobody.",
      NULL, NULL},
     {"BATCH LANGUAGE",
@@ -391,12 +391,18 @@ static const struct {
      NULL, NULL},
     {"UPDATING",
      "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
-     "`errata.json` at `https://www.rfc-editor.org/`. These addresses were looked up, but not "
-     "tried: the tests have no way to the Internet. With `--from` it contacts nothing but that "
-     "source, which is a directory or an address for `rsync`.\n"
-     "It takes the texts of RFCs, `rfc-index.txt` and `errata.json`. It deletes nothing: a file "
-     "that it replaces moves to `.p2pdi/replaced` in the library. A peer may run on the library "
-     "meanwhile.",
+     "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets the "
+     "index and the missing texts from that site, through the proxy that `https_proxy` names. "
+     "These addresses were looked up, but not tried: the tests have no way to the Internet. With "
+     "`--from` it contacts only that source: a directory, an address for `rsync`, or an "
+     "`https://` site that is laid out like the RFC Editor's.\n"
+     "It takes the texts of RFCs, `rfc-index.txt`, `errata.json` and the signed list. At its end "
+     "it "
+     "compares the library with the source, or under `--trust` with the list. It names what is "
+     "lacking, also with `-q`, and then ends with 1.\n"
+     "A file that it replaces moves to `.p2pdi/replaced` in the library. Of the index and the "
+     "errata it keeps the first edition and the last three there. It deletes no other file. A peer "
+     "may run on the library meanwhile.",
      NULL, NULL},
     {"MIRRORS AND VERSIONS",
      "`p2pdi mirror`, or `p2pdi sync`, gets every RFC that others have and goes on getting new "

@@ -11,7 +11,8 @@ const char *const manual_options[OPTION_COUNT] = {
         "server lists that address.",
     [OPT_SHARE] = "Names the library. A peer offers the RFCs in this directory, and downloads go "
                   "there. SHARED FILES says which files count.",
-    [OPT_FROM] = "Takes the RFCs from a directory or an rsync address, and contacts nothing else. "
+    [OPT_FROM] = "Takes the RFCs from a directory, an rsync address or an `https://` site, and "
+                 "contacts nothing else. "
                  "Without this option they come from the RFC Editor.",
     [OPT_STATE] = "Names the directory for cookies, hashes, logs and the full-text index. Without "
                   "this option it is `$XDG_STATE_HOME/p2pdi`, or `~/.local/state/p2pdi`.",

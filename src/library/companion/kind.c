@@ -82,7 +82,7 @@ const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
     case RFC_LIST_CUT_OFF:
         return "it is cut off or damaged";
     case RFC_LIST_FUTURE:
-        return "it is dated in the future";
+        return "it is dated in the future; is this computer's clock right?";
     case RFC_LIST_WHOLE:
         break;
     }

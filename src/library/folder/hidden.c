@@ -4,12 +4,15 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/folder/beneath.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define LAST_EDITIONS 3
 
 /*
  * Opens a folder in parent_fd. A new one gets the mode and the owners of its parent, as far as we may
@@ -59,36 +62,75 @@ enum di_err hidden_open_incoming(int dir_fd, int *out_fd)
 }
 
 /*
- * Gives the file the first free name in the folder to_fd; *number: the one behind it. As a second
- * name, if possible, so that the library is never without the document. Some disks have no hard
+ * Gives the file at path the first free name in the folder to_fd, with a number after *number. As a
+ * second name, if possible, so that the library is never without the document. Some disks have no hard
  * links, and Linux may refuse them for another user's file: then the file moves.
  */
-static enum di_err put_aside(int dir_fd, const char *name, int to_fd, unsigned *number)
+static enum di_err put_aside(int dir_fd, const char *path, int to_fd, const char *name,
+                             unsigned *number)
 {
     char to[HIDDEN_PATH_SIZE];
     struct stat st;
-    for (*number = 1;; ++*number) {
-        (void)snprintf(to, sizeof to, "%s.%u", name, *number);
-        if (linkat(dir_fd, name, to_fd, to, 0) == 0)
+    for (;;) {
+        (void)snprintf(to, sizeof to, "%s.%u", name, ++*number);
+        if (linkat(dir_fd, path, to_fd, to, 0) == 0)
             return DI_OK;
         if (errno == EEXIST || fstatat(to_fd, to, &st, AT_SYMLINK_NOFOLLOW) == 0)
             continue;
-        return renameat(dir_fd, name, to_fd, to) == 0 ? DI_OK : di_err_from_errno(errno);
+        return renameat(dir_fd, path, to_fd, to) == 0 ? DI_OK : di_err_from_errno(errno);
     }
 }
 
-static enum di_err keep(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
+/* Returns the highest number of the files "name.N" in the folder that is less than `below`; 0: none. */
+static unsigned find_last(int folder_fd, const char *name, unsigned below)
+{
+    const int fd = openat(folder_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    const size_t len = strlen(name);
+    uint32_t last = 0, number = 0;
+    if (dir == NULL) {
+        if (fd >= 0)
+            (void)close(fd);
+        return 0;
+    }
+    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
+        if (strncmp(e->d_name, name, len) == 0 && e->d_name[len] == '.' &&
+            e->d_name[len + 1] != '0' &&
+            text_parse_u32(slice_of(e->d_name + len + 1), below - 1, &number) && number > last)
+            last = number;
+    (void)closedir(dir);
+    return last;
+}
+
+/* Goes down from the edition with that number, and spares the last ones and the first. */
+static void thin_out(int folder_fd, const char *name, unsigned number)
+{
+    char path[HIDDEN_PATH_SIZE];
+    for (unsigned seen = 1; number > 0; seen++) {
+        const unsigned earlier = find_last(folder_fd, name, number);
+        (void)snprintf(path, sizeof path, "%s.%u", name, number);
+        if (seen > LAST_EDITIONS && earlier > 0)
+            (void)unlinkat(folder_fd, path, 0);
+        number = earlier;
+    }
+}
+
+static enum di_err keep(int dir_fd, const char *path, const char *name, bool is_edition,
+                        char kept[HIDDEN_PATH_SIZE])
 {
     int replaced_fd = -1;
-    unsigned number = 0;
     enum di_err err = open_inner(dir_fd, "replaced", &replaced_fd);
     if (err != DI_OK)
         return err;
-    err = put_aside(dir_fd, name, replaced_fd, &number);
+    /* Editions leave gaps, and their numbers must tell their order. */
+    unsigned number = is_edition ? find_last(replaced_fd, name, INT32_MAX) : 0;
+    err = put_aside(dir_fd, path, replaced_fd, name, &number);
     if (err == DI_OK) {
         (void)snprintf(kept, HIDDEN_PATH_SIZE, HIDDEN_REPLACED "/%s.%u", name, number);
         err = disk_sync(replaced_fd, fsync, NULL);
     }
+    if (err == DI_OK && is_edition)
+        thin_out(replaced_fd, name, number);
     (void)close(replaced_fd);
     return err;
 }
@@ -118,7 +160,7 @@ static bool is_copy(int dir_fd, const char *a, const char *b)
     return is_same;
 }
 
-enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
+static enum di_err replace(int dir_fd, const char *from, const char *name, bool is_edition,
                            char kept[HIDDEN_PATH_SIZE])
 {
     struct stat st;
@@ -129,7 +171,7 @@ enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
     /* Two users may download the same document at the same time. */
     const bool is_same = is_there && is_copy(dir_fd, from, name);
     if (is_there && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
-        const enum di_err err = keep(dir_fd, name, kept);
+        const enum di_err err = keep(dir_fd, name, name, is_edition, kept);
         if (err != DI_OK)
             return err;
     }
@@ -140,4 +182,26 @@ enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
     if (errnum == EPERM && is_copy(dir_fd, from, name) && unlinkat(dir_fd, from, 0) == 0)
         return DI_OK;
     return di_err_from_errno(errnum);
+}
+
+enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
+                           char kept[HIDDEN_PATH_SIZE])
+{
+    return replace(dir_fd, from, name, false, kept);
+}
+
+enum di_err hidden_replace_edition(int dir_fd, const char *from, const char *name,
+                                   char kept[HIDDEN_PATH_SIZE])
+{
+    return replace(dir_fd, from, name, true, kept);
+}
+
+enum di_err hidden_retire_edition(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
+{
+    char path[HIDDEN_PATH_SIZE];
+    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/%s", name);
+    const enum di_err err = keep(dir_fd, path, name, true, kept);
+    if (err != DI_OK || unlinkat(dir_fd, path, 0) == 0 || errno == ENOENT)
+        return err;
+    return di_err_from_errno(errno);
 }

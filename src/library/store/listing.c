@@ -412,7 +412,11 @@ static void settle(struct reading *r)
             leave_out(r, f->name, why, is_new && name_mentioned(f->name) != 0);
         }
         l->unread += err == DI_IN_USE;
-        if ((err == DI_IN_USE || err == DI_ACCESS) && f->parsed.format == LIBRARY_TXT)
+        if (err == DI_OK || f->parsed.format != LIBRARY_TXT)
+            continue;
+        if (r->events->rejected != NULL)
+            r->events->rejected(r->events->arg, f, err, why);
+        else if (err == DI_IN_USE || err == DI_ACCESS)
             tell_unreadable(r, f->name, why);
     }
     l->count = kept;
@@ -468,8 +472,7 @@ static void review_companions(int dir_fd, enum companion first, const struct lis
     companions_free(all);
 }
 
-/* Reads the directory as a peer would. Call listing_free also after a failure. */
-static enum di_err review(const char *dir, const struct listing_events *events, struct listing *l)
+enum di_err listing_review(const char *dir, const struct listing_events *events, struct listing *l)
 {
     char why[LISTING_WHY_SIZE];
     struct rfc_titles *titles = NULL;
@@ -495,7 +498,7 @@ enum di_err library_review(const char *dir, library_left_out_fn *left_out, void 
 {
     struct listing l;
     const struct listing_events events = {.left_out = left_out, .reads_texts = true, .arg = arg};
-    enum di_err err = review(dir, &events, &l);
+    enum di_err err = listing_review(dir, &events, &l);
     *documents = err == DI_OK ? l.count : 0;
     listing_free(&l);
     return err;
@@ -506,7 +509,7 @@ enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc,
 {
     struct listing l;
     const struct listing_events events = {.unreadable = unreadable, .arg = arg};
-    enum di_err err = review(dir, &events, &l);
+    enum di_err err = listing_review(dir, &events, &l);
     for (size_t i = 0; err == DI_OK && i < l.count; i++)
         if (l.file[i].parsed.format == LIBRARY_TXT)
             text(arg, l.file[i].parsed.rfc, l.file[i].name);

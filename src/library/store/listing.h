@@ -35,6 +35,8 @@ struct listing_events {
     library_left_out_fn *left_out;
     /* Of what is left out: a directory or a text that may not or cannot be read. */
     library_left_out_fn *unreadable;
+    /* Gets every text that is not admitted, with the reason; unreadable then gets none. */
+    void (*rejected)(void *arg, const struct listed_file *f, enum di_err err, const char *why);
     /* left_out is called only for what may be an RFC that is not offered under another name. */
     bool only_rfcs;
     /* Reads every text, to leave out what is plainly no RFC. Else only those that have a rival. */
@@ -48,6 +50,9 @@ struct listing_events {
 enum di_err listing_read(int dir_fd, const struct rfc_titles *titles,
                          const struct listing_events *events, struct listing *out) DI_MUST_CHECK;
 void listing_free(struct listing *l);
+/* Reads a directory as a peer would. Call listing_free also after a failure. */
+enum di_err listing_review(const char *dir, const struct listing_events *events, struct listing *l)
+    DI_MUST_CHECK;
 
 /* Does a reading go into that directory below the library's, if it is not one too many? */
 bool listing_enters(const char *path);

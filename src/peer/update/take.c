@@ -1,45 +1,25 @@
 /* Checks the files of a source, and puts those that differ into the library. The caller's thread. */
 #include "run.h"
 
-#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/library/store/library.h"
+#include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/peer/sched/verdict.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define NS_PER_S INT64_C(1000000000)
-
-/* A file of the source. */
-struct item {
-    char *path;    /* below the source */
-    char name[24]; /* in the library */
-    uint32_t rfc;
-    enum companion companion; /* if rfc is 0 */
-    bool is_due;              /* it waits in "incoming" for its name */
-    bool is_done;
-    char *title;
-    char kept[HIDDEN_PATH_SIZE];
-};
-
-struct taking {
-    struct update *update;
-    int source_fd;
-    bool copies; /* the source is not "incoming" */
-    struct item *items;
-    size_t count, cap;
-    bool is_short; /* of memory: items are missing */
-};
+#define UTF16 "was saved as UTF-16, as on Windows"
+#define HINT_BINARY                                                                                \
+    "the same command, once the files are copied to the source as they are: in binary mode, or "   \
+    "as an archive"
 
 /* A whole file in memory. */
 struct content {
@@ -47,53 +27,6 @@ struct content {
     struct slice bytes; /* p NULL: there is no such file */
     struct file_id id;
 };
-
-/* ---- what the source has --------------------------------------------------------------------- */
-
-static void add_item(struct taking *t, struct item item, const char *path)
-{
-    if (ARRAY_ROOM(t->items, t->count, t->cap) && (item.path = strdup(path)) != NULL)
-        t->items[t->count++] = item;
-    else
-        t->is_short = true;
-}
-
-static void add_text(void *arg, uint32_t rfc, const char *path)
-{
-    struct item item = {.rfc = rfc};
-    (void)snprintf(item.name, sizeof item.name, "rfc%u.txt", rfc);
-    add_item(arg, item, path);
-}
-
-static void refuse_unreadable(void *arg, const char *path, const char *why)
-{
-    const struct update *u = ((struct taking *)arg)->update;
-    const struct update_change change = {
-        .kind = UPDATE_REFUSED, .file = path, .title = "", .kept = "", .why = why};
-    u->failure->unread++;
-    u->cfg->changed(u->cfg->arg, &change);
-}
-
-/* A library that is the source may have received a newer edition than its own. */
-static void add_companions(struct taking *t)
-{
-    struct companions *all = NULL;
-    struct companion_file f;
-    if (companions_new(t->source_fd, NULL, &all) != DI_OK) {
-        t->is_short = true;
-        return;
-    }
-    companions_look(all);
-    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        struct item item = {.companion = c};
-        (void)snprintf(item.name, sizeof item.name, "%s", companion_name(c));
-        if (!companions_newest(all, c, &f))
-            companions_own(all, c, &f);
-        if (f.id.size_bytes > 0)
-            add_item(t, item, f.path);
-    }
-    companions_free(all);
-}
 
 static enum di_err load(int dir_fd, const char *path, struct content *out)
 {
@@ -112,56 +45,144 @@ static enum di_err load(int dir_fd, const char *path, struct content *out)
     return err;
 }
 
-/* ---- which of it is wanted ------------------------------------------------------------------- */
+/* ---- what is refused ------------------------------------------------------------------------- */
 
-static const char *why_not_companion(enum companion c, struct slice theirs, struct slice ours)
-{
-    struct companion_edition new, old = {0};
-    const char *why = companion_judge(c, theirs, clock_wall_s(), &new);
-    if (why == NULL && ours.p != NULL)
-        (void)companion_judge(c, ours, clock_wall_s(), &old);
-    return why == NULL && companion_is_newer(old, new) ? "the library has a newer edition" : why;
-}
-
-/* The source is trusted, unless the two texts prove that its copy is damaged. */
-static const char *why_not_text(struct slice theirs, struct slice ours)
+static const char *why_no_text(struct slice bytes)
 {
     struct no_text seen = {0};
-    no_text_add(&seen, theirs);
-    if (no_text_why(&seen) != NULL || ours.p == NULL)
-        return no_text_why(&seen);
-    struct candidate both[2] = {{.size_bytes = ours.n}, {.size_bytes = theirs.n}};
-    sha256_of(ours.p, ours.n, &both[0].sha256);
+    no_text_add(&seen, bytes);
+    return no_text_why(&seen);
+}
+
+static bool is_utf16(struct slice bytes)
+{
+    return bytes.n >= 2 &&
+           (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
+}
+
+/* Tells what Windows or an editor has done to a text. NULL: nothing that shows. */
+static const char *how_resaved(struct slice bytes)
+{
+    if (is_utf16(bytes))
+        return UTF16;
+    if (memmem(bytes.p, bytes.n, "\r\n", 2) != NULL)
+        return "has CRLF line ends, as on Windows";
+    return NULL;
+}
+
+/* Many RFCs begin with a byte order mark, so only the list can tell that one was added. */
+static bool has_gained_mark(const struct item *item, struct slice bytes)
+{
+    struct sha256 digest;
+    if (bytes.n < 3 || memcmp(bytes.p, "\xef\xbb\xbf", 3) != 0)
+        return false;
+    sha256_of(bytes.p + 3, bytes.n - 3, &digest);
+    return trust_judge(item->file, &digest) == TRUST_RIGHT;
+}
+
+static void refuse_unlike_list(struct update *u, struct item *item, struct slice theirs)
+{
+    char why[200];
+    const char *how =
+        has_gained_mark(item, theirs) ? "was saved with a byte order mark" : how_resaved(theirs);
+    const char *cause = item_is_text(item) || theirs.n == 0 ? why_no_text(theirs) : NULL;
+    if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
+        cause = "it seems to be cut off";
+    if (how != NULL) {
+        (void)snprintf(why, sizeof why, "it differs from the signed list: it %s", how);
+        item_refuse(u, item, why, HINT_BINARY);
+    } else if (cause != NULL) {
+        (void)snprintf(why, sizeof why, "it differs from the signed list: %s", cause);
+        item_refuse(u, item, why, HINT_COPY_AGAIN);
+    } else {
+        item_refuse(u, item, "it differs from the signed list",
+                    "a source with the signed copies; or ask the librarian to sign the new ones");
+    }
+}
+
+/* The RFC Editor's own edition wins whatever its date is: errata can be withdrawn. */
+static void judge_companion(struct update *u, struct item *item, struct slice theirs)
+{
+    const enum companion c = item->file - SUMS_COMPANION(0);
+    struct companion_edition edition, ignored;
+    const char *why = companion_judge(c, theirs, clock_wall_s(), &edition);
+    const bool is_early = why != NULL && companion_judge(c, theirs, ANY_TIME_S, &ignored) == NULL;
+    const bool looks_older = why == NULL && companion_is_newer(item->edition, edition);
+    if (is_early && u->is_editor) {
+        u->cfg->doubted(
+            u->cfg->arg, item->name,
+            "is dated in the future, and does not count yet; is this computer's clock right?");
+    } else if (is_early) {
+        item_refuse(u, item, why, "date, to check the clock; then the same command");
+        item->is_unknown = true;
+    } else if (why != NULL) {
+        item_refuse(u, item, why_no_text(theirs) != NULL ? why_no_text(theirs) : why,
+                    item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
+        item->is_unknown = item->is_asked; /* the site's real file may be newer */
+    } else if (looks_older && !u->is_editor) {
+        item_refuse(u, item, "the library has a newer edition", "");
+    } else {
+        item->overrules = looks_older && strcmp(item->ours, item->name) != 0;
+    }
+}
+
+/* The source is trusted, unless the two texts, or its own list, prove that its copy is damaged. */
+static const char *why_worse(const struct update *u, const struct item *item, struct slice theirs,
+                             struct slice ours)
+{
+    const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;
+    struct candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
+                                {.size_bytes = theirs.n}};
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
     verdict_read(both, 2, 0, ours);
     verdict_read(both, 2, 1, theirs);
-    switch (both[1].evidence.flaw) {
-    case FLAW_CUT:
+    if (both[1].evidence.flaw == FLAW_CUT ||
+        (listed != NULL && sha256_equal(listed, &item->sha256) && theirs.n < ours.n &&
+         memcmp(theirs.p, ours.p, theirs.n) == 0))
         return "it is only the beginning of the library's copy";
-    case FLAW_CRLF:
+    if (both[1].evidence.flaw == FLAW_CRLF)
         return "it is the library's copy with CRLF line ends";
-    default:
-        return NULL;
-    }
+    if (is_utf16(theirs) && !is_utf16(ours) && item->is_sound)
+        return "it " UTF16;
+    return NULL;
 }
 
-/* With --trust the signed list decides on the files that it names. */
-static const char *why_not(const struct item *item, struct slice theirs, struct slice ours)
+static void judge_text(struct update *u, struct item *item, struct slice theirs)
 {
-    if (trust_is_on()) {
-        const uint32_t file = item->rfc != 0 ? item->rfc : SUMS_COMPANION(item->companion);
-        struct sha256 digest;
-        sha256_of(theirs.p, theirs.n, &digest);
-        const enum trust_verdict verdict = trust_judge(file, &digest);
-        if (verdict == TRUST_RIGHT)
-            return NULL;
-        if (!trust_allows(file, &digest))
-            return verdict == TRUST_DIFFERS ? "it differs from the signed list"
-                                            : "it is not in the signed list";
+    struct content ours = {0};
+    const char *why = why_no_text(theirs);
+    if (why == NULL && item->ours != NULL) {
+        const enum di_err err = load(u->library_fd, item->ours, &ours);
+        if (err == DI_OK)
+            why = why_worse(u, item, theirs, ours.bytes);
+        else if ((item->is_unknown = err == DI_NOMEM))
+            why = di_err_text(err);
     }
-    return item->rfc != 0 ? why_not_text(theirs, ours)
-                          : why_not_companion(item->companion, theirs, ours);
+    free(ours.owned);
+    if (why != NULL)
+        item_refuse(u, item, why, HINT_COPY_AGAIN);
+    else if (how_resaved(theirs) != NULL)
+        u->cfg->doubted(u->cfg->arg, item->name, how_resaved(theirs));
 }
+
+/* Refuses the item if it has to. With --trust the signed list decides on the files that it names. */
+static void judge(struct update *u, struct item *item, struct slice theirs,
+                  const struct sha256 *digest)
+{
+    const enum trust_verdict verdict = trust_judge(item->file, digest);
+    if (trust_is_on() && verdict == TRUST_RIGHT)
+        return;
+    if (verdict == TRUST_DIFFERS)
+        refuse_unlike_list(u, item, theirs);
+    else if (!trust_allows(item->file, digest))
+        item_refuse(u, item, "it is not in the signed list", "");
+    else if (item_is_text(item))
+        judge_text(u, item, theirs);
+    else
+        judge_companion(u, item, theirs);
+}
+
+/* ---- into "incoming" ------------------------------------------------------------------------- */
 
 static void set_date(int dir_fd, const char *name, const struct file_id *of)
 {
@@ -182,61 +203,56 @@ static enum di_err copy_in(const struct update *u, const char *name, const struc
     return err;
 }
 
-static void tell(const struct update *u, const struct item *item, enum update_change_kind kind,
-                 const char *why)
-{
-    u->cfg->changed(u->cfg->arg,
-                    &(struct update_change){.kind = kind,
-                                            .file = item->name,
-                                            .rfc = item->rfc,
-                                            .title = item->title != NULL ? item->title : "",
-                                            .kept = item->kept,
-                                            .why = why});
-}
-
 /* Decides on one file. An error means that nothing more can be stored. */
-static enum di_err consider(struct taking *t, struct item *item)
+static enum di_err consider(struct update *u, struct item *item)
 {
-    const struct update *u = t->update;
-    struct content theirs = {0}, ours = {0};
+    struct content theirs = {0};
+    struct sha256 digest;
     char title[RFC_TITLE_SIZE];
-    const char *why = NULL;
-    enum di_err err = load(t->source_fd, item->path, &theirs);
-    if (err != DI_OK || load(u->library_fd, item->name, &ours) == DI_NOMEM) {
-        why = di_err_text(err != DI_OK ? err : DI_NOMEM);
-        u->failure->unread++;
-        err = DI_OK;
-    } else if (ours.bytes.p != NULL && slice_equal(ours.bytes, theirs.bytes)) {
-        if (!t->copies && strcmp(item->path, item->name) == 0 && item->rfc != 0)
-            set_date(u->library_fd, item->name, &theirs.id); /* then rsync skips it next time */
-    } else {
-        why = why_not(item, theirs.bytes, ours.bytes);
-        if (why == NULL && t->copies)
+    enum di_err err = load(u->source_fd, item->theirs, &theirs);
+    if (err != DI_OK) {
+        item_refuse(u, item, di_err_text(err), HINT_UNREAD);
+        item->is_unknown = true;
+        free(theirs.owned);
+        return DI_OK;
+    }
+    sha256_of(theirs.bytes.p, theirs.bytes.n, &digest);
+    const bool is_here = sha256_equal(&digest, &item->sha256);
+    if (!is_here || (!item_is_right(item) && trust_allows(item->file, NULL)))
+        judge(u, item, theirs.bytes, &digest);
+    if (!item->is_refused && is_here) {
+        item->is_sound = true;
+        if (u->kind == FROM_RSYNC && item_is_text(item))
+            set_date(u->library_fd, item->ours, &theirs.id); /* then rsync skips it next time */
+    } else if (!item->is_refused) {
+        if (u->kind == FROM_DIRECTORY)
             err = copy_in(u, item->name, &theirs);
-        item->is_due = why == NULL && err == DI_OK;
-        if (item->is_due && item->rfc != 0 && title_from_head(theirs.bytes, title))
+        item->is_due = item->is_sound = err == DI_OK;
+        item->sha256 = digest;
+        if (item_is_text(item) && title_from_head(theirs.bytes, title))
             item->title = strdup(title);
     }
-    if (why != NULL)
-        tell(u, item, UPDATE_REFUSED, why);
     free(theirs.owned);
-    free(ours.owned);
     return err;
 }
 
 /* ---- into the library ------------------------------------------------------------------------ */
 
-/* Where one call cannot sync all files, each is synced. */
-static enum di_err sync_due(const struct taking *t)
+static const char *path_in_incoming(const struct update *u, const struct item *item)
 {
-    const int dir_fd = t->update->incoming_fd;
+    return u->kind == FROM_DIRECTORY ? item->name : item->theirs;
+}
+
+/* Where one call cannot sync all files, each is synced. */
+static enum di_err sync_due(const struct update *u)
+{
     enum di_err err = DI_OK;
-    if (disk_kind(dir_fd, NULL) < DISK_FOREIGN && syncfs(dir_fd) == 0)
+    if (disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN && syncfs(u->incoming_fd) == 0)
         return DI_OK;
-    for (const struct item *item = t->items; item < t->items + t->count && err == DI_OK; item++) {
+    for (const struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++) {
         int fd = -1;
         if (!item->is_due ||
-            (err = beneath_open(dir_fd, t->copies ? item->name : item->path, &fd, NULL)) != DI_OK)
+            (err = beneath_open(u->incoming_fd, path_in_incoming(u, item), &fd, NULL)) != DI_OK)
             continue;
         err = disk_sync(fd, fdatasync, NULL);
         (void)close(fd);
@@ -244,69 +260,58 @@ static enum di_err sync_due(const struct taking *t)
     return err;
 }
 
-static enum di_err name_due(struct taking *t)
+static enum di_err name_item(const struct update *u, struct item *item)
 {
-    const struct update *u = t->update;
+    char from[HIDDEN_PATH_SIZE];
+    (void)snprintf(from, sizeof from, HIDDEN_INCOMING "/%.40s", path_in_incoming(u, item));
+    if (item_is_text(item))
+        return hidden_replace(u->library_fd, from, item->name, item->kept);
+    const enum di_err err = hidden_replace_edition(u->library_fd, from, item->name, item->kept);
+    return err == DI_OK && item->overrules
+               ? hidden_retire_edition(u->library_fd, item->name, item->kept)
+               : err;
+}
+
+static bool has_replaced(const struct item *item)
+{
+    return item->kept[0] != '\0' || (item->ours != NULL && strcmp(item->ours, item->name) != 0);
+}
+
+static enum di_err name_due(struct update *u)
+{
     size_t due = 0;
-    for (size_t i = 0; i < t->count; i++)
-        due += t->items[i].is_due;
+    for (size_t i = 0; i < u->count; i++)
+        due += u->items[i].is_due;
     if (due == 0)
         return DI_OK;
-    enum di_err err = sync_due(t);
-    for (struct item *item = t->items; item < t->items + t->count && err == DI_OK; item++) {
-        char from[HIDDEN_PATH_SIZE];
-        (void)snprintf(from, sizeof from, HIDDEN_INCOMING "/%.40s",
-                       t->copies ? item->name : item->path);
-        if (item->is_due)
-            err = hidden_replace(u->library_fd, from, item->name, item->kept);
-        item->is_done = item->is_due && err == DI_OK;
-    }
+    enum di_err err = sync_due(u);
+    for (struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++)
+        item->is_done = item->is_due && (err = name_item(u, item)) == DI_OK;
     const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
-    for (const struct item *item = t->items; item < t->items + t->count && synced == DI_OK; item++)
+    for (const struct item *item = u->items; item < u->items + u->count && synced == DI_OK; item++)
         if (item->is_done)
-            tell(u, item, item->kept[0] != '\0' ? UPDATE_REPLACED : UPDATE_NEW, "");
+            item_tell(u, item, has_replaced(item) ? UPDATE_REPLACED : UPDATE_NEW, false);
     return err != DI_OK ? err : synced;
 }
 
-static enum di_err take_all(struct taking *t)
+enum di_err update_take(struct update *u)
 {
-    struct update *u = t->update;
+    const bool copies = u->kind == FROM_DIRECTORY;
     enum di_err err = DI_OK;
-    for (size_t i = 0; i < t->count && err == DI_OK; i++) {
-        err = t->copies && update_is_cancelled(u) ? DI_CANCELLED : consider(t, &t->items[i]);
-        if (t->copies)
-            u->cfg->progress(u->cfg->arg, ++u->offered, t->count);
+    size_t done = 0, total = 0;
+    for (size_t i = 0; i < u->count; i++)
+        total += u->items[i].theirs != NULL;
+    for (size_t i = 0; i < u->count && err == DI_OK; i++) {
+        if (u->items[i].theirs == NULL)
+            continue;
+        err = copies && update_is_cancelled(u) ? DI_CANCELLED : consider(u, &u->items[i]);
+        if (copies)
+            u->cfg->progress(u->cfg->arg, ++done, total);
     }
-    const enum di_err named = name_due(t); /* also what came before a failure */
+    const enum di_err named = name_due(u); /* also what came before a failure */
     if (named != DI_OK)
         err = named;
     if (err == DI_OK || err == DI_CANCELLED)
         return err;
-    return update_fail(u, err, "cannot store files in", u->cfg->library, NULL);
-}
-
-enum di_err update_take(struct update *u, const char *dir)
-{
-    const char *source = dir != NULL ? dir : u->incoming;
-    struct taking t = {.update = u,
-                       .source_fd = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                       .copies = dir != NULL};
-    enum di_err err = t.source_fd < 0 ? di_err_from_errno(errno)
-                                      : library_texts(source, add_text, refuse_unreadable, &t);
-    if (err == DI_OK)
-        add_companions(&t);
-    if (err == DI_OK && t.is_short)
-        err = DI_NOMEM;
-    err = err == DI_OK ? take_all(&t) : update_fail(u, err, "cannot read", source, NULL);
-    if (err == DI_OK && u->failure->unread > 0)
-        err = update_fail(u, DI_REMOTE, "cannot read all of", source,
-                          "what could be read is in the library");
-    for (size_t i = 0; i < t.count; i++) {
-        free(t.items[i].path);
-        free(t.items[i].title);
-    }
-    free(t.items);
-    if (t.source_fd >= 0)
-        (void)close(t.source_fd);
-    return err;
+    return update_fail(u, err, "cannot store files in", u->cfg->library, NULL, "");
 }

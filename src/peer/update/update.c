@@ -1,50 +1,73 @@
 /* An update from its start to its end. The caller's thread. */
 #include "run.h"
 
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/folder/hidden.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-const struct update_source update_rfc_editor = {
-    .from = "rsync.rfc-editor.org::rfcs-text-only",
-    .urls = {[COMPANION_INDEX] = "https://www.rfc-editor.org/rfc-index.txt",
-             [COMPANION_ERRATA] = "https://www.rfc-editor.org/api/v1/errata.json"},
-};
+static bool begins_with(const char *text, const char *start)
+{
+    return strncasecmp(text, start, strlen(start)) == 0;
+}
+
+static bool is_editor(const char *address)
+{
+    return begins_with(address, "rsync.rfc-editor.org::") ||
+           begins_with(address, "rsync://rsync.rfc-editor.org/") ||
+           begins_with(address, UPDATE_EDITOR_SITE "/") ||
+           strcasecmp(address, UPDATE_EDITOR_SITE) == 0;
+}
 
 /* As for rsync, an address has a colon before its first slash. A directory of that name wins. */
-static enum di_err classify(const struct update *u, bool *is_directory)
+static enum di_err classify(struct update *u)
 {
-    const char *from = u->cfg->source.from, *scheme = strstr(from, "://");
+    const char *from = u->from;
     struct stat st;
     const int errnum = stat(from, &st) != 0 ? errno : S_ISDIR(st.st_mode) ? 0 : ENOTDIR;
-    *is_directory = errnum == 0;
-    if (errnum != 0 && from[strcspn(from, ":/")] != ':')
-        return update_fail(u, DI_NOT_FOUND, "cannot read", from, strerror(errnum));
-    if (errnum != 0 && scheme != NULL && strncmp(from, "rsync://", 8) != 0)
+    if (errnum == 0) {
+        u->kind = FROM_DIRECTORY;
+        return DI_OK;
+    }
+    if (from[strcspn(from, ":/")] != ':')
+        return update_fail(u, DI_NOT_FOUND, "cannot read", from, strerror(errnum),
+                           HINT_OTHER_SOURCE);
+    u->kind = begins_with(from, "https://") ? FROM_SITE : FROM_RSYNC;
+    u->is_editor = is_editor(from);
+    if (u->kind == FROM_RSYNC && strstr(from, "://") != NULL && strncmp(from, "rsync://", 8) != 0)
         return update_fail(u, DI_INVALID, "cannot update from", from,
-                           "it is neither a directory nor an address for rsync");
+                           "it is neither a directory nor an address for rsync or HTTPS",
+                           HINT_OTHER_SOURCE);
     return DI_OK;
+}
+
+static void empty_folder(int parent_fd, const char *name)
+{
+    const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    if (dir == NULL) {
+        if (fd >= 0)
+            (void)close(fd);
+        return;
+    }
+    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
+        (void)unlinkat(fd, e->d_name, 0);
+    (void)closedir(dir);
 }
 
 /* Deletes what was not taken, or what an update left that was killed. */
 static void clear_incoming(const struct update *u)
 {
-    DIR *dir = opendir(u->incoming);
-    if (dir == NULL)
-        return;
-    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        (void)unlinkat(u->incoming_fd, e->d_name, 0);
-    (void)closedir(dir);
+    empty_folder(u->incoming_fd, HIDDEN_FOLDER); /* the source's, by rsync */
+    (void)unlinkat(u->incoming_fd, HIDDEN_FOLDER, AT_REMOVEDIR);
+    empty_folder(u->incoming_fd, ".");
 }
 
 static enum di_err open_folders(struct update *u)
@@ -52,66 +75,96 @@ static enum di_err open_folders(struct update *u)
     const char *library = u->cfg->library;
     enum di_err err = state_make_directory(library, 0777);
     if (err != DI_OK && err != DI_EXISTS)
-        return update_fail(u, err, "cannot make the directory", library, strerror(errno));
+        return update_fail(u, err, "cannot make the directory", library, strerror(errno), "");
     if (realpath(library, u->library) == NULL ||
         (u->library_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
         return update_fail(u, di_err_from_errno(errno), "cannot open the directory", library,
-                           strerror(errno));
+                           strerror(errno), "");
     (void)snprintf(u->incoming, sizeof u->incoming, "%s/" HIDDEN_INCOMING, u->library);
     err = hidden_open_incoming(u->library_fd, &u->incoming_fd);
     if (err != DI_OK)
-        return update_fail(u, err, "cannot write into the directory", library, NULL);
+        return update_fail(u, err, "cannot write into the directory", library, NULL, "");
     if (flock(u->incoming_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return update_fail(u, DI_IN_USE, "cannot update", library, "another update is running");
+        return update_fail(u, DI_IN_USE, "cannot update", library, "another update is running", "");
+    const char *source = u->kind == FROM_DIRECTORY ? u->from : u->incoming;
+    if ((u->source_fd = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
+        return update_fail(u, DI_NOT_FOUND, "cannot read", source, strerror(errno),
+                           HINT_OTHER_SOURCE);
     return DI_OK;
 }
 
-/* With --trust. A directory may bring a newer signed list. */
-static enum di_err find_list(const struct update *u, bool is_directory)
+static bool has_offers(const struct update *u)
 {
-    const int fd =
-        is_directory ? open(u->cfg->source.from, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (fd >= 0) {
-        trust_look(fd);
-        (void)close(fd);
+    for (size_t i = 0; i < u->count; i++)
+        if (u->items[i].is_offered)
+            return true;
+    return false;
+}
+
+/* The RFC Editor has errata.json only on its site, and the rest there, too. */
+static enum di_err fetch_from_editor(struct update *u)
+{
+    enum di_err err = update_by_rsync(u);
+    if (err == DI_OK)
+        return update_by_web(u, UPDATE_EDITOR_SITE, false);
+    if ((err != DI_REMOTE && err != DI_NOT_FOUND) || has_offers(u))
+        return err;
+    log_write(LOG_WARN, "%s: %s; trying " UPDATE_EDITOR_SITE " instead", u->result->what,
+              u->result->why);
+    u->kind = FROM_SITE;
+    u->from = UPDATE_EDITOR_SITE;
+    return update_by_web(u, u->from, true);
+}
+
+static enum di_err fetch(struct update *u)
+{
+    switch (u->kind) {
+    case FROM_DIRECTORY:
+        return items_read_source(u);
+    case FROM_SITE:
+        return update_by_web(u, u->from, true);
+    default:
+        return u->cfg->from == NULL ? fetch_from_editor(u) : update_by_rsync(u);
     }
-    if (trust_serial() == 0)
-        return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library,
-                           "no list by a signer of --trust was found; --trust none does without");
-    trust_keep(u->library_fd);
-    return DI_OK;
 }
 
-static enum di_err fetch_and_take(struct update *u)
+static enum di_err fill(struct update *u)
 {
-    const enum di_err fetched = update_fetch(u);
-    const enum di_err taken = update_take(u, NULL);
-    return taken != DI_OK ? taken : fetched;
+    /* Only rsync has to run before the list is known; the RFC Editor and other sites have none. */
+    enum di_err err = u->kind != FROM_RSYNC || u->is_editor ? goal_take_list(u) : DI_OK;
+    if (err == DI_OK)
+        err = items_read_library(u);
+    if (err != DI_OK)
+        return err;
+    const enum di_err fetched = fetch(u);
+    const enum di_err taken = update_take(u);
+    return goal_check(u, taken != DI_OK ? taken : fetched);
 }
 
-enum di_err update_run(const struct update_config *cfg, size_t *offered,
-                       struct update_failure *failure)
+enum di_err update_run(const struct update_config *cfg, struct update_result *result)
 {
-    struct update u = {.cfg = cfg, .failure = failure, .library_fd = -1, .incoming_fd = -1};
-    bool is_directory = false;
-    *failure = (struct update_failure){0};
-    enum di_err err = classify(&u, &is_directory);
+    struct update u = {.cfg = cfg,
+                       .result = result,
+                       .from = cfg->from != NULL ? cfg->from : UPDATE_EDITOR_RSYNC,
+                       .library_fd = -1,
+                       .incoming_fd = -1,
+                       .source_fd = -1};
+    *result = (struct update_result){0};
+    enum di_err err = classify(&u);
     if (err == DI_OK)
         err = open_folders(&u);
-    if (err == DI_OK && trust_is_on())
-        err = find_list(&u, is_directory);
     if (err == DI_OK) {
         clear_incoming(&u);
-        err = is_directory ? update_take(&u, cfg->source.from) : fetch_and_take(&u);
+        err = fill(&u);
         clear_incoming(&u);
     }
-    if (err == DI_OK && u.offered == 0)
-        err = update_fail(&u, DI_NOT_FOUND, "cannot update from", cfg->source.from,
-                          "it has no files like rfc8609.txt");
+    items_free(&u);
+    sums_unref(u.list);
+    if (u.source_fd >= 0)
+        (void)close(u.source_fd);
     if (u.incoming_fd >= 0)
         (void)close(u.incoming_fd);
     if (u.library_fd >= 0)
         (void)close(u.library_fd);
-    *offered = u.offered;
     return err;
 }

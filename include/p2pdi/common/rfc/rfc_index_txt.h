@@ -17,6 +17,9 @@ typedef bool rfc_card_fn(void *ctx, const struct rfc_card *card);
 struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc_card_fn *each,
                                            void *ctx);
 
+/* Calls each for every RFC of which the index says that it exists as a text. */
+void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx);
+
 /* Immutable once parsed. */
 struct rfc_titles;
 

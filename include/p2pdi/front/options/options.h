@@ -134,7 +134,7 @@ enum option_kind {
           ON(DOCTOR) | ON_CONSULT,                                                                 \
       "directory of the documents")                                                                \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
-      "a directory or rsync address (the RFC Editor)")                                             \
+      "directory, rsync or https address (RFC Editor)")                                            \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
       ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON(UPDATE) | ON_CONSULT,                           \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \

@@ -29,5 +29,14 @@ enum di_err hidden_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
  */
 enum di_err hidden_replace(int dir_fd, const char *from, const char *name,
                            char kept[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+/*
+ * The same for a file of which new editions come all the time. Of those that were kept, it deletes all
+ * but the first and the last three.
+ */
+enum di_err hidden_replace_edition(int dir_fd, const char *from, const char *name,
+                                   char kept[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+/* Takes the edition `name` out of HIDDEN_FOLDER, and keeps it in that way. */
+enum di_err hidden_retire_edition(int dir_fd, const char *name, char kept[HIDDEN_PATH_SIZE])
+    DI_MUST_CHECK;
 
 #endif

@@ -1,0 +1,24 @@
+/* Tells which texts a directory has for an update, and which are useless. The caller's thread. */
+#ifndef P2PDI_STORE_SIFT_H
+#define P2PDI_STORE_SIFT_H
+
+#include "p2pdi/common/base/err.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct sifted {
+    uint32_t rfc;     /* 0: it is a directory that cannot be read */
+    const char *path; /* below the directory; valid during the call */
+    const char *why;  /* a peer would not offer it, "it is empty"; NULL: it would */
+    bool is_unread;   /* that is because it may not or cannot be read */
+};
+
+/*
+ * Visits first the files that are named like the text of an RFC but are not offered, then the texts of
+ * library_texts. So if an RFC has a right copy beside flawed ones, that comes last.
+ */
+enum di_err library_sift(const char *dir, void (*visit)(void *arg, const struct sifted *s),
+                         void *arg) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,121 @@
+/* Runs programs of the system, and reads what they say. The caller's thread. */
+#include "tool.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Starts it with both of its outputs in a pipe. Returns 0, or an errno. */
+static int start(const char *const argv[], pid_t *pid, int *output_fd)
+{
+    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
+    memcpy(&args, &argv, sizeof args);
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attr;
+    sigset_t set;
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return errno;
+    posix_spawnattr_init(&attr);
+    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    sigemptyset(&set);
+    posix_spawnattr_setsigmask(&attr, &set);
+    sigaddset(&set, SIGPIPE); /* it must end if we are killed */
+    posix_spawnattr_setsigdefault(&attr, &set);
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&files, ends[1], STDERR_FILENO);
+    const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attr);
+    (void)close(ends[1]);
+    if (errnum != 0)
+        (void)close(ends[0]);
+    *output_fd = ends[0];
+    return errnum;
+}
+
+enum di_err tool_start(const struct update *u, struct tool *t, const char *const argv[])
+{
+    char hint[96];
+    const int errnum = start(argv, &t->pid, &t->fd);
+    t->len = 0;
+    if (errnum == 0)
+        return DI_OK;
+    t->pid = 0;
+    (void)snprintf(hint, sizeof hint, "sudo apt install %s, or p2pdi update --from DIRECTORY",
+                   argv[0]);
+    return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0],
+                       errnum == ENOENT ? "it is not installed" : strerror(errnum),
+                       errnum == ENOENT ? hint : HINT_OTHER_SOURCE);
+}
+
+static void reap(struct tool *t)
+{
+    int status = -1;
+    (void)close(t->fd);
+    while (waitpid(t->pid, &status, 0) < 0 && errno == EINTR)
+        continue;
+    t->status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    t->pid = 0;
+}
+
+void tool_stop(struct tool *t)
+{
+    if (t->pid == 0)
+        return;
+    (void)kill(t->pid, SIGTERM);
+    reap(t);
+    t->status = -1;
+}
+
+/* Has the program closed its output? */
+static bool read_lines(struct tool *t)
+{
+    char bytes[4096];
+    const ssize_t n = read(t->fd, bytes, sizeof bytes);
+    t->patience_ms = 0;
+    for (ssize_t i = 0; i < n; i++) {
+        if (bytes[i] == '\n' || bytes[i] == '\r') {
+            t->on_line(t->arg, (struct slice){t->line, t->len});
+            t->len = 0;
+        } else if (t->len < sizeof t->line) {
+            t->line[t->len++] = bytes[i];
+        }
+    }
+    return n <= 0;
+}
+
+struct tool *tool_wait(const struct update *u, struct tool *tools, size_t count)
+{
+    for (;;) {
+        struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
+        struct tool *silent = NULL;
+        size_t running = 0;
+        for (size_t i = 0; i < count; i++) {
+            fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
+            running += tools[i].pid != 0;
+            if (tools[i].pid != 0 && tools[i].patience_ms > 0)
+                silent = &tools[i];
+        }
+        if (running == 0)
+            return NULL;
+        const int ready = poll(fds, 1 + count, silent != NULL ? silent->patience_ms : -1);
+        if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
+            return NULL;
+        if (ready == 0 && silent != NULL) {
+            tool_stop(silent);
+            return silent;
+        }
+        for (size_t i = 0; i < count; i++) {
+            if (fds[1 + i].revents != 0 && read_lines(&tools[i])) {
+                reap(&tools[i]);
+                return &tools[i];
+            }
+        }
+    }
+}
