@@ -1,0 +1,174 @@
+"""A team that is drawn from a seed, and what must come out of it. No I/O, and nothing of p2pdi's code.
+
+A library is a dict from an RFC's number to the state of its copy.
+"""
+import random
+from dataclasses import dataclass
+
+RIGHT, CUT, CRLF, EMPTY, PAGE, UNREADABLE = "right", "cut", "crlf", "empty", "page", "unreadable"
+TEXTS = {RIGHT, CUT, CRLF}  # a peer offers no other copy
+FIRST = 8601
+SUBJECTS = "walrus giraffe penguin lobster octopus hamster buffalo peacock dolphin".split()
+
+
+def subject(rfc):
+    """A word that only this RFC has."""
+    return SUBJECTS[rfc - FIRST]
+
+
+def content(rfc, state):
+    lines = ["", "", "Internet Engineering Task Force (IETF)                         A. Author",
+             f"Request for Comments: {rfc}                                 Example", "", "",
+             f"                       The Life of the {subject(rfc).title()}", "", "1.  Introduction", ""]
+    lines += [f"   Line {i} is about the {subject(rfc)}, and ends here." for i in range(40)]
+    text = "\n".join(lines + [f"   End of {rfc}.", ""]).encode()
+    return {RIGHT: text, UNREADABLE: text, CUT: text[:-300], CRLF: text.replace(b"\n", b"\r\n"), EMPTY: b"",
+            PAGE: b"<!DOCTYPE html>\n<html><body>404 Not Found</body></html>\n"}[state]
+
+
+@dataclass
+class Machine:
+    library: dict
+    has_list: bool
+    has_index: bool
+    trusts: bool
+    servers: list  # those that it names, by their place in the team
+    is_released: bool = False
+
+
+class Team:
+    def __init__(self, seed):
+        self.random = r = random.Random(seed)
+        self.rfcs = list(range(FIRST, FIRST + r.randint(2, len(SUBJECTS))))
+        self.has_key = r.random() < 0.3
+        self.is_signed = r.random() < 0.65
+        self.has_index = r.random() < 0.5
+        self.listed = set(self.rfcs[:-1] if r.random() < 0.3 else self.rfcs)
+        self.servers = [0, 1] if r.random() < 0.3 else [0]
+        self.holders = [self.draw_holder() for _ in range(r.randint(1, 4))]
+
+    def draw_library(self, share, flaws):
+        r = self.random
+        flawed = r.choice([0, 0, 0.2, 0.5])
+        return {n: r.choice(flaws) if r.random() < flawed else RIGHT for n in self.rfcs if r.random() < share}
+
+    def draw_holder(self):
+        r = self.random
+        has_list = self.is_signed and r.random() < 0.7
+        return Machine(self.draw_library(r.choice([0.15, 0.5, 1, 1]), [CUT, CRLF, EMPTY, PAGE]), has_list,
+                       has_index=self.has_index and r.random() < 0.7, trusts=has_list and r.random() < 0.3,
+                       servers=r.sample(self.servers, r.randint(1, len(self.servers))), is_released=r.random() < 0.25)
+
+    def draw_newcomer(self):
+        r = self.random
+        return Machine(self.draw_library(r.choice([0, 0, 0.5, 1]), [CUT, CRLF, EMPTY, PAGE, UNREADABLE]),
+                       has_list=self.is_signed and r.random() < 0.4, has_index=False,
+                       trusts=self.is_signed and r.random() < 0.7, servers=r.sample(self.servers, len(self.servers)))
+
+    def offered(self, rfc):
+        """The versions that the holders offer. One that trusts keeps back what differs from the list."""
+        return {h.library[rfc] for h in self.holders if h.library.get(rfc) in TEXTS
+                and not (h.trusts and rfc in self.listed and h.library[rfc] != RIGHT)}
+
+    def gets_list(self, new):
+        return new.has_list or any(h.has_list for h in self.holders)
+
+    def offers_index(self):
+        return any(h.has_index for h in self.holders)
+
+
+@dataclass
+class Outcome:
+    statuses: set  # one of them
+    library: dict  # for each RFC the states that its copy may have; None: there is none
+    named: tuple = ()  # RFCs that a message names
+
+
+def unchanged(team, new):
+    return {n: {new.library.get(n)} for n in team.rfcs}
+
+
+def best_of(team, new, rfc):
+    """Without a list the right version wins. Among flawed ones any may."""
+    versions = team.offered(rfc) | ({new.library.get(rfc)} & TEXTS)
+    return {RIGHT} if RIGHT in versions else versions or {new.library.get(rfc)}
+
+
+def after_get(team, new, rfcs, kind):
+    """kind: "numbers", "range" or "all"."""
+    library = unchanged(team, new)
+    if not new.trusts:
+        library.update({n: best_of(team, new, n) for n in rfcs})
+        lacking = [n for n in rfcs if not library[n] & TEXTS]
+        if kind != "all" and lacking == rfcs:
+            return Outcome({4}, library)
+        return Outcome({1}, library, lacking) if kind == "numbers" and lacking else Outcome({0}, library)
+    if not team.gets_list(new):
+        return Outcome({4}, library)
+    goal = [n for n in rfcs if n in team.listed]
+    library.update({n: {RIGHT} for n in goal if RIGHT in team.offered(n)})
+    lacking = [n for n in goal if library[n] != {RIGHT}]
+    if any(team.offered(n) for n in lacking):
+        # A get of numbers need not hear of every wrong version.
+        return Outcome({5} if kind == "all" else {1, 4, 5}, library, lacking if kind == "all" else ())
+    if kind == "all":
+        return Outcome({1 if lacking or team.has_index and not team.offers_index() else 0}, library, lacking)
+    unlisted = [n for n in rfcs if n not in team.listed and new.library.get(n) not in TEXTS]
+    if kind == "numbers" and unlisted:
+        return Outcome({4}, library, unlisted)
+    if unlisted == rfcs:
+        return Outcome({4}, library)
+    return Outcome({1, 4} if lacking else {0}, library)
+
+
+def after_verify(team, new):
+    library = unchanged(team, new)
+    flawed = [n for n, state in new.library.items() if state not in (RIGHT, UNREADABLE)]
+    unreadable = [n for n, state in new.library.items() if state == UNREADABLE]
+    if new.trusts and not new.has_list:
+        return Outcome({4}, library)
+    if new.trusts:
+        differing, doubtful = [n for n in flawed if n in team.listed], []
+    else:
+        differing = [n for n in flawed if RIGHT in team.offered(n) or new.library[n] not in TEXTS and team.offered(n)]
+        doubtful = [n for n in flawed if team.offered(n) - {new.library[n]}]  # one flaw against another
+    held = [n for n, state in new.library.items() if state in TEXTS]
+    if differing:
+        return Outcome({5}, library, differing + unreadable)
+    status = 1 if unreadable else 4 if not new.trusts and held and not any(map(team.offered, held)) else 0
+    return Outcome({status, 5} if doubtful else {status}, library, unreadable)
+
+
+def after_update(team, new, source):
+    """From a holder's directory, as from a stick."""
+    library = unchanged(team, new)
+    if not source.library and not source.has_index:
+        return Outcome({6}, library)
+    if new.trusts and not new.has_list and not source.has_list:
+        return Outcome({6}, library)
+    if new.trusts:
+        library.update({n: {RIGHT} for n in team.listed if source.library.get(n) == RIGHT})
+        lacking = [n for n in team.listed if library[n] != {RIGHT}]
+        return Outcome({1 if lacking or team.has_index and not source.has_index else 0}, library, lacking)
+    lacking, doubtful = [], False
+    for n, state in source.library.items():
+        here = new.library.get(n)
+        if RIGHT in (state, here):
+            library[n] = {RIGHT}
+        elif state in TEXTS:
+            library[n] = {state} | ({here} & TEXTS)
+        elif here in TEXTS:
+            doubtful = True  # nobody can tell that this copy is cut off
+        else:
+            lacking.append(n)
+    return Outcome({1} if lacking else {0, 1} if doubtful else {0}, library, lacking)
+
+
+def readable(team, new, rfc):
+    """The versions that `read` may show; none: it fails."""
+    here = new.library.get(rfc)
+    if not new.trusts:
+        return {here} if here in TEXTS else best_of(team, new, rfc) & TEXTS
+    if team.gets_list(new) and rfc in team.listed:
+        return {RIGHT} & (team.offered(rfc) | {here})
+    return set()
