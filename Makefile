@@ -153,6 +153,7 @@ check: ## install what is missing, build, and run all tests (T=unit/common/test_
 
 torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test
+	$(Q)tests/released
 	$(Q)FULL=1 $(MAKE) $(AGAIN) run-tests TEST_JOBS=1 T='$(addprefix torture/test_,$(or $(T),$(filter-out $(SOAK_ROWS),$(ROWS)))) $(if $(T),,$(ALSO_FULL))'
 
 soak: ## starts and stops, a million requests, a thousand peers that come back, in full
