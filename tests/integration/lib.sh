@@ -17,6 +17,7 @@ declare -A pid in out
 finish_all() {
     local rc=$? name
     trap - EXIT
+    ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
     for name in "${!pid[@]}"; do
         kill -KILL "${pid[$name]}" 2>/dev/null || true
     done

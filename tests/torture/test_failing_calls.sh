@@ -2,8 +2,8 @@
 # Each place in our code that asks for memory, files, sockets, threads or a library's objects fails once, at its first
 # call; this takes many runs. The program may end with one of its exit codes or go on. It must not crash, hang, leak
 # or show a wrong document, and the last run, in which nothing fails, succeeds. Then each place fails again at a later
-# call, and then at every call. In short: one of PART=6 places, at its first call or at a later one;
-# of the scenes from "consult" on, only one small one.
+# call, and then at every call. In short: one of PART=6 places, at its first call or at a later one, and without the
+# two long scenes.
 # SCENES="get rs" and MODES="once later on" choose, RUNS=n limits.
 # Not tested here: getrandom (the program aborts on purpose), locks, and calls inside libraries.
 # shellcheck source=tests/torture/lib.sh
@@ -21,7 +21,7 @@ random=(once later)
 read -ra modes <<<"${MODES:-$(full "${random[SEED % 2]}" 'once later on')}"
 all_failed=0 all_runs=0
 good=$P2PDI
-patience=20
+brief=20 # for what may never come once a call has failed
 
 for ((i = 0; i < 6; i++)); do document all.rfcs $((8609 + i)) $((20 + 300 * i)); done
 (cd all.rfcs && sha256sum rfc*.txt) >sums
@@ -96,7 +96,7 @@ scene_lists() {
 serving() {
     local name=$1
     P2PDI=$failing start "$@"
-    while IFS= read -r -t "$patience" -u "${out[$name]}" line; do
+    while IFS= read -r -t "$brief" -u "${out[$name]}" line; do
         [[ $line != *'"event":"listening"'* ]] || { to=127.0.0.1:$(field port) && return 0; }
     done
     kill -TERM "${pid[$name]}" 2>/dev/null || true
@@ -129,7 +129,7 @@ scene_rs() {
     rm -rf f.state
     mkdir -p c.rfcs
     serving f rs --json --listen 127.0.0.1:0 --state "$work/f.state" --workers 2 || return 0
-    timeout "$patience" "$good" peer -q --rs "$to" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
+    timeout "$brief" "$good" peer -q --rs "$to" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
         -c '-register; -pquery; -keepalive; -leave' >client.log 2>&1 </dev/null || true
     ask "http://$to/" "http://$to/peers.tsv" "http://$to/peers.json" "http://$to/metrics"
     stop_serving
@@ -139,7 +139,7 @@ scene_rs() {
 get_from_it() {
     rm -rf c.rfcs c.state
     mkdir -p c.rfcs
-    timeout "$patience" "$good" peer -q --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" "${@:2}" \
+    timeout "$brief" "$good" peer -q --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" "${@:2}" \
         -c "-register; -pquery; -rfcquery; -get all from $to; -leave" >client.log 2>&1 </dev/null || true
     check_documents c.rfcs "$1"
 }
@@ -313,8 +313,7 @@ holder=$at
 offer h 6
 
 export FAILING_STATE=$work/places FAILING_LOG=$work/places.log FAILING_ONE_IN=$part FAILING_SEED=$SEED
-small=(consult consult_others web verify update trust key)
-further=$(full "${small[SEED % ${#small[@]}]}" "${small[*]} dictionary precompress")
+further="consult consult_others web verify update trust key $(full '' 'dictionary precompress')"
 for scene in ${SCENES:-get batch lists rs peer peer_screen rs_screen lab $further}; do
     for mode in "${modes[@]}"; do
         rm -f places
