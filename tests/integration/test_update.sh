@@ -82,6 +82,10 @@ has crlf.err 'rfc8603.txt has CRLF line ends'
 index "$(date -d '+30 days' +%m/%d/%Y)" >stick/rfc-index.txt
 expect 1 early update --from stick --share a -q
 has early.err "rfc-index.txt is not taken: it is dated in the future; is this computer's clock right?"
+rm stick/rfc-index.txt
+sed "s/2020-01-02/$(date -d '+30 days' +%F)/" source/errata.json >stick/errata.json
+expect 1 early update --from stick --share a -q
+has early.err 'errata.json is not taken: it is dated in the future'
 expect 6 none update --from empty --share a
 expect 6 none update --from missing --share b
 expect 2 web update --from http://127.0.0.1/ --share b

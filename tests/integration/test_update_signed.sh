@@ -94,6 +94,9 @@ check() {
         cmp second/SHA256SUMS "$plain/SHA256SUMS"
     done
     has update.err "another key has signed the library's"
+    : >source/SHA256SUMS
+    update 0 "$plain"
+    has update.err 'SHA256SUMS is not taken: it is empty'
     [[ ! -e $plain.state/trust ]] || fail "a list was remembered"
 }
 check source directory

@@ -72,6 +72,13 @@ has update.err 'rfc8603.txt is not taken' 'rfc8610.txt is not taken: the site re
 rm site/rfc/*.how
 mv rfc8630.txt site/rfc
 
+# A site that has no texts in that place is not asked for them all.
+mkdir site/flat
+{ index 01/02/2020 && printf '%s A Title. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n' {9001..9200}; } >site/flat/rfc-index.txt
+update 1 flat --from https://mirror.example/flat
+has update.err SITE/rfc/rfc8609.txt
+(($(wc -l <requests.log) < 200)) || fail "it asked for all texts"
+
 # Half a text is not kept when the user interrupts.
 echo stall >site/rfc/rfc8603.txt.how
 start stopped update --share b "${mirror[@]}"

@@ -7,6 +7,8 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
 
+#include <unistd.h>
+
 #define HINT_SIGNER "ask the librarian for a new list, or for the fingerprint that --trust needs"
 
 /* ---- the source's list ----------------------------------------------------------------------- */
@@ -31,7 +33,7 @@ static void pass_on(const struct update *u)
         log_write(LOG_WARN, "the source's " SUMS_FILE " is not taken: %s", why);
 }
 
-/* The warning for a list that does not hold comes from companions_look. */
+/* companions_look warns of a list that does not hold, but without --trust only if it begins as one. */
 enum di_err goal_take_list(struct update *u)
 {
     uint64_t serial = 0;
@@ -41,6 +43,9 @@ enum di_err goal_take_list(struct update *u)
     if (!trust_is_on()) {
         if (u->list != NULL)
             pass_on(u);
+        else if (sums_read_serial(u->source_fd, &serial) == DI_INVALID &&
+                 faccessat(u->source_fd, SUMS_SIGNATURE_FILE, F_OK, 0) == 0)
+            log_write(LOG_WARN, "the source's " SUMS_FILE " is not taken: %s", why);
         return DI_OK;
     }
     if (u->list != NULL)

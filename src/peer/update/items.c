@@ -84,7 +84,8 @@ void item_tell(const struct update *u, const struct item *item, enum update_chan
     if (kind == UPDATE_REPLACED && item->kept[0] == '\0')
         change.kept = item->ours; /* it has another name, and stays there */
     if (kind == UPDATE_ABSENT)
-        change.why = "the signed list names it, but the source does not have it";
+        change.why = item->is_offered ? "it has not come from the source"
+                                      : "the signed list names it, but the source does not have it";
     u->cfg->changed(u->cfg->arg, &change);
 }
 

@@ -16,7 +16,8 @@
 #include <poll.h>
 #include <stdio.h>
 
-#define ANY_TIME_S (INT64_MAX / 2) /* as the present, it makes no date lie in the future */
+/* The year 3000. As the present it leaves only placeholders in the future: errata have 9999. */
+#define ANY_TIME_S INT64_C(32503680000)
 
 #define HINT_OTHER_SOURCE "p2pdi update --from DIRECTORY, rsync://HOST/MODULE or https://HOST"
 #define HINT_COPY_AGAIN "the same command, once the source has right copies of what is named above"

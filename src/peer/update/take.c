@@ -100,20 +100,29 @@ static void refuse_unlike_list(struct update *u, struct item *item, struct slice
     }
 }
 
+/* Would a clock that is further on find a later date in it than that of the edition? */
+static bool has_later_date(enum companion c, struct slice bytes, struct companion_edition edition)
+{
+    struct companion_edition later;
+    return companion_judge(c, bytes, ANY_TIME_S, &later) == NULL && later.date_s > edition.date_s;
+}
+
 /* The RFC Editor's own edition wins whatever its date is: errata can be withdrawn. */
 static void judge_companion(struct update *u, struct item *item, struct slice theirs)
 {
     const enum companion c = item->file - SUMS_COMPANION(0);
-    struct companion_edition edition, ignored;
+    struct companion_edition edition;
     const char *why = companion_judge(c, theirs, clock_wall_s(), &edition);
-    const bool is_early = why != NULL && companion_judge(c, theirs, ANY_TIME_S, &ignored) == NULL;
     const bool looks_older = why == NULL && companion_is_newer(item->edition, edition);
+    const bool is_early =
+        (why != NULL || (looks_older && !u->is_editor)) && has_later_date(c, theirs, edition);
     if (is_early && u->is_editor) {
         u->cfg->doubted(
             u->cfg->arg, item->name,
             "is dated in the future, and does not count yet; is this computer's clock right?");
     } else if (is_early) {
-        item_refuse(u, item, why, "date, to check the clock; then the same command");
+        item_refuse(u, item, "it is dated in the future; is this computer's clock right?",
+                    "date, to check the clock; then the same command");
         item->is_unknown = true;
     } else if (why != NULL) {
         item_refuse(u, item, why_no_text(theirs) != NULL ? why_no_text(theirs) : why,
@@ -222,7 +231,7 @@ static enum di_err consider(struct update *u, struct item *item)
         judge(u, item, theirs.bytes, &digest);
     if (!item->is_refused && is_here) {
         item->is_sound = true;
-        if (u->kind == FROM_RSYNC && item_is_text(item))
+        if (u->kind == FROM_RSYNC && item_is_text(item) && strstr(item->ours, item->theirs) != NULL)
             set_date(u->library_fd, item->ours, &theirs.id); /* then rsync skips it next time */
     } else if (!item->is_refused) {
         if (u->kind == FROM_DIRECTORY)

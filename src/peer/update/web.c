@@ -14,7 +14,9 @@
 #include <string.h>
 
 #define BATCH_MAX 200
-#define FAILURES_MAX 8 /* in a row; then the site or the network is the cause, not the files */
+/* After so many files in a row, the site or the network is the cause. */
+#define FAILURES_MAX 8
+#define GONE_MAX 100 /* not found */
 
 /* Its exit statuses. */
 #define CURL_PROTOCOL 1
@@ -38,7 +40,7 @@ struct site {
     struct lane lanes[TOOLS_MAX];
     size_t next; /* place of the first item that no lane has looked at */
     size_t done, total;
-    unsigned failures;
+    unsigned failures, gone;
 };
 
 static bool is_wanted(const struct item *item)
@@ -118,6 +120,8 @@ static const char *advise(const struct lane *lane, int status)
     if (status == CURL_CERTIFICATE)
         return "date, to check the clock; if your company's proxy has certificates of its own: "
                "CURL_CA_BUNDLE=FILE before the same command";
+    if (status == CURL_HTTP && lane->code == 404)
+        return "--from a site that has SITE/rfc-index.txt and each text like SITE/rfc/rfc8609.txt";
     if (status == CURL_PROTOCOL || (status == CURL_HTTP && lane->code < 500 && lane->code != 429))
         return HINT_OTHER_SOURCE;
     if (status == CURL_HTTP || lane->code == 200)
@@ -138,7 +142,7 @@ static enum di_err fail_item(struct site *s, const struct lane *lane, struct ite
     if (status == CURL_WRITE)
         return update_fail(u, DI_IO, "cannot store files in", u->cfg->library, why, "");
     if (item->file == SUMS_COMPANION(COMPANION_INDEX) || is_busy(lane, status) ||
-        (!is_gone && ++s->failures == FAILURES_MAX)) {
+        (is_gone ? ++s->gone == GONE_MAX : ++s->failures == FAILURES_MAX)) {
         (void)snprintf(url, sizeof url, "%.*s/%s%s", (int)s->address.n, s->address.p,
                        folder_of(item), item->name);
         return update_fail(u, DI_REMOTE, "cannot download", url, why, advise(lane, status));
@@ -157,7 +161,7 @@ static void take_whole(struct site *s, struct lane *lane, int status)
     for (size_t i = 0; i < whole; i++) {
         struct item *item = &s->update->items[lane->batch[i]];
         item_arrive(s->update, item, item->name);
-        s->failures = 0;
+        s->failures = s->gone = 0;
     }
     lane->count -= whole;
     lane->ended = 0;
