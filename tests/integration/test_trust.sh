@@ -79,7 +79,7 @@ for ((tries = 0; tries < patience; tries++)); do # until the holder has indexed 
     ! grep -q unchecked search.log || break
     sleep 0.5
 done
-has search.log '(from a peer, unchecked)'
+has search.log '(unchecked)'
 
 # A correction reaches a mirror that rests, and others through that mirror.
 start mirror mirror --json --rs "$rs" --listen 127.0.0.1:0 --share m.rfcs --state "$work/m.state" --trust "$signer"

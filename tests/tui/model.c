@@ -163,8 +163,10 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
     return DI_OK;
 }
 
-static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out)
+static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out,
+                        struct consult_gaps *gaps)
 {
+    (void)gaps;
     static const struct rfc_erratum errata[] = {
         {7, WITH_NOTES, RFC_ERRATUM_VERIFIED, true, "", "A needle", "A pin", "", "", ""},
         {8, WITH_NOTES, RFC_ERRATUM_HELD, false, "1", "", "Last words", "", "", ""},

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #define THREADS_MAX 64 /* that many peers may be silent before others have to wait */
+#define LOOK_US (20 * CLOCK_US_PER_MS) /* between two calls of is_cancelled */
 
 static void ask_next(void *arg)
 {
@@ -22,15 +23,28 @@ static void ask_next(void *arg)
     lock_release(&a->lock);
 }
 
+/* Waits for the answers until they are late, or for a moment. Returns whether some are missing. */
+static bool wait_for_answers(struct at_once *a, bool *are_late)
+{
+    const int64_t look_us = a->is_cancelled != NULL ? clock_mono_us() + LOOK_US : INT64_MAX;
+    lock_acquire(&a->lock);
+    while (a->ended < a->count &&
+           cond_wait_until(&a->changed, &a->lock, a->cancel_us < look_us ? a->cancel_us : look_us))
+        continue;
+    const bool any_left = a->ended < a->count;
+    *are_late = a->cancel_us <= look_us;
+    lock_release(&a->lock);
+    return any_left;
+}
+
 static void cancel_late_ones(struct at_once *a)
 {
-    lock_acquire(&a->lock);
-    while (a->ended < a->count && cond_wait_until(&a->changed, &a->lock, a->cancel_us))
-        continue;
-    bool any_left = a->ended < a->count;
-    lock_release(&a->lock);
-    if (any_left)
-        a->cancel(a->arg);
+    bool are_late = false;
+    while (wait_for_answers(a, &are_late))
+        if (are_late || (a->is_cancelled != NULL && a->is_cancelled(a->cancelled_arg))) {
+            a->cancel(a->arg);
+            return;
+        }
 }
 
 static void ask_all(void *arg)

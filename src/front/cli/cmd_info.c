@@ -2,11 +2,10 @@
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/consult.h"
+#include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/rfc_set.h"
-#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 
@@ -19,7 +18,6 @@ struct asked {
     struct number_set rfcs;
     enum rfc_series series; /* instead of numbers */
     uint32_t series_number;
-    size_t done; /* of rfcs */
     size_t printed;
     enum cli_exit code;
 };
@@ -28,7 +26,7 @@ struct asked {
 
 struct sheet {
     struct buf out;
-    const struct search *from;
+    struct consult *consult;
     size_t columns, column;
     bool is_whole; /* long lists, too */
 };
@@ -85,16 +83,14 @@ static void add_numbers(struct sheet *s, const char *label, const struct number_
 }
 
 /* Asks the peers if this library has no title for the RFC. */
-static struct rfc_card card_of(const struct search *from, uint32_t rfc)
+static void find_title(struct consult *c, uint32_t rfc, char title[RFC_TITLE_SIZE])
 {
-    struct rfc_info info = {0};
-    if (from->cards != NULL)
-        (void)cards_get(from->cards, rfc, &info.card);
-    if (info.card.title[0] == '\0' && from->others != NULL)
-        (void)!search_info(&(struct search){.others = from->others}, rfc, &info);
-    const struct rfc_card card = info.card;
+    struct rfc_info info;
+    if (consult_title(c, rfc, title))
+        return;
+    (void)!consult_info(c, rfc, false, &info); /* without an answer the title is empty */
+    memcpy(title, info.card.title, RFC_TITLE_SIZE);
     rfc_info_fini(&info);
-    return card;
 }
 
 static void add_successors(struct sheet *s, const struct rfc_info *info)
@@ -102,12 +98,13 @@ static void add_successors(struct sheet *s, const struct rfc_info *info)
     const struct number_set *current = &info->lists[INFO_CURRENT];
     if (info->lists[INFO_OBSOLETED_BY].count == 0)
         return;
-    consult_bold(&s->out, SLICE("This RFC is OBSOLETE."));
+    inquiry_bold(&s->out, SLICE("This RFC is OBSOLETE."));
     buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
     for (size_t i = 0; i < current->count; i++) {
-        const struct rfc_card card = card_of(s->from, current->at[i]);
-        buf_printf(&s->out, "    RFC %u%s%s\n", current->at[i], card.title[0] != '\0' ? "  " : "",
-                   card.title);
+        char title[RFC_TITLE_SIZE];
+        find_title(s->consult, current->at[i], title);
+        buf_printf(&s->out, "    RFC %u%s%s\n", current->at[i], title[0] != '\0' ? "  " : "",
+                   title);
     }
     buf_append_char(&s->out, '\n');
 }
@@ -156,8 +153,10 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
 {
     char name[RFC_TITLE_SIZE + 32];
     (void)snprintf(name, sizeof name, "RFC %u  %s", info->card.rfc, info->card.title);
-    consult_bold(&s->out, slice_trim(slice_of(name)));
+    inquiry_bold(&s->out, slice_trim(slice_of(name)));
     buf_append_str(&s->out, "\n\n");
+    if (info->is_unchecked)
+        add_row(s, "Unchecked", "the signed list does not vouch for all of these facts");
     add_successors(s, info);
     add_card(s, &info->card);
     add_numbers(s, "Obsoletes", &info->lists[INFO_OBSOLETES]);
@@ -176,30 +175,28 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static void flush(struct consult *c, struct asked *a, struct buf *out)
+static void flush(struct inquiry *in, struct asked *a, struct buf *out)
 {
-    enum cli_exit code = events_table(c->events, out, true);
+    enum cli_exit code = events_table(in->events, out, true);
     a->code = code != CLI_EXIT_OK ? code : a->code;
     buf_clear(out);
 }
 
 /* Only the full-text index knows who cites an RFC. So the rest is shown before that is made. */
-static enum di_err print_info(struct consult *c, struct asked *a, struct rfc_info *info)
+static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_info *info)
 {
-    struct events *e = c->events;
-    size_t columns = consult_columns();
-    struct sheet s = {.from = &c->search,
+    struct events *e = in->events;
+    size_t columns = inquiry_columns();
+    struct sheet s = {.consult = in->consult,
                       .columns = columns > 0 ? columns : COLUMNS_DEFAULT,
                       .is_whole = e->level == EVENTS_VERBOSE};
     buf_init(&s.out, EVENTS_RESULT_MAX);
     if (!e->json) {
         buf_append_str(&s.out, a->printed++ > 0 ? "\n" : "");
         add_facts(&s, info);
-        flush(c, a, &s.out);
+        flush(in, a, &s.out);
     }
-    enum di_err err = consult_update_index(c);
-    if (err == DI_OK && c->search.fulltext != NULL)
-        fulltext_citers(c->search.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+    enum di_err err = consult_citers(in->consult, info);
     if (err == DI_OK && e->json) {
         event_json_begin(&s.out, "info", events_since_start_us(e));
         search_json_info(&s.out, info);
@@ -207,52 +204,39 @@ static enum di_err print_info(struct consult *c, struct asked *a, struct rfc_inf
     } else if (err == DI_OK) {
         add_numbers(&s, "Cited by", &info->lists[INFO_CITED_BY]);
     }
-    flush(c, a, &s.out);
+    flush(in, a, &s.out);
     buf_fini(&s.out);
     return err;
 }
 
-static enum di_err tell_one(struct consult *c, struct asked *a, uint32_t rfc)
+static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
 {
-    struct search from = c->search;
     struct rfc_info info;
     char what[48];
-    if (from.fulltext != NULL && !fulltext_is_complete(from.fulltext))
-        from.fulltext = NULL;
-    enum di_err err = search_status(&c->search);
-    if (err != DI_OK)
-        return err;
-    err = search_info(&from, rfc, &info);
+    enum di_err err = consult_info(in->consult, rfc, true, &info);
     if (signals_exit_code() != 0) {
         err = DI_CANCELLED;
     } else if (err == DI_OK) {
-        err = print_info(c, a, &info);
+        err = print_info(in, a, &info);
     } else if (err == DI_NOT_FOUND) {
         (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
-        a->code = consult_nobody(c, what);
+        a->code = inquiry_nobody(in, what);
         err = DI_OK;
     }
     rfc_info_fini(&info);
     return err;
 }
 
-static enum di_err tell_all(struct consult *c, void *arg)
+static enum di_err tell_all(struct inquiry *in, void *arg)
 {
     struct asked *a = arg;
-    enum di_err err = a->series == RFC_SERIES_NONE
-                          ? search_status(&c->search)
-                          : consult_series(c, a->series, a->series_number, &a->rfcs, &a->code);
-    if (err == DI_OK && a->rfcs.count == 0)
-        return DI_OK;
+    enum di_err err = DI_OK;
+    if (a->series != RFC_SERIES_NONE)
+        err = inquiry_series(in, a->series, a->series_number, &a->rfcs, &a->code);
+    for (size_t i = 0; i < a->rfcs.count && err == DI_OK; i++)
+        err = tell_one(in, a, a->rfcs.at[i]);
     if (err == DI_OK)
-        err = consult_open_index(c);
-    if (err == DI_OK)
-        consult_find_peers(c);
-    while (err == DI_OK && a->done < a->rfcs.count) {
-        err = tell_one(c, a, a->rfcs.at[a->done]);
-        a->done += err == DI_OK;
-    }
-    consult_tell_gaps(c);
+        inquiry_tell_gaps(in);
     return err;
 }
 
@@ -289,7 +273,7 @@ enum cli_exit cmd_info(const struct options *o, struct events *e)
         buf_printf(&text, "%s ", o->args[i]);
     enum cli_exit code = read_arguments((struct slice){buf_bytes(&text), text.len}, e, &a);
     if (code == CLI_EXIT_OK)
-        code = consult_run(o, e, CARDS_ALL, tell_all, &a);
+        code = inquiry_run(o, e, tell_all, &a);
     buf_fini(&text);
     number_set_fini(&a.rfcs);
     return code != CLI_EXIT_OK ? code : a.code;

@@ -6,7 +6,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/console/table.h"
 #include "p2pdi/front/setup/active_peers.h"
-#include "p2pdi/front/setup/consult.h"
+#include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/setup.h"
 
@@ -18,7 +18,6 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/library/consult/others.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -78,6 +77,7 @@ struct survey {
     uint32_t few[FEW];
     size_t few_count;   /* 0: they are too many, or no numbers */
     bool *has_answered; /* for each peer; set by the thread that asks it */
+    struct briefs briefs;
 
     struct lock lock;        /* guards all below */
     struct index_table all;  /* answers; its pattern is constant */
@@ -197,36 +197,23 @@ static void ask_all(struct survey *s)
     }
 }
 
-static void cancel_others(void *arg)
+/* Only the peers that have answered are asked for years and statuses. */
+static enum di_err find_briefs(struct inquiry *in, void *arg)
 {
-    others_cancel(arg);
-}
-
-/* Asks the peers that have answered about what this machine's rfc-index.txt lacks. */
-static void find_briefs(const struct options *o, const struct survey *s, struct briefs *out)
-{
-    struct number_set rfcs = {0}, lacking = {0};
-    struct others *others = NULL;
-
+    struct survey *s = arg;
+    struct number_set rfcs = {0};
+    in->has_looked = true;
+    for (size_t i = 0; i < s->peers->count; i++)
+        if (s->has_answered[i])
+            (void)peer_table_add(&in->peers, &s->peers->rows[i]);
     for (size_t i = 0; i < s->all.count; i++)
         (void)number_set_add(&rfcs, s->all.rows[i].entry.rfc);
-    bool has_index =
-        rfcs.count > 0 && consult_own_briefs(o, &(struct briefs_question){.rfcs = &rfcs}, out);
-    for (size_t i = 0; i < rfcs.count; i++)
-        if (!has_index || briefs_get(out, rfcs.at[i]).rfc == 0)
-            (void)number_set_add(&lacking, rfcs.at[i]);
-    if (lacking.count > 0 &&
-        others_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, s->events, &others) == DI_OK) {
-        for (size_t i = 0; i < s->peers->count; i++)
-            if (s->has_answered[i])
-                (void)others_add(others, &s->peers->rows[i]);
-        signals_notify(cancel_others, others);
-        briefs_add_others(out, others, &(struct briefs_question){.rfcs = &lacking}, OTHERS_LATE_US);
-        signals_notify(cancel, s->asker);
-    }
-    others_free(others);
-    number_set_fini(&lacking);
+    /* The list is shown also without them. */
+    if (rfcs.count > 0 &&
+        consult_briefs(in->consult, &(struct briefs_question){.rfcs = &rfcs}, &s->briefs) == DI_OK)
+        inquiry_tell_gaps(in);
     number_set_fini(&rfcs);
+    return DI_OK;
 }
 
 static enum cli_exit print_survey(struct events *e, struct survey *s,
@@ -265,7 +252,6 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
 {
     struct peer_table peers = {0};
     struct survey s = {.events = e, .asker = a, .peers = &peers};
-    struct briefs briefs = {0};
     struct buf text;
 
     /* All arguments are one pattern, so nobody has to quote several words. */
@@ -282,14 +268,13 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
     s.all.failed |= s.has_answered == NULL;
     if (code == CLI_EXIT_OK && !s.all.failed) {
         ask_all(&s);
-        find_briefs(o, &s, &briefs);
-        s.all.briefs = e->json || briefs.count > 0 ? &briefs : NULL;
-        code = signals_exit_or(CLI_EXIT_OK);
+        code = inquiry_run(o, e, find_briefs, &s);
+        s.all.briefs = e->json || s.briefs.count > 0 ? &s.briefs : NULL;
     }
     if (code == CLI_EXIT_OK)
         code = print_survey(e, &s, &peers);
     free(s.has_answered);
-    briefs_fini(&briefs);
+    briefs_fini(&s.briefs);
     index_table_fini(&s.all);
     index_table_fini(&s.held);
     peer_table_fini(&peers);

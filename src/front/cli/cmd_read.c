@@ -2,8 +2,7 @@
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/dashboard/top_screen.h"
-#include "p2pdi/front/setup/consult.h"
-#include "p2pdi/front/setup/far_text.h"
+#include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
@@ -12,94 +11,59 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/library/consult/notes_of.h"
-#include "p2pdi/library/consult/others.h"
+#include "p2pdi/peer/download/borrow.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
-#define TEXT_MAX_BYTES ((size_t)64 << 20)
 #define ARGUMENTS_SIZE 2048
 
 struct reading {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
-    struct consult *consult;
+    struct inquiry *inquiry;
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE];
     enum cli_exit code;
-    uint32_t far_rfc; /* the last text that came from a peer, which the reader asks for again: */
-    struct borrowed far;
+    uint32_t last_rfc; /* the last text that was opened, which the reader asks for again: */
+    struct buf last;
 };
 
-static enum di_err read_far(struct reading *r, uint32_t rfc, struct buf *out)
+static enum di_err load_text(struct reading *r, uint32_t rfc)
 {
-    struct borrowed got = {0};
-    enum di_err err = r->far_rfc == rfc ? DI_OK : far_text(r->consult, rfc, &got);
+    if (r->last_rfc == rfc)
+        return DI_OK;
+    buf_clear(&r->last);
 
-    if (got.bytes != NULL) {
-        free(r->far.bytes);
-        r->far = got;
-        r->far_rfc = rfc;
-    }
-    if (err == DI_OK)
-        buf_append(out, r->far.bytes, r->far.len);
-    return err != DI_OK ? err : buf_status(out);
-}
+    const enum di_err err = consult_text(r->inquiry->consult, rfc, &r->last);
 
-static bool differs_from_list(uint32_t rfc, const struct buf *text)
-{
-    struct sha256 digest;
-
-    if (!trust_is_on())
-        return false;
-    sha256_of(buf_bytes(text), text->len, &digest);
-    return trust_judge(rfc, &digest) == TRUST_DIFFERS;
-}
-
-/*
- * Every text comes from here, for printing and for the reader; *bytes are for free(). DI_NOT_FOUND:
- * neither the library nor a peer has it.
- */
-static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
-{
-    struct reading *r = ctx;
-    struct cards *cards = r->consult->search.cards;
-    struct buf text;
-    char *start;
-
-    buf_init(&text, TEXT_MAX_BYTES);
-
-    enum di_err err = cards == NULL ? DI_NOT_FOUND : cards_read_text(cards, rfc, &text);
-
-    if (err == DI_OK && differs_from_list(rfc, &text)) {
-        if (!r->consult->has_screen)
-            log_write(LOG_WARN, "RFC %u here differs from the signed list, and is not shown", rfc);
-        buf_clear(&text);
-        err = DI_NOT_FOUND;
-    }
-    if (err == DI_NOT_FOUND && search_status(&r->consult->search) == DI_OK)
-        err = read_far(r, rfc, &text);
-    *bytes = err == DI_OK ? buf_detach(&text, &start, len) : NULL;
-    buf_fini(&text);
+    r->last_rfc = err == DI_OK ? rfc : 0;
     return err;
 }
 
-/* A library without errata.json, or without a card for the RFC, asks the peers. */
-static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out)
+/* For the reader; *bytes are for free(). DI_NOT_FOUND: neither the library nor a peer has it. */
+static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     struct reading *r = ctx;
-    struct consult *c = r->consult;
+    const enum di_err err = load_text(r, rfc);
 
-    if (c->search.cards != NULL && notes_of_cards(c->search.cards, rfc, out))
-        return;
-    c->has_answer = true;
-    if (!c->has_screen)
-        consult_find_peers(c);
-    /* The search for a far text has shown which peers are silent. */
-    if (c->search.others != NULL)
-        notes_of_others(c->search.others, rfc,
-                        r->far_rfc == rfc ? NOTES_PATIENT_US : OTHERS_LATE_US, out);
+    if (err != DI_OK)
+        return err;
+    *len = r->last.len;
+    *bytes = malloc(*len + 1);
+    if (*bytes == NULL)
+        return DI_NOMEM;
+    memcpy(*bytes, buf_bytes(&r->last), *len);
+    return DI_OK;
+}
+
+static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps)
+{
+    const struct reading *r = ctx;
+
+    (void)!consult_notes(r->inquiry->consult, rfc, out); /* the text is shown in any case */
+    consult_gaps(r->inquiry->consult, gaps);
 }
 
 /* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", or a link. */
@@ -150,24 +114,29 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
 
 static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enum di_err err)
 {
-    struct consult *c = r->consult;
+    struct inquiry *in = r->inquiry;
     char hint[64], why[256];
 
     if (err == DI_CANCELLED)
         return signals_exit_or(CLI_EXIT_INCOMPLETE);
-    if (err != DI_NOT_FOUND && c->search.others != NULL)
+    snprintf(hint, sizeof(hint), "p2pdi get %u", r->rfc);
+    snprintf(why, sizeof(why), "it has more than %u MiB, so it is not read from other peers",
+             (unsigned)(BORROW_MAX >> 20));
+    if (err == DI_LIMIT && in->has_server)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", r->rfc);
+    if (err != DI_NOT_FOUND && in->peers.count > 0)
         return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
                            "p2pdi peers", di_err_text(err), "no holder has sent RFC %u", r->rfc);
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
                            r->rfc);
-    if (!c->has_texts && c->server.what[0] != '\0')
-        return consult_nobody(c, "nothing to read");
+    if (inquiry_has_nothing(in))
+        return inquiry_nobody(in, "nothing to read");
     if (trust_is_on())
         return fail_by_list(e, r->rfc);
-    snprintf(hint, sizeof(hint), "p2pdi %s %u", c->search.others != NULL ? "ls" : "get", r->rfc);
-    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&c->options, OPT_SHARE),
-             c->search.others != NULL ? ", and no active peer that answers has it" : "");
+    snprintf(hint, sizeof(hint), "p2pdi %s %u", in->has_server ? "ls" : "get", r->rfc);
+    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&in->options, OPT_SHARE),
+             in->has_server ? ", and no active peer that answers has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", r->rfc);
 }
 
@@ -202,13 +171,15 @@ static void format_lines(struct buf *out, const struct rfc_text *t, const struct
 }
 
 static void format_event(struct buf *out, struct events *e, const struct rfc_text *t,
-                         const struct rfc_section *s, const struct buf *lines)
+                         const struct rfc_section *s, const struct buf *lines, bool is_unchecked)
 {
     event_json_begin(out, "text", events_since_start_us(e));
     json_u64(out, "rfc", t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
     json_text(out, "title", s == NULL ? "" : s->title);
     json_text(out, "text", buf_bytes(lines));
+    if (is_unchecked)
+        json_bool(out, "unchecked", true);
     event_json_end(out);
 }
 
@@ -228,11 +199,12 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
                            const struct rfc_section *s)
 {
     struct rfc_notes notes = {0};
+    struct consult_gaps gaps;
     struct buf lines, event;
 
     buf_init(&lines, EVENTS_RESULT_MAX);
     buf_init(&event, EVENTS_RESULT_MAX);
-    find_notes(r, r->rfc, &notes);
+    find_notes(r, r->rfc, &notes, &gaps);
 
     bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
 
@@ -240,7 +212,7 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
     if (e->json) {
         buf_append_char(&lines, '\0');
         if (buf_status(&lines) == DI_OK)
-            format_event(&event, e, t, s, &lines);
+            format_event(&event, e, t, s, &lines, gaps.is_unchecked);
     }
 
     enum cli_exit code =
@@ -274,9 +246,8 @@ static enum cli_exit show(struct events *e, struct reading *r)
     enum di_err err = top_screen_init(&r->screen);
 
     /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
-    r->consult->has_answer = true;
-    consult_find_peers(r->consult);
-    r->consult->has_screen = true;
+    inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
+    r->inquiry->has_screen = true;
     r->screen.filled = true; /* the reader needs nothing of a dashboard */
 
     enum cli_exit code =
@@ -303,26 +274,21 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
     return code;
 }
 
-static enum di_err read_rfc(struct consult *c, void *arg)
+static enum di_err read_rfc(struct inquiry *in, void *arg)
 {
     struct reading *r = arg;
     struct rfc_text *t = NULL;
-    char *bytes = NULL;
-    size_t len = 0;
 
-    r->consult = c;
+    r->inquiry = in;
 
-    enum di_err err = open_text(r, r->rfc, &bytes, &len);
+    enum di_err err = load_text(r, r->rfc);
 
-    if (c->search.cards != NULL && cards_status(c->search.cards) != DI_OK) {
-        free(bytes);
-        return cards_status(c->search.cards);
-    }
+    if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked && access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
+        return err; /* the whole library cannot be read */
     if (err == DI_OK)
-        err = rfc_text_new(r->rfc, (struct slice){bytes, len}, &t);
-    free(bytes);
-    r->code = err == DI_OK ? read_text(c->events, r, t) : fail_to_open(c->events, r, err);
-    consult_tell_gaps(c);
+        err = rfc_text_new(r->rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
+    r->code = err == DI_OK ? read_text(in->events, r, t) : fail_to_open(in->events, r, err);
+    inquiry_tell_gaps(in);
     rfc_text_free(t);
     return DI_OK;
 }
@@ -332,8 +298,9 @@ enum cli_exit cmd_read(const struct options *o, struct events *e)
     struct reading r = {0};
     enum cli_exit code = parse(o, e, &r);
 
+    buf_init(&r.last, SIZE_MAX / 2); /* the library and the download have their limits */
     if (code == CLI_EXIT_OK)
-        code = consult_run(o, e, CARDS_ALL, read_rfc, &r);
-    free(r.far.bytes);
+        code = inquiry_run(o, e, read_rfc, &r);
+    buf_fini(&r.last);
     return code != CLI_EXIT_OK ? code : r.code;
 }

@@ -2,9 +2,7 @@
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/consult.h"
-
-#include "p2pdi/library/consult/search_json.h"
+#include "p2pdi/front/setup/inquiry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,14 +23,14 @@ static void append_marked(struct buf *out, const struct search_query *q, struct 
         bool is_found = query_find(q, &text, &found) >= 0;
         buf_append(out, from, (size_t)((is_found ? found.p : end) - from));
         if (is_found)
-            consult_bold(out, found);
+            inquiry_bold(out, found);
     }
 }
 
 /* Breaks the line of context between words, so that it keeps its margin on a terminal. */
 static void append_context(struct buf *out, const struct search_query *q, struct slice text)
 {
-    size_t columns = consult_columns();
+    size_t columns = inquiry_columns();
     size_t room = columns < COLUMNS_MIN ? text.n : columns - sizeof MARGIN;
     while (text.n > 0) {
         const char *blank = text.n > room ? memrchr(text.p, ' ', room + 1) : NULL;
@@ -48,10 +46,10 @@ static void append_hit(struct buf *out, const struct search_query *q, const stru
 {
     char name[RFC_TITLE_SIZE + 32];
     (void)snprintf(name, sizeof name, "RFC %u  %s", hit->rfc, hit->title);
-    consult_bold(out, slice_trim(slice_of(name)));
+    inquiry_bold(out, slice_trim(slice_of(name)));
     buf_append_str(out, "\n" MARGIN);
     if (hit->is_obsolete) {
-        consult_bold(out, SLICE("OBSOLETE"));
+        inquiry_bold(out, SLICE("OBSOLETE"));
         for (size_t i = 0; i < hit->current_count; i++)
             buf_printf(out, "%s%u", i == 0 ? ", see RFC " : ", ", hit->current[i]);
         buf_append_str(out, "; ");
@@ -66,7 +64,7 @@ static void append_hit(struct buf *out, const struct search_query *q, const stru
         buf_append_str(out, "; ");
     append_marked(out, q, slice_of(hit->section_title));
     if (hit->is_unchecked)
-        buf_append_str(out, " (from a peer, unchecked)");
+        buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
     append_context(out, q, slice_of(hit->text));
 }
@@ -93,23 +91,17 @@ static enum cli_exit print_hits(struct events *e, const struct search_query *q,
     return code;
 }
 
-static enum di_err find(struct consult *c, void *arg)
+static enum di_err find(struct inquiry *in, void *arg)
 {
     struct searched *s = arg;
     struct search_results results = {0};
     char what[QUERY_BYTES_MAX + 32];
-    enum di_err err = consult_open_index(c);
-    if (err == DI_OK)
-        err = consult_update_index(c);
-    if (err == DI_OK) {
-        consult_find_peers(c);
-        err = search_find(&c->search, &s->request, &results);
-    }
+    enum di_err err = consult_search(in->consult, &s->request, &results);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
-        s->code = results.count > 0 ? print_hits(c->events, &s->request.query, &results)
-                                    : consult_nobody(c, what);
-        consult_tell_gaps(c);
+        s->code = results.count > 0 ? print_hits(in->events, &s->request.query, &results)
+                                    : inquiry_nobody(in, what);
+        inquiry_tell_gaps(in);
     }
     free(results.hits);
     return err;
@@ -140,6 +132,6 @@ enum cli_exit cmd_search(const struct options *o, struct events *e)
     if (s.request.query.count == 0)
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
                            "nothing found");
-    enum cli_exit code = consult_run(o, e, CARDS_INDEX | CARDS_TEXTS, find, &s);
+    enum cli_exit code = inquiry_run(o, e, find, &s);
     return code != CLI_EXIT_OK ? code : s.code;
 }

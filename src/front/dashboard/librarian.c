@@ -6,8 +6,6 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/library/consult/notes_of.h"
-#include "p2pdi/library/consult/others.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>
@@ -19,10 +17,7 @@
 #define NOTES_US (500 * CLOCK_US_PER_MS) /* so long the screen waits for the notes of others */
 
 struct librarian {
-    struct search_place place;
-    struct peer *peer;
-    bool has_index;
-    int wake;
+    struct librarian_config with;
     /* Only for the thread. */
     struct briefs heard;     /* from other peers */
     struct number_set asked; /* they were asked about these */
@@ -31,8 +26,7 @@ struct librarian {
     struct cond changed;
     struct thread thread;
     bool stop;
-    struct others *others; /* that are being asked */
-    bool has_query;        /* one waits: */
+    bool has_query; /* one waits: */
     struct search_query query;
     bool has_found; /* there is news: */
     struct tui_found found;
@@ -52,68 +46,61 @@ static bool is_superseded(void *arg)
     return is;
 }
 
-/* Returns the other peers; NULL: there is no way to them. */
-static struct others *open_others(struct librarian *l)
+static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
 {
-    struct others *o = NULL;
-    if (l->peer == NULL || others_new(NULL, NULL, &o) != DI_OK)
-        return NULL;
-    peer_walk_peers(l->peer, others_add, o);
-    lock_acquire(&l->lock);
-    l->others = o;
-    lock_release(&l->lock);
-    if (is_superseded(l))
-        others_cancel(o);
-    return o;
+    const struct librarian *l = arg;
+    (void)need;
+    peer_walk_peers(l->with.peer, visit, visit_arg);
 }
 
-static void close_others(struct librarian *l, struct others *o)
+/* Returns what all questions of the dashboard have in common. */
+static struct consult_config config_of(struct librarian *l)
 {
-    lock_acquire(&l->lock);
-    l->others = NULL;
-    lock_release(&l->lock);
-    others_free(o);
+    return (struct consult_config){.library = l->with.library,
+                                   .state = l->with.state,
+                                   .arg = l,
+                                   .walk_peers = l->with.peer != NULL ? walk_peers : NULL};
 }
 
-struct lacking {
-    const struct briefs *known;
+struct unasked {
     const struct number_set *asked;
     struct number_set rfcs;
 };
 
 static bool see_entry(void *arg, const struct rfc_entry *e)
 {
-    struct lacking *lacking = arg;
-    if (briefs_get(lacking->known, e->rfc).rfc == 0 && !number_set_has(lacking->asked, e->rfc))
-        (void)number_set_add(&lacking->rfcs, e->rfc);
+    struct unasked *unasked = arg;
+    if (!number_set_has(unasked->asked, e->rfc))
+        (void)number_set_add(&unasked->rfcs, e->rfc);
     return true;
 }
 
-/* Asks the other peers once about each document that is not known. */
-static void ask_for_briefs(struct librarian *l, const struct briefs *known)
+/* Asks once about each document, unless the answer is unchecked: a signed index may yet come. */
+static void ask_for_briefs(struct librarian *l, struct consult *c)
 {
-    struct lacking lacking = {.known = known, .asked = &l->asked};
-    const struct number_set *rfcs = &lacking.rfcs;
-    peer_walk_index(l->peer, see_entry, &lacking);
-    struct others *o = rfcs->count > 0 ? open_others(l) : NULL;
-    if (o != NULL) {
-        briefs_add_others(&l->heard, o, &(struct briefs_question){.rfcs = rfcs}, OTHERS_LATE_US);
-        if (!is_superseded(l))
-            number_set_add_all(&l->asked, rfcs);
+    struct unasked unasked = {.asked = &l->asked};
+    const struct briefs_question q = {.rfcs = &unasked.rfcs};
+    if (l->heard.is_unchecked) {
+        briefs_fini(&l->heard);
+        number_set_fini(&l->asked);
     }
-    close_others(l, o);
-    number_set_fini(&lacking.rfcs);
+    peer_walk_index(l->with.peer, see_entry, &unasked);
+    if (unasked.rfcs.count > 0 && consult_briefs(c, &q, &l->heard) == DI_OK)
+        number_set_add_all(&l->asked, &unasked.rfcs);
+    number_set_fini(&unasked.rfcs);
 }
 
 static void look_at_cards(struct librarian *l)
 {
+    const struct briefs_question all = {.first = 1, .last = RFC_NUMBER_MAX};
+    struct consult_config cfg = config_of(l);
+    struct consult *c = NULL;
     struct briefs b = {0};
-    struct cards *cards = NULL;
-    if (l->place.state != NULL && cards_open(&l->place, CARDS_INDEX | CARDS_TEXTS, &cards) == DI_OK)
-        briefs_add_cards(&b, cards, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX});
-    cards_close(cards);
-    if (l->peer != NULL)
-        ask_for_briefs(l, cards_have_index(l->place.library) ? &b : &(struct briefs){0});
+    cfg.is_cancelled = is_superseded;
+    if (consult_new(&cfg, &c) == DI_OK && consult_briefs(c, &all, &b) != DI_CANCELLED &&
+        l->with.peer != NULL)
+        ask_for_briefs(l, c);
+    consult_free(c);
     briefs_add_all(&b, &l->heard);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;
@@ -131,7 +118,7 @@ static void tell(struct librarian *l, const struct tui_found *f)
     l->found = *f;
     l->has_found = !l->has_query;
     lock_release(&l->lock);
-    (void)eventfd_write(l->wake, 1); /* fails only if it is readable anyway */
+    (void)eventfd_write(l->with.wake_fd, 1); /* fails only if it is readable anyway */
 }
 
 static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
@@ -143,35 +130,45 @@ static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
         tell(arg, &f);
 }
 
+static void tell_waiting(void *arg, const char *sentence)
+{
+    struct tui_found f = {0};
+    (void)snprintf(f.note, sizeof f.note, "%s", sentence);
+    tell(arg, &f);
+}
+
+static void write_note(struct consult *c, bool has_asked, struct tui_found *f)
+{
+    struct consult_gaps gaps;
+    const char *note = has_asked ? "" : "only this library";
+    consult_gaps(c, &gaps);
+    if (gaps.count > 0)
+        note = gaps.sentences[0];
+    else if (!f->results.has_searched)
+        note = "no texts are indexed";
+    (void)snprintf(f->note, sizeof f->note, "%s", note);
+}
+
 static void search_texts(struct librarian *l, const struct search_query *q)
 {
     const struct search_request request = {.query = *q, .limit = HITS};
     struct tui_found f = {.is_over = true};
-    struct search s = {0};
-    enum di_err err = DI_OK;
-    if (l->place.state != NULL)
-        err = cards_open(&l->place, CARDS_INDEX | CARDS_TEXTS, &s.cards);
-    if (s.cards != NULL && l->has_index && cards_has_texts(s.cards))
-        err = fulltext_open(s.cards, &s.fulltext);
-    if (s.fulltext != NULL)
-        err = fulltext_update(s.fulltext,
-                              &(struct fulltext_work){.progress = tell_progress, .arg = l});
+    struct consult_config cfg = config_of(l);
+    struct consult *c = NULL;
+    cfg.may_index = l->with.has_index;
     /* A peer that only downloads has not agreed to its server, so its words stay here. */
-    if (err == DI_OK && l->peer != NULL && peer_is_registered(l->peer))
-        s.others = open_others(l);
+    cfg.may_send_words = l->with.peer != NULL && peer_is_registered(l->with.peer);
+    cfg.is_cancelled = is_superseded;
+    cfg.waiting = tell_waiting;
+    cfg.progress = tell_progress;
+    enum di_err err = consult_new(&cfg, &c);
     if (err == DI_OK)
-        err = search_find(&s, &request, &f.results);
-    struct others_report r = s.others != NULL ? others_report(s.others) : (struct others_report){0};
-    (void)snprintf(f.note, sizeof f.note, "%s%s", err != DI_OK ? "the search failed: " : "",
-                   err != DI_OK              ? di_err_text(err)
-                   : r.indexing > 0          ? "some peers are still indexing"
-                   : r.silent + r.busy > 0   ? "some peers did not answer"
-                   : !f.results.has_searched ? "no texts are indexed"
-                   : s.others == NULL        ? "only this library"
-                                             : "");
-    close_others(l, s.others);
-    fulltext_close(s.fulltext);
-    cards_close(s.cards);
+        err = consult_search(c, &request, &f.results);
+    if (err == DI_OK)
+        write_note(c, cfg.may_send_words, &f);
+    else
+        (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
+    consult_free(c);
     tell(l, &f);
 }
 
@@ -195,7 +192,7 @@ static void run(void *arg)
             l->looked_at = l->documents;
             lock_release(&l->lock);
             look_at_cards(l);
-            (void)eventfd_write(l->wake, 1);
+            (void)eventfd_write(l->with.wake_fd, 1);
             again_us = clock_mono_us() + AGAIN_US;
             lock_acquire(&l->lock);
         }
@@ -207,8 +204,6 @@ static void run(void *arg)
 
 static bool wake_locked(struct librarian *l)
 {
-    if ((l->stop || l->has_query) && l->others != NULL)
-        others_cancel(l->others);
     cond_signal(&l->changed);
     return l->stop || l->thread.started || thread_start(&l->thread, "librarian", run, l) == DI_OK;
 }
@@ -259,21 +254,18 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
     return is_new;
 }
 
-/* Opens the cards for that moment, and asks the other peers for what they lack. */
-static void on_notes(void *arg, uint32_t rfc, struct rfc_notes *out)
+/* The screen waits for this, so the earlier errata will do while new ones are read. */
+static void on_notes(void *arg, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps)
 {
-    const struct librarian *l = arg;
-    const struct search_place place = {.state = l->place.state, .library = l->place.library};
-    struct cards *cards = NULL;
-    struct others *o = NULL;
-    bool is_known = place.state != NULL && cards_open(&place, CARDS_ALL, &cards) == DI_OK &&
-                    notes_of_cards(cards, rfc, out);
-    cards_close(cards);
-    if (is_known || l->peer == NULL || others_new(NULL, NULL, &o) != DI_OK)
+    struct consult_config cfg = config_of(arg);
+    struct consult *c = NULL;
+    cfg.takes_earlier = true;
+    cfg.late_us = NOTES_US;
+    if (consult_new(&cfg, &c) != DI_OK)
         return;
-    peer_walk_peers(l->peer, others_add, o);
-    notes_of_others(o, rfc, NOTES_US, out);
-    others_free(o);
+    (void)!consult_notes(c, rfc, out); /* the text is shown in any case */
+    consult_gaps(c, gaps);
+    consult_free(c);
 }
 
 struct librarian *librarian_new(const struct librarian_config *with, struct tui_config *cfg)
@@ -281,10 +273,7 @@ struct librarian *librarian_new(const struct librarian_config *with, struct tui_
     struct librarian *l = calloc(1, sizeof *l);
     if (l == NULL)
         return NULL;
-    l->place = (struct search_place){with->state, with->library, is_superseded, l};
-    l->peer = with->peer;
-    l->has_index = with->has_index;
-    l->wake = with->wake_fd;
+    l->with = *with;
     lock_init(&l->lock);
     cond_init(&l->changed);
     cfg->library = l;

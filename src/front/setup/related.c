@@ -3,14 +3,13 @@
 
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/consult.h"
+#include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/rfc/text.h"
-#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,14 +55,14 @@ struct expanding {
     enum cli_exit code;
 };
 
-static enum di_err expand(struct consult *c, void *arg)
+static enum di_err expand(struct inquiry *in, void *arg)
 {
     struct expanding *x = arg;
     struct briefs_question q = {0};
     struct slice rest = x->line, before;
     while (x->code == CLI_EXIT_OK && take_series(&rest, &before, &q)) {
         struct number_set parts = {0};
-        enum di_err err = consult_series(c, q.series, q.series_number, &parts, &x->code);
+        enum di_err err = inquiry_series(in, q.series, q.series_number, &parts, &x->code);
         if (err != DI_OK)
             return err;
         buf_printf(x->out, "%.*s ", (int)before.n, before.p);
@@ -71,12 +70,12 @@ static enum di_err expand(struct consult *c, void *arg)
         for (size_t i = 0; i < parts.count; i++)
             buf_printf(x->out, "%u%s", parts.at[i], i + 1 < parts.count ? ", " : " ");
         if (x->out->len > start)
-            events_say(c->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
+            events_say(in->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
                        (int)(x->out->len - start - 1), buf_bytes(x->out) + start);
         number_set_fini(&parts);
-        x->line = rest;
     }
     buf_append(x->out, rest.p, rest.n);
+    inquiry_tell_gaps(in);
     return DI_OK;
 }
 
@@ -84,7 +83,7 @@ enum cli_exit related_expand_series(const struct options *o, struct events *e, s
                                     struct buf *out)
 {
     struct expanding x = {line, out, CLI_EXIT_OK};
-    enum cli_exit code = consult_run(o, e, CARDS_INDEX, expand, &x);
+    enum cli_exit code = inquiry_run(o, e, expand, &x);
     return code != CLI_EXIT_OK ? code : x.code;
 }
 
@@ -175,34 +174,41 @@ static bool is_stopped(void *arg)
 
 void successors_init(struct successors *s, const struct options *o, const struct batch_command *c)
 {
-    *s = (struct successors){
-        .place = {options_text(o, OPT_STATE), options_text(o, OPT_SHARE), is_stopped, s}};
+    *s = (struct successors){.state = options_text(o, OPT_STATE),
+                             .library = options_text(o, OPT_SHARE)};
     lock_init(&s->lock);
     cond_init(&s->changed);
     for (size_t i = 0; i < c->count && c->count <= FEW; i++)
         if (c->ranges[i].first == c->ranges[i].last)
             (void)number_set_add(&s->rfcs, c->ranges[i].first);
-    s->stop = s->rfcs.count == 0 || others_new(NULL, NULL, &s->others) != DI_OK;
+    s->stop = s->rfcs.count == 0;
 }
 
-static bool add_peer(void *arg, const struct wire_peer_row *row)
+static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
 {
-    return others_add(arg, row) && others_count(arg) < ASKED_MAX;
+    const struct successors *s = arg;
+    struct peer_table peers = {0};
+    (void)need;
+    peer_walk_peers(s->peer, peer_table_add, &peers);
+    for (size_t i = 0; i < peers.count && i < ASKED_MAX && visit(visit_arg, &peers.rows[i]); i++)
+        continue;
+    peer_table_fini(&peers);
 }
 
 static void find_successors(void *arg)
 {
     struct successors *s = arg;
-    const struct briefs_question q = {.rfcs = &s->rfcs};
-    struct cards *cards = NULL;
-    if (s->place.state != NULL && cards_have_index(s->place.library) &&
-        cards_open(&s->place, CARDS_INDEX, &cards) == DI_OK)
-        briefs_add_cards(&s->briefs, cards, &q);
-    cards_close(cards);
-    if (s->briefs.count < s->rfcs.count) {
-        peer_walk_peers(s->peer, add_peer, s->others);
-        briefs_add_others(&s->briefs, s->others, &q, LATE_US);
-    }
+    const struct consult_config cfg = {.library = s->library,
+                                       .state = s->state,
+                                       .arg = s,
+                                       .skips_listing = true,
+                                       .walk_peers = walk_peers,
+                                       .late_us = LATE_US,
+                                       .is_cancelled = is_stopped};
+    struct consult *c = NULL;
+    if (consult_new(&cfg, &c) == DI_OK) /* what is known when the time is up will do */
+        (void)!consult_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs);
+    consult_free(c);
     lock_acquire(&s->lock);
     s->is_over = true;
     cond_signal(&s->changed);
@@ -219,7 +225,8 @@ void successors_start(struct successors *s, struct peer *peer)
     lock_release(&s->lock);
 }
 
-static void tell_one(struct events *e, uint32_t rfc, const struct number_set *current)
+static void tell_one(struct events *e, uint32_t rfc, const struct number_set *current,
+                     bool is_unchecked)
 {
     struct buf out;
     buf_init(&out, EVENTS_RESULT_MAX);
@@ -230,13 +237,15 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
         for (size_t i = 0; i < current->count; i++)
             json_u64(&out, NULL, current->at[i]);
         json_array_end(&out);
+        if (is_unchecked)
+            json_bool(&out, "unchecked", true);
         event_json_end(&out);
         (void)!events_table(e, &out, true); /* the download counts, not this hint */
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->at[i]);
-        events_say(e, "RFC %u is obsolete. `p2pdi get%.*s` gets what is in force in its place", rfc,
-                   (int)out.len, buf_bytes(&out));
+        events_say(e, "RFC %u is obsolete%s. `p2pdi get%.*s` gets what is in force in its place",
+                   rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out));
     }
     buf_fini(&out);
 }
@@ -251,21 +260,18 @@ void successors_tell(struct successors *s, struct peer *peer, struct events *e)
         s->stop = !cond_wait_until(&s->changed, &s->lock, until_us);
     s->stop = true;
     lock_release(&s->lock);
-    if (s->others != NULL)
-        others_cancel(s->others);
     thread_join(&s->thread);
     for (size_t i = 0; i < s->rfcs.count; i++) {
         struct number_set current = {0};
         lineage_current(&s->briefs.lineage, s->rfcs.at[i], &current);
         if (current.count > 0)
-            tell_one(e, s->rfcs.at[i], &current);
+            tell_one(e, s->rfcs.at[i], &current, s->briefs.is_unchecked);
         number_set_fini(&current);
     }
 }
 
 void successors_fini(struct successors *s)
 {
-    others_free(s->others);
     briefs_fini(&s->briefs);
     number_set_fini(&s->rfcs);
     cond_fini(&s->changed);

@@ -89,7 +89,7 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
     char text[CELL_SIZE];
 
     if (hit->is_unchecked)
-        x += draw_text(y, x, end - x, STYLE_BUSY, "from a peer, unchecked") + 2;
+        x += draw_text(y, x, end - x, STYLE_BUSY, "unchecked") + 2;
     if (hit->is_obsolete) {
         int n = snprintf(text, sizeof(text), "OBSOLETE");
 

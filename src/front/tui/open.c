@@ -20,6 +20,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
                                  struct document **out)
 {
     struct rfc_notes notes = {0};
+    struct consult_gaps gaps = {0};
     char *bytes = NULL;
     size_t len = 0;
     enum di_err err = a->cfg->open(a->cfg->ctx, rfc, &bytes, &len);
@@ -30,7 +31,10 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (err != DI_OK)
         return err;
     if (a->cfg->notes != NULL)
-        a->cfg->notes(a->cfg->library, rfc, &notes);
+        a->cfg->notes(a->cfg->library, rfc, &notes, &gaps);
+    if (gaps.count > 0)
+        app_say(a, "%s", gaps.sentences[0]);
+    (*out)->is_unchecked = gaps.is_unchecked;
     err = document_annotate(*out, &notes, at->all_errata);
     if (err != DI_OK) {
         document_free(*out);

@@ -132,17 +132,21 @@ static uint64_t status_key(const void *row)
 {
     enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
 
-    return is_obsolete(row)               ? RFC_STATUS_COUNT + 1
-           : status == RFC_STATUS_UNKNOWN ? RFC_STATUS_COUNT
-                                          : status;
+    if (is_obsolete(row))
+        return RFC_STATUS_COUNT + 1;
+    return status == RFC_STATUS_UNKNOWN ? RFC_STATUS_COUNT : status;
 }
 
 static void status_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
+    const char *text = is_obsolete(row) ? "obsol." : rfc_status_brief(status);
 
     (void)m;
-    snprintf(out, CELL_SIZE, "%s", is_obsolete(row) ? "obsol." : rfc_status_brief(status));
+    if (briefs->is_unchecked && *text != '\0')
+        snprintf(out, CELL_SIZE, "%.5s?", text);
+    else
+        snprintf(out, CELL_SIZE, "%s", text);
 }
 
 static unsigned status_style(const void *row)

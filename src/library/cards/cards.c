@@ -70,19 +70,24 @@ bool cards_are_signed(struct cards *c, enum cards_part part)
     return e.is_read && trust_judge(SUMS_COMPANION(file), &e.sha256) == TRUST_RIGHT;
 }
 
-enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc)
+enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text)
 {
     struct sha256 digest;
+    if (!trust_is_on())
+        return TRUST_RIGHT;
+    sha256_of(buf_bytes(text), text->len, &digest);
+    return trust_judge(rfc, &digest);
+}
+
+enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc)
+{
     struct buf text;
     enum trust_verdict verdict = trust_judge(rfc, NULL);
     if (!trust_is_on() || verdict != TRUST_RIGHT)
         return verdict;
     buf_init(&text, SIZE_MAX / 2);
-    verdict = TRUST_UNLISTED;
-    if (cards_read_text(c, rfc, &text) == DI_OK) {
-        sha256_of(buf_bytes(&text), text.len, &digest);
-        verdict = trust_judge(rfc, &digest);
-    }
+    verdict =
+        cards_read_text(c, rfc, &text) == DI_OK ? cards_judge_bytes(rfc, &text) : TRUST_UNLISTED;
     buf_fini(&text);
     return verdict;
 }

@@ -57,6 +57,7 @@ void briefs_add_all(struct briefs *b, const struct briefs *more)
     for (size_t i = 0; i < more->count; i++)
         briefs_add(b, more->at[i]);
     lineage_add_all(&b->lineage, &more->lineage);
+    b->is_unchecked |= more->is_unchecked;
 }
 
 static bool add_card(void *arg, const struct card_brief *card)

@@ -1,12 +1,14 @@
 /* Gathers what this library and the other peers know about one RFC. Run by the caller's thread. */
-#include "others_impl.h"
+#include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define TEXT_MAX ((size_t)16 << 20)
+static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNDIVIDED] = INFO_UNDIVIDED,
+                                                 [RFC_NORMATIVE] = INFO_NORMATIVE,
+                                                 [RFC_INFORMATIVE] = INFO_INFORMATIVE};
 
 static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
 {
@@ -19,11 +21,8 @@ static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
     }
     for (size_t i = 0; i < t->reference_count; i++) {
         const struct rfc_reference *r = &t->references[i];
-        enum info_list list = r->kind == RFC_NORMATIVE     ? INFO_NORMATIVE
-                              : r->kind == RFC_INFORMATIVE ? INFO_INFORMATIVE
-                                                           : INFO_UNDIVIDED;
         if (r->rfc != 0 && r->rfc != t->rfc)
-            (void)number_set_add(&info->lists[list], r->rfc);
+            (void)number_set_add(&info->lists[reference_lists[r->kind]], r->rfc);
     }
     return DI_OK;
 }
@@ -33,10 +32,16 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     struct rfc_text *t = NULL;
     struct buf file;
     enum di_err err = DI_OK;
-    buf_init(&file, TEXT_MAX);
-    info->has_text = cards_read_text(cards, info->card.rfc, &file) == DI_OK;
+    const struct search_place *place = cards_place(cards);
+    const enum trust_verdict verdict = cards_judge_text(cards, info->card.rfc);
+    buf_init(&file, INFO_TEXT_MAX);
+    info->has_text =
+        verdict != TRUST_DIFFERS && cards_read_text(cards, info->card.rfc, &file) == DI_OK;
+    info->is_cut = file.len == INFO_TEXT_MAX;
+    info->is_unchecked |= info->has_text && verdict != TRUST_RIGHT;
     if (info->has_text)
-        err = rfc_text_new(info->card.rfc, (struct slice){buf_bytes(&file), file.len}, &t);
+        err = rfc_text_new_cancellable(info->card.rfc, (struct slice){buf_bytes(&file), file.len},
+                                       (struct rfc_cancel){place->is_cancelled, place->arg}, &t);
     if (t != NULL)
         err = add_text(info, t);
     rfc_text_free(t);
@@ -59,23 +64,29 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
 {
     (void)cards_get(s->cards, rfc, &info->card);
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
-        for (size_t i = 0; i < info->card.relatives[r].count; i++)
+        for (size_t i = 0; i < info->card.relatives[r].count; i++) {
             (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
+            info->is_unchecked |= cards_is_unchecked(s->cards, info->card.relatives[r].rfcs[i]);
+        }
     info->has_errata = cards_errata(s->cards, rfc, add_erratum, info);
+    info->is_unchecked |=
+        cards_is_unchecked(s->cards, rfc) ||
+        (trust_is_on() && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
     return s->skips_text ? DI_OK : read_text(s->cards, info);
 }
 
 /* Takes from a peer's answer what is lacking, and leaves it what to free. */
-static void merge(struct rfc_info *info, struct rfc_info *theirs)
+static void merge(struct rfc_info *info, struct rfc_info *theirs, bool is_index_signed)
 {
     struct rfc_info own = *info;
     if (own.card.title[0] == '\0')
         info->card = theirs->card;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
-        if (l != INFO_CURRENT && !(is_of_text && own.has_text))
+        bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
+        if (l != INFO_CURRENT && !is_decided && !(is_of_text && own.has_text))
             number_set_add_all(&info->lists[l], &theirs->lists[l]);
     }
     if (!own.has_text && theirs->has_text) {
@@ -92,28 +103,53 @@ static void merge(struct rfc_info *info, struct rfc_info *theirs)
     }
 }
 
+/* Returns a number that grows whenever merge takes something. */
+static size_t count_facts(const struct rfc_info *info)
+{
+    size_t count = (size_t)(info->card.title[0] != '\0') + info->has_text + info->has_errata;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
+        count += info->lists[l].count;
+    return count;
+}
+
+static void add_successors(struct rfc_info *info, const struct lineage *lineage)
+{
+    lineage_next(lineage, info->card.rfc, LINEAGE_LATER, &info->lists[INFO_OBSOLETED_BY]);
+    lineage_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
+}
+
 static void add_others(const struct search *s, struct rfc_info *info, struct lineage *lineage)
 {
     struct others *o = s->others;
     struct number_set held = {0};
     uint32_t rfc = info->card.rfc;
     char path[32];
-    if (s->cards != NULL)
+    const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
+    const size_t own_facts = count_facts(info);
+    if (s->cards != NULL && !s->is_partial) /* else the peers also tell which of them cite it */
         cards_texts(s->cards, &held);
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
     others_ask(o, &held, info->card.title[0] != '\0', slice_of(path));
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         struct rfc_info theirs;
-        if (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS)
+        if (!is_index_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
             lineage_add_all(lineage, &p->holdings.lineage);
         if (p->state != OTHER_ANSWERED)
             continue;
         if (search_json_read_info(other_answer(p), &theirs) && theirs.card.rfc == rfc)
-            merge(info, &theirs);
+            merge(info, &theirs, is_index_signed);
         else
             p->state = OTHER_SILENT;
         rfc_info_fini(&theirs);
     }
+    struct number_set own_current = info->lists[INFO_CURRENT];
+    info->lists[INFO_CURRENT] = (struct number_set){0};
+    add_successors(info, lineage);
+    bool has_more = count_facts(info) != own_facts;
+    for (size_t i = 0; i < own_current.count; i++)
+        has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.at[i]);
+    info->is_unchecked |= has_more && trust_is_on();
+    number_set_fini(&own_current);
     number_set_fini(&held);
 }
 
@@ -126,13 +162,12 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
     if (s->cards != NULL) {
         lineage_add_all(&lineage, cards_lineage(s->cards));
         err = add_own(s, rfc, out);
+        add_successors(out, &lineage);
     }
     if (err == DI_OK)
         err = search_status(s);
     if (err == DI_OK && s->others != NULL)
         add_others(s, out, &lineage);
-    lineage_next(&lineage, rfc, LINEAGE_LATER, &out->lists[INFO_OBSOLETED_BY]);
-    lineage_current(&lineage, rfc, &out->lists[INFO_CURRENT]);
     lineage_fini(&lineage);
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {

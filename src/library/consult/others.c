@@ -13,16 +13,36 @@
 #define AGAIN_NAPS 4
 #define HOLDERS_ENOUGH 2 /* of each RFC: if one of them fails, the other answers */
 
-enum di_err others_new(peer_trace_fn *trace, void *trace_arg, struct others **out)
+/* One question to the peers. */
+struct round {
+    struct others *others;
+    const struct number_set *held; /* by this library; NULL: nobody is asked what it holds */
+    bool has_answer;               /* this library has one, so nobody is waited for long */
+    bool is_any_reply_enough;      /* also a 404 */
+    int64_t late_us;
+
+    struct at_once asking;
+    struct asker *asker;
+};
+
+struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
+                          const struct wire_peer_row *peers, size_t count)
 {
     struct others *o = calloc(1, sizeof *o);
     if (o == NULL)
-        return DI_NOMEM;
-    o->trace = trace;
-    o->trace_arg = trace_arg;
+        return NULL;
+    o->cfg = cfg;
+    o->place = place;
     lock_init(&o->lock);
-    *out = o;
-    return DI_OK;
+    for (; o->count < count && o->count < OTHERS_MAX; o->count++) {
+        struct other *p = &o->at[o->count];
+        const bool is_classic = strcmp(peers[o->count].version, WIRE_LINE_VERSION) == 0;
+        p->addr = peers[o->count].addr;
+        p->state = is_classic ? OTHER_UNABLE : OTHER_WAITED_FOR;
+        buf_init(&p->question, WIRE_HEAD_MAX);
+        buf_init(&p->answer, ANSWER_MAX);
+    }
+    return o;
 }
 
 void others_free(struct others *o)
@@ -36,65 +56,6 @@ void others_free(struct others *o)
     }
     lock_fini(&o->lock);
     free(o);
-}
-
-bool others_add(void *arg, const struct wire_peer_row *row)
-{
-    struct others *o = arg;
-    if (o->count == OTHERS_MAX)
-        return false;
-    struct other *p = &o->at[o->count++];
-    p->addr = row->addr;
-    p->state = strcmp(row->version, WIRE_LINE_VERSION) == 0 ? OTHER_UNABLE : OTHER_WAITED_FOR;
-    buf_init(&p->question, WIRE_HEAD_MAX);
-    buf_init(&p->answer, ANSWER_MAX);
-    return o->count < OTHERS_MAX;
-}
-
-size_t others_count(const struct others *o)
-{
-    return o->count;
-}
-
-void others_give_up(struct others *o, const struct addr *peer)
-{
-    for (struct other *p = o->at; p < o->at + o->count; p++)
-        if (addr_equal(&p->addr, peer))
-            p->state = OTHER_SILENT;
-}
-
-bool others_is_silent(const struct others *o, const struct addr *peer)
-{
-    for (const struct other *p = o->at; p < o->at + o->count; p++)
-        if (addr_equal(&p->addr, peer))
-            return p->state == OTHER_SILENT;
-    return false;
-}
-
-static void cancel_round(void *arg)
-{
-    asker_cancel(((struct others *)arg)->asker);
-}
-
-void others_cancel(struct others *o)
-{
-    lock_acquire(&o->lock);
-    o->is_cancelled = true;
-    if (o->asker != NULL)
-        cancel_round(o);
-    lock_release(&o->lock);
-}
-
-struct others_report others_report(const struct others *o)
-{
-    struct others_report r = {0};
-    for (const struct other *p = o->at; p < o->at + o->count; p++) {
-        r.silent += p->state == OTHER_SILENT;
-        r.busy += p->state == OTHER_BUSY;
-        r.unable += p->state == OTHER_UNABLE;
-        r.indexing += p->holdings.is_indexing;
-    }
-    return r;
 }
 
 bool others_cover(const struct others *o, const struct number_set *rfcs)
@@ -119,23 +80,25 @@ static bool tries_again(int64_t began_us)
     return true;
 }
 
-static enum di_err fetch(struct others *o, struct other *p, struct slice path, int64_t began_us)
+static enum di_err fetch(const struct round *r, struct other *p, struct slice path,
+                         int64_t began_us)
 {
     enum di_err err = DI_OK;
     do {
         buf_clear(&p->answer);
-        err = asker_page(o->asker, &p->addr, path, began_us + ASK_US, &p->answer);
+        err = asker_page(r->asker, &p->addr, path, began_us + ASK_US, &p->answer);
     } while (err == DI_BUSY && tries_again(began_us));
     return err;
 }
 
-static bool is_needed_locked(const struct others *o, const struct other *peer)
+static bool is_needed_locked(const struct round *r, const struct other *peer)
 {
-    if (peer->holdings.is_indexing && !o->has_answer) /* its cards are ahead of its index */
+    const struct others *o = r->others;
+    if (peer->holdings.is_indexing && !r->has_answer) /* its cards are ahead of its index */
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.at[i];
-        size_t holders = number_set_has(o->held, rfc) ? HOLDERS_ENOUGH : 0;
+        size_t holders = number_set_has(r->held, rfc) ? HOLDERS_ENOUGH : 0;
         for (const struct other *p = o->at; p < o->at + o->count && holders < HOLDERS_ENOUGH; p++)
             holders += (p->state == OTHER_ASKED || p->state == OTHER_ANSWERED) &&
                        !p->holdings.is_indexing && number_set_has(&p->holdings.rfcs, rfc);
@@ -145,77 +108,81 @@ static bool is_needed_locked(const struct others *o, const struct other *peer)
     return false;
 }
 
-/* Learns what the peer holds, and returns its new state. */
-static enum other_state ask_holdings(struct others *o, struct other *p, int64_t began_us)
+static enum other_state state_after(enum di_err err)
+{
+    if (err == DI_OK)
+        return OTHER_ANSWERED;
+    return err == DI_BUSY ? OTHER_BUSY : OTHER_SILENT;
+}
+
+/* Learns what the peer holds. Returns whether it is to get the question. */
+static bool ask_holdings(const struct round *r, struct other *p, int64_t began_us)
 {
     enum di_err err = DI_OK;
     do {
         holdings_fini(&p->holdings);
-        err = fetch(o, p, SLICE("/holdings.json"), began_us);
+        err = fetch(r, p, SLICE("/holdings.json"), began_us);
         if (err == DI_OK && !search_json_read_holdings(other_answer(p), &p->holdings))
             err = DI_PROTOCOL;
     } while (err == DI_OK && p->holdings.is_indexing && tries_again(began_us));
-    lock_acquire(&o->lock);
-    enum other_state state = err == DI_NOT_FOUND || err == DI_ACCESS ? OTHER_UNABLE
-                             : err == DI_BUSY                        ? OTHER_BUSY
-                             : err != DI_OK                          ? OTHER_SILENT
-                             : is_needed_locked(o, p)                ? OTHER_ASKED
-                                                                     : OTHER_NEEDLESS;
-    p->state = state;
-    lock_release(&o->lock);
-    return state;
+    lock_acquire(&r->others->lock);
+    const bool is_needed = err == DI_OK && is_needed_locked(r, p);
+    if (err == DI_OK)
+        p->state = is_needed ? OTHER_ASKED : OTHER_NEEDLESS;
+    else
+        p->state = err == DI_NOT_FOUND || err == DI_ACCESS ? OTHER_UNABLE : state_after(err);
+    lock_release(&r->others->lock);
+    return is_needed;
 }
 
 static void ask_one(void *arg, size_t i)
 {
-    struct others *o = arg;
-    struct other *p = &o->at[i];
-    int64_t began_us = clock_mono_us();
-    if (o->has_answer)
-        at_once_enough(&o->asking);
-    if (p->question.len == 0 || (o->held != NULL && ask_holdings(o, p, began_us) != OTHER_ASKED))
+    struct round *r = arg;
+    struct other *p = &r->others->at[i];
+    const int64_t began_us = clock_mono_us();
+    if (r->has_answer)
+        at_once_enough(&r->asking);
+    if (p->question.len == 0 || (r->held != NULL && !ask_holdings(r, p, began_us)))
         return;
-    enum di_err err =
-        fetch(o, p, (struct slice){buf_bytes(&p->question), p->question.len}, began_us);
-    lock_acquire(&o->lock);
-    p->state = err == DI_OK          ? OTHER_ANSWERED
-               : err == DI_NOT_FOUND ? OTHER_NEEDLESS
-               : err == DI_BUSY      ? OTHER_BUSY
-                                     : OTHER_SILENT;
-    lock_release(&o->lock);
-    if (err == DI_OK || (o->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
-        at_once_enough(&o->asking);
+    const enum di_err err =
+        fetch(r, p, (struct slice){buf_bytes(&p->question), p->question.len}, began_us);
+    lock_acquire(&r->others->lock);
+    p->state = err == DI_NOT_FOUND ? OTHER_NEEDLESS : state_after(err);
+    lock_release(&r->others->lock);
+    if (err == DI_OK || (r->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
+        at_once_enough(&r->asking);
 }
 
-static void set_asker(struct others *o, struct asker *asker)
+static void cancel_round(void *arg)
 {
-    lock_acquire(&o->lock);
-    o->asker = asker;
-    if (asker != NULL && o->is_cancelled)
-        cancel_round(o);
-    lock_release(&o->lock);
+    asker_cancel(((struct round *)arg)->asker);
 }
 
-static void run_round(struct others *o, int64_t late_us)
+static void run_round(struct round *r)
 {
-    struct asker *asker = NULL;
-    if (asker_new(o->trace, o->trace_arg, &asker) != DI_OK) {
+    struct others *o = r->others;
+    if (asker_new(o->cfg->trace, o->cfg->trace_arg, &r->asker) != DI_OK) {
         for (size_t i = 0; i < o->count; i++)
             o->at[i].state = OTHER_SILENT;
         return;
     }
-    o->asking = (struct at_once){
-        .count = o->count, .ask = ask_one, .cancel = cancel_round, .late_us = late_us, .arg = o};
-    set_asker(o, asker);
-    at_once_run(&o->asking);
-    set_asker(o, NULL);
-    asker_free(asker);
+    r->asking = (struct at_once){.count = o->count,
+                                 .ask = ask_one,
+                                 .cancel = cancel_round,
+                                 .late_us = r->late_us != 0 ? r->late_us : OTHERS_LATE_US,
+                                 .arg = r,
+                                 .is_cancelled = o->place->is_cancelled,
+                                 .cancelled_arg = o->place->arg};
+    at_once_run(&r->asking);
+    asker_free(r->asker);
 }
 
 static void write_questions(struct others *o, struct slice path)
 {
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         buf_clear(&p->question);
+        p->was_busy |= p->state == OTHER_BUSY;
+        p->was_indexing |= p->holdings.is_indexing;
         if (p->state == OTHER_SILENT || p->state == OTHER_UNABLE) /* in an earlier round */
             continue;
         p->state = OTHER_WAITED_FOR;
@@ -226,24 +193,17 @@ static void write_questions(struct others *o, struct slice path)
 void others_ask(struct others *o, const struct number_set *held, bool has_answer, struct slice path)
 {
     write_questions(o, path);
-    o->held = held;
-    o->has_answer = has_answer;
-    run_round(o, OTHERS_LATE_US);
+    run_round(&(struct round){.others = o, .held = held, .has_answer = has_answer});
 }
 
 void others_ask_again(struct others *o)
 {
-    o->held = NULL;
-    o->has_answer = false;
-    run_round(o, OTHERS_LATE_US);
+    run_round(&(struct round){.others = o});
 }
 
 void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us)
 {
     write_questions(o, path);
-    o->held = NULL;
-    o->has_answer = has_answer;
-    o->is_any_reply_enough = true;
-    run_round(o, late_us);
-    o->is_any_reply_enough = false;
+    run_round(&(struct round){
+        .others = o, .has_answer = has_answer, .is_any_reply_enough = true, .late_us = late_us});
 }

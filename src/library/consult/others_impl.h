@@ -1,14 +1,18 @@
-/* How search.c and info.c ask the other peers. */
+/*
+ * The other peers that a question may ask (PROTOCOL.md, "Searching"). For a search, each is first
+ * asked which RFCs it can search; that request does not reveal the words. Only peers with RFCs that
+ * are still missing get the words.
+ */
 #ifndef P2PDI_CONSULT_OTHERS_IMPL_H
 #define P2PDI_CONSULT_OTHERS_IMPL_H
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
-#include "p2pdi/library/consult/others.h"
-#include "p2pdi/library/consult/search_json.h"
+#include "p2pdi/library/consult/consult.h"
 
 #define OTHERS_MAX 64
+#define OTHERS_LATE_US INT64_C(800000) /* what the others get once there is any answer */
 
 struct other {
     struct addr addr;
@@ -21,6 +25,7 @@ struct other {
         OTHER_BUSY,
         OTHER_UNABLE
     } state;
+    bool was_busy, was_indexing; /* in an earlier round */
     struct holdings holdings;
     struct buf question; /* a path with its query */
     struct buf answer;
@@ -29,17 +34,15 @@ struct other {
 struct others {
     struct other at[OTHERS_MAX];
     size_t count;
-    peer_trace_fn *trace;
-    void *trace_arg;
-    struct at_once asking;
-    const struct number_set *held; /* by this library; NULL: the holdings are known already */
-    bool is_any_reply_enough;      /* also a 404 */
-    bool has_answer;               /* this library has one, so nobody is waited for long */
-
-    struct lock lock;    /* guards the states, and what follows */
-    struct asker *asker; /* of the round under way */
-    bool is_cancelled;
+    const struct consult_config *cfg;
+    const struct search_place *place; /* says when to give up */
+    struct lock lock;                 /* guards the states during a round */
 };
+
+/* Takes the first OTHERS_MAX peers, and keeps cfg and place. Returns NULL if there is no memory. */
+struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
+                          const struct wire_peer_row *peers, size_t count);
+void others_free(struct others *o);
 
 /*
  * Asks for the path those peers that have RFCs that are not held. Afterwards those with the state

@@ -8,6 +8,11 @@
 
 #include <stdlib.h>
 
+struct borrowed {
+    char *bytes; /* for free(); NULL: it has not come */
+    size_t len;
+};
+
 /* The first candidate stands for the copy here, of which there is none. */
 static size_t list_editions(const struct holding *offers, size_t count,
                             struct candidate all[VERDICT_CANDIDATES_MAX])
@@ -51,7 +56,7 @@ static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct c
 }
 
 enum di_err borrow_text(struct asker *asker, const struct holding *offers, size_t count,
-                        int64_t deadline_us, struct borrowed *out)
+                        int64_t deadline_us, struct buf *out)
 {
     struct candidate all[VERDICT_CANDIDATES_MAX];
     struct borrowed texts[VERDICT_CANDIDATES_MAX] = {0};
@@ -65,9 +70,11 @@ enum di_err borrow_text(struct asker *asker, const struct holding *offers, size_
         else
             all[chosen].holders = 0;
     }
-    *out = texts[chosen];
+    if (chosen != 0)
+        buf_append(out, texts[chosen].bytes, texts[chosen].len);
     for (size_t i = 0; i < editions; i++)
-        if (i != chosen)
-            free(texts[i].bytes);
-    return chosen != 0 ? DI_OK : err == DI_OK ? DI_NOT_FOUND : err;
+        free(texts[i].bytes);
+    if (chosen != 0)
+        return buf_status(out);
+    return err == DI_OK ? DI_NOT_FOUND : err;
 }

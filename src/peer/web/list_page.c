@@ -25,7 +25,6 @@ struct shelf {
         bool is_obsolete, is_here;
     } * books;
     size_t count, here;
-    size_t next; /* for take_card */
 };
 
 static bool add_own(void *numbers, const struct rfc_entry *e)
@@ -39,21 +38,11 @@ static int compare_books(const void *a, const void *b)
     return numbers_compare(&((const struct book *)a)->rfc, &((const struct book *)b)->rfc);
 }
 
-static bool take_card(void *arg, const struct card_brief *card)
-{
-    struct shelf *s = arg;
-    while (s->next < s->count && s->books[s->next].rfc < card->rfc)
-        s->next++;
-    struct book *b = &s->books[s->next];
-    if (s->next < s->count && b->rfc == card->rfc)
-        *b = (struct book){b->rfc, card->year, card->status, card->is_obsolete, b->is_here};
-    return s->next < s->count;
-}
-
 /* The caller frees s->books, also after a failure. */
 static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
 {
     struct numbers all = {0};
+    struct briefs briefs = {0};
     catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &all);
     *s = (struct shelf){.here = all.count};
     enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &all);
@@ -65,9 +54,16 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
     if (err != DI_OK)
         return err;
     qsort(s->books, s->count, sizeof *s->books, compare_books);
-    if (from->search.cards != NULL)
-        cards_each(from->search.cards, 1, RFC_NUMBER_MAX, take_card, s);
-    return search_status(&from->search);
+    err = consult_briefs(from->consult,
+                         &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX}, &briefs);
+    for (struct book *b = s->books; b < s->books + s->count; b++) {
+        const struct brief brief = briefs_get(&briefs, b->rfc);
+        b->year = brief.year;
+        b->status = brief.status;
+        b->is_obsolete = lineage_is_obsolete(&briefs.lineage, b->rfc);
+    }
+    briefs_fini(&briefs);
+    return err;
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */
@@ -83,11 +79,12 @@ void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete)
                  rfc_status_text(status));
 }
 
-static bool take_title(void *title, const struct card_brief *card)
+void put_gaps(struct buf *out, const struct page_source *from)
 {
-    if (card->title[0] != '\0')
-        (void)text_clean(title, RFC_TITLE_SIZE, slice_of(card->title));
-    return false;
+    struct consult_gaps gaps;
+    consult_gaps(from->consult, &gaps);
+    for (size_t i = 0; i < gaps.count; i++)
+        html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps.sentences[i]);
 }
 
 /* LIBRARY_TXT, unless the library has the RFC only in other formats: then the first of those. */
@@ -107,9 +104,8 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
 {
     char title[RFC_TITLE_SIZE];
     const enum library_format format = held_format(from->library, b->rfc);
-    catalog_title(from->catalog, b->rfc, title);
-    if (from->search.cards != NULL)
-        cards_each(from->search.cards, b->rfc, b->rfc, take_title, title);
+    if (!consult_title(from->consult, b->rfc, title))
+        catalog_title(from->catalog, b->rfc, title);
     html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
     if (format != LIBRARY_TXT && title[0] == '\0') /* its page would have nothing but this link */
         html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
@@ -117,10 +113,11 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
     else
         html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_here ? "" : " rel=nofollow",
                  title[0] != '\0' ? title : "Without a title");
-    html_put(out, " <span class=\"about\">%s",
-             !b->is_here             ? "at another peer "
-             : format != LIBRARY_TXT ? "not here as text "
-                                     : "");
+    html_put(out, " <span class=\"about\">");
+    if (!b->is_here)
+        html_put(out, "at another peer ");
+    else if (format != LIBRARY_TXT)
+        html_put(out, "not here as text ");
     put_tags(out, b->status, b->is_obsolete);
     if (b->year != 0)
         html_put(out, "%u", b->year);
@@ -205,6 +202,7 @@ static void put_front(struct buf *out, const struct page_source *from, const str
         html_put(out, " from other peers.");
     }
     html_put(out, "</p>\n");
+    put_gaps(out, from);
     if (s->count == 0) {
         html_put(out, "<p class=\"notice\">This peer has no RFC yet, and knows no other peer that "
                       "has one. <code>p2pdi update</code> gets them from the RFC Editor.</p>\n");
@@ -267,6 +265,7 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     } else {
         html_put(out, "There is none.</p>\n");
     }
+    put_gaps(out, from);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
         put_page_link(out, v, s->books[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",

@@ -18,5 +18,7 @@ enum di_err read_as_text(const struct visit *v, const struct page_source *from, 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err search_description(const struct visit *v, const struct page_source *from,
                                struct buf *out);
+/* Writes a notice for each thing that the answers of this page lack. */
+void put_gaps(struct buf *out, const struct page_source *from);
 
 #endif

@@ -3,7 +3,6 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/consult/notes_of.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
@@ -44,12 +43,11 @@ static void put_successors(struct buf *out, const struct reading *r)
     if (current->count > 0)
         html_put(out, " In force in its place:<ul>\n");
     for (size_t i = 0; i < current->count; i++) {
-        struct rfc_card card = {0};
-        if (r->from->search.cards == NULL ||
-            !cards_get(r->from->search.cards, current->at[i], &card) || card.title[0] == '\0')
-            catalog_title(r->from->catalog, current->at[i], card.title);
+        char title[RFC_TITLE_SIZE];
+        if (!consult_title(r->from->consult, current->at[i], title))
+            catalog_title(r->from->catalog, current->at[i], title);
         html_put(out, "<li><a href=\"%u\">RFC %u%s%s</a></li>\n", current->at[i], current->at[i],
-                 card.title[0] != '\0' ? ": " : "", card.title);
+                 title[0] != '\0' ? ": " : "", title);
     }
     html_put(out, current->count > 0 ? "</ul></div>\n" : "</div>\n");
 }
@@ -67,7 +65,10 @@ static void put_errata(struct buf *out, const struct reading *r)
         if (by_state[s] > 0)
             html_put(out, "%s%zu %s", shown++ > 0 ? ", " : "", by_state[s],
                      rfc_erratum_state_word(s));
-    html_put(out, shown == 0 ? "none" : are_in_text ? "</summary>" : " (not shown here)");
+    if (shown == 0)
+        html_put(out, "none");
+    else
+        html_put(out, are_in_text ? "</summary>" : " (not shown here)");
     for (size_t i = 0; are_in_text && i < r->notes.errata_count; i++) {
         const struct rfc_erratum *e = &r->notes.errata[i];
         html_put(out, "%s<a href=\"#erratum-%u\">%u</a> (%s)", i > 0 ? ", " : "", e->id, e->id,
@@ -128,7 +129,12 @@ static void put_facts(struct buf *out, const struct reading *r)
     bool is_here = put_formats(out, r);
     if (r->from->is_borrowed)
         html_put(out, "<dt>Text</dt><dd>from another peer, checked by its SHA-256</dd>\n");
+    if (r->info.is_unchecked)
+        html_put(
+            out,
+            "<dt>Unchecked</dt><dd>the signed list does not vouch for all of these facts</dd>\n");
     html_put(out, "</dl>\n");
+    put_gaps(out, r->from);
     if (r->text == NULL)
         html_put(out, "<p class=\"notice\">%s</p>\n",
                  is_here ? "This RFC is not here as text. Open it in one of the formats above."
@@ -191,17 +197,13 @@ static bool is_held(struct library *library, uint32_t rfc)
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     struct reading r = {.from = from};
-    struct search facts = from->search;
-    facts.skips_text = true;
-    enum di_err err = search_info(&facts, v->rfc, &r.info);
-    if (err == DI_NOT_FOUND)
+    enum di_err err = consult_info(from->consult, v->rfc, false, &r.info);
+    if (err == DI_NOT_FOUND || err == DI_BUSY)
         err = DI_OK;
     if (err == DI_OK && from->text.p != NULL)
-        err = rfc_text_new(v->rfc, from->text, &r.text);
-    if (err == DI_OK && from->search.cards != NULL)
-        (void)cards_errata(from->search.cards, v->rfc, rfc_notes_add_erratum, &r.notes);
-    if (err == DI_OK && from->is_borrowed && r.notes.errata_count == 0 && r.info.erratum_count > 0)
-        notes_of_others(from->search.others, v->rfc, NOTES_PATIENT_US, &r.notes);
+        err = rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &r.text);
+    if (err == DI_OK && r.text != NULL && r.info.erratum_count > 0)
+        err = consult_notes(from->consult, v->rfc, &r.notes);
     if (err == DI_OK) {
         complete_card(&r);
         err = put_page(out, &r);
@@ -217,7 +219,9 @@ enum di_err read_page(const struct visit *v, const struct page_source *from, str
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     struct rfc_text *t = NULL;
-    enum di_err err = from->text.p == NULL ? DI_NOT_FOUND : rfc_text_new(v->rfc, from->text, &t);
+    enum di_err err = from->text.p == NULL
+                          ? DI_NOT_FOUND
+                          : rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &t);
     if (err != DI_OK)
         return err;
     const struct rfc_section whole = {.end = t->count};

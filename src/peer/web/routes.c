@@ -5,8 +5,6 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/consult/notes_of.h"
-#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,37 +23,39 @@ static void end_object(struct buf *out)
 static enum di_err write_holdings(const struct visit *v, const struct page_source *from,
                                   struct buf *out)
 {
-    struct number_set held = {0};
+    struct holdings held = {0};
     (void)v;
-    fulltext_held(from->search.fulltext, &held);
+    const enum di_err err = consult_holdings(from->consult, &held);
     json_object_begin(out, NULL);
-    search_json_holdings(out, &held, cards_lineage(from->search.cards), from->is_indexing);
+    search_json_holdings(out, &held.rfcs, &held.lineage, held.is_indexing);
     end_object(out);
-    number_set_fini(&held);
-    return search_status(&from->search);
+    holdings_fini(&held);
+    return err;
 }
 
 static enum di_err write_scores(const struct visit *v, const struct page_source *from,
                                 struct buf *out)
 {
     struct scores scores = {0};
-    fulltext_scores(from->search.fulltext, &v->request.query, &scores);
+    const enum di_err err = consult_scores(from->consult, &v->request.query, &scores);
     json_object_begin(out, NULL);
     search_json_scores(out, &scores);
     end_object(out);
     scores_fini(&scores);
-    return search_status(&from->search);
+    return err;
 }
 
 static enum di_err write_search(const struct visit *v, const struct page_source *from,
                                 struct buf *out)
 {
     struct search_results results;
+    struct consult_gaps gaps;
     enum di_err err = v->rfcs.count > 0
-                          ? search_describe(&from->search, &v->request.query, &v->rfcs, &results)
-                          : search_find(&from->search, &v->request, &results);
+                          ? consult_describe(from->consult, &v->request.query, &v->rfcs, &results)
+                          : consult_search(from->consult, &v->request, &results);
+    consult_gaps(from->consult, &gaps);
     json_object_begin(out, NULL);
-    json_bool(out, "indexing", from->is_indexing);
+    json_bool(out, "indexing", gaps.is_indexing);
     search_json_results(out, &v->request.query, &results);
     end_object(out);
     free(results.hits);
@@ -66,7 +66,7 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
                               struct buf *out)
 {
     struct rfc_info info;
-    enum di_err err = search_info(&from->search, v->rfc, &info);
+    enum di_err err = consult_info(from->consult, v->rfc, true, &info);
     json_object_begin(out, NULL);
     search_json_info(out, &info);
     end_object(out);
@@ -81,26 +81,24 @@ static enum di_err write_cards(const struct visit *v, const struct page_source *
                                       v->rfcs.count > 0 ? &v->rfcs : NULL, v->first,
                                       v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
-    if (from->search.cards != NULL)
-        briefs_add_cards(&briefs, from->search.cards, &q);
+    const enum di_err err = consult_briefs(from->consult, &q, &briefs);
     json_object_begin(out, NULL);
     search_json_briefs(out, &briefs);
     end_object(out);
     briefs_fini(&briefs);
-    return search_status(&from->search);
+    return err;
 }
 
 static enum di_err write_notes(const struct visit *v, const struct page_source *from,
                                struct buf *out)
 {
     struct rfc_notes notes = {0};
-    if (from->search.cards != NULL)
-        (void)notes_of_cards(from->search.cards, v->rfc, &notes);
+    const enum di_err err = consult_notes(from->consult, v->rfc, &notes);
     json_object_begin(out, NULL);
     search_json_notes(out, &notes);
     end_object(out);
     rfc_notes_fini(&notes);
-    return search_status(&from->search);
+    return err;
 }
 
 /* Crawlers get the files in /rfc/. They are kept from the pages that take work. */

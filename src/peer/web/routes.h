@@ -12,7 +12,8 @@ enum route_need {
     NEEDS_TEXT = 4,   /* of its RFC */
     NEEDS_OTHERS = 8, /* other peers are asked; for the page of one RFC only if that is not here */
     NEEDS_ORIGIN = 16,
-    NEEDS_ONLY_CARDS = 32 /* the full-text index is neither opened nor hurried */
+    NEEDS_ONLY_CARDS =
+        32 /* it says nothing of the full-text index, so it needs the cards of all texts */
 };
 
 struct route {

@@ -3,7 +3,6 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/library/consult/others.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,7 +36,7 @@ static void put_hit(struct buf *out, const struct search_query *q, const struct 
     }
     put_marked(out, q, hit->text);
     if (hit->is_unchecked)
-        html_put(out, " <span class=\"about\">(from a peer, unchecked)</span>");
+        html_put(out, " <span class=\"about\">(unchecked)</span>");
     html_put(out, "</p></li>\n");
 }
 
@@ -52,20 +51,12 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
 static void put_doubts(struct buf *out, const struct page_source *from,
                        const struct search_results *r)
 {
-    struct others_report others = {0};
-    if (from->search.others != NULL)
-        others = others_report(from->search.others);
-    if (from->is_indexing || others.indexing > 0)
-        html_put(out, "<p class=\"notice\">The texts are still being indexed, so results may be "
-                      "missing. Search again in a minute.</p>\n");
-    else if (from->search.fulltext == NULL)
+    struct consult_gaps gaps;
+    consult_gaps(from->consult, &gaps);
+    put_gaps(out, from);
+    if (!gaps.has_index)
         html_put(out, "<p class=\"notice\">This peer keeps no index of its own texts. They are in "
                       "the <a href=\"rfc/\">list of all files</a>.</p>\n");
-    if (others.silent + others.busy > 0) {
-        html_put(out, "<p class=\"notice\">Results may be missing, because ");
-        site_count(out, others.silent + others.busy, "other peer");
-        html_put(out, " did not answer.</p>\n");
-    }
     if (r->count == 0)
         html_put(out, "<p>No RFC was found. Try fewer words, or other ones.</p>\n");
     else if (!r->has_all_words)
@@ -79,7 +70,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     struct search_request other = v->request;
     struct search_results results;
     char title[QUERY_BYTES_MAX + 32];
-    enum di_err err = search_find(&from->search, &v->request, &results);
+    enum di_err err = consult_search(from->consult, &v->request, &results);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
         .title = title, .root = "./", .words = q->typed, .is_front = true};

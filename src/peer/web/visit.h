@@ -3,7 +3,7 @@
 #define P2PDI_WEB_VISIT_H
 
 #include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/library/consult/search.h"
+#include "p2pdi/library/consult/consult.h"
 
 #define ORIGIN_SIZE 512
 
@@ -27,8 +27,8 @@ struct visit {
 };
 
 struct page_source {
-    struct search search;
-    bool is_indexing;
+    struct consult *consult;
+    struct rfc_cancel cancel; /* the peer ends, or the page is late */
     struct library *library;
     struct catalog *catalog;
     struct slice text; /* of the visit's RFC, if its route needs it; p NULL: nobody has sent one */

@@ -291,10 +291,8 @@ void web_free(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
-        writer_fini(&l->writer);
+    for (struct lane *l = w->lanes; l < w->lanes + 2; l++)
         cond_fini(&l->wake);
-    }
     kept_fini(&w->kept);
     lock_fini(&w->lock);
     free(w);

@@ -4,20 +4,18 @@
 
 #include "routes.h"
 
-#include "p2pdi/common/base/thread.h"
 #include "p2pdi/peer/web/web.h"
+
+#include <stdatomic.h>
 
 /* One thread uses it. */
 struct writer {
     const struct web_parts *with;
     bool asks_others;
-    int64_t deadline_us;  /* of the page under way */
-    int64_t next_look_us; /* until then the catalog is taken as it is */
+    int64_t deadline_us;   /* of the page under way */
+    int64_t next_look_us;  /* until then the catalog is taken as it is */
+    bool others_have_more; /* for the page under way */
     _Atomic(bool) stop;
-
-    struct lock lock; /* guards what writer_cancel must reach */
-    struct others *others;
-    struct asker *asker;
 };
 
 struct written {
@@ -27,7 +25,6 @@ struct written {
 };
 
 void writer_init(struct writer *w, const struct web_parts *with, bool asks_others);
-void writer_fini(struct writer *w);
 /* Ends the page under way, and all later ones, with DI_CANCELLED. Any thread. */
 void writer_cancel(struct writer *w);
 /* Appends to out->page. DI_BUSY: the library is not ready for it. DI_CANCELLED: it took too long. */

@@ -18,6 +18,9 @@ struct at_once {
     /* Runs once in the caller's thread while others ask; nothing is cancelled then. May be NULL. */
     void (*meanwhile)(void *arg);
     void *arg;
+    /* With cancel: should all end now? The caller's thread asks that while it waits. May be NULL. */
+    bool (*is_cancelled)(void *arg);
+    void *cancelled_arg;
 
     /* Private. */
     struct lock lock; /* guards all below */

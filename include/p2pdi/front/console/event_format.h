@@ -103,8 +103,8 @@
       "name, key")                                                                                 \
     X("hit",                                                                                       \
       "`search` has found this RFC. `current` lists the RFCs that are in force in place of an "    \
-      "obsolete one. With `--trust`, a further member `unchecked` marks a text from another "      \
-      "peer.",                                                                                     \
+      "obsolete one. With `--trust`, a further member `unchecked` marks what the signed list does " \
+ "not vouch for, here and in the next three events.", \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
     X("obsolete",                                                                                  \
       "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
@@ -118,9 +118,9 @@
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
       "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
       "errata_known, errata")                                                                      \
-    X("change", "`update` says that a file is new, replaced or refused.",                          \
-      "change, file, rfc, title, kept, why")                                                       \
-    X("updated", "These are the totals of `update`.", "files, new, replaced, refused")             \
+    X("change", "`update` says that a file is new, replaced, refused, or absent from the source.",                          \
+      "change, file, rfc, title, kept, why, lacking")                                                       \
+    X("updated", "These are the totals of `update`.", "files, new, replaced, refused, lacking, uncompared")             \
     X("file",                                                                                      \
       "`sign` says that a file is added, changed or removed. Or `verify --trust` says that it "    \
       "differs, is missing or is unlisted.",                                                       \

@@ -10,7 +10,8 @@ struct document {
     bool waiting; /* it only tells how the download of that RFC goes */
     struct rfc_text *text;
     struct rfc_notes notes;
-    char *styles; /* an enum style for each line; NULL: plain text */
+    bool is_unchecked; /* with --trust: the signed list does not vouch for the notes */
+    char *styles;      /* an enum style for each line; NULL: plain text */
 };
 
 /* Reads a text, which may come from outside. Copies the bytes. DI_NOMEM. */

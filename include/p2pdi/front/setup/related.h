@@ -10,7 +10,7 @@
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/library/consult/briefs.h"
+#include "p2pdi/library/consult/consult.h"
 
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);
@@ -28,10 +28,9 @@ enum di_err related_references(struct peer *peer, struct events *e, enum referen
 
 /* Finds out which RFCs are obsolete while they are downloaded, in the thread "successors". */
 struct successors {
-    struct search_place place;
+    const char *state, *library;
     struct peer *peer;
     struct number_set rfcs;
-    struct others *others;
     struct briefs briefs; /* only for the thread, until it has ended */
 
     struct lock lock; /* guards what follows */

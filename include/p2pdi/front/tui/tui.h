@@ -12,8 +12,7 @@
 #include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/library/consult/briefs.h"
-#include "p2pdi/library/consult/search.h"
+#include "p2pdi/library/consult/consult.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -50,7 +49,7 @@ struct tui_line {
 struct tui_found {
     bool is_over;
     struct search_results results;
-    char note[96]; /* what it is doing, or what the results may lack */
+    char note[CONSULT_SENTENCE_SIZE]; /* what it is doing, or what the results may lack */
 };
 
 #define TUI_BELL_US INT64_C(10000000) /* a download that takes so long is a long one */
@@ -94,7 +93,7 @@ struct tui_config {
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
 
     /* Fills what is known about an RFC beside its text; the screen frees it. NULL: nothing is. */
-    void (*notes)(void *library, uint32_t rfc, struct rfc_notes *out);
+    void (*notes)(void *library, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps);
     /*
      * Replaces *out and returns true if years and statuses are known anew. They are looked up again
      * when the number of documents changes. Does not wait; may be NULL, as the next two.

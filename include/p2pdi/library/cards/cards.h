@@ -76,12 +76,14 @@ const struct lineage *cards_lineage(struct cards *c);
 /* Visits the errata of an RFC in the order of their ids. Returns false if there is no errata.json. */
 bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *arg);
 
-/* These three are for --trust. Without it they return false, false and TRUST_RIGHT. */
+/* These are for --trust. Without it they return false or TRUST_RIGHT. */
 
 /* Was that part read from the file that the signed list names? */
 bool cards_are_signed(struct cards *c, enum cards_part part);
 /* Has the RFC a card that comes neither from the signed index nor from a signed text? */
 bool cards_is_unchecked(struct cards *c, uint32_t rfc);
+/* Hashes a text that was read. */
+enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text);
 /* Reads and hashes the text. One that cannot be read counts as TRUST_UNLISTED. */
 enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc);
 

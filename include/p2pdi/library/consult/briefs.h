@@ -8,8 +8,6 @@
 
 #include "p2pdi/library/cards/cards.h"
 
-struct others;
-
 struct brief {
     uint32_t rfc;
     unsigned year; /* 0: not known */
@@ -21,6 +19,7 @@ struct briefs {
     struct brief *at; /* by number */
     size_t count, cap;
     struct lineage lineage;
+    bool is_unchecked; /* with --trust: the signed list does not vouch for all of them */
 };
 
 /* Which RFCs are meant: the parts of a series; else a set; else those from first to last. */
@@ -41,8 +40,5 @@ enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
 void briefs_add(struct briefs *b, struct brief brief);
 void briefs_add_all(struct briefs *b, const struct briefs *more);
 void briefs_add_cards(struct briefs *b, struct cards *cards, const struct briefs_question *q);
-/* Asks all peers at once. After the first answer, the others have late_us. */
-void briefs_add_others(struct briefs *b, struct others *others, const struct briefs_question *q,
-                       int64_t late_us);
 
 #endif

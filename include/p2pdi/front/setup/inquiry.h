@@ -1,0 +1,52 @@
+/*
+ * Sets up a struct consult for a command, and prints what it reports. The command uses this machine's
+ * library, or that of the user's running peer, and makes none. Main thread.
+ */
+#ifndef P2PDI_SETUP_INQUIRY_H
+#define P2PDI_SETUP_INQUIRY_H
+
+#include "p2pdi/front/console/table.h"
+#include "p2pdi/front/setup/nearby.h"
+
+#include "p2pdi/common/state/state.h"
+#include "p2pdi/library/consult/consult.h"
+
+struct inquiry {
+    struct options options; /* with the running peer's library and servers */
+    struct events *events;
+    struct consult *consult;
+    bool has_screen; /* the command sets it: nothing may be printed */
+    bool has_looked; /* for peers; a command that knows them sets both this and the next */
+    struct peer_table peers;
+    bool has_server;       /* it has told the peers */
+    struct problem server; /* why it has not; what is empty if none was asked */
+
+    /* Private. */
+    struct state_running running;
+    struct nearby nearby;
+    int64_t draw_us;
+    int64_t start_us; /* of the indexing; 0: it has not been announced */
+};
+
+/* Calls ask, and reports the error that it returns. */
+enum cli_exit inquiry_run(const struct options *o, struct events *e,
+                          enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
+    DI_MUST_CHECK;
+/* Asks the server for the peers, once. A question does that by itself, but it may print. */
+void inquiry_find_peers(struct inquiry *q, enum consult_need need);
+/* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */
+enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t number,
+                           struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
+/* Says what the answers lack. */
+void inquiry_tell_gaps(struct inquiry *q);
+/* Reports that nobody knows of something, and why. Returns the exit code. */
+enum cli_exit inquiry_nobody(struct inquiry *q, const char *what) DI_MUST_CHECK;
+/* Is there neither a text here nor a server that answers? */
+bool inquiry_has_nothing(struct inquiry *q);
+
+/* Columns of standard output; 0 if that is no terminal. */
+size_t inquiry_columns(void);
+/* Appends the text, in bold type on a terminal. */
+void inquiry_bold(struct buf *out, struct slice text);
+
+#endif

@@ -1,0 +1,286 @@
+/* See inquiry.h. */
+#include "p2pdi/front/setup/inquiry.h"
+
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/active_peers.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/peer/download/borrow.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define REDRAW_US (100 * CLOCK_US_PER_MS)
+#define MANY_TEXTS 300 /* indexing so many takes about a second */
+/* For the list of peers, if this library can answer alone, and if it cannot. */
+#define SERVER_BRIEF_US (800 * CLOCK_US_PER_MS)
+#define SERVER_US (10 * CLOCK_US_PER_S)
+#define TEXT_US (60 * CLOCK_US_PER_S)
+
+static bool is_interrupted(void *arg)
+{
+    (void)arg;
+    return signals_exit_code() != 0;
+}
+
+static void on_waiting(void *arg, const char *sentence)
+{
+    const struct inquiry *q = arg;
+    if (!q->has_screen)
+        events_say(q->events, "%s; Ctrl-C stops", sentence);
+}
+
+static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
+{
+    struct inquiry *q = arg;
+    const int64_t now_us = clock_mono_us();
+    if (total < MANY_TEXTS)
+        return;
+    if (q->start_us == 0) {
+        q->start_us = now_us;
+        events_say(q->events, "indexing %zu texts of %s for this and all later searches", total,
+                   options_text(&q->options, OPT_SHARE));
+    }
+    if (done == total)
+        events_bar(q->events, SLICE(""));
+    if (done == total || now_us < q->draw_us || q->events->level == EVENTS_QUIET ||
+        !progress_is_wanted())
+        return;
+    const struct progress_state state = {.finished = done,
+                                         .total = total,
+                                         .here = {bytes, (double)done},
+                                         .elapsed_us = now_us - q->start_us};
+    char line[PROGRESS_LINE_SIZE];
+    size_t columns = 0, rows = 0;
+    progress_terminal_size(&columns, &rows);
+    progress_format(line, columns, &state);
+    events_bar(q->events, slice_of(line));
+    q->draw_us = now_us + REDRAW_US;
+}
+
+/* ---- other peers ----------------------------------------------------------------------------- */
+
+static bool has_texts(struct inquiry *q)
+{
+    struct consult_gaps gaps;
+    consult_gaps(q->consult, &gaps);
+    return gaps.has_texts;
+}
+
+void inquiry_find_peers(struct inquiry *q, enum consult_need need)
+{
+    const struct options *o = &q->options;
+    if (q->has_looked || options_flag(o, OPT_CLASSIC))
+        return;
+    q->has_looked = true;
+    /* Looking through the network would delay every answer of a library that is used alone. */
+    if (!has_texts(q) || options_flag(o, OPT_DISCOVER))
+        o = nearby_server(o, q->events, &q->nearby);
+    q->has_server = active_peers(o, q->events, need == CONSULT_NEEDED ? SERVER_US : SERVER_BRIEF_US,
+                                 &q->peers, &q->server) == CLI_EXIT_OK;
+    if (q->has_server)
+        q->server.what[0] = '\0';
+    else if (has_texts(q) && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL))
+        events_say(q->events, "p2pdi: no peer is asked: %s: %s", q->server.what, q->server.why);
+}
+
+static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+{
+    struct inquiry *q = arg;
+    inquiry_find_peers(q, need);
+    for (size_t i = 0; i < q->peers.count && visit(visit_arg, &q->peers.rows[i]); i++)
+        continue;
+}
+
+static enum di_err borrow(void *arg, const struct consult_offers *offers, struct buf *out)
+{
+    struct holding *holdings = calloc(offers->count, sizeof *holdings);
+    bool are_too_large = true;
+    (void)arg;
+    if (holdings == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < offers->count; i++) {
+        const struct wire_index_row *row = &offers->rows[i];
+        holdings[i] = (struct holding){row->rfc, row->holder, row->size_bytes, row->sha256};
+        are_too_large &= row->size_bytes > BORROW_MAX;
+    }
+    const enum di_err err =
+        borrow_text(offers->asker, holdings, offers->count, clock_mono_us() + TEXT_US, out);
+    free(holdings);
+    return are_too_large ? DI_LIMIT : err;
+}
+
+/* ---- running --------------------------------------------------------------------------------- */
+
+/* Only the command line and the environment go before the running peer's library. */
+static void follow_running_peer(struct inquiry *q)
+{
+    struct setting *share = &q->options.set[OPT_SHARE], *rs = &q->options.set[OPT_RS];
+    const char *state = options_text(&q->options, OPT_STATE);
+    if (share->source == SOURCE_LINE || share->source == SOURCE_ENVIRONMENT || state == NULL ||
+        !state_running_find(state, &q->running))
+        return;
+    *share = (struct setting){.value = q->running.library, .source = SOURCE_LINE};
+    if (rs->source == SOURCE_DEFAULT && q->running.rs[0] != '\0')
+        *rs = (struct setting){.value = q->running.rs, .source = SOURCE_LINE};
+}
+
+static enum di_err begin(struct inquiry *q)
+{
+    const struct options *o = &q->options;
+    /* These need only rfc-index.txt, and no library: get will make it. */
+    const bool needs_no_texts = o->command == COMMAND_GET || o->command == COMMAND_LS;
+    const struct consult_config cfg = {
+        .library = options_text(o, OPT_SHARE),
+        .state = options_text(o, OPT_STATE),
+        .arg = q,
+        .may_index = options_flag(o, OPT_SEARCH),
+        .skips_listing = needs_no_texts,
+        .walk_peers = walk_peers,
+        .may_send_words = true, /* nearby_server takes only a server that the user has agreed to */
+        .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
+        .trace_arg = q->events,
+        .borrow = borrow,
+        .is_cancelled = is_interrupted,
+        .waiting = on_waiting,
+        .progress = on_progress};
+    if (!needs_no_texts && o->set[OPT_SHARE].source == SOURCE_LINE &&
+        access(cfg.library, F_OK) != 0)
+        return DI_NOT_FOUND;
+    return consult_new(&cfg, &q->consult);
+}
+
+static enum cli_exit report(const struct inquiry *q, enum di_err err)
+{
+    const struct options *o = &q->options;
+    const char *library = options_text(o, OPT_SHARE), *state = options_text(o, OPT_STATE);
+    struct problem p;
+    struct stat st;
+    if (stat(library, &st) != 0 || !S_ISDIR(st.st_mode) || access(library, R_OK | X_OK) != 0) {
+        problem_set(&p, "", di_err_text(err), "cannot read library %.150s", library);
+        setup_hint_directory(o, OPT_SHARE, err, library, &p);
+    } else if (state == NULL) {
+        problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set", "no place to keep the index");
+        problem_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
+    } else {
+        problem_set(&p, "", di_err_text(err), "cannot keep the index in %.150s", state);
+        setup_hint_directory(o, OPT_STATE, err, state, &p);
+    }
+    events_problem(q->events, &p);
+    return CLI_EXIT_OPEN;
+}
+
+enum cli_exit inquiry_run(const struct options *o, struct events *e,
+                          enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
+{
+    struct inquiry q = {.options = *o, .events = e};
+    follow_running_peer(&q);
+    enum di_err err = begin(&q);
+    if (err == DI_OK)
+        err = ask(&q, arg);
+    if (q.start_us != 0)
+        events_bar(e, SLICE(""));
+    consult_free(q.consult);
+    peer_table_fini(&q.peers);
+    return signals_exit_or(err == DI_OK || is_interrupted(NULL) ? CLI_EXIT_OK : report(&q, err));
+}
+
+/* ---- what is missing ------------------------------------------------------------------------- */
+
+enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t number,
+                           struct number_set *out, enum cli_exit *code)
+{
+    struct briefs parts = {0};
+    const enum di_err err = consult_briefs(
+        q->consult, &(struct briefs_question){.series = series, .series_number = number}, &parts);
+    for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
+        (void)number_set_add(out, parts.at[i].rfc);
+    if (is_interrupted(NULL) || err != DI_OK) {
+        briefs_fini(&parts);
+        return err != DI_OK ? err : DI_CANCELLED;
+    }
+    if (parts.count > RFC_RELATIVES_MAX) {
+        events_say(q->events, "p2pdi: %s %u has %zu parts; only the first %d are taken",
+                   rfc_series_text(series), number, parts.count, RFC_RELATIVES_MAX);
+    } else if (parts.count == 0 && q->server.what[0] != '\0') {
+        events_say(q->events, "p2pdi: no rfc-index.txt here lists %s %u", rfc_series_text(series),
+                   number);
+        events_problem(q->events, &q->server);
+        *code = has_texts(q) ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
+    } else if (parts.count == 0) {
+        *code = events_fail(q->events, CLI_EXIT_NOBODY, "p2pdi search, with the same name",
+                            "no rfc-index.txt lists it, here or at an active peer",
+                            "nothing is known about %s %u", rfc_series_text(series), number);
+    }
+    briefs_fini(&parts);
+    return DI_OK;
+}
+
+void inquiry_tell_gaps(struct inquiry *q)
+{
+    struct consult_gaps gaps;
+    if (is_interrupted(NULL))
+        return;
+    consult_gaps(q->consult, &gaps);
+    for (size_t i = 0; i < gaps.count; i++)
+        events_say(q->events, "p2pdi: %s", gaps.sentences[i]);
+}
+
+bool inquiry_has_nothing(struct inquiry *q)
+{
+    return q->server.what[0] != '\0' && !has_texts(q);
+}
+
+static const char *about_library(const struct inquiry *q, const struct consult_gaps *gaps)
+{
+    if (!gaps->has_texts)
+        return "has no RFCs";
+    if (q->options.command != COMMAND_SEARCH)
+        return "does not tell of it";
+    return options_flag(&q->options, OPT_SEARCH) ? "was searched" : "is not indexed (--search=no)";
+}
+
+enum cli_exit inquiry_nobody(struct inquiry *q, const char *what)
+{
+    const char *library = options_text(&q->options, OPT_SHARE), *peers = "", *hint = "";
+    struct consult_gaps gaps;
+    char why[sizeof q->server.why];
+    if (inquiry_has_nothing(q)) {
+        events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
+        events_problem(q->events, &q->server);
+        return CLI_EXIT_RS;
+    }
+    consult_gaps(q->consult, &gaps);
+    if (q->has_server)
+        peers = gaps.has_unable ? ", and some active peers cannot search"
+                                : ", and the active peers were asked";
+    if (gaps.is_early)
+        hint = "the same command in a moment";
+    else if (!gaps.has_texts)
+        hint = "p2pdi get all";
+    (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, &gaps),
+                   peers);
+    return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
+}
+
+/* ---- the terminal ---------------------------------------------------------------------------- */
+
+size_t inquiry_columns(void)
+{
+    struct winsize size;
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+void inquiry_bold(struct buf *out, struct slice text)
+{
+    const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
+    bool is_bold = inquiry_columns() > 0 && term != NULL && strcmp(term, "dumb") != 0 &&
+                   (no_color == NULL || *no_color == '\0');
+    buf_printf(out, "%s%.*s%s", is_bold ? "\033[1m" : "", (int)text.n, text.p,
+               is_bold ? "\033[m" : "");
+}

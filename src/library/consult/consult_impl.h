@@ -1,0 +1,59 @@
+/*
+ * The inside of struct consult. consult.c opens the sources, and gaps.c says what they lacked. The
+ * questions are in consult_search.c, consult_facts.c and consult_text.c.
+ */
+#ifndef P2PDI_CONSULT_CONSULT_IMPL_H
+#define P2PDI_CONSULT_CONSULT_IMPL_H
+
+#include "others_impl.h"
+
+#include "p2pdi/library/consult/consult.h"
+
+#define INFO_TEXT_MAX ((size_t)16 << 20) /* sections and references are read from so many bytes */
+
+struct consult {
+    struct consult_config cfg;
+    struct search_place place; /* its callback also names long waits */
+    struct search from;        /* the sources that are open */
+    unsigned parts;            /* of the cards, which are up to date */
+    bool is_cancelled;
+    const char *step; /* what is under way, until it has been named; or NULL */
+    int64_t step_us;  /* when that began */
+
+    bool has_walked;
+    struct wire_peer_row *peers; /* all of them; from.others has the first OTHERS_MAX */
+    size_t peer_count, peer_cap;
+    bool has_borrowed;
+
+    bool has_tried_index;
+    struct number_set pending; /* texts that the index lacks */
+
+    /* What the answers lack. */
+    enum di_err cards_err, index_err; /* why these files cannot be kept */
+    bool lacks_index;                 /* some texts were searched neither here nor by a peer */
+    bool has_searched;                /* an answer depends on the words in the index */
+    bool has_asked_few;               /* an answer depends on peers, and they were too many */
+    bool is_unchecked;
+    uint32_t differs, cut; /* an RFC that was refused by the signed list, or was too long; or 0 */
+    size_t starting;       /* peers that did not say in time whether they hold a text */
+};
+
+/* Names the step that begins. The sentence is a constant, or NULL if nothing is to be said. */
+void consult_step(struct consult *c, const char *sentence);
+/*
+ * Opens these parts of the cards, if there is a library, and calls ask. If a file turns out to be
+ * damaged, it does both again. So ask has to forget what it has found before.
+ */
+enum di_err consult_ask(struct consult *c, unsigned parts,
+                        enum di_err (*ask)(struct consult *c, void *arg), void *arg) DI_MUST_CHECK;
+/* Returns the peers, or NULL if there are none. The next step is to wait for them. */
+struct others *consult_others(struct consult *c, enum consult_need need);
+
+/* These are in consult_search.c. */
+
+/* Opens the index if there may be one, and adds a few new texts to it. */
+enum di_err consult_open_index(struct consult *c) DI_MUST_CHECK;
+/* Returns how much a question to the index depends on other peers. */
+enum consult_need consult_index_need(const struct consult *c);
+
+#endif

@@ -1,0 +1,102 @@
+/* Says in sentences what the answers lack. Run by the thread that asks. */
+#include "consult_impl.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#define MISSING "something may be missing: "
+
+static void say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
+static void say(struct consult_gaps *g, const char *fmt, ...)
+{
+    va_list values;
+    assert(g->count < CONSULT_GAPS_MAX);
+    va_start(values, fmt);
+    (void)vsnprintf(g->sentences[g->count++], CONSULT_SENTENCE_SIZE, fmt, values);
+    va_end(values);
+}
+
+static void say_count(struct consult_gaps *g, size_t count, const char *one, const char *several)
+{
+    if (count > 0)
+        say(g, MISSING "%zu %s", count, count == 1 ? one : several);
+}
+
+static void say_peers(const struct consult *c, struct consult_gaps *g)
+{
+    const struct others *o = c->from.others;
+    size_t silent = 0, busy = 0, indexing = 0;
+    for (const struct other *p = o->at; p < o->at + o->count; p++) {
+        silent += p->state == OTHER_SILENT;
+        busy += p->state == OTHER_BUSY || p->was_busy;
+        indexing += p->holdings.is_indexing || p->was_indexing;
+        g->has_unable |= p->state == OTHER_UNABLE;
+    }
+    g->is_early |= indexing + c->starting > 0;
+    say_count(g, silent, "peer did not answer in time", "peers did not answer in time");
+    say_count(g, busy, "peer has too many questions", "peers have too many questions");
+    say_count(g, indexing, "peer is still indexing", "peers are still indexing");
+    say_count(g, c->starting, "peer is still reading its library",
+              "peers are still reading their libraries");
+    if (c->has_asked_few)
+        say(g, MISSING "only %d of %zu peers were asked", OTHERS_MAX, c->peer_count);
+}
+
+static void say_index(const struct consult *c, struct consult_gaps *g)
+{
+    struct fulltext *f = c->from.fulltext;
+    const size_t cut = c->has_searched ? fulltext_cut(f) : 0;
+    say_count(g, fulltext_unread(f), "text could not be read", "texts could not be read");
+    if (cut > 0)
+        say(g, MISSING "of %zu long text%s only the first %zu MiB are searched", cut,
+            cut == 1 ? "" : "s", FULLTEXT_TEXT_MAX >> 20);
+}
+
+static void say_cards(const struct consult *c, struct consult_gaps *g)
+{
+    if (cards_are_stale(c->from.cards))
+        say(g, MISSING "new titles or errata are still being read");
+    for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++) {
+        const char *trouble = (c->parts & part) ? cards_trouble(c->from.cards, part) : NULL;
+        if (trouble != NULL)
+            say(g, "%s", trouble);
+    }
+}
+
+static const char *why_not_kept(const struct consult *c, enum di_err err)
+{
+    return c->cfg.state == NULL ? "there is none" : di_err_text(err);
+}
+
+void consult_gaps(struct consult *c, struct consult_gaps *out)
+{
+    *out = (struct consult_gaps){
+        .has_texts = c->from.cards != NULL && cards_has_texts(c->from.cards),
+        .has_index = c->from.fulltext != NULL,
+        .is_indexing = c->from.is_partial,
+        .is_unchecked = c->is_unchecked,
+        .is_early = c->lacks_index,
+        .has_peers = c->from.others != NULL,
+    };
+    if (c->is_unchecked)
+        say(out,
+            "status, successors or errata are unchecked: the signed list does not vouch for them");
+    if (c->differs != 0)
+        say(out, "RFC %u here differs from the signed list, and is not shown", c->differs);
+    if (c->lacks_index)
+        say(out, MISSING "the texts are still being indexed");
+    if (c->from.others != NULL)
+        say_peers(c, out);
+    if (c->from.fulltext != NULL)
+        say_index(c, out);
+    if (c->cut != 0)
+        say(out, MISSING "of RFC %u only the first %zu MiB are read", c->cut, INFO_TEXT_MAX >> 20);
+    if (c->from.cards != NULL)
+        say_cards(c, out);
+    if (c->index_err != DI_OK)
+        say(out, MISSING "the index cannot be kept in the state directory: %s",
+            why_not_kept(c, c->index_err));
+    else if (c->cards_err != DI_OK)
+        say(out, "titles and errata cannot be kept in the state directory: %s",
+            why_not_kept(c, c->cards_err));
+}
