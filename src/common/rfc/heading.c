@@ -38,8 +38,12 @@ static int roman_value(const char *s)
 {
     int sum = 0;
 
-    for (; *s != '\0' && strchr("IVX", *s) != NULL; s++)
-        sum += *s == 'X' ? 10 : *s == 'V' ? 5 : s[1] == 'V' || s[1] == 'X' ? -1 : 1;
+    for (; *s != '\0' && strchr("IVX", *s) != NULL; s++) {
+        if (*s == 'I')
+            sum += s[1] == 'V' || s[1] == 'X' ? -1 : 1;
+        else
+            sum += *s == 'V' ? 5 : 10;
+    }
     return sum;
 }
 
@@ -78,11 +82,12 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
         while (n < TITLE_LINES_MAX && is_gap(line_at(t, h->line + n)))
             n++;
         l = line_at(t, h->line + n);
-        return h->is_named && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
-                       is_upper(*line_words(l)) && strchr(".:", l->text[l->len - 1]) == NULL &&
-                       (scan_section(line_words(l), number) < 2)
-                   ? n + 1
-                   : 1;
+
+        bool is_title = h->is_named && !is_gap(l) && is_gap(line_at(t, h->line + n + 1)) &&
+                        is_upper(*line_words(l)) && strchr(".:", l->text[l->len - 1]) == NULL &&
+                        scan_section(line_words(l), number) < 2;
+
+        return is_title ? n + 1 : 1;
     }
     for (; !is_gap(line_at(t, h->line + n)); n++)
         if (n == TITLE_LINES_MAX ||
@@ -92,39 +97,147 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
     return n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at ? 1 : n;
 }
 
+/* ---- the score ------------------------------------------------------------------------------- */
+
+/* A numbered line, as the signs below see it. */
+struct look {
+    const struct heading *h;
+    const struct rfc_line *line, *before;
+    const char *title;
+    bool stands_alone; /* a gap follows it */
+};
+
+static bool follows_a_line(const struct look *k)
+{
+    return !is_gap(k->before);
+}
+
+static bool follows_a_full_line(const struct look *k)
+{
+    return follows_a_line(k) && k->before->indent <= k->line->indent &&
+           k->before->len >= FULL_FROM - 10;
+}
+
+static bool has_text_below(const struct look *k)
+{
+    return !k->stands_alone;
+}
+
+static bool begins_a_paragraph(const struct look *k)
+{
+    return has_text_below(k) && k->line->len >= FULL_FROM;
+}
+
+static bool is_indented_and_wrapped(const struct look *k)
+{
+    return k->line->indent > 0 && k->h->lines > 1;
+}
+
+static bool ends_as_a_sentence(const struct look *k)
+{
+    const struct rfc_line *last = k->line + k->h->lines - 1;
+
+    return k->stands_alone && *k->title != '\0' && strchr(".,;", last->text[last->len - 1]) != NULL;
+}
+
+static bool lacks_a_capital(const struct look *k)
+{
+    return !is_upper(*k->title) && !(k->h->is_named && *k->title == '\0');
+}
+
+static bool is_justified(const struct look *k)
+{
+    return k->line->len >= FULL_FROM && strstr(k->title, "  ") != NULL;
+}
+
+static bool is_part_of_a_sentence(const struct look *k)
+{
+    return is_lower(*k->title) && is_alnum(k->title[-2]) &&
+           (k->h->is_named || !k->stands_alone || is_justified(k));
+}
+
+static bool has_no_letter(const struct look *k)
+{
+    return *k->title != '\0' && strpbrk(k->title, UPPER LOWER) == NULL;
+}
+
+static bool has_columns(const struct look *k)
+{
+    return strstr(k->title, "    ") != NULL;
+}
+
+static bool is_centred_in_capitals(const struct look *k)
+{
+    return k->h->is_centred && k->stands_alone && strpbrk(k->title, LOWER) == NULL;
+}
+
+static bool is_indented(const struct look *k)
+{
+    return k->line->indent > 0 && !is_centred_in_capitals(k);
+}
+
+static bool is_indented_without_dot(const struct look *k)
+{
+    return is_indented(k) && line_words(k->line)[strlen(k->h->number)] == ' ';
+}
+
+/*
+ * What each sign adds to the score of a line. The items of a list have simple numbers such as "3",
+ * so these are doubted more than "3.1" or "Appendix A". In the examples "/" begins a line.
+ */
+static const struct {
+    bool (*is_seen)(const struct look *k);
+    int if_simple, otherwise;
+} signs[] = {
+    /* clang-format off */
+    {follows_a_line,            -7,  -7}, /* "as follows: / 1. Open" */
+    {follows_a_full_line,       -7,  -7}, /* "... as it is told in Section / 4.2. Then" */
+    {has_text_below,            -3,  -3}, /* "1. Scope / This memo" */
+    {begins_a_paragraph,        -8,   0}, /* "1. The sender waits ... and then / it sends" */
+    {is_indented_and_wrapped,   -6,   0}, /* "   1. A title ... so long that it / goes on" */
+    {ends_as_a_sentence,        -7,  -2}, /* "1. Open the file." */
+    {lacks_a_capital,           -7,  -2}, /* "1. open" */
+    {is_justified,              -6,   0}, /* "1. The  sender  waits  for ..." */
+    {is_part_of_a_sentence,    -12, -12}, /* "Appendix A has more" */
+    {has_no_letter,             -6,  -6}, /* "0 1 2 3" */
+    {has_columns,              -11,  -6}, /* "2    Busy     Try again" */
+    {is_centred_in_capitals,    +6,   0}, /* "            2. MODEL" */
+    {is_indented,               -3,   0}, /* "   1. Open" */
+    {is_indented_without_dot,   -1,   0}, /* "   1 Open" */
+    /* clang-format on */
+};
+
 static int score_of(const struct rfc_text *t, const struct heading *h)
 {
-    const struct rfc_line *l = &t->lines[h->line], *last = l + h->lines - 1;
-    const struct rfc_line *before = line_at(t, h->line - 1);
-    const char *title = l->text + h->title_at;
-    bool is_simple = h->levels == 1 && !h->is_named; /* as the items of a list are */
-    bool stands_alone = is_gap(line_at(t, h->line + h->lines));
-    bool is_justified = l->len >= FULL_FROM && strstr(title, "  ") != NULL;
+    const struct look k = {.h = h,
+                           .line = &t->lines[h->line],
+                           .before = line_at(t, h->line - 1),
+                           .title = t->lines[h->line].text + h->title_at,
+                           .stands_alone = is_gap(line_at(t, h->line + h->lines))};
+    bool is_simple = h->levels == 1 && !h->is_named;
     int score = HEADING_GOOD;
 
-    if (!is_gap(before))
-        score -= before->indent > l->indent || before->len < FULL_FROM - 10 ? 7 : 14;
-    if (!stands_alone)
-        score -= is_simple && l->len >= FULL_FROM ? 11 : 3;
-    if (is_simple && h->lines > 1 && l->indent > 0)
-        score -= 6;
-    if (stands_alone && strchr(".,;", last->text[last->len - 1]) != NULL && *title != '\0')
-        score -= is_simple ? 7 : 2;
-    if (!is_upper(*title) && !(h->is_named && *title == '\0'))
-        score -= is_simple ? 7 : 2;
-    if (is_lower(*title) && is_alnum(title[-2]) && (h->is_named || !stands_alone || is_justified))
-        score -= 12; /* "Appendix A has ..." */
-    if (strpbrk(title, UPPER LOWER) == NULL && *title != '\0')
-        score -= 6;
-    if (strstr(title, "    ") != NULL) /* a row of a table */
-        score -= is_simple ? 11 : 6;
-    if (is_simple && is_justified)
-        score -= 6;
-    if (is_simple && h->is_centred && stands_alone && strpbrk(title, LOWER) == NULL)
-        score += 6;
-    else if (is_simple && l->indent > 0)
-        score -= l->text[l->indent + strlen(h->number)] == ' ' ? 4 : 3;
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+        int weight = is_simple ? signs[i].if_simple : signs[i].otherwise;
+
+        if (weight != 0 && signs[i].is_seen(&k))
+            score += weight;
+    }
     return score;
+}
+
+/* ---- headings -------------------------------------------------------------------------------- */
+
+/* May this follow the number of a heading? "A" alone is a word, and "1" needs a blank or its dot. */
+static bool ends_number(const char *number, const char *s)
+{
+    bool has_dot = *s == '.' || *s == ':';
+
+    if (s[has_dot] == '\0')
+        return strchr(number, '.') != NULL;
+    if (has_dot)
+        return s[1] == ' ' || is_alnum(s[1]);
+    return *s == ' ' && (strpbrk(number, "0123456789") != NULL || s[1] == ' ');
 }
 
 bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out)
@@ -149,11 +262,8 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
                             .is_named = word > 0};
     memcpy(out->number, number, sizeof(number));
     s += n;
-    /* "A" alone is a word, and "1" needs a blank behind it or its dot. */
     n = *s == '.' || *s == ':';
-    if (word == 0 && (s[n] == '\0' ? strchr(number, '.') == NULL
-                      : n == 0 ? *s != ' ' || (strpbrk(number, "0123456789") == NULL && s[1] != ' ')
-                               : s[n] != ' ' && !is_alnum(s[n])))
+    if (word == 0 && !ends_number(number, s))
         return false;
     if (word > 0 && *s != '\0' && strchr(" .:-", *s) == NULL)
         return false;
