@@ -123,13 +123,10 @@ static const char *find(struct placer *p, struct slice in, struct slice piece)
 {
     const char *found = NULL;
 
-    if (piece.n == 0 || piece.n > in.n || p->budget == 0)
+    if (piece.n == 0 || piece.n > in.n)
         return NULL;
-    if (piece.n < 2 * GRAM - 1) { /* it need not cover a gram */
-        found = memmem(in.p, in.n, piece.p, piece.n);
-        (void)spend(p, found == NULL ? in.n : (size_t)(found - in.p));
-        return found;
-    }
+    if (piece.n < 2 * GRAM - 1) /* it need not cover a gram */
+        return spend(p, in.n) ? memmem(in.p, in.n, piece.p, piece.n) : NULL;
 
     size_t from = (size_t)(in.p - p->text.bytes), to = from + in.n - piece.n;
 
