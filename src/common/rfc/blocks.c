@@ -166,6 +166,24 @@ static bool is_code_after(const struct rfc_text *t, const struct rfc_block *b, b
     return in_code;
 }
 
+static struct rfc_block read_heading(const struct rfc_text *t, const struct rfc_section *s)
+{
+    struct rfc_block b = {.kind = RFC_BLOCK_HEADING,
+                          .line = s->line,
+                          .end = s->line + s->heading_lines,
+                          .indent = t->lines[s->line].indent};
+
+    if (s->text_at == 0)
+        return b;
+
+    struct rfc_block run = {
+        .line = s->line, .end = run_end(t, s->line), .marker = (uint16_t)(s->text_at - b.indent)};
+
+    if (is_paragraph(t, &run))
+        b.end = run.end;
+    return b;
+}
+
 static struct rfc_block read_block(const struct rfc_text *t, size_t line, bool *in_code)
 {
     const struct rfc_section *s = rfc_text_section_at(t, line);
@@ -174,7 +192,7 @@ static struct rfc_block read_block(const struct rfc_text *t, size_t line, bool *
 
     if (s != NULL && s->line == line) {
         *in_code = false;
-        return (struct rfc_block){RFC_BLOCK_HEADING, line, line + s->heading_lines, b.indent, 0, 0};
+        return read_heading(t, s);
     }
     b.end = run_end(t, line);
     b.marker = (uint16_t)marker_of(first);

@@ -9,6 +9,7 @@
 #define OFF_CENTRE_MAX 12
 #define FULL_FROM 58 /* a line has no room for a word that would end behind this column */
 #define TITLE_LINES_MAX 3
+#define TERM_MAX 40 /* bytes of a title behind which the text runs on */
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 
@@ -97,6 +98,62 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
     return n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at ? 1 : n;
 }
 
+/* Does it begin as a sentence, with a capital and some small words, and without gaps? */
+static bool begins_a_sentence(const char *s)
+{
+    size_t small_words = 0;
+
+    if (!is_upper(*s) && *s != '"')
+        return false;
+    for (; (s = strchr(s + 1, ' ')) != NULL; small_words += is_lower(s[1]))
+        if (s[1] == ' ' && strchr(".:?", s[-1]) == NULL)
+            return false;
+    return small_words >= 2;
+}
+
+/* Does the heading end as a sentence, or go on as a paragraph? */
+static bool goes_on_as_prose(const struct rfc_text *t, const struct heading *h)
+{
+    const struct rfc_line *l = &t->lines[h->line], *last = l + h->lines - 1;
+
+    if (is_gap(line_at(t, h->line + h->lines)))
+        return strchr(".:", last->text[last->len - 1]) != NULL;
+    return l->len + 1 + strcspn(line_words(l + 1), " ") >= FULL_FROM;
+}
+
+/* Returns the end of a short title: a gap, a dash, or what follows a dot or colon. NULL: none. */
+static const char *end_of_term(const char *title)
+{
+    for (const char *s = title; (s = strchr(s, ' ')) != NULL && s - title <= TERM_MAX; s++) {
+        bool follows_a_mark = s[-1] == '.' || s[-1] == ':';
+        const char *last = follows_a_mark ? s - 2 : s - 1;
+        bool is_abbreviation = last - title < 2 || !is_alnum(last[-1]) || !is_alnum(last[-2]);
+
+        if (text_is_digit(*last) && (follows_a_mark || s[1] == '-'))
+            return NULL; /* "Example 2:  A title" */
+        if (s[1] == ' ' || scan_word(s, " - | -- ") > 0 || (follows_a_mark && !is_abbreviation))
+            return s;
+    }
+    return NULL;
+}
+
+/* Finds text that begins behind the title: "1. LIT   A lamp is called so while". */
+static void find_run_in(const struct rfc_text *t, struct heading *h)
+{
+    const char *line = t->lines[h->line].text, *title = line + h->title_at;
+
+    if (!is_upper(*title) || !is_gap(line_at(t, h->line - 1)) || !goes_on_as_prose(t, h))
+        return;
+
+    const char *end = end_of_term(title), *text = end == NULL ? "" : end + strspn(end, " -");
+
+    if (!begins_a_sentence(text))
+        return;
+    h->title_end = (size_t)(end - line);
+    h->text_at = (size_t)(text - line);
+    h->lines = 1;
+}
+
 /* ---- the score ------------------------------------------------------------------------------- */
 
 /* A numbered line, as the signs below see it. */
@@ -104,7 +161,7 @@ struct look {
     const struct heading *h;
     const struct rfc_line *line, *before;
     const char *title;
-    bool stands_alone; /* a gap follows it */
+    bool stands_alone; /* a gap follows it, or its text runs on in the line */
 };
 
 static bool follows_a_line(const struct look *k)
@@ -116,6 +173,19 @@ static bool follows_a_full_line(const struct look *k)
 {
     return follows_a_line(k) && k->before->indent <= k->line->indent &&
            k->before->len >= FULL_FROM - 10;
+}
+
+static bool runs_into_its_text(const struct look *k)
+{
+    return k->h->text_at > 0;
+}
+
+/* Items of lists do that, too. A gap behind a mere word sets a title apart. */
+static bool runs_on_as_an_item(const struct look *k)
+{
+    const char *end = k->line->text + k->h->title_end;
+
+    return runs_into_its_text(k) && (end[-1] == '.' || end[1] != ' ');
 }
 
 static bool has_text_below(const struct look *k)
@@ -137,7 +207,8 @@ static bool ends_as_a_sentence(const struct look *k)
 {
     const struct rfc_line *last = k->line + k->h->lines - 1;
 
-    return k->stands_alone && *k->title != '\0' && strchr(".,;", last->text[last->len - 1]) != NULL;
+    return k->stands_alone && !runs_into_its_text(k) && *k->title != '\0' &&
+           strchr(".,;", last->text[last->len - 1]) != NULL;
 }
 
 static bool lacks_a_capital(const struct look *k)
@@ -147,7 +218,7 @@ static bool lacks_a_capital(const struct look *k)
 
 static bool is_justified(const struct look *k)
 {
-    return k->line->len >= FULL_FROM && strstr(k->title, "  ") != NULL;
+    return k->line->len >= FULL_FROM && !runs_into_its_text(k) && strstr(k->title, "  ") != NULL;
 }
 
 static bool is_part_of_a_sentence(const struct look *k)
@@ -163,7 +234,7 @@ static bool has_no_letter(const struct look *k)
 
 static bool has_columns(const struct look *k)
 {
-    return strstr(k->title, "    ") != NULL;
+    return !runs_into_its_text(k) && strstr(k->title, "    ") != NULL;
 }
 
 static bool is_centred_in_capitals(const struct look *k)
@@ -192,6 +263,8 @@ static const struct {
     /* clang-format off */
     {follows_a_line,            -7,  -7}, /* "as follows: / 1. Open" */
     {follows_a_full_line,       -7,  -7}, /* "... as it is told in Section / 4.2. Then" */
+    {runs_into_its_text,        -6,  -3}, /* "1. LIT   A lamp is called so while" */
+    {runs_on_as_an_item,        -4,   0}, /* "1. Open the file.  Then read it" */
     {has_text_below,            -3,  -3}, /* "1. Scope / This memo" */
     {begins_a_paragraph,        -8,   0}, /* "1. The sender waits ... and then / it sends" */
     {is_indented_and_wrapped,   -6,   0}, /* "   1. A title ... so long that it / goes on" */
@@ -213,7 +286,8 @@ static int score_of(const struct rfc_text *t, const struct heading *h)
                            .line = &t->lines[h->line],
                            .before = line_at(t, h->line - 1),
                            .title = t->lines[h->line].text + h->title_at,
-                           .stands_alone = is_gap(line_at(t, h->line + h->lines))};
+                           .stands_alone =
+                               h->text_at > 0 || is_gap(line_at(t, h->line + h->lines))};
     bool is_simple = h->levels == 1 && !h->is_named;
     int score = HEADING_GOOD;
 
@@ -274,6 +348,7 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
     if (!read_levels(out, roman, is_appendix) || is_contents_row(l))
         return false;
     out->lines = count_lines(t, out);
+    find_run_in(t, out);
     out->score = score_of(t, out);
     /* The number of the page stands in the last line of a wrapped row. */
     return !is_contents_row(l + out->lines - 1) &&

@@ -11,7 +11,8 @@
 
 struct heading {
     size_t line, lines;
-    size_t title_at; /* the byte of the line where the title begins */
+    size_t title_at;           /* the byte of the line where the title begins */
+    size_t title_end, text_at; /* if the text runs on in this line: where it does; else both 0 */
     char number[RFC_SECTION_SIZE];
     int level[HEADING_LEVELS], levels; /* "4.2" is {4, 2}, and 2 */
     int indent;

@@ -74,9 +74,10 @@ void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, si
     size_t n = 0;
 
     for (; line < end; line++) {
+        const struct rfc_line *l = &t->lines[line];
         bool blank = n > 0 && (out[n - 1] != '-' || (n > 1 && out[n - 2] == ' '));
 
-        for (const char *s = line_words(&t->lines[line]); *s != '\0'; s++) {
+        for (const char *s = line_words(l); s < l->text + l->len; s++) {
             if (*s == ' ') {
                 blank = true;
                 continue;

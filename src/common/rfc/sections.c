@@ -295,17 +295,22 @@ static enum di_err add_section(struct finder *f, const struct heading *h, bool h
         return err;
 
     struct rfc_section *s = &t->sections[t->section_count++];
-    struct rfc_line *l = &t->lines[h->line];
-    uint16_t indent = l->indent;
+    struct rfc_line *l = &t->lines[h->line], whole = *l;
 
-    *s = (struct rfc_section){.depth = depth, .line = h->line, .heading_lines = h->lines};
+    *s = (struct rfc_section){.depth = depth,
+                              .line = h->line,
+                              .heading_lines = h->lines,
+                              .text_at = (uint16_t)h->text_at};
+    /* For a moment the line has only the title. */
+    if (h->text_at > 0)
+        l->len = (uint16_t)h->title_end;
     if (has_number) {
         memcpy(s->number, h->number, sizeof(s->number));
         s->is_appendix = h->level[0] >= HEADING_APPENDIX;
-        l->indent = (uint16_t)h->title_at; /* so that the title begins there */
+        l->indent = (uint16_t)h->title_at;
     }
     join_lines(t, h->line, h->line + h->lines, s->title, sizeof(s->title));
-    l->indent = indent;
+    *l = whole;
     return has_number ? add_number(f) : DI_OK;
 }
 

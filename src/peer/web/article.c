@@ -171,6 +171,33 @@ static void put_words(const struct article *a, size_t line, size_t from, size_t 
         html_text(a->out, (struct slice){text + from, to - from});
 }
 
+/* Writes the lines of a block so that they flow, from that byte of the first one on. */
+static void put_flowing(const struct article *a, const struct rfc_block *b, size_t from)
+{
+    for (size_t i = b->line; i < b->end; i++) {
+        const struct rfc_line *l = &a->text->lines[i];
+
+        if (i > b->line || b->kind != RFC_BLOCK_HEADING)
+            put_target(a, i);
+        put_words(a, i, i == b->line ? from : l->indent, l->len);
+        if (i + 1 < b->end && !rfc_line_joins_next(l))
+            html_put(a->out, "\n");
+    }
+}
+
+static void put_title(const struct article *a, const struct rfc_section *s)
+{
+    const struct rfc_line *first = &a->text->lines[s->line];
+
+    if (s->text_at > 0) {
+        html_text(a->out, slice_trim((struct slice){first->text, s->text_at}));
+        return;
+    }
+    for (const struct rfc_line *l = first; l < first + s->heading_lines; l++)
+        if (l->text[strspn(l->text, " -=_*~")] != '\0') /* else it underlines the heading */
+            html_put(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
+}
+
 static void put_heading(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, b->line);
@@ -184,13 +211,16 @@ static void put_heading(const struct article *a, const struct rfc_block *b)
     html_put(a->out, ">");
     if (id != own->name && own->name[0] != '\0')
         html_put(a->out, "<span id=\"%s\"></span>", own->name);
-    for (size_t i = b->line; i < b->end; i++)
+    for (size_t i = s->line; i < s->line + s->heading_lines; i++)
         put_target(a, i);
     begin_link_to_line(a, b->line);
-    for (const struct rfc_line *l = &a->text->lines[b->line]; l < &a->text->lines[b->end]; l++)
-        if (l->text[strspn(l->text, " -=_*~")] != '\0') /* else it underlines the heading */
-            html_put(a->out, "%s%s", l > &a->text->lines[b->line] ? " " : "", l->text + l->indent);
+    put_title(a, s);
     html_put(a->out, "</a></h%d>\n", level);
+    if (s->text_at > 0) {
+        html_put(a->out, "<p class=\"i0\">");
+        put_flowing(a, b, s->text_at);
+        html_put(a->out, "</p>\n");
+    }
 }
 
 static const char *class_of(const struct rfc_line *first, const struct rfc_block *b)
@@ -215,14 +245,7 @@ static void put_paragraph(const struct article *a, const struct rfc_block *b)
         put_words(a, b->line, first->indent, from);
         html_put(a->out, "</span> <span>");
     }
-    for (size_t i = b->line; i < b->end; i++) {
-        const struct rfc_line *l = &a->text->lines[i];
-
-        put_target(a, i);
-        put_words(a, i, l == first ? from : l->indent, l->len);
-        if (i + 1 < b->end && !rfc_line_joins_next(l))
-            html_put(a->out, "\n");
-    }
+    put_flowing(a, b, from);
     html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
 }
 

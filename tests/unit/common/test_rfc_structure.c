@@ -13,6 +13,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define WORDS "\n\n   Some words.\n\n"
+#define RUNS_ON " called while its wick burns, and while there\n   is oil in it.\n\n"
 #define PROSE                                                                                      \
     "   The sender waits for an answer, and then it sends the next message\n"                      \
     "   to the receiver, which looks at each of them and keeps a copy of\n"                        \
@@ -62,6 +63,16 @@ TEXT_TEST(headings_of_every_age_are_found)
         {"1.  A title that is so long that it has no room in a single line and\n    goes on" WORDS,
          "1=A title that is so long that it has no room in a single line and goes on;"},
         {"Format\n------" WORDS, "=Format;"},
+        /* The text may run on in the line. With a simple number it needs a gap, or other headings. */
+        {"1. ON   It is so" RUNS_ON "2. NOT ON  It is so" RUNS_ON, "1=ON;2=NOT ON;"},
+        {"1. Lit. It is so" RUNS_ON "2. Dim - It is so" RUNS_ON "3. End" WORDS,
+         "1=Lit.;2=Dim;3=End;"},
+        {"1. One\n\n1.1. Dr. Lamp: It is so" RUNS_ON, "1=One;1.1=Dr. Lamp:;"},
+        {"1. Open it.  It is so" RUNS_ON "2. Shut it.  It is so" RUNS_ON, ""},
+        {"1.  Steps\n\n   1. ON   It is so" RUNS_ON "   2. OFF   It is so" RUNS_ON "2.  End" WORDS,
+         "1=Steps;2=End;"},
+        {"1. One\n\n1.1.  Example 2:  Sending a short one." WORDS,
+         "1=One;1.1=Example 2: Sending a short one.;"},
         /* Lists, tables, sentences, quotations, and contents without pages are no headings. */
         {"1.  Steps\n\n   1.  Open" WORDS "   2.  Send" WORDS "   3.  Close" WORDS "2.  End" WORDS,
          "1=Steps;2=End;"},
@@ -107,22 +118,6 @@ TEXT_TEST(each_line_belongs_to_a_part)
         if (t->lines[i].len > 0)
             buf_append_char(&seen, "bhatxcr"[t->lines[i].part]);
     assert_seen("txaxxccbbbhbrrrr");
-}
-
-#define LISTS                                                                                      \
-    "\n\n3.  References\n\n3.1.  Normative References\n\n"                                         \
-    "   [HTTP]  Doe, J., \"More on RFC 7\", STD 1, RFC\n           200, May 2001.\n"               \
-    "   [RFC201]  Doe, J., \"No number\", May 2001.\n\n"                                           \
-    "3.2.  Informative References\n\n   [1]  Doe, J., \"A book\", 2001.\n\n"                       \
-    "   [BCP9]  Doe, J., \"Part one\", RFC 202.\n\n           Doe, J., \"Part two\", RFC 203.\n\n" \
-    "   [Err1]  RFC Errata, Erratum ID 1, RFC 204.\n"
-
-static void see_references(const char *text)
-{
-    read_text(text);
-    for (size_t i = 0; i < t->reference_count; i++)
-        buf_printf(&seen, "%c %s %u;", "uni"[t->references[i].kind], t -> references[i].label,
-                   t->references[i].rfc);
 }
 
 TEXT_TEST(references_are_normative_informative_or_undivided)

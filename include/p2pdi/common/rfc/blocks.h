@@ -10,7 +10,7 @@
 enum rfc_block_kind {
     RFC_BLOCK_SHAPE, /* may have empty lines within */
     RFC_BLOCK_PARAGRAPH,
-    RFC_BLOCK_HEADING, /* of rfc_text_section_at(line) */
+    RFC_BLOCK_HEADING, /* of rfc_text_section_at(line); with the paragraph that runs on in its line */
 };
 
 struct rfc_block {

@@ -59,7 +59,8 @@ struct rfc_section {
     int depth;            /* 0: outermost */
     size_t line;          /* of its heading */
     size_t heading_lines; /* how many lines the heading takes */
-    size_t end;           /* the first line behind it and its subsections */
+    uint16_t text_at; /* the byte where the text runs on in the heading's line; 0: it does not */
+    size_t end;       /* the first line behind it and its subsections */
 };
 
 enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
