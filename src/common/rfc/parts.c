@@ -23,12 +23,62 @@ bool names_references(const char *title)
     return n > 0 && (*title == '\0' || scan_word(title, "and |Normative|Inform|Non-|Cited") > 0);
 }
 
-static enum rfc_part part_of(const struct rfc_section *s)
+/*
+ * Is it a title such as "Authors' Addresses and Acknowledgments"? All its words must be of that kind:
+ * "Acknowledgment Frequency" and "Copyrighted Copies" belong to the subject.
+ */
+static bool names_boilerplate(const char *title)
 {
-    static const char boilerplate[] =
+    static const char beginnings[] =
         "Status of this|Status of Memo|Copyright|Full Copyright|Intellectual Property|"
-        "Disclaimer of Validity|Acknowledg|Contributors|Author's|Authors'|Authors Addr|Author Addr|"
-        "Editor's Addr|Editors' Addr|Chair's Addr";
+        "Disclaimer of Validity|Acknowledgment|Acknowledgement|Contributors|Author's|Authors'|"
+        "Authors Addr|Author Addr|Editor's Addr|Editors' Addr|Chair's Addr";
+    static const char words[] =
+        "Acknowledgment|Acknowledgement|Address|Author|Chair|Consideration|Contact|Contribution|"
+        "Contributor|Copyright|Disclaimer|Disclosure|Document|Editor|Full|Information|Intellectual|"
+        "IPR|License|List|Memo|Note|Notice|Present|Previous "
+        "Work|Property|Reference|RFC|Right|Significant|"
+        "Specification|Statement|Status|Update|Validity|and|for|from|of|this|to";
+
+    if (scan_word(title, beginnings) == 0)
+        return false;
+    while (*title != '\0' && *title != '(') {
+        bool is_word = is_upper(*title) || is_lower(*title);
+        size_t n = is_word ? scan_word(title, words) : 1;
+
+        if (n == 0)
+            return false;
+        title += n;
+        title += is_word ? scan_word(title, "'s|es|s") : 0;
+    }
+    return true;
+}
+
+/*
+ * Does a section "Acknowledgments" describe those of a protocol? Then it speaks of them again, and
+ * thanks nobody. Few subsections are thanks, so there one mention is enough.
+ */
+static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_section *s,
+                                     size_t end)
+{
+    size_t mentions = s->depth > 0;
+
+    if (scan_word(s->title, "Acknowledg") == 0)
+        return false;
+    for (size_t i = s->line + s->heading_lines; i < end; i++) {
+        const char *line = t->lines[i].text;
+
+        if (strcasestr(line, "thank") != NULL || strcasestr(line, "contribut") != NULL)
+            return false;
+        mentions += strcasestr(line, "acknowledgment") != NULL ||
+                    strcasestr(line, "acknowledgement") != NULL || strstr(line, " ACK") != NULL;
+    }
+    return mentions >= 2;
+}
+
+/* end: the line behind the section's own text. */
+static enum rfc_part part_of(const struct rfc_text *t, const struct rfc_section *s, size_t end)
+{
     size_t n = scan_word(s->title, "Abstract|Index|Contents");
     bool whole = n > 0 && s->title[n + strspn(s->title + n, ".:")] == '\0';
 
@@ -38,7 +88,9 @@ static enum rfc_part part_of(const struct rfc_section *s)
         return RFC_PART_ABSTRACT;
     if ((whole && text_lower(s->title[0]) == 'c') || scan_word(s->title, "Table of Contents") > 0)
         return RFC_PART_CONTENTS;
-    return whole || scan_word(s->title, boilerplate) > 0 ? RFC_PART_BOILERPLATE : RFC_PART_BODY;
+    if (whole || (names_boilerplate(s->title) && !is_about_acknowledgments(t, s, end)))
+        return RFC_PART_BOILERPLATE;
+    return RFC_PART_BODY;
 }
 
 static void mark(struct rfc_text *t, size_t line, size_t end, enum rfc_part part)
@@ -74,7 +126,7 @@ void parts_mark(struct rfc_text *t)
     for (size_t i = 0; i < t->section_count; i++) {
         const struct rfc_section *s = &t->sections[i];
         size_t next = i + 1 < t->section_count ? s[1].line : t->count;
-        enum rfc_part part = part_of(s);
+        enum rfc_part part = part_of(t, s, next);
 
         if (t->lines[s->line].part == RFC_PART_REFERENCES)
             continue; /* a subsection of them */

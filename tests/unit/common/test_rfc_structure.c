@@ -120,6 +120,54 @@ TEXT_TEST(each_line_belongs_to_a_part)
     assert_seen("txaxxccbbbhbrrrr");
 }
 
+TEXT_TEST(thanks_are_told_from_the_acknowledgments_of_a_protocol)
+{
+    static const struct {
+        const char *section;
+        bool is_boilerplate;
+    } cases[] = {
+        {"2.  Acknowledgments" WORDS, true},
+        {"2.  ACKNOWLEDGEMENTS AND CONTRIBUTORS:" WORDS, true},
+        {"2.  Acknowledgements from RFC 99 (Informative)" WORDS, true},
+        {"2.  Authors' and Editor's Addresses" WORDS, true},
+        {"2.  Intellectual Property Rights Notice" WORDS, true},
+        {"2.  Acknowledgment\n\n   A special acknowledgment goes to them.\n", true},
+        {"1.1.  Acknowledgments\n\n   We thank them for the delayed acknowledgment.\n", true},
+        {"1.1.  Acknowledgment\n\n   An acknowledgment has eight bytes.\n", false},
+        {"2.  Acknowledgments\n\n   Each acknowledgment is sent once.\n   No ACK is lost.\n",
+         false},
+        {"2.  Acknowledgment Frequency" WORDS, false},
+        {"2.  Acknowledgements of Chains" WORDS, false},
+        {"2.  Acknowledging Data" WORDS, false},
+        {"2.  Copyrighted Copies" WORDS, false},
+    };
+    char text[256];
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        snprintf(text, sizeof(text), "Top\n\n1.  One" WORDS "%s", cases[i].section);
+        read_text(text);
+        assert_int_equal(t->section_count, 2);
+        if ((t->lines[t->sections[1].line].part == RFC_PART_BOILERPLATE) != cases[i].is_boilerplate)
+            fail_msg("%s", cases[i].section);
+    }
+}
+
+#define LISTS                                                                                      \
+    "\n\n3.  References\n\n3.1.  Normative References\n\n"                                         \
+    "   [HTTP]  Doe, J., \"More on RFC 7\", STD 1, RFC\n           200, May 2001.\n"               \
+    "   [RFC201]  Doe, J., \"No number\", May 2001.\n\n"                                           \
+    "3.2.  Informative References\n\n   [1]  Doe, J., \"A book\", 2001.\n\n"                       \
+    "   [BCP9]  Doe, J., \"Part one\", RFC 202.\n\n           Doe, J., \"Part two\", RFC 203.\n\n" \
+    "   [Err1]  RFC Errata, Erratum ID 1, RFC 204.\n"
+
+static void see_references(const char *text)
+{
+    read_text(text);
+    for (size_t i = 0; i < t->reference_count; i++)
+        buf_printf(&seen, "%c %s %u;", "uni"[t->references[i].kind], t -> references[i].label,
+                   t->references[i].rfc);
+}
+
 TEXT_TEST(references_are_normative_informative_or_undivided)
 {
     char title[RFC_TITLE_SIZE];
