@@ -7,10 +7,11 @@
 #include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/state/state.h"
 
+#include "p2pdi/common/base/program.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -116,20 +117,10 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
 {
     const char *const words[] = {"ssh-keygen", "-q",      "-Y", "sign", "-n", SUMS_NAMESPACE,
                                  "-f",         key->path, "--", file,   NULL};
-    const char *const *argv = words;
-    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
-    posix_spawnattr_t attr;
-    sigset_t none;
     pid_t pid = 0;
     int status = 0;
 
-    memcpy(&args, &argv, sizeof(args));
-    sigemptyset(&none);
-    posix_spawnattr_init(&attr);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-    posix_spawnattr_setsigmask(&attr, &none);
-    const int errnum = posix_spawnp(&pid, words[0], NULL, &attr, args, environ);
-    posix_spawnattr_destroy(&attr);
+    const int errnum = program_start(words, &(struct program_setup){0}, &pid);
     if (errnum != 0) {
         problem_set(p, errnum == ENOENT ? "install OpenSSH's client" : "ssh-keygen -l, by hand",
                     errnum == ENOENT ? "it is not installed" : strerror(errnum),

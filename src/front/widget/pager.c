@@ -1,10 +1,11 @@
 /* See pager.h. The pager reads the text from a file in memory, and keys from the terminal. */
 #include "p2pdi/front/widget/pager.h"
 
+#include "p2pdi/common/base/program.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -31,26 +32,9 @@ static FILE *text_file(const struct rfc_text *t)
 
 static bool start(const char *pager, int text, pid_t *pid)
 {
-    const char *argv[] = {"sh", "-c", pager, NULL};
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
-    sigset_t none, all;
+    const char *argv[] = {"/bin/sh", "-c", pager, NULL};
 
-    /* Our threads block signals, and the pager must not inherit that. */
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attr);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setsigmask(&attr, &none);
-    posix_spawnattr_setsigdefault(&attr, &all);
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, text, STDIN_FILENO);
-
-    int rc = posix_spawn(pid, "/bin/sh", &files, &attr, (char *const *)(void *)argv, environ);
-
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attr);
-    return rc == 0;
+    return program_start(argv, &(struct program_setup){.input_fd = text}, pid) == 0;
 }
 
 enum di_err pager_run(const struct rfc_text *t, int wake_fd, bool (*should_stop)(void *arg),

@@ -1,0 +1,35 @@
+/* Starts other programs. Any thread. */
+#include "p2pdi/common/base/program.h"
+
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <unistd.h>
+
+int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
+{
+    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attr;
+    sigset_t set;
+
+    memcpy(&args, &argv, sizeof(args));
+    posix_spawnattr_init(&attr);
+    posix_spawnattr_setflags(&attr, (short)(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
+                                            (setup->own_session ? POSIX_SPAWN_SETSID : 0)));
+    sigemptyset(&set);
+    posix_spawnattr_setsigmask(&attr, &set);
+    sigaddset(&set, SIGPIPE); /* a program that writes to us must end if we are killed */
+    posix_spawnattr_setsigdefault(&attr, &set);
+    posix_spawn_file_actions_init(&files);
+    if (setup->input_fd != 0)
+        posix_spawn_file_actions_adddup2(&files, setup->input_fd, STDIN_FILENO);
+    if (setup->output_fd != 0) {
+        posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDOUT_FILENO);
+        posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
+    }
+    const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attr);
+    return errnum;
+}
