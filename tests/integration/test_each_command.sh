@@ -41,6 +41,12 @@ expect 0 search search document 8610 "${mine[@]}"
 has search.log 'RFC 8610'
 expect 0 info info 8610 "${mine[@]}"
 has info.log 'The Test Document Number 8610'
+start open open 8610 --json --share a.rfcs --state "$work/a.state"
+event open page
+curl -s -o page.log "$(field url)"
+has page.log 'Line 200 of document 8610'
+kill -TERM "${pid[open]}"
+ended open 143
 expect 0 verify verify "${mine[@]}" --trust "$signer"
 expect 0 doctor doctor "${mine[@]}" --listen 127.0.0.1:0
 expect 0 library library --share a.rfcs

@@ -1,6 +1,6 @@
 /*
- * The file "running" of a peer: its library and its servers, each with a NUL. It counts only while
- * it is locked. The lock is of a kind that others can test without taking it. Main thread.
+ * The file "running" of a peer: its library, its servers and its site, each with a NUL. It counts only
+ * while it is locked. The lock is of a kind that others can test without taking it. Main thread.
  */
 #include "p2pdi/common/state/state.h"
 
@@ -28,10 +28,16 @@ int state_running_tell(const struct state_dir *d, const char *library, const cha
     return fd;
 }
 
+void state_running_tell_site(int fd, const char *site)
+{
+    if (fd >= 0)
+        (void)dprintf(fd, "%s%c", site, '\0');
+}
+
 /* Returns when that peer was started; 0 if it does not run. */
 static time_t read_running(int root_fd, const char *peer, struct state_running *out)
 {
-    char path[300], text[sizeof *out + 2] = "";
+    char path[300], text[sizeof *out + 3] = "";
     struct flock lock = {.l_type = F_RDLCK};
     struct stat st;
     (void)snprintf(path, sizeof path, "%s/" NAME, peer);
@@ -39,17 +45,20 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
     if (fd < 0)
         return 0;
     bool runs = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
-                fstat(fd, &st) == 0 && read(fd, text, sizeof text - 2) > 0;
+                fstat(fd, &st) == 0 && read(fd, text, sizeof text - 3) > 0;
     (void)close(fd);
-    const char *rs = text + strlen(text) + 1;
-    if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs)
+    const char *rs = text + strlen(text) + 1, *site = rs + strlen(rs) + 1;
+    if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs ||
+        strlen(site) >= sizeof out->site)
         return 0;
     memcpy(out->library, text, strlen(text) + 1);
     memcpy(out->rs, rs, strlen(rs) + 1);
+    memcpy(out->site, site, strlen(site) + 1);
     return st.st_mtime;
 }
 
-bool state_running_find(const char *root, struct state_running *out)
+/* shown: the real path of the library whose pages it must show; NULL: any peer will do. */
+static bool find(const char *root, const char *shown, struct state_running *out)
 {
     DIR *dir = opendir(root);
     time_t latest = 0;
@@ -58,11 +67,25 @@ bool state_running_find(const char *root, struct state_running *out)
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
         struct state_running one;
         time_t started = read_running(dirfd(dir), entry->d_name, &one);
-        if (started > latest) {
+        if (started > latest &&
+            (shown == NULL || (one.site[0] != '\0' && strcmp(one.library, shown) == 0))) {
             latest = started;
             *out = one;
         }
     }
     (void)closedir(dir);
     return latest > 0;
+}
+
+bool state_running_find(const char *root, struct state_running *out)
+{
+    return find(root, NULL, out);
+}
+
+bool state_running_find_site(const char *root, const char *library, struct state_running *out)
+{
+    char *real = realpath(library, NULL);
+    const bool is_found = real != NULL && find(root, real, out);
+    free(real);
+    return is_found;
 }

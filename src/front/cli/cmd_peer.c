@@ -6,6 +6,7 @@
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
+#include "p2pdi/front/setup/browser.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/setup.h"
 
@@ -104,6 +105,7 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
     struct setup_peer own;
     struct problem p;
     struct input input;
+    char site[BROWSER_SITE_SIZE];
     const bool mirrors = is_mirror(o, source);
 
     enum cli_exit code = setup_peer_open(o, screen_on_event, screen_on_trace, screen, &own, &p);
@@ -113,6 +115,8 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
     }
     if (own.made != NULL && screen_is_hidden(screen))
         events_say(e, "made the library %s, it is empty", own.made);
+    if (source->text == NULL && browser_site(peer_addr(own.peer), true, site))
+        events_say(e, "in a browser: %s/", site);
     if (screen_is_hidden(screen))
         screen_serve_peer(screen, own.peer, own.state.path, options_text(o, OPT_SHARE));
     input_init(&input, source->input);

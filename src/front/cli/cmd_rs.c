@@ -3,6 +3,7 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
+#include "p2pdi/front/setup/browser.h"
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/log.h"
@@ -63,7 +64,7 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct scr
 {
     struct problem p;
     struct rs *rs = NULL;
-    char why[256] = "";
+    char why[256] = "", site[BROWSER_SITE_SIZE];
     enum cli_exit code = CLI_EXIT_OK;
 
     if (e->level == EVENTS_NORMAL)
@@ -77,6 +78,8 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct scr
     if (screen_is_hidden(screen)) /* who reads the next line may want to see it */
         screen_serve_rs(screen, rs, cfg->state);
     events_listening(e, rs_addr(rs));
+    if (browser_site(rs_addr(rs), true, site))
+        events_say(e, "in a browser: %s/library", site);
     tell_command(e, rs, !screen_is_hidden(screen));
     struct finder *finder = answer_finders(o, rs);
     if (screen_is_hidden(screen)) {

@@ -102,6 +102,10 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
     [COMMAND_READ] = {"Read RFC 9111 at section 4.2.", "Give the whole text to another program."},
     [COMMAND_INFO] = {"Learn whether RFC 2616 is in force, and what has replaced it.",
                       "Print the facts about the RFCs of BCP 14 for a script."},
+    [COMMAND_OPEN] =
+        {"Show that section with `$BROWSER` or `xdg-open`. If no peer runs, the command "
+         "serves the pages to this machine until Ctrl-C.",
+         "Show the results of a search."},
     [COMMAND_LS] = {"See which of these RFCs the peers have.",
                     "List the titles with these words. Behind `title` a number is a word, too."},
     [COMMAND_RS] = {"Run a registration server on port 65423.",

@@ -2,6 +2,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/browser.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
@@ -278,9 +279,25 @@ static enum cli_exit open_library(const struct options *o, struct setup_peer *ou
     return CLI_EXIT_OPEN;
 }
 
+/* What the peer of a command is for. The other commands start none. */
+static const struct role {
+    bool lasts;          /* it runs until it is stopped: it keeps its port and an index */
+    bool is_own;         /* it is the library's peer: it registers, and other commands find it */
+    bool is_private;     /* it listens on loopback and offers nothing */
+    bool is_alone;       /* it asks no server either */
+    bool may_only_serve; /* a library that cannot be written to will do */
+} roles[COMMAND_COUNT] = {
+    [COMMAND_PEER] = {.lasts = true, .is_own = true, .may_only_serve = true},
+    [COMMAND_MIRROR] = {.lasts = true, .is_own = true},
+    [COMMAND_OPEN] = {.lasts = true, .is_private = true, .is_alone = true, .may_only_serve = true},
+    [COMMAND_VERIFY] = {.is_private = true, .may_only_serve = true},
+    [COMMAND_GET] = {0},
+};
+
 /*
  * Locks the peer's state. If another program has it, a command that ends by itself takes a state of
- * its own and only downloads: the other one offers the library already.
+ * its own and only downloads: the other one offers the library already. A peer that is alone always
+ * does, so that it keeps no other from starting.
  */
 static enum cli_exit open_peer_state(const struct options *o, const char *name,
                                      struct peer_config *cfg, struct state_dir *out,
@@ -288,11 +305,12 @@ static enum cli_exit open_peer_state(const struct options *o, const char *name,
 {
     const char *root = options_text(o, OPT_STATE);
     char beside[64], why[256];
+    const struct role *role = &roles[o->command];
 
-    if (root == NULL || options_run_peer(o))
+    if (root == NULL || role->is_own)
         return setup_state(o, name, out, p);
-    enum di_err err = state_dir_open(root, name, out, why);
-    if (err == DI_IN_USE) {
+    enum di_err err = role->is_alone ? DI_IN_USE : state_dir_open(root, name, out, why);
+    if (err == DI_IN_USE && !role->is_alone) {
         cfg->twin_port = state_port_load(out);
         cfg->only_downloads = true;
         cfg->listen = addr_ipv4(127, 0, 0, 1, 0);
@@ -311,7 +329,7 @@ static enum cli_exit open_peer_state(const struct options *o, const char *name,
 static enum di_err start_peer(const struct options *o, struct peer_config *cfg, struct peer **out,
                               char why[256])
 {
-    const bool lasts = options_run_peer(o);
+    const bool lasts = roles[o->command].lasts;
     const uint16_t last_port = lasts ? state_port_load(cfg->state) : 0;
     const bool is_wish = lasts ? cfg->listen.port == 0 : o->set[OPT_LISTEN].source != SOURCE_LINE;
 
@@ -319,7 +337,7 @@ static enum di_err start_peer(const struct options *o, struct peer_config *cfg, 
         cfg->listen.port = last_port;
     enum di_err err = peer_start(cfg, out, why);
     if (err != DI_OK && is_wish && cfg->listen.port != 0 && is_about_port(why)) {
-        if (lasts)
+        if (roles[o->command].is_own)
             log_write(LOG_WARN, "%s; this peer takes another port than last time", why);
         cfg->listen.port = 0;
         err = peer_start(cfg, out, why);
@@ -330,52 +348,71 @@ static enum di_err start_peer(const struct options *o, struct peer_config *cfg, 
     return err;
 }
 
+static struct peer_config config_of(const struct options *o, const struct role *role)
+{
+    struct peer_config cfg = {
+        .library = options_text(o, OPT_SHARE),
+        .may_only_serve = role->may_only_serve && !options_flag(o, OPT_REPAIR),
+        .hashes_anew = o->command == COMMAND_VERIFY,
+        .only_downloads = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
+        .search_state = role->lasts ? options_text(o, OPT_STATE) : NULL,
+        .precompresses = role->is_own && options_flag(o, OPT_PRECOMPRESS),
+        .workers = (unsigned)options_number(o, OPT_WORKERS),
+        .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
+        .up_rate = options_number(o, OPT_UP),
+        .down_rate = options_number(o, OPT_DOWN),
+        .announced_port = (uint16_t)options_number(o, OPT_ANNOUNCE),
+        .classic = options_flag(o, OPT_CLASSIC),
+        .rs_names = role->is_alone ? NULL : options_text(o, OPT_RS),
+    };
+
+    cfg.indexes = cfg.search_state != NULL && options_flag(o, OPT_SEARCH);
+    /* The original's RS never removes a record, and its peers crash once the list is long. */
+    cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
+    if (option_applies(OPT_COMPRESS, o->command))
+        (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
+    return cfg;
+}
+
+/* Resolves the servers and the address to listen on. */
+static enum cli_exit find_addresses(const struct options *o, const struct role *role,
+                                    struct peer_config *cfg, struct problem *p)
+{
+    enum cli_exit code =
+        role->is_alone ? CLI_EXIT_OK : setup_servers(o, cfg->rs, &cfg->rs_count, p);
+
+    if (code == CLI_EXIT_RS && role->lasts) {
+        /* After booting, a name may resolve only later: the peer looks it up again. */
+        cfg->rs_count = 0;
+        code = CLI_EXIT_OK;
+    }
+    if (code == CLI_EXIT_OK && !role->is_private)
+        code = setup_listen(o, &cfg->listen, p);
+    if (role->is_private || (cfg->only_downloads && o->set[OPT_LISTEN].source == SOURCE_DEFAULT))
+        cfg->listen = addr_ipv4(127, 0, 0, 1, 0); /* the user offers nothing to this network */
+    return code;
+}
+
 enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               peer_trace_fn *trace, void *arg, struct setup_peer *out,
                               struct problem *p)
 {
-    const bool verifies = o->command == COMMAND_VERIFY;
-    struct peer_config cfg = {.library = options_text(o, OPT_SHARE),
-                              .may_only_serve = o->command == COMMAND_PEER ||
-                                                (verifies && !options_flag(o, OPT_REPAIR)),
-                              .hashes_anew = verifies,
-                              .only_downloads = verifies || o->set[OPT_RS].source == SOURCE_FOUND,
-                              .workers = (unsigned)options_number(o, OPT_WORKERS),
-                              .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
-                              .up_rate = options_number(o, OPT_UP),
-                              .down_rate = options_number(o, OPT_DOWN),
-                              .announced_port = (uint16_t)options_number(o, OPT_ANNOUNCE),
-                              .classic = options_flag(o, OPT_CLASSIC),
-                              .rs_names = options_text(o, OPT_RS),
-                              .on_event = on_event,
-                              .trace = options_flag(o, OPT_TRACE) ? trace : NULL,
-                              .arg = arg};
-    char name[40], why[256] = "";
+    const struct role *role = &roles[o->command];
+    struct peer_config cfg = config_of(o, role);
+    char name[40], why[256] = "", site[BROWSER_SITE_SIZE];
 
     *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
-    cfg.search_state = options_run_peer(o) ? options_text(o, OPT_STATE) : NULL;
-    cfg.indexes = cfg.search_state != NULL && options_flag(o, OPT_SEARCH);
-    cfg.precompresses = options_run_peer(o) && options_flag(o, OPT_PRECOMPRESS);
-    /* The original's RS never removes a record, and its peers crash once the list is long. */
-    cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
-    (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
-    enum cli_exit code = setup_servers(o, cfg.rs, &cfg.rs_count, p);
-    if (code == CLI_EXIT_RS && options_run_peer(o)) {
-        /* After booting, a name may resolve only later: the peer looks it up again. */
-        cfg.rs_count = 0;
-        code = CLI_EXIT_OK;
-    }
-    if (code == CLI_EXIT_OK && !verifies)
-        code = setup_listen(o, &cfg.listen, p);
-    if (verifies || (cfg.only_downloads && o->set[OPT_LISTEN].source == SOURCE_DEFAULT))
-        cfg.listen = addr_ipv4(127, 0, 0, 1, 0); /* the user offers nothing to this network */
+    cfg.on_event = on_event;
+    cfg.trace = options_flag(o, OPT_TRACE) ? trace : NULL;
+    cfg.arg = arg;
+    enum cli_exit code = find_addresses(o, role, &cfg, p);
     if (code == CLI_EXIT_OK)
         code = open_library(o, out, name, p);
     if (code == CLI_EXIT_OK)
         code = open_peer_state(o, name, &cfg, &out->state, p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
-        if (options_run_peer(o))
+        if (role->is_own)
             out->running_fd = state_running_tell(
                 &out->state, cfg.library, cfg.only_downloads || cfg.classic ? "" : cfg.rs_names);
         net_connect_from(&cfg.listen);
@@ -383,11 +420,14 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
         if (err != DI_OK)
             code = setup_failed(o, err, why, p);
     }
-    if (code == CLI_EXIT_OK)
-        signals_notify(cancel_peer, out->peer);
-    else
+    if (code != CLI_EXIT_OK) {
         release(out);
-    return code;
+        return code;
+    }
+    if (browser_site(peer_addr(out->peer), false, site))
+        state_running_tell_site(out->running_fd, site);
+    signals_notify(cancel_peer, out->peer);
+    return CLI_EXIT_OK;
 }
 
 void setup_peer_close(struct setup_peer *s)

@@ -60,10 +60,15 @@ enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CH
 struct state_running {
     char library[STATE_PATH_SIZE]; /* its real path */
     char rs[1024];                 /* the servers that it is registered with; "": none */
+    char site[96]; /* "http://127.0.0.1:PORT"; "": it shows no pages, or has not told */
 };
 /* Tells that until the descriptor that it returns is closed, or the process ends. -1: it failed. */
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
+/* Adds the site once the peer listens. */
+void state_running_tell_site(int fd, const char *site);
 /* Finds the peer that was started last of those that run with this state directory. */
 bool state_running_find(const char *root, struct state_running *out);
+/* The same among the peers that show the pages of that library. */
+bool state_running_find_site(const char *root, const char *library, struct state_running *out);
 
 #endif

@@ -35,6 +35,8 @@
     X(INFO, info, "N... | bcpN | stdN", 1, INT_MAX,                                                \
       "Tells an RFC's status, relatives and errata.", "p2pdi info 2616",                           \
       "p2pdi info bcp14 --json")                                                                   \
+    X(OPEN, open, "[N[#SECTION] | WORD...]", 0, INT_MAX, "Shows the library in the browser.",      \
+      "p2pdi open 9111#4.2", "p2pdi open cache freshness")                                         \
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
@@ -113,7 +115,7 @@ enum option_kind {
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
 #define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY) | ON(SIGN)))
-#define ON_TRUST (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(DOCTOR))
+#define ON_TRUST (ON_CONSULT | ON(OPEN) | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(DOCTOR))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -131,12 +133,12 @@ enum option_kind {
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
-          ON(DOCTOR) | ON_CONSULT,                                                                 \
+          ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                                      \
       "directory of the documents")                                                                \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "directory, rsync or https address (RFC Editor)")                                            \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
-      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON(UPDATE) | ON_CONSULT,                           \
+      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON(UPDATE) | ON(OPEN) | ON_CONSULT,                \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
@@ -164,7 +166,7 @@ enum option_kind {
     X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
-    X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE, ON(PEER) | ON_CONSULT,                     \
+    X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE, ON(PEER) | ON(OPEN) | ON_CONSULT,          \
       "no: keep no text index")                                                                    \
     X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
       "also what they cite as normative, or at all")                                               \
