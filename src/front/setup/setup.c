@@ -260,13 +260,13 @@ static void release(struct setup_peer *s)
 static enum cli_exit open_library(const struct options *o, struct setup_peer *out, char name[40],
                                   struct problem *p)
 {
-    const char *path = options_text(o, OPT_SHARE);
+    const char *path = options_text(o, OPT_SHARE), *rs = options_text(o, OPT_RS);
     enum di_err err = state_make_directory(path, 0777);
 
     if (err == DI_OK)
         out->made = path;
     if (err == DI_OK || err == DI_EXISTS)
-        err = state_peer_name(options_text(o, OPT_RS), path, name);
+        err = state_peer_name(rs != NULL ? rs : "", path, name);
     if (err == DI_OK)
         return CLI_EXIT_OK;
     bool is_below_file = err == DI_NOT_FOUND && access(path, F_OK) != 0 && errno == ENOTDIR;
