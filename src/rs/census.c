@@ -44,7 +44,8 @@ static bool add_peer(void *arg, const struct peer_record *r)
 {
     struct census_answers *a = arg;
     if (r->reachable)
-        a->at[a->count++] = (struct census_answer){.addr = r->addr};
+        a->at[a->count++] =
+            (struct census_answer){.addr = r->addr, .on_each_card = r->on_each_card};
     return a->count < CENSUS_MAX;
 }
 

@@ -182,6 +182,7 @@ bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t
 struct census_answers {
     struct census_answer {
         struct addr addr;
+        bool on_each_card; /* as in its record */
         bool has_answered; /* else the rest is not known */
         bool has_library;  /* false: its program only lists its files */
         enum gate_web web;

@@ -21,12 +21,19 @@ static const struct census_answer *answer_of(const struct census_answers *all,
 /* ---- the page -------------------------------------------------------------------------------- */
 
 /*
- * A peer on the RS's own machine may have registered by loopback. Clients on other machines are told
- * the address at which they reach the RS. Whether they can connect to the peer there is not known.
+ * A peer on the RS's own machine may have registered by loopback, or through a card that a client
+ * does not reach. Is it listed at the address where the client has reached the RS?
  */
+static bool is_placed(const struct addr *peer, bool on_each_card, const struct addr *local)
+{
+    return addr_is_loopback(peer) || (on_each_card && addr_is_ipv4(peer) == addr_is_ipv4(local) &&
+                                      !addr_is_loopback(local) && !addr_same_host(peer, local));
+}
+
+/* Whether a client on another machine can connect to the peer there is not known. */
 void rs_page_place(struct peer_record *r, const struct addr *local)
 {
-    if (!addr_is_loopback(&r->addr) || addr_is_any(local))
+    if (addr_is_any(local) || !is_placed(&r->addr, r->on_each_card, local))
         return;
     memcpy(r->addr.ip, local->ip, sizeof(local->ip));
     r->reachable = false;
@@ -128,14 +135,15 @@ static bool is_better(const struct census_answer *a, const struct census_answer 
 }
 
 /* A visitor from elsewhere reaches a peer on this machine by the name by which it reached the RS. */
-static void append_origin(struct buf *out, const struct service_request *q, struct addr peer,
-                          bool visitor_is_local)
+static void append_origin(struct buf *out, const struct service_request *q,
+                          const struct census_answer *a, bool visitor_is_local)
 {
+    struct addr peer = a->addr;
     char at[ADDR_TEXT_SIZE];
     struct slice host = {0};
     uint16_t port = 0;
     struct addr reached = *net_conn_local(q->conn);
-    if (addr_is_loopback(&peer) && !visitor_is_local) {
+    if (!visitor_is_local && is_placed(&peer, a->on_each_card, &reached)) {
         if (addr_split(q->wire->host, &host, &port) && host.n > 0 &&
             !addr_parse_host(host, &reached)) {
             buf_printf(out, "http://%.*s:%u/", (int)host.n, host.p, peer.port);
@@ -162,7 +170,7 @@ void rs_lead_to_library(struct service_request *q)
         return;
     }
     buf_init(&location, LOCATION_MAX);
-    append_origin(&location, q, best->addr, is_local);
+    append_origin(&location, q, best, is_local);
     if (q->wire->query.n > 0 &&
         best->has_library) /* the parser has let only printable ASCII pass */
         buf_printf(&location, "search?%.*s", (int)q->wire->query.n, q->wire->query.p);

@@ -8,6 +8,8 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <inttypes.h>
@@ -15,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LOOPBACK_US (200 * CLOCK_US_PER_MS) /* only a firewall makes it wait */
 #define RECORDS_MAX_DEFAULT 1000000
 #define CORRECTION_S 60 /* a smaller one hardly matters to a TTL of two hours */
 
@@ -263,13 +266,25 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
     return DI_OK;
 }
 
+/* Does a peer of this machine listen on all addresses of that family? Then loopback accepts, too. */
+static bool is_on_each_card(const struct addr *at)
+{
+    struct addr loopback = {.ip[sizeof(at->ip) - 1] = 1, .port = at->port};
+    if (addr_is_ipv4(at))
+        loopback = addr_ipv4(127, 0, 0, 1, at->port);
+    return !addr_is_loopback(at) && net_is_here(at) &&
+           net_knock(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
+}
+
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable)
 {
+    const bool on_each_card = reachable == WIRE_REACHABLE_YES && is_on_each_card(at);
     struct peer_record r;
     lock_acquire(&g->lock);
     if (reachable != WIRE_REACHABLE_UNKNOWN)
-        peer_index_set_reachable(g->index, cookie, at, reachable == WIRE_REACHABLE_YES);
+        peer_index_set_reachable(g->index, cookie, at, reachable == WIRE_REACHABLE_YES,
+                                 on_each_card);
     if (g->changed != NULL &&
         peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK)
         g->changed(g->changed_arg, &r);

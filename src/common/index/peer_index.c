@@ -283,14 +283,15 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, 
 }
 
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
-                              const struct addr *addr, bool reachable)
+                              const struct addr *addr, bool reachable, bool on_each_card)
 {
     struct record *r = table_find(&ix->by_cookie, cookie);
 
     if (r == NULL || r->active_at == INACTIVE || !addr_equal(&r->addr, addr) ||
-        r->is_reachable == reachable)
+        (r->is_reachable == reachable && r->is_on_each_card == on_each_card))
         return;
     r->is_reachable = reachable;
+    r->is_on_each_card = on_each_card;
     changes_touch(&ix->changes, &r->change);
 }
 

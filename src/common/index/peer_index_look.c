@@ -26,6 +26,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .addr = r->addr,
         .active = active,
         .reachable = active && r->is_reachable,
+        .on_each_card = r->is_reachable && r->is_on_each_card,
         .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
         .expires_us = active ? r->expiry.at_s * CLOCK_US_PER_S : 0,
         .registrations = stamps_count(&r->stamps, wall_s),

@@ -40,6 +40,7 @@ struct peer_record {
     struct addr addr;     /* host the registration came from; port announced */
     bool active;
     bool reachable;            /* the RS could connect to that address. Not stored */
+    bool on_each_card;         /* it listens on all addresses of the RS's machine. Not stored */
     uint32_t ttl_s;            /* left, 1 to 7200; 0 if inactive */
     int64_t expires_us;        /* monotonic; only while active */
     uint32_t registrations;    /* in the last 30 days */
@@ -93,7 +94,7 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
  * the peer registers at another one.
  */
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
-                              const struct addr *addr, bool reachable);
+                              const struct addr *addr, bool reachable, bool on_each_card);
 /* The cookie of the last record that was dropped to make room, told once. false: none since. */
 bool peer_index_dropped(struct peer_index *ix, struct sha256 *cookie);
 /* LEAVE: inactive now. DI_NOT_FOUND (no such cookie); leaving twice is fine. */
