@@ -1,10 +1,11 @@
 /* Runs programs of the system, and reads what they say. The caller's thread. */
 #include "tool.h"
 
+#include "p2pdi/common/base/program.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,26 +13,10 @@
 /* Starts it with both of its outputs in a pipe. Returns 0, or an errno. */
 static int start(const char *const argv[], pid_t *pid, int *output_fd)
 {
-    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
-    memcpy(&args, &argv, sizeof args);
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
-    sigset_t set;
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0)
         return errno;
-    posix_spawnattr_init(&attr);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    sigemptyset(&set);
-    posix_spawnattr_setsigmask(&attr, &set);
-    sigaddset(&set, SIGPIPE); /* it must end if we are killed */
-    posix_spawnattr_setsigdefault(&attr, &set);
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&files, ends[1], STDERR_FILENO);
-    const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attr);
+    const int errnum = program_start(argv, &(struct program_setup){.output_fd = ends[1]}, pid);
     (void)close(ends[1]);
     if (errnum != 0)
         (void)close(ends[0]);
