@@ -36,7 +36,8 @@ enum cli_exit vouched_begin(const struct options *o, struct events *e)
         (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
     trust_begin(&cfg);
 
-    const int dir_fd = trust_is_on() ? open_share(o) : -1; /* a peer may yet make it */
+    /* A peer may yet make the library, and `top` learns of it later. */
+    const int dir_fd = trust_is_on() && option_applies(OPT_SHARE, o->command) ? open_share(o) : -1;
 
     if (dir_fd >= 0) {
         trust_look(dir_fd);

@@ -115,7 +115,9 @@ enum option_kind {
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
 /* Named by exceptions, so that a new command has the user's key. */
 #define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY) | ON(SIGN)))
-#define ON_TRUST (ON_CONSULT | ON(OPEN) | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) | ON(DOCTOR))
+#define ON_TRUST                                                                                   \
+    (ON_CONSULT | ON(LS) | ON(TOP) | ON(OPEN) | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) |     \
+     ON(DOCTOR))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -218,8 +220,8 @@ enum option_kind {
     X("j", JSON, ON(EXPERIMENT))                                                                   \
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
     X("w", WORKERS, ON_RUN)                                                                        \
-    X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                 \
-    X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR))                                                \
+    X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                              \
+    X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                             \
     X("u", UP, ON(PEER) | ON(GET))                                                                 \
     X("p", PRINT_CONFIG, ON(PEER))                                                                 \
     X("pr", PRINT_CONFIG, ON(PEER))                                                                \
