@@ -31,6 +31,9 @@ chmod u+w all.rfcs/.p2pdi/replaced
 : >all.rfcs/rfc8602.txt
 on all 5 verify --trust "$signer"
 has said.log 'rfc8602.txt: it is empty'
+printf '\xef\xbb\xbf' | cat - whole.rfcs/rfc8603.txt >all.rfcs/rfc8603.txt
+on all 5 verify --trust "$signer"
+has said.log 'rfc8603.txt: it was saved with a byte order mark'
 on all 0 verify --repair --trust "$signer"
 cmp {whole,all}.rfcs/rfc8602.txt
 chmod 0 all.rfcs/rfc8602.txt

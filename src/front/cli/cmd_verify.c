@@ -291,7 +291,8 @@ static enum cli_exit compare(const struct options *o, struct events *e, struct c
         code = events_fail(
             e,
             sums_read_serial(dir_fd, &serial) == DI_NOT_FOUND ? CLI_EXIT_NOBODY : CLI_EXIT_MISMATCH,
-            "p2pdi verify --repair, with the same options: it asks the peers for one",
+            "p2pdi verify --repair with the same options, which asks the peers for one; or copy "
+            "SHA256SUMS and SHA256SUMS.sig from the librarian",
             "no list by a signer of --trust is here", "nothing was compared");
     } else {
         enum di_err err = library_survey(dir, dir_fd, compare_file, c);

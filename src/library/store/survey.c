@@ -2,6 +2,7 @@
 #include "p2pdi/library/store/survey.h"
 
 #include "p2pdi/common/rfc/no_text.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 
 #include <string.h>
@@ -23,7 +24,8 @@ static const char *why_from_windows(struct slice head)
     return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line ends" : NULL;
 }
 
-static enum di_err read_file(int dir_fd, struct surveyed *s)
+/* start: the bytes before it are left out. */
+static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
 {
     char bytes[1 << 16];
     struct sha256_stream hash;
@@ -35,7 +37,7 @@ static enum di_err read_file(int dir_fd, struct surveyed *s)
     if (err != DI_OK)
         return err;
     sha256_start(&hash);
-    for (size_t at = 0, got = sizeof bytes; err == DI_OK && got == sizeof bytes; at += got) {
+    for (size_t at = start, got = sizeof bytes; err == DI_OK && got == sizeof bytes; at += got) {
         got = 0;
         err = file_read(fd, at, bytes, sizeof bytes, &got);
         sha256_add(&hash, bytes, got);
@@ -52,11 +54,20 @@ static enum di_err read_file(int dir_fd, struct surveyed *s)
     return DI_OK;
 }
 
+/* Is it the listed file after three more bytes, as Notepad puts them before a text? */
+static bool has_gained_mark(int dir_fd, struct surveyed s)
+{
+    return trust_judge(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&
+           trust_judge(s.file, &s.sha256) == TRUST_RIGHT;
+}
+
 static void visit_file(struct survey *v, struct surveyed *s)
 {
     if (!v->goes_on)
         return;
-    s->err = read_file(v->dir_fd, s);
+    s->err = read_file(v->dir_fd, 0, s);
+    if (s->err == DI_OK && s->doubt == NULL && has_gained_mark(v->dir_fd, *s))
+        s->doubt = "it was saved with a byte order mark";
     v->goes_on = v->visit(v->arg, s);
 }
 
