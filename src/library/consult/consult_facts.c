@@ -42,9 +42,11 @@ static enum di_err ask_info(struct consult *c, void *arg)
     from.skips_text = !q->reads_text;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
+    if (c->cfg.indexer != NULL) /* else consult_citers may yet build the index */
+        c->lacks_index = from.is_partial;
     if (q->info->is_cut)
         c->cut = q->rfc;
-    return err == DI_NOT_FOUND && from.is_partial && c->cfg.indexer != NULL ? DI_BUSY : err;
+    return err == DI_NOT_FOUND && c->lacks_index && c->cfg.indexer != NULL ? DI_BUSY : err;
 }
 
 enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struct rfc_info *out)

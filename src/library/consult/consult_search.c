@@ -33,7 +33,8 @@ static enum di_err go_on_without_index(struct consult *c, enum di_err err)
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct consult *c = arg;
-    consult_step(c, NULL); /* the wait for the other writer is over */
+    if (done == 0) /* the wait for another writer is over; progress tells of many texts */
+        consult_step(c, total < FEW_TEXTS ? "indexing new texts" : NULL);
     if (c->cfg.progress != NULL)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
 }
