@@ -118,15 +118,15 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
 enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 {
     size_t more = 2 * *cap + 16 < most ? 2 * *cap + 16 : most;
-    void *array;
+    void *old, *new;
 
     if (more <= *cap)
         return DI_LIMIT;
-    memcpy((void *)&array, items, sizeof(array)); /* its type is the caller's */
-    array = realloc(array, more * item_size);
-    if (array == NULL)
+    memcpy((void *)&old, items, sizeof(old)); /* its type is the caller's */
+    new = realloc(old, more * item_size);
+    if (new == NULL)
         return DI_NOMEM;
-    memcpy(items, (void *)&array, sizeof(array));
+    memcpy(items, (void *)&new, sizeof(new));
     *cap = more;
     /* cppcheck-suppress memleak ; the caller's pointer has it */
     return DI_OK;
@@ -135,32 +135,35 @@ enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 struct reading {
     struct rfc_text *t;
     struct slice rest;
-    struct buf bytes;
-    size_t cap;
+    size_t cap, bytes_used, bytes_cap;
     uint32_t source;
     size_t empty_run;
 };
 
-static enum di_err add_line(struct reading *r, struct rfc_line line)
+static inline enum di_err add_line(struct reading *r, struct rfc_line line)
 {
     enum di_err err = ROOM_UP_TO(LINES_MAX(r->t), r->t->lines, r->t->count, r->cap);
 
     if (err == DI_OK) {
         r->t->lines[r->t->count++] = line;
-        buf_commit(&r->bytes, line.len + 1U);
+        r->bytes_used += line.len + 1U;
     }
     return err;
 }
 
 static enum di_err read_line(struct reading *r)
 {
-    char *at = buf_reserve(&r->bytes, RFC_LINE_SIZE + 1);
     struct rfc_line line = {.source = r->source};
     enum di_err err = DI_OK;
     bool page_ends;
 
-    if (at == NULL)
-        return buf_status(&r->bytes);
+    while (err == DI_OK && r->bytes_cap - r->bytes_used <= RFC_LINE_SIZE)
+        err = grow_up_to(BYTES_MAX(r->t), (void *)&r->t->bytes, &r->bytes_cap, 1);
+    if (err != DI_OK)
+        return err;
+
+    char *at = r->t->bytes + r->bytes_used;
+
     line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
     line.indent = (uint16_t)strspn(at, " ");
     r->source += r->rest.p[-1] == '\n';
@@ -179,19 +182,19 @@ enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
     struct buf plain;
     struct reading r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
-    enum di_err err = buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
-    size_t size;
-    char *at;
 
     t->size_bytes = bytes.n;
-    buf_init(&r.bytes, BYTES_MAX(t));
-    (void)buf_reserve(&r.bytes, bytes.n + RFC_LINE_SIZE + 1); /* or it is copied as it grows */
+    r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */
+    t->bytes = malloc(r.bytes_cap);
+
+    enum di_err err = t->bytes != NULL && buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
+
     for (size_t step = 0; err == DI_OK && r.rest.n > 0; step++)
         err = rfc_text_is_cancelled(t, step) ? DI_CANCELLED : read_line(&r);
-    if (buf_status(&r.bytes) == DI_NOMEM)
-        err = DI_NOMEM;
     buf_fini(&plain);
-    t->bytes = buf_detach(&r.bytes, &at, &size);
+
+    const char *at = t->bytes;
+
     for (size_t i = 0; i < t->count; at += t->lines[i++].len + 1)
         t->lines[i].text = at;
     return err;
