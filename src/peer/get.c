@@ -264,7 +264,9 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
         get_list(p);
     if (trust_is_on() && trust_serial() == 0)
         return stop_is_requested(&p->env.stop) ? DI_CANCELLED : DI_OK;
-    if (!what->all) /* otherwise it gets the indexes anyway */
+    if (neighbours_list_is_fixed(p->neighbours) && neighbours_active(p->neighbours) == 0)
+        return DI_OK; /* nobody can be asked; the caller sees what is here */
+    if (!what->all)   /* otherwise it gets the indexes anyway */
         select_held(p->catalog, what, &held);
     enum di_err err = get_documents(p, what, get);
     if (err == DI_OK && !what->has_from && !get->result.cancelled) {
@@ -291,6 +293,11 @@ static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
             return rfc;
     }
     return 0;
+}
+
+enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
+{
+    return neighbours_fix_list(p->neighbours, rows, count);
 }
 
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)

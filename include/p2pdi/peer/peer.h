@@ -76,6 +76,12 @@ enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out) DI
 /* ---- downloads ------------------------------------------------------------------------------- */
 
 /*
+ * For a peer that only downloads: these peers take the place of the server's list, and the server is
+ * never asked. There may be none. DI_NOMEM.
+ */
+enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
+    DI_MUST_CHECK;
+/*
  * Downloads, and waits until each document is here or given up (man page, "get"). Registers first
  * if need be. With serial it gets one document at a time, in the order asked for. Always ends with
  * PEER_EV_COMPLETE.

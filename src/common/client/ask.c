@@ -17,6 +17,7 @@ struct asker {
     struct sink sink;
     struct net_waker *waker;
     bool is_classic;
+    uint64_t peers_limit;
 };
 
 enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
@@ -55,6 +56,11 @@ void asker_free(struct asker *a)
 void asker_set_classic(struct asker *a, bool on)
 {
     a->is_classic = on;
+}
+
+void asker_limit_peers(struct asker *a, uint64_t limit)
+{
+    a->peers_limit = limit;
 }
 
 void asker_note_peer(struct asker *a, const struct wire_peer_row *row)
@@ -117,7 +123,7 @@ enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct ask
                               int64_t deadline_us,
                               bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
-    struct wire_request request = {.method = WIRE_PQUERY};
+    struct wire_request request = {.method = WIRE_PQUERY, .limit = a->peers_limit};
     struct wire_peer_row row;
     struct wire_rows cursor = {0};
     struct reply reply;

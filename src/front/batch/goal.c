@@ -256,6 +256,16 @@ static enum cli_exit check_unheard(const struct goal *g)
     return CLI_EXIT_INCOMPLETE;
 }
 
+/* Peers that have come since the server last answered may have more. */
+static enum cli_exit check_server(const struct goal *g)
+{
+    if (g->session->no_server == NULL || select_is_final(g->catalog, g->get))
+        return CLI_EXIT_OK;
+    return events_fail(g->events, CLI_EXIT_INCOMPLETE,
+                       "the same command again, when the server answers",
+                       "other peers may have more", "only the peers of an earlier list were asked");
+}
+
 /* ---- all of it ------------------------------------------------------------------------------- */
 
 /* A failure ends a script. After a shortfall the script goes on: see batch_end. */
@@ -265,7 +275,7 @@ static const struct {
 } checks[] = {
     {check_unlisted, FAILURE}, {check_differing, FAILURE},    {check_downloads, FAILURE},
     {check_listed, SHORTFALL}, {check_companions, SHORTFALL}, {check_size, SHORTFALL},
-    {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},
+    {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},    {check_server, SHORTFALL},
 };
 
 /* Without this "0 files" looks as if something had gone wrong. */
@@ -307,6 +317,26 @@ static enum cli_exit run_checks(const struct goal *g)
     return worst;
 }
 
+/* With neither a server nor a peer, only what is here already is a success. */
+static enum cli_exit check_alone(const struct goal *g)
+{
+    const struct problem *server = g->session->no_server;
+    struct peer_status status;
+
+    peer_status(g->session->peer, &status);
+    if (server == NULL || status.peers > 0)
+        return CLI_EXIT_OK;
+    if (g->get->all)
+        return events_fail(g->events, CLI_EXIT_RS, server->hint, server->why,
+                           "cannot get what others have");
+    for (const struct rfc_range *r = g->get->ranges; r < g->get->ranges + g->get->count; r++)
+        for (uint32_t rfc = r->first; rfc <= r->last; rfc++)
+            if (!catalog_has(g->catalog, rfc))
+                return events_fail(g->events, CLI_EXIT_RS, server->hint, server->why,
+                                   "cannot get RFC %" PRIu32, rfc);
+    return CLI_EXIT_OK;
+}
+
 enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_command *c,
                                const struct peer_get *get, const struct peer_result *r)
 {
@@ -319,6 +349,8 @@ enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_comma
 
     if (r->cancelled) /* the user has given up the goal */
         return check_downloads(&g);
+    if (check_alone(&g) != CLI_EXIT_OK)
+        return CLI_EXIT_RS;
     if (trust_is_on() && trust_serial() == 0)
         return events_fail(s->events, CLI_EXIT_NOBODY, "p2pdi sign, on the signer's machine",
                            "no peer that answers has a list by a signer of --trust",

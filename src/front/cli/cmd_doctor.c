@@ -378,12 +378,17 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     doctor_check_library(&d);
     d.options = nearby_server(o, e, &nearby);
     d.is_stranger = d.options != o && !nearby_is_wanted(o);
+    const bool is_alone = nearby_is_alone(d.options);
     enum cli_exit resolved = setup_servers(d.options, d.servers, &d.server_count, &p);
     if (resolved != CLI_EXIT_OK)
         doctor_fail_problem(&d, resolved, "server", &p);
     check_listen(&d);
     signals_notify(cancel, &d); /* from now on d.peer does not change */
-    check_servers(&d);
+    if (is_alone)
+        doctor_report(&d, NOTE, "team", "p2pdi doctor --rs HOST, if it should be part of one",
+                      "none: this machine works alone");
+    else
+        check_servers(&d);
     if (d.peer != NULL && d.answered != NULL && d.is_stranger)
         spare_stranger(&d);
     else if (d.answered != NULL && options_flag(o, OPT_CLASSIC))

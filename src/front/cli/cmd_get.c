@@ -3,6 +3,7 @@
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/related.h"
 #include "p2pdi/front/setup/setup.h"
@@ -19,6 +20,8 @@ struct get {
     struct progress progress;
     struct peer *_Atomic peer;
     struct successors successors;
+    struct problem server;
+    const struct problem *no_server; /* see struct batch_session */
     bool bar;
     bool bell; /* rings when a long download ends */
 };
@@ -132,7 +135,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct buf
 
 static enum cli_exit download(struct get *g, struct peer *peer, const struct batch_command *c)
 {
-    struct batch_session s = {.peer = peer, .events = g->events};
+    struct batch_session s = {.peer = peer, .events = g->events, .no_server = g->no_server};
 
     bool is_shown = !g->events->json && g->events->level != EVENTS_QUIET &&
                     progress_start(&g->progress, peer, g->bar) == DI_OK;
@@ -162,7 +165,45 @@ static enum cli_exit download_references(struct get *g, enum references which,
     return signals_exit_or(code == CLI_EXIT_NOBODY ? CLI_EXIT_INCOMPLETE : code);
 }
 
-static enum cli_exit run(const struct options *o, struct get *g, const struct batch_command *c)
+/* In another network the remembered addresses are strangers, so nothing is offered to them. */
+static enum cli_exit open_without_server(const struct options *o, struct get *g,
+                                         const struct peer_table *peers, struct setup_peer *out,
+                                         struct problem *p)
+{
+    const enum cli_exit code = setup_peer_open_private(o, on_event, on_trace, g, out, p);
+    if (code != CLI_EXIT_OK)
+        return code;
+    const enum di_err err = peer_do_without_server(out->peer, peers->rows, peers->count);
+    if (err == DI_OK)
+        return CLI_EXIT_OK;
+    setup_peer_close(out);
+    return setup_failed(o, err, "", p);
+}
+
+/* Asks the server before the peer starts, since the answer decides what the peer may offer. */
+static enum cli_exit open_peer(const struct options *o, struct get *g, const struct nearby *n,
+                               const struct batch_command *c, struct setup_peer *out,
+                               struct problem *p)
+{
+    struct peer_table peers = {0};
+    enum peers_source source = PEERS_OF_SERVER;
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (c->from.n == 0 && !options_flag(o, OPT_CLASSIC))
+        source = active_peers(o, g->events, &(struct peers_question){n, PEERS_FOR_DOWNLOAD}, &peers,
+                              &g->server);
+    if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {
+        g->no_server = &g->server;
+        code = open_without_server(o, g, &peers, out, p);
+    } else {
+        code = setup_peer_open(o, on_event, on_trace, g, out, p);
+    }
+    peer_table_fini(&peers);
+    return code;
+}
+
+static enum cli_exit run(const struct options *o, struct get *g, const struct nearby *n,
+                         const struct batch_command *c)
 {
     const char *with = options_text(o, OPT_WITH_REFERENCES);
     enum references which = REFERENCES_NONE;
@@ -171,7 +212,7 @@ static enum cli_exit run(const struct options *o, struct get *g, const struct ba
 
     if (with != NULL && !c->all)
         (void)options_parse_references(with, &which);
-    enum cli_exit code = setup_peer_open(o, on_event, on_trace, g, &own, &p);
+    enum cli_exit code = open_peer(o, g, n, c, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(g->events, &p);
         return code;
@@ -212,7 +253,7 @@ enum cli_exit cmd_get(const struct options *o, struct events *e)
     if (code == CLI_EXIT_OK) {
         o = has_series ? o : nearby_server(o, e, &nearby);
         successors_init(&g.successors, o, &c);
-        code = run(o, &g, &c);
+        code = run(o, &g, &nearby, &c);
         successors_fini(&g.successors);
     }
     buf_fini(&typed);

@@ -1,6 +1,6 @@
 /*
- * `p2pdi ls` and `p2pdi peers`: questions to the server and to peers, without joining. Main thread;
- * threads "ask N" ask many peers at once.
+ * `p2pdi ls` and `p2pdi peers`: questions to the server and to peers, without joining. Alone, `ls`
+ * lists the library. Main thread; threads "ask N" ask many peers at once.
  */
 #include "commands.h"
 #include "p2pdi/front/console/signals.h"
@@ -8,6 +8,7 @@
 #include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/own_index.h"
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -32,24 +33,34 @@ static void cancel(void *arg)
     asker_cancel(arg);
 }
 
-static enum cli_exit ask_peers(const struct options *o, struct events *e, struct asker *a,
+/* What both commands work with. */
+struct listing {
+    struct asker *asker;
+    struct nearby nearby;
+    struct problem server; /* why it has told no peers */
+    bool is_alone;
+};
+
+static enum cli_exit ask_peers(const struct options *o, struct events *e, struct listing *l,
                                struct peer_table *out)
 {
-    struct problem p;
-    enum cli_exit code = active_peers(o, e, ASK_US, out, &p);
-    signals_notify(cancel, a);
-    if (code == CLI_EXIT_RS)
-        events_problem(e, &p);
-    return code;
+    const enum peers_source source =
+        active_peers(o, e, &(struct peers_question){&l->nearby, PEERS_FOR_LIST}, out, &l->server);
+
+    signals_notify(cancel, l->asker);
+    l->is_alone = source == PEERS_ALONE;
+    if (source == PEERS_UNKNOWN && signals_exit_code() == 0)
+        events_problem(e, &l->server);
+    return source == PEERS_UNKNOWN ? signals_exit_or(CLI_EXIT_RS) : CLI_EXIT_OK;
 }
 
-static enum cli_exit list_peers(const struct options *o, struct events *e, struct asker *a)
+static enum cli_exit list_peers(const struct options *o, struct events *e, struct listing *l)
 {
     struct peer_table t = {0};
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum cli_exit code = ask_peers(o, e, a, &t);
+    enum cli_exit code = ask_peers(o, e, l, &t);
     if (code == CLI_EXIT_OK) {
         if (e->json || t.count > 0)
             peer_table_format(&t, e, &out);
@@ -78,6 +89,8 @@ struct survey {
     size_t few_count;   /* 0: they are too many, or no numbers */
     bool *has_answered; /* for each peer; set by the thread that asks it */
     struct briefs briefs;
+    const char *library; /* is listed, since there is no server; NULL: the peers are asked */
+    size_t own_count;    /* of its documents, whatever the pattern */
 
     struct lock lock;        /* guards all below */
     struct index_table all;  /* answers; its pattern is constant */
@@ -216,9 +229,33 @@ static enum di_err find_briefs(struct inquiry *in, void *arg)
     return DI_OK;
 }
 
-static enum cli_exit print_survey(struct events *e, struct survey *s,
-                                  const struct peer_table *peers)
+static enum di_err survey_library(struct inquiry *in, void *arg)
 {
+    struct survey *s = arg;
+    const enum di_err err = own_index_read(&in->options, in->events, &s->all, &s->own_count);
+    return err == DI_OK ? find_briefs(in, s) : err;
+}
+
+static enum cli_exit fail_alone(struct events *e, const struct survey *s,
+                                const struct problem *server)
+{
+    const struct slice pattern = s->all.pattern;
+    char why[RFC_SET_WHY_SIZE];
+
+    if (s->own_count == 0) {
+        events_say(e, "p2pdi: %s has no RFCs; --share names another library", s->library);
+        events_problem(e, server);
+        return CLI_EXIT_RS;
+    }
+    if (!pattern_explain(pattern, why))
+        snprintf(why, sizeof(why), "no number or title there fits");
+    return events_fail(e, CLI_EXIT_NOBODY, "p2pdi search, which also looks into the texts", why,
+                       "%.150s does not have %.*s", s->library, shown(pattern), pattern.p);
+}
+
+static enum cli_exit print_survey(struct events *e, struct survey *s, const struct problem *server)
+{
+    const struct peer_table *peers = s->peers;
     struct slice pattern = s->all.pattern;
     struct buf out;
 
@@ -232,6 +269,8 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
         events_say(e, "ls looks only at titles; `p2pdi search` also looks into the texts");
     if (code != CLI_EXIT_OK || documents > 0)
         return code;
+    if (s->library != NULL)
+        return fail_alone(e, s, server);
     char explained[RFC_SET_WHY_SIZE], hint[RFC_SET_WHY_SIZE] = "p2pdi peers";
     const char *why = pattern_explain(pattern, explained) ? explained
                       : peers->count == 0                 ? "no peer is active"
@@ -248,10 +287,10 @@ static enum cli_exit print_survey(struct events *e, struct survey *s,
     return CLI_EXIT_OK;
 }
 
-static enum cli_exit list_documents(const struct options *o, struct events *e, struct asker *a)
+static enum cli_exit list_documents(const struct options *o, struct events *e, struct listing *l)
 {
     struct peer_table peers = {0};
-    struct survey s = {.events = e, .asker = a, .peers = &peers};
+    struct survey s = {.events = e, .asker = l->asker, .peers = &peers};
     struct buf text;
 
     /* All arguments are one pattern, so nobody has to quote several words. */
@@ -263,16 +302,17 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
         events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");
     s.all.failed = buf_status(&text) != DI_OK;
     s.few_count = list_few(s.all.pattern, s.few);
-    enum cli_exit code = ask_peers(o, e, a, &peers);
+    enum cli_exit code = ask_peers(o, e, l, &peers);
     s.has_answered = calloc(peers.count + 1, sizeof(bool));
     s.all.failed |= s.has_answered == NULL;
     if (code == CLI_EXIT_OK && !s.all.failed) {
+        s.library = l->is_alone ? options_text(o, OPT_SHARE) : NULL;
         ask_all(&s);
-        code = inquiry_run(o, e, find_briefs, &s);
+        code = inquiry_run(o, e, l->is_alone ? survey_library : find_briefs, &s);
         s.all.briefs = e->json || s.briefs.count > 0 ? &s.briefs : NULL;
     }
     if (code == CLI_EXIT_OK)
-        code = print_survey(e, &s, &peers);
+        code = print_survey(e, &s, &l->server);
     free(s.has_answered);
     briefs_fini(&s.briefs);
     index_table_fini(&s.all);
@@ -286,23 +326,22 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
 
 static enum cli_exit with_asker(const struct options *o, struct events *e,
                                 enum cli_exit (*list)(const struct options *o, struct events *e,
-                                                      struct asker *a))
+                                                      struct listing *l))
 {
-    struct asker *a = NULL;
-    struct nearby nearby;
+    struct listing l = {0};
     struct problem p;
 
-    o = nearby_server(o, e, &nearby);
-    enum di_err err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &a);
+    o = nearby_server(o, e, &l.nearby);
+    enum di_err err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &l.asker);
     if (err != DI_OK) {
         enum cli_exit failed = setup_failed(o, err, "", &p);
         events_problem(e, &p);
         return failed;
     }
-    signals_notify(cancel, a);
-    enum cli_exit code = list(o, e, a);
+    signals_notify(cancel, l.asker);
+    enum cli_exit code = list(o, e, &l);
     signals_notify(NULL, NULL);
-    asker_free(a);
+    asker_free(l.asker);
     return code;
 }
 

@@ -1,4 +1,4 @@
-/* Asks the servers for their peers. Main thread; threads "ask N" ask several servers at once. */
+/* See active_peers.h. Main thread; threads "ask N" ask several servers or peers at once. */
 #include "p2pdi/front/setup/active_peers.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -7,94 +7,275 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/find.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/state/recent_peers.h"
 #include "p2pdi/peer/join/registrar.h"
 
-#define MOMENT_US (50 * CLOCK_US_PER_MS)
+#include <stdio.h>
+#include <stdlib.h>
 
-struct servers {
-    struct at_once asking;
-    struct asker *asker;
-    const struct addr *list;
-    int64_t deadline_us;
-    struct answer {
-        struct peer_table peers;
-        enum di_err err;
-    } answers[PEER_RS_MAX];
+#define MOMENT_US (50 * CLOCK_US_PER_MS)   /* for the other servers, once one has answered */
+#define PROMPT_US (1500 * CLOCK_US_PER_MS) /* then the remembered peers are asked, too */
+#define NAME_SIZE 300
+
+static const struct limits {
+    int server_ms;
+    int peers_ms; /* for one of the remembered peers to answer; 0: they are not asked */
+    uint64_t sample;
+} limits[] = {
+    [PEERS_FOR_LIST] = {10000, 0, 0},
+    [PEERS_FOR_EXTRAS] = {800, 400, 0},
+    [PEERS_FOR_ANSWER] = {10000, 3000, 0},
+    [PEERS_FOR_DOWNLOAD] = {4500, 3000, RECENT_PEERS_MAX},
 };
 
-static void ask_server(void *arg, size_t i)
+struct asking {
+    const struct options *options;
+    const struct limits *limits;
+    struct asker *asker; /* is cancelled after the first answers */
+    struct at_once all;
+    int64_t start_us, peers_until_us;
+    struct server {
+        char name[NAME_SIZE]; /* under which its list is remembered */
+        struct addr addr;     /* a server with several addresses has an entry for each */
+        struct peer_table peers;
+        enum di_err err;
+    } servers[PEER_RS_MAX];
+    size_t count;
+    struct peer_table remembered;
+
+    struct lock lock; /* guards all below */
+    struct cond changed;
+    size_t failed; /* servers */
+    bool has_list;
+    bool has_peer; /* a remembered one has answered */
+};
+
+/* ---- what is remembered ---------------------------------------------------------------------- */
+
+static void remember(const struct options *o, const struct server *s)
 {
-    struct servers *s = arg;
-    struct answer *a = &s->answers[i];
-    a->err = asker_peers(s->asker, &s->list[i], s->deadline_us, peer_table_add, &a->peers);
-    if (a->err == DI_OK)
-        at_once_enough(&s->asking);
+    char key[KEY_NAME_SIZE];
+    struct buf rows;
+
+    net_keys_newest(key);
+    buf_init(&rows, EVENTS_RESULT_MAX);
+    if (s->peers.count > 0)
+        wire_peer_header_format(&rows);
+    for (size_t i = 0; i < s->peers.count && i < RECENT_PEERS_MAX; i++)
+        wire_peer_row_format(&rows, &s->peers.rows[i]);
+    if (buf_status(&rows) == DI_OK && !s->peers.failed)
+        recent_peers_save(&(struct recent_peers){options_text(o, OPT_STATE), s->name, key},
+                          (struct slice){buf_bytes(&rows), rows.len});
+    buf_fini(&rows);
 }
 
-static void cancel_servers(void *arg)
+static void recall(struct asking *a, const char *server)
 {
-    asker_cancel(((struct servers *)arg)->asker);
+    char key[KEY_NAME_SIZE];
+    struct wire_rows cursor = {0};
+    struct wire_peer_row row;
+
+    net_keys_newest(key);
+    char *rows =
+        recent_peers_load(&(struct recent_peers){options_text(a->options, OPT_STATE), server, key});
+    const struct slice text = slice_of(rows != NULL ? rows : "");
+    while (wire_peer_rows_next(&cursor, text, &row)) {
+        row.reachable = WIRE_REACHABLE_UNKNOWN; /* so nobody waits long for it */
+        (void)peer_table_add(&a->remembered, &row);
+    }
+    free(rows);
 }
+
+/* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
+static bool may_recall(const struct asking *a)
+{
+    return a->limits->peers_ms > 0 &&
+           (a->options->command != COMMAND_SEARCH || net_keys_are_used());
+}
+
+/* Resolves --rs, and recalls the lists also of servers whose names do not resolve. */
+static void list_servers(struct asking *a, const struct nearby *nearby, struct problem *p)
+{
+    const struct options *o = a->options;
+    const bool is_found = nearby->has_searched && o->set[OPT_RS].source != SOURCE_DEFAULT;
+    struct slice rest = slice_of(options_text(o, OPT_RS));
+
+    while (rest.p != NULL && a->count < PEER_RS_MAX) {
+        const struct slice word = slice_trim(slice_split(rest, ',', &rest));
+        struct server s = {.name = FIND_ANY};
+        struct addr found[PEER_RS_MAX];
+        struct slice host = {0};
+        uint16_t port = PEER_RS_PORT;
+
+        if (!is_found && addr_split(word, &host, &port) && !slice_equal(host, SLICE(FIND_ANY)))
+            snprintf(s.name, sizeof(s.name), "%.*s:%u", (int)host.n, host.p, port);
+        if (may_recall(a))
+            recall(a, s.name);
+        const size_t count = setup_server(o, word, found, PEER_RS_MAX - a->count, p);
+        for (size_t i = 0; i < count; i++) {
+            s.addr = found[i];
+            a->servers[a->count++] = s;
+        }
+    }
+    if (nearby->has_searched && !is_found && may_recall(a))
+        recall(a, FIND_ANY);
+    a->remembered.count = registrar_merge_rows(a->remembered.rows, a->remembered.count);
+}
+
+/* ---- asking ---------------------------------------------------------------------------------- */
 
 static void cancel(void *arg)
 {
-    asker_cancel(arg);
+    asker_cancel(((struct asking *)arg)->asker);
 }
 
-/* Merges the lists of the servers that answer first. */
-static enum di_err ask_servers(struct asker *asker, const struct addr *list, size_t count,
-                               int64_t wait_us, struct peer_table *out)
+static void ask_server(struct asking *a, struct server *s)
 {
-    enum di_err err = DI_NOT_FOUND;
-    size_t good = 0;
-    struct servers s = {.asker = asker, .list = list, .deadline_us = clock_mono_us() + wait_us};
-    s.asking = (struct at_once){.count = count,
-                                .ask = ask_server,
-                                .cancel = cancel_servers,
-                                .late_us = MOMENT_US,
-                                .arg = &s};
-    at_once_run(&s.asking);
-    for (size_t i = 0; i < count; i++) {
-        struct answer *a = &s.answers[i];
-        good += a->err == DI_OK;
-        for (size_t k = 0; k < a->peers.count && a->err == DI_OK; k++)
-            (void)peer_table_add(out, &a->peers.rows[k]);
-        if (err != DI_OK && a->err != DI_CANCELLED)
-            err = a->err;
-        peer_table_fini(&a->peers);
+    s->err = asker_peers(a->asker, &s->addr, a->start_us + a->limits->server_ms * CLOCK_US_PER_MS,
+                         peer_table_add, &s->peers);
+    lock_acquire(&a->lock);
+    a->has_list |= s->err == DI_OK;
+    a->failed += s->err != DI_OK;
+    cond_signal(&a->changed);
+    lock_release(&a->lock);
+    if (s->err == DI_OK)
+        at_once_enough(&a->all);
+}
+
+/* The question tells nothing about this machine, and its answer is short. */
+static void ask_peer(void *arg, size_t i)
+{
+    struct asking *a = arg;
+    const struct wire_peer_row *row = &a->remembered.rows[i];
+    struct buf field;
+
+    buf_init(&field, WIRE_HEAD_MAX);
+    asker_note_peer(a->asker, row);
+    const enum di_err err = asker_companions_field(a->asker, &row->addr, a->peers_until_us, &field);
+    buf_fini(&field);
+    if (err != DI_OK && err != DI_BUSY)
+        return;
+    lock_acquire(&a->lock);
+    a->has_peer = true;
+    lock_release(&a->lock);
+    cancel(a);
+}
+
+/* The servers are still awaited meanwhile: on a slow line they answer before any peer does. */
+static void ask_remembered(struct asking *a)
+{
+    lock_acquire(&a->lock);
+    while (!a->has_list && a->failed < a->count &&
+           cond_wait_until(&a->changed, &a->lock, a->start_us + PROMPT_US))
+        continue;
+    const bool asks = !a->has_list;
+    lock_release(&a->lock);
+    a->peers_until_us = clock_mono_us() + a->limits->peers_ms * CLOCK_US_PER_MS;
+    if (asks)
+        at_once_run(&(struct at_once){.count = a->remembered.count, .ask = ask_peer, .arg = a});
+}
+
+static void ask(void *arg, size_t i)
+{
+    struct asking *a = arg;
+
+    if (i < a->count)
+        ask_server(a, &a->servers[i]);
+    else
+        ask_remembered(a);
+}
+
+static void ask_all(struct asking *a)
+{
+    asker_set_classic(a->asker, options_flag(a->options, OPT_CLASSIC));
+    asker_limit_peers(a->asker, a->limits->sample);
+    a->all = (struct at_once){.count = a->count + (a->remembered.count > 0),
+                              .ask = ask,
+                              .cancel = cancel,
+                              .late_us = MOMENT_US,
+                              .arg = a};
+    a->start_us = clock_mono_us();
+    lock_init(&a->lock);
+    cond_init(&a->changed);
+    signals_notify(cancel, a);
+    at_once_run(&a->all);
+    signals_notify(NULL, NULL);
+    cond_fini(&a->changed);
+    lock_fini(&a->lock);
+}
+
+/* ---- the result ------------------------------------------------------------------------------ */
+
+static void merge_lists(const struct asking *a, struct peer_table *out)
+{
+    size_t lists = 0;
+
+    for (const struct server *s = a->servers; s < a->servers + a->count; s++) {
+        if (s->err != DI_OK)
+            continue;
+        lists++;
+        if (!options_flag(a->options, OPT_CLASSIC))
+            remember(a->options, s);
+        for (size_t i = 0; i < s->peers.count; i++)
+            (void)peer_table_add(out, &s->peers.rows[i]);
     }
-    if (good > 1)
+    if (lists > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
-    return good > 0 ? DI_OK : err;
 }
 
-enum cli_exit active_peers(const struct options *o, struct events *e, int64_t wait_us,
-                           struct peer_table *out, struct problem *p)
+static void explain(const struct server *s, enum di_err err, struct problem *p)
 {
-    struct addr servers[PEER_RS_MAX];
-    struct asker *own = NULL; /* is cancelled after the first answers */
-    char name[ADDR_TEXT_SIZE] = "";
-    size_t count = 0;
-    enum di_err err = DI_NOT_FOUND;
+    char name[ADDR_TEXT_SIZE];
 
-    enum cli_exit code = setup_servers(o, servers, &count, p);
-    if (code == CLI_EXIT_OK) {
-        addr_format(&servers[count - 1], name);
-        err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &own);
+    err = err == DI_CANCELLED ? DI_TIMEOUT : err;
+    addr_format(&s->addr, name);
+    problem_set(p, setup_server_hint(err), setup_server_trouble(err),
+                "registration server %s cannot be asked", name);
+}
+
+static enum peers_source do_without_server(struct asking *a, struct events *e,
+                                           struct peer_table *out, struct problem *p)
+{
+    const bool is_alone = a->options->command != COMMAND_PEERS && nearby_is_alone(a->options);
+
+    if (is_alone)
+        problem_set(p, "p2pdi update to fill the library, or --rs with the server of a team",
+                    "no registration server is named, and none runs here",
+                    "nobody else can be asked");
+    if (!a->has_peer)
+        return is_alone ? PEERS_ALONE : PEERS_UNKNOWN;
+    events_say(
+        e, "p2pdi: the registration server does not answer; asking the peers that it last named");
+    *out = a->remembered;
+    a->remembered = (struct peer_table){0};
+    return PEERS_REMEMBERED;
+}
+
+enum peers_source active_peers(const struct options *o, struct events *e,
+                               const struct peers_question *q, struct peer_table *out,
+                               struct problem *p)
+{
+    struct asking a = {.options = o, .limits = &limits[q->purpose]};
+    enum peers_source source = PEERS_UNKNOWN;
+
+    list_servers(&a, q->nearby, p);
+    const enum di_err err =
+        asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &a.asker);
+    if (err == DI_OK)
+        ask_all(&a);
+    if (a.count > 0 && !a.has_list)
+        explain(&a.servers[a.count - 1], err == DI_OK ? a.servers[a.count - 1].err : err, p);
+    if (a.has_list) {
+        merge_lists(&a, out);
+        source = PEERS_OF_SERVER;
+    } else if (signals_exit_code() == 0) {
+        source = do_without_server(&a, e, out, p);
     }
-    if (err == DI_OK) {
-        asker_set_classic(own, options_flag(o, OPT_CLASSIC));
-        signals_notify(cancel, own);
-        err = ask_servers(own, servers, count, wait_us, out);
-        signals_notify(NULL, NULL);
-        asker_free(own);
-    }
-    if (code == CLI_EXIT_OK && err == DI_OK)
-        return code;
-    if (signals_exit_code() != 0)
-        return (enum cli_exit)signals_exit_code();
-    if (code == CLI_EXIT_OK)
-        problem_set(p, setup_server_hint(err), setup_server_trouble(err),
-                    "registration server %s cannot be asked", name);
-    return CLI_EXIT_RS;
+    for (size_t i = 0; i < a.count; i++)
+        peer_table_fini(&a.servers[i].peers);
+    peer_table_fini(&a.remembered);
+    asker_free(a.asker);
+    return source;
 }

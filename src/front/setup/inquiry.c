@@ -17,9 +17,6 @@
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
 #define MANY_TEXTS 300 /* indexing so many takes about a second */
-/* For the list of peers, if this library can answer alone, and if it cannot. */
-#define SERVER_BRIEF_US (800 * CLOCK_US_PER_MS)
-#define SERVER_US (10 * CLOCK_US_PER_S)
 #define TEXT_US (60 * CLOCK_US_PER_S)
 
 static bool is_interrupted(void *arg)
@@ -81,8 +78,10 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     /* Looking through the network would delay every answer of a library that is used alone. */
     if (!has_texts(q) || options_flag(o, OPT_DISCOVER))
         o = nearby_server(o, q->events, &q->nearby);
-    q->has_server = active_peers(o, q->events, need == CONSULT_NEEDED ? SERVER_US : SERVER_BRIEF_US,
-                                 &q->peers, &q->server) == CLI_EXIT_OK;
+    const struct peers_question question = {&q->nearby, need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
+                                                                               : PEERS_FOR_EXTRAS};
+    const enum peers_source source = active_peers(o, q->events, &question, &q->peers, &q->server);
+    q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     if (q->has_server)
         q->server.what[0] = '\0';
     else if (has_texts(q) && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL))
@@ -142,7 +141,8 @@ static enum di_err begin(struct inquiry *q)
         .may_index = options_flag(o, OPT_SEARCH),
         .skips_listing = needs_no_texts,
         .walk_peers = walk_peers,
-        .may_send_words = true, /* nearby_server takes only a server that the user has agreed to */
+        /* For this command nearby_server and active_peers take no peers that may be strangers. */
+        .may_send_words = o->command == COMMAND_SEARCH,
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
         .borrow = borrow,

@@ -113,6 +113,18 @@ bool nearby_is_wanted(const struct options *o)
                                                  : net_keys_are_used();
 }
 
+bool nearby_is_alone(const struct options *o)
+{
+    return o->set[OPT_RS].source == SOURCE_DEFAULT && !options_flag(o, OPT_CLASSIC) &&
+           !one_runs_here();
+}
+
+/* The other commands work alone, and tell of the server only if something is lacking. */
+static bool needs_server(const struct options *o)
+{
+    return options_run_peer(o) || o->command == COMMAND_PEERS || o->command == COMMAND_VERIFY;
+}
+
 const struct options *nearby_server(const struct options *o, struct events *e, struct nearby *n)
 {
     struct found found = {0};
@@ -120,17 +132,18 @@ const struct options *nearby_server(const struct options *o, struct events *e, s
     const bool is_peer = options_run_peer(o);
     bool offers = wanted;
 
-    if (o->set[OPT_RS].source != SOURCE_DEFAULT || options_flag(o, OPT_CLASSIC) ||
-        (!wanted && options_text(o, OPT_DISCOVER) != NULL) || one_runs_here())
+    n->has_searched = false;
+    if ((!wanted && options_text(o, OPT_DISCOVER) != NULL) || !nearby_is_alone(o))
         return o;
     if (is_peer && !wanted && !can_ask_user(e)) {
         events_say(e, "no registration server runs here: --discover uses one of this network");
         return o;
     }
     ask_network(&found);
+    n->has_searched = true;
     addr_format(&found.at[0], n->rs);
     if (found.count == 0) {
-        if (signals_exit_code() == 0)
+        if (signals_exit_code() == 0 && needs_server(o))
             events_say(e,
                        "no registration server runs here, and none in this network answers: "
                        "`p2pdi rs` starts one, --rs names one elsewhere.\n"

@@ -55,33 +55,38 @@ static void keep_kind(const struct options *o, struct addr *list, size_t *count)
         *count = kept;
 }
 
+size_t setup_server(const struct options *o, struct slice word, struct addr *out, size_t max,
+                    struct problem *p)
+{
+    struct slice host = {0};
+    uint16_t port = RS_PORT;
+    size_t found = 0;
+
+    if (!addr_split(word, &host, &port))
+        return 0; /* cannot happen: options_load has checked it */
+    if (resolve(host, port, out, max, &found) == DI_OK && found > 0) {
+        keep_kind(o, out, &found);
+        return found;
+    }
+    bool has_zone = memchr(host.p, '%', host.n) != NULL;
+    problem_set(p, "", has_zone ? "there is no such interface" : "its name does not resolve",
+                "registration server %.*s is unreachable", (int)word.n, word.p);
+    if (has_zone)
+        problem_hint(p, "ip link");
+    else
+        problem_hint(p, "getent hosts %.*s", (int)host.n, host.p);
+    return 0;
+}
+
 enum cli_exit setup_servers(const struct options *o, struct addr out[PEER_RS_MAX], size_t *count,
                             struct problem *p)
 {
     struct slice rest = slice_of(options_text(o, OPT_RS));
 
     *count = 0;
-    while (rest.p != NULL && *count < PEER_RS_MAX) {
-        struct slice host = {0};
-        struct slice word = slice_trim(slice_split(rest, ',', &rest));
-        uint16_t port = RS_PORT;
-        size_t found = 0;
-        if (!addr_split(word, &host, &port))
-            continue; /* cannot happen: options_load has checked it */
-        enum di_err err = resolve(host, port, out + *count, PEER_RS_MAX - *count, &found);
-        if (err == DI_OK && found > 0) {
-            keep_kind(o, out + *count, &found);
-            *count += found;
-            continue;
-        }
-        bool has_zone = memchr(host.p, '%', host.n) != NULL;
-        problem_set(p, "", has_zone ? "there is no such interface" : "its name does not resolve",
-                    "registration server %.*s is unreachable", (int)word.n, word.p);
-        if (has_zone)
-            problem_hint(p, "ip link");
-        else
-            problem_hint(p, "getent hosts %.*s", (int)host.n, host.p);
-    }
+    while (rest.p != NULL && *count < PEER_RS_MAX)
+        *count += setup_server(o, slice_trim(slice_split(rest, ',', &rest)), out + *count,
+                               PEER_RS_MAX - *count, p);
     if (*count == 0)
         return CLI_EXIT_RS;
     /* One that is down costs no time. The original would take such a connection for a request. */
@@ -393,11 +398,10 @@ static enum cli_exit find_addresses(const struct options *o, const struct role *
     return code;
 }
 
-enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
-                              peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                              struct problem *p)
+static enum cli_exit open_as(const struct role *role, const struct options *o,
+                             peer_event_fn *on_event, peer_trace_fn *trace, void *arg,
+                             struct setup_peer *out, struct problem *p)
 {
-    const struct role *role = &roles[o->command];
     struct peer_config cfg = config_of(o, role);
     char name[40], why[256] = "", site[BROWSER_SITE_SIZE];
 
@@ -428,6 +432,21 @@ enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
         state_running_tell_site(out->running_fd, site);
     signals_notify(cancel_peer, out->peer);
     return CLI_EXIT_OK;
+}
+
+enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
+                              peer_trace_fn *trace, void *arg, struct setup_peer *out,
+                              struct problem *p)
+{
+    return open_as(&roles[o->command], o, on_event, trace, arg, out, p);
+}
+
+enum cli_exit setup_peer_open_private(const struct options *o, peer_event_fn *on_event,
+                                      peer_trace_fn *trace, void *arg, struct setup_peer *out,
+                                      struct problem *p)
+{
+    return open_as(&(struct role){.is_private = true, .is_alone = true}, o, on_event, trace, arg,
+                   out, p);
 }
 
 void setup_peer_close(struct setup_peer *s)

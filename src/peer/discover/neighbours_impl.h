@@ -16,6 +16,7 @@
 struct neighbours {
     struct peer_env *env;
     struct neighbours_parts with;
+    atomic_bool is_fixed; /* neighbours_fix_list */
 
     struct lock lock;
     struct neighbour *table; /* guarded by lock, as all below */

@@ -190,6 +190,9 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
 {
     struct changes_seen seen = {0};
     struct merged_list list;
+    *changed = false;
+    if (n->is_fixed)
+        return DI_OK;
     enum di_err err = registrar_ask_lists(n->with.registrar, take_limit(n), patience, &list);
     if (err == DI_OK)
         err = take_list(n, &list, &seen);
@@ -210,6 +213,22 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
         err = emit_peers(n);
     *changed = seen.changed;
     return err;
+}
+
+enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
+{
+    struct changes_seen seen = {0};
+    n->is_fixed = true;
+    const enum di_err err =
+        take_list(n, &(struct merged_list){.rows = rows, .count = count, .number = 1}, &seen);
+    free(seen.list);
+    neighbours_tell_ids(n);
+    return err;
+}
+
+bool neighbours_list_is_fixed(const struct neighbours *n)
+{
+    return n->is_fixed;
 }
 
 /* ---- looking --------------------------------------------------------------------------------- */

@@ -24,6 +24,8 @@ enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
 void asker_free(struct asker *a);
 /* The registration servers that it will ask are the original's, and speak only its one-line form. */
 void asker_set_classic(struct asker *a, bool on);
+/* A server with more peers is asked only for a sample of so many. 0: for all. */
+void asker_limit_peers(struct asker *a, uint64_t limit);
 /* Notes which form that peer speaks. asker_peers does so for the rows that it receives itself. */
 void asker_note_peer(struct asker *a, const struct wire_peer_row *row);
 /* Makes all calls return DI_CANCELLED, also later ones. Any thread. */

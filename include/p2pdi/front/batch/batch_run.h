@@ -12,13 +12,15 @@ struct batch_session {
     struct peer *peer;
     struct events *events;
     struct input *input; /* its end ends `hold`; NULL: only a signal does */
-    bool at_prompt;      /* a user types the commands, and is told that they have worked */
-    bool manual;         /* `hold` does not register; `leave` sets it, too */
-    bool incomplete;     /* a get fell short of its goal: see batch_end */
-    bool quit;           /* `quit` was given */
-    bool asked_server;   /* for the list of peers */
-    bool asked_indexes;  /* of peers */
-    bool got_documents;  /* perhaps by their numbers, without any index */
+    /* Why the peer does without a server (peer_do_without_server). NULL: it does not. */
+    const struct problem *no_server;
+    bool at_prompt;     /* a user types the commands, and is told that they have worked */
+    bool manual;        /* `hold` does not register; `leave` sets it, too */
+    bool incomplete;    /* a get fell short of its goal: see batch_end */
+    bool quit;          /* `quit` was given */
+    bool asked_server;  /* for the list of peers */
+    bool asked_indexes; /* of peers */
+    bool got_documents; /* perhaps by their numbers, without any index */
 };
 
 /* A failure has been reported when this returns. */

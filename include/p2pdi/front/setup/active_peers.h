@@ -1,15 +1,39 @@
-/* Asks the registration servers for their peers, without joining. Main thread. */
+/*
+ * Asks the registration servers for their peers, without joining, and remembers the answers for the
+ * time when no server answers (docs/SECURITY.md, "While the server is down"). Main thread.
+ */
 #ifndef P2PDI_SETUP_ACTIVE_PEERS_H
 #define P2PDI_SETUP_ACTIVE_PEERS_H
 
 #include "p2pdi/front/console/table.h"
-#include "p2pdi/front/options/options.h"
+#include "p2pdi/front/setup/nearby.h"
+
+/* This decides how long the servers may take, and whether remembered peers will do. */
+enum peers_purpose {
+    PEERS_FOR_LIST,     /* only the servers' answer will do */
+    PEERS_FOR_EXTRAS,   /* this library has an answer already */
+    PEERS_FOR_ANSWER,   /* it has none */
+    PEERS_FOR_DOWNLOAD, /* a peer will ask the servers again, and wait for them */
+};
+
+struct peers_question {
+    const struct nearby *nearby; /* what nearby_server has filled in; zeros if it was not called */
+    enum peers_purpose purpose;
+};
+
+enum peers_source {
+    PEERS_OF_SERVER,  /* the merged lists of the servers that answered first */
+    PEERS_REMEMBERED, /* no server answers, but one of these does. They may be strangers. */
+    PEERS_ALONE,      /* there are none: no server is named, and none answers */
+    PEERS_UNKNOWN     /* there are none: the server does not answer, or a signal came */
+};
 
 /*
- * Merges the lists of those servers of --rs that answer first, within wait_us. After a failure p
- * says why. A signal ends the wait; afterwards signals_notify has no function.
+ * Fills the empty out. Unless the peers are those of a server, p says why; the user is told if they
+ * are remembered ones. A signal ends the wait; afterwards signals_notify has no function.
  */
-enum cli_exit active_peers(const struct options *o, struct events *e, int64_t wait_us,
-                           struct peer_table *out, struct problem *p) DI_MUST_CHECK;
+enum peers_source active_peers(const struct options *o, struct events *e,
+                               const struct peers_question *q, struct peer_table *out,
+                               struct problem *p) DI_MUST_CHECK;
 
 #endif

@@ -18,7 +18,7 @@ struct inquiry {
     bool has_screen; /* the command sets it: nothing may be printed */
     bool has_looked; /* for peers; a command that knows them sets both this and the next */
     struct peer_table peers;
-    bool has_server;       /* it has told the peers */
+    bool has_server;       /* it has told the peers, perhaps earlier */
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */

@@ -11,6 +11,7 @@
 struct nearby {
     struct options options;
     char rs[ADDR_TEXT_SIZE];
+    bool has_searched; /* the network was asked */
 };
 
 /* May documents be offered to a server that is found? Yes with --discover, and if it has our key. */
@@ -22,5 +23,7 @@ bool nearby_is_wanted(const struct options *o);
  * agreement to use the server at all.
  */
 const struct options *nearby_server(const struct options *o, struct events *e, struct nearby *n);
+/* Is no server named, and does none run on this machine? o: what nearby_server has returned. */
+bool nearby_is_alone(const struct options *o);
 
 #endif

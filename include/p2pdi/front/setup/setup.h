@@ -14,6 +14,9 @@
 
 #include <stddef.h>
 
+/* Finds at most max addresses of one server of --rs. Returns how many; if none, p says why. */
+size_t setup_server(const struct options *o, struct slice word, struct addr *out, size_t max,
+                    struct problem *p);
 /* Resolves the servers of --rs, in order. */
 enum cli_exit setup_servers(const struct options *o, struct addr out[PEER_RS_MAX], size_t *count,
                             struct problem *p) DI_MUST_CHECK;
@@ -46,6 +49,10 @@ struct setup_peer {
 enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
                               peer_trace_fn *trace, void *arg, struct setup_peer *out,
                               struct problem *p) DI_MUST_CHECK;
+/* The same for a peer that knows no server, listens only on loopback, and tells nobody of itself. */
+enum cli_exit setup_peer_open_private(const struct options *o, peer_event_fn *on_event,
+                                      peer_trace_fn *trace, void *arg, struct setup_peer *out,
+                                      struct problem *p) DI_MUST_CHECK;
 /* Leaves the server, stops the peer and unlocks the state. */
 void setup_peer_close(struct setup_peer *s);
 

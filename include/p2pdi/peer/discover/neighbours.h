@@ -47,6 +47,10 @@ void neighbours_free(struct neighbours *n);
 /* Sends PQUERY. *changed: peers came or went; then, or with always, it emits PEER_EV_PEERS. */
 enum di_err neighbours_refresh(struct neighbours *n, const struct patience *patience, bool always,
                                bool *changed) DI_MUST_CHECK;
+/* Takes these rows as the list. From then on neighbours_refresh asks nobody and changes nothing. */
+enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
+    DI_MUST_CHECK;
+bool neighbours_list_is_fixed(const struct neighbours *n);
 /*
  * Tells the downloads the peer ids of this peer and its neighbours: those that begin together
  * divide the work by them.

@@ -1,0 +1,87 @@
+/* See recent_peers.h. */
+#include "p2pdi/common/state/recent_peers.h"
+
+#include "sync.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/state/state.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DIRECTORY "peers"
+#define FIRST_LINE "p2pdi peers 1\n"
+#define DIGITS 32
+#define PATH_SIZE (STATE_PATH_SIZE + 64)
+#define BYTES_MAX ((size_t)RECENT_PEERS_MAX * 1024)
+#define DAY_S (INT64_C(24) * 60 * 60)
+
+static void path_of(const struct recent_peers *which, char out[PATH_SIZE])
+{
+    char name[512], hex[SHA256_HEX_SIZE];
+    struct sha256 digest;
+    (void)snprintf(name, sizeof name, "%s %s", which->key, which->server);
+    sha256_of(name, strlen(name), &digest);
+    sha256_format(&digest, hex);
+    (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", which->root, DIGITS, hex);
+}
+
+/* A file may seem to be from the future: the disk can have another clock. */
+static bool is_recent(int dir_fd, const char *path)
+{
+    struct stat st;
+    return fstatat(dir_fd, path, &st, 0) == 0 && S_ISREG(st.st_mode) &&
+           llabs(clock_wall_s() - st.st_mtime) < DAY_S;
+}
+
+static void remove_old(const char *directory)
+{
+    DIR *dir = opendir(directory);
+    if (dir == NULL)
+        return;
+    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
+        if (strlen(e->d_name) == DIGITS && !is_recent(dirfd(dir), e->d_name))
+            (void)unlinkat(dirfd(dir), e->d_name, 0);
+    (void)closedir(dir);
+}
+
+void recent_peers_save(const struct recent_peers *which, struct slice rows)
+{
+    char path[PATH_SIZE], fresh[PATH_SIZE], why[256], *text = NULL;
+    struct state_dir dir;
+    if (which->root == NULL)
+        return;
+    path_of(which, path);
+    if (rows.n == 0)
+        (void)unlink(path);
+    if (rows.n == 0 || state_dir_open(which->root, DIRECTORY, &dir, why) != DI_OK)
+        return; /* perhaps another command is saving a list */
+    (void)snprintf(fresh, sizeof fresh, "%s/new", dir.path);
+    if (asprintf(&text, FIRST_LINE "%.*s", (int)rows.n, rows.p) >= 0) {
+        (void)!sync_replace(path, fresh, slice_of(text), false);
+        free(text);
+    }
+    remove_old(dir.path);
+    state_dir_close(&dir);
+}
+
+char *recent_peers_load(const struct recent_peers *which)
+{
+    char path[PATH_SIZE], *text = NULL, *rows = NULL;
+    if (which->root == NULL)
+        return NULL;
+    path_of(which, path);
+    if (!is_recent(AT_FDCWD, path) || text_file_read(path, BYTES_MAX, &text) != DI_OK)
+        return NULL;
+    if (strncmp(text, FIRST_LINE, strlen(FIRST_LINE)) == 0)
+        rows = strdup(text + strlen(FIRST_LINE));
+    free(text);
+    return rows;
+}
