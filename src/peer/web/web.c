@@ -21,7 +21,6 @@
 #define ANSWER_WITH_OTHERS_US (10 * CLOCK_US_PER_S)
 #define PAGE_MAX ((size_t)16 << 20)
 #define UNSENT_MAX ((uint64_t)64 << 20) /* of pages that slow clients still read */
-#define NICE 5
 #define TRIM_US (2 * CLOCK_US_PER_S) /* after so long without a request, memory is given back */
 
 /*
@@ -134,7 +133,6 @@ static void run(void *arg)
     struct lane *l = arg;
     struct web *w = l->web;
     int64_t trim_us = 0;
-    thread_be_nice(NICE);
     lock_acquire(&w->lock);
     while (!w->stop || l->count > 0) {
         if (l->count > 0) {
