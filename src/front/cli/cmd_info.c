@@ -1,6 +1,7 @@
 /* `p2pdi info`: what is known about RFCs. Main thread. */
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
 
@@ -74,7 +75,7 @@ static void add_numbers(struct sheet *s, const char *label, const struct number_
         return;
     begin_row(s, label);
     if (first > 0)
-        add_words(s, "%zu, the last are", list->count);
+        add_words(s, "%zu RFCs; the last are", list->count);
     for (size_t i = first; i < list->count; i++)
         add_words(s, "%u%s", list->at[i], i + 1 < list->count ? "," : "");
     if (first > 0)
@@ -82,29 +83,20 @@ static void add_numbers(struct sheet *s, const char *label, const struct number_
     buf_append_char(&s->out, '\n');
 }
 
-/* Asks the peers if this library has no title for the RFC. */
-static void find_title(struct consult *c, uint32_t rfc, char title[RFC_TITLE_SIZE])
-{
-    struct rfc_info info;
-    if (consult_title(c, rfc, title))
-        return;
-    (void)!consult_info(c, rfc, false, &info); /* without an answer the title is empty */
-    memcpy(title, info.card.title, RFC_TITLE_SIZE);
-    rfc_info_fini(&info);
-}
-
 static void add_successors(struct sheet *s, const struct rfc_info *info)
 {
     const struct number_set *current = &info->lists[INFO_CURRENT];
     if (info->lists[INFO_OBSOLETED_BY].count == 0)
         return;
-    inquiry_bold(&s->out, SLICE("This RFC is OBSOLETE."));
+    output_styled(&s->out, OUTPUT_BOLD, SLICE("This RFC is OBSOLETE."));
     buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
     for (size_t i = 0; i < current->count; i++) {
         char title[RFC_TITLE_SIZE];
-        find_title(s->consult, current->at[i], title);
-        buf_printf(&s->out, "    RFC %u%s%s\n", current->at[i], title[0] != '\0' ? "  " : "",
-                   title);
+        consult_any_title(s->consult, current->at[i], title);
+        const size_t start = s->out.len;
+        buf_printf(&s->out, "    RFC %u%s", current->at[i], title[0] != '\0' ? "  " : "");
+        output_wrap(&s->out, s->out.len - start, slice_of(title));
+        buf_append_char(&s->out, '\n');
     }
     buf_append_char(&s->out, '\n');
 }
@@ -153,7 +145,7 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
 {
     char name[RFC_TITLE_SIZE + 32];
     (void)snprintf(name, sizeof name, "RFC %u  %s", info->card.rfc, info->card.title);
-    inquiry_bold(&s->out, slice_trim(slice_of(name)));
+    output_styled(&s->out, OUTPUT_BOLD, slice_trim(slice_of(name)));
     buf_append_str(&s->out, "\n\n");
     if (info->is_unchecked)
         add_row(s, "Unchecked", "the signed list does not vouch for all of these facts");
@@ -186,7 +178,7 @@ static void flush(struct inquiry *in, struct asked *a, struct buf *out)
 static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_info *info)
 {
     struct events *e = in->events;
-    size_t columns = inquiry_columns();
+    size_t columns = output_columns();
     struct sheet s = {.consult = in->consult,
                       .columns = columns > 0 ? columns : COLUMNS_DEFAULT,
                       .is_whole = e->level == EVENTS_VERBOSE};

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 
 #include <stdarg.h>
@@ -34,8 +35,13 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
         json_text(&out, "hint", hint);
         event_json_end(&out);
     } else {
+        struct buf clean;
+
+        buf_init(&clean, EVENTS_RESULT_MAX);
+        event_append_clean(&clean, slice_of(what));
         buf_printf(&out, "%-7s %-10s ", word, name);
-        event_append_clean(&out, slice_of(what));
+        output_wrap(&out, out.len, (struct slice){buf_bytes(&clean), clean.len});
+        buf_fini(&clean);
         if (*hint != '\0')
             buf_printf(&out, "\n%18s try: ", "");
         event_append_clean(&out, slice_of(hint));

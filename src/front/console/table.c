@@ -2,6 +2,7 @@
 #include "p2pdi/front/console/table.h"
 
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
@@ -13,8 +14,14 @@
 #include <string.h>
 #include <time.h>
 
-#define HOLDERS_SHOWN 6 /* in a line of the index */
-#define HOLDERS_WIDTH 14
+#define PEERS_WIDTH 88  /* of the original's table, without host and version */
+#define INDEX_WIDTH 120 /* leaves room for most titles */
+
+/* Is the output a terminal with fewer columns? */
+static bool is_narrow(size_t width)
+{
+    return output_columns() > 0 && output_columns() < width;
+}
 
 /* ---- peers ----------------------------------------------------------------------------------- */
 
@@ -40,14 +47,41 @@ static int by_peer(const void *a, const void *b)
     return (x->peer > y->peer) - (x->peer < y->peer);
 }
 
-/* Formats a time like the original program: "Tue Oct  1 20:33:53 2019". */
-static void format_local_time(int64_t wall_s, char out[32])
+/* Formats "Oct  1 20:33", or like the original program: "Tue Oct  1 20:33:53 2019". */
+static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 {
     time_t t = (time_t)wall_s;
     struct tm tm;
 
-    if (localtime_r(&t, &tm) == NULL || strftime(out, 32, "%a %b %e %H:%M:%S %Y", &tm) == 0)
+    if (localtime_r(&t, &tm) == NULL ||
+        (is_short ? strftime(out, 32, "%b %e %H:%M", &tm)
+                  : strftime(out, 32, "%a %b %e %H:%M:%S %Y", &tm)) == 0)
         snprintf(out, 32, "%" PRId64, wall_s);
+}
+
+/* The original's table is too wide for most terminals. */
+static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
+{
+    char when[32], text[32 + sizeof(t->rows[0].version)];
+
+    buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
+    output_cut(out, (size_t)widest + 28, SLICE("Registered    Version"));
+    buf_append_char(out, '\n');
+    for (const struct wire_peer_row *r = t->rows; r < t->rows + t->count; r++) {
+        char host[ADDR_HOST_SIZE], ttl[16] = "ended";
+        const size_t start = out->len;
+
+        addr_format_host(&r->addr, host);
+        format_local_time(r->last_registered_s, true, when);
+        if (r->active)
+            snprintf(ttl, sizeof(ttl), "%" PRIu32, r->ttl_s);
+        buf_printf(out, "%-*s  %5u  %4" PRIu32 "  %5s  %4" PRIu32 "  ", widest, host,
+                   (unsigned)r->addr.port, r->peer, ttl, r->registrations);
+        snprintf(text, sizeof(text), "%s  %s", when,
+                 r->version[0] != '\0' ? r->version : "unknown");
+        output_cut(out, out->len - start, slice_of(text));
+        buf_append_char(out, '\n');
+    }
 }
 
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out)
@@ -70,6 +104,10 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
             widest = strlen(host);
         has_versions = has_versions || t->rows[i].version[0] != '\0';
     }
+    if (is_narrow(widest + PEERS_WIDTH + sizeof(t->rows[0].version))) {
+        format_narrow(t, (int)widest, out);
+        return;
+    }
     buf_printf(out, "%-*s  %6s  Active Flag  %5s  Listening Port  Registrations  %s%s\n",
                (int)widest, "Hostname", "Peer", "TTL", "Most Recent Registration",
                has_versions ? "  Version" : "");
@@ -77,7 +115,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         const struct wire_peer_row *r = &t->rows[i];
         char host[ADDR_HOST_SIZE], when[32];
         addr_format_host(&r->addr, host);
-        format_local_time(r->last_registered_s, when);
+        format_local_time(r->last_registered_s, false, when);
         buf_printf(out, "%-*s  %6" PRIu32 "  %-11s  %5" PRIu32 "  %14u  %13" PRIu32 "  %s",
                    (int)widest, host, r->peer, r->active ? "Active" : "Inactive", r->ttl_s,
                    (unsigned)r->addr.port, r->registrations, when);
@@ -163,49 +201,79 @@ static bool is_same_version(const struct rfc_entry *a, const struct rfc_entry *b
     return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
 }
 
-/* Appends year and status, and before the title what is in force in its place. */
-static void append_brief(struct buf *out, const struct briefs *briefs, uint32_t rfc)
+/* Appends the title, and before it what is in force in its place. */
+static void append_title(struct buf *out, const struct briefs *briefs, const struct rfc_entry *e,
+                         bool is_short)
 {
-    struct brief b = briefs_get(briefs, rfc);
     struct number_set current = {0};
 
-    buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
-    if (!lineage_is_obsolete(&briefs->lineage, rfc))
-        return;
-    lineage_current(&briefs->lineage, rfc, &current);
-    buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");
-    number_set_format(&current, out);
-    buf_append_str(out, "] ");
-    number_set_fini(&current);
+    if (briefs != NULL && lineage_is_obsolete(&briefs->lineage, e->rfc)) {
+        lineage_current(&briefs->lineage, e->rfc, &current);
+        if (is_short && current.count > 2)
+            current.count = 0; /* they would leave no room for the title */
+        buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");
+        number_set_format(&current, out);
+        buf_append_str(out, "] ");
+        number_set_fini(&current);
+    }
+    buf_append_str(out, e->title);
 }
+
+/* Appends the holders of the version in row i. Returns how many rows it has. */
+static size_t append_holders(struct buf *out, const struct index_table *t, size_t i,
+                             const struct peer_table *peers, size_t most)
+{
+    size_t n = 0;
+
+    for (; i + n < t->count && is_same_version(&t->rows[i].entry, &t->rows[i + n].entry); n++) {
+        if (n >= most)
+            continue;
+        buf_append_str(out, n == 0 ? "" : ",");
+        append_holder(out, &t->rows[i + n].entry, peers);
+    }
+    if (n > most)
+        buf_printf(out, ",+%zu", n - most);
+    return n;
+}
+
+/* The table in full, and on a narrow terminal. */
+static const struct index_form {
+    int number, holders; /* widths */
+    size_t holders_shown;
+    const char *holders_title;
+} wide_form = {8, 14, 6, "Held by peers"}, narrow_form = {5, 7, 2, "Held by"};
 
 /* One line for each version of a document. */
 static void format_lines(const struct index_table *t, const struct peer_table *peers,
                          struct buf *out)
 {
-    buf_printf(out, "%8s  %5s  %-*s  %sTitle\n", "RFC", "Size", HOLDERS_WIDTH, "Held by peers",
-               t->briefs != NULL ? "Year  Status  " : "");
+    const struct index_form *form = is_narrow(INDEX_WIDTH) ? &narrow_form : &wide_form;
+    struct buf title;
+
+    buf_init(&title, EVENTS_RESULT_MAX);
+    buf_printf(out, "%*s  %5s  %-*s  %sTitle\n", form->number, "RFC", "Size", form->holders,
+               form->holders_title, t->briefs != NULL ? "Year  Status  " : "");
     for (size_t i = 0, n = 0; i < t->count; i += n) {
         const struct rfc_entry *first = &t->rows[i].entry;
+        const size_t line = out->len;
         char size[TEXT_HUMAN_SIZE];
 
         text_short_bytes(first->size_bytes, size);
-        buf_printf(out, "%8" PRIu32 "  %5s  ", first->rfc, size);
+        buf_printf(out, "%*" PRIu32 "  %5s  ", form->number, first->rfc, size);
         size_t start = out->len;
-        for (n = 0; i + n < t->count && is_same_version(first, &t->rows[i + n].entry); n++) {
-            if (n >= HOLDERS_SHOWN)
-                continue;
-            buf_append_str(out, n == 0 ? "" : ",");
-            append_holder(out, &t->rows[i + n].entry, peers);
-        }
-        if (n > HOLDERS_SHOWN)
-            buf_printf(out, ",+%zu", n - HOLDERS_SHOWN);
+        n = append_holders(out, t, i, peers, form->holders_shown);
         int used = (int)(out->len - start);
-        buf_printf(out, "%*s  ", used < HOLDERS_WIDTH ? HOLDERS_WIDTH - used : 0, "");
-        if (t->briefs != NULL)
-            append_brief(out, t->briefs, first->rfc);
-        buf_printf(out, "%s\n", first->title);
+        buf_printf(out, "%*s  ", used < form->holders ? form->holders - used : 0, "");
+        if (t->briefs != NULL) {
+            struct brief b = briefs_get(t->briefs, first->rfc);
+            buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
+        }
+        buf_clear(&title);
+        append_title(&title, t->briefs, first, form == &narrow_form);
+        output_cut(out, out->len - line, (struct slice){buf_bytes(&title), title.len});
+        buf_append_char(out, '\n');
     }
+    buf_fini(&title);
 }
 
 size_t index_table_format(struct index_table *t, const struct peer_table *peers,

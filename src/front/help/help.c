@@ -16,21 +16,50 @@ static void explain(struct buf *out, const char *left, const char *right)
     buf_printf(out, "  %-*s%s\n", COLUMN - 2, left, right);
 }
 
-/* The commands that begin a group. */
-static const char *const tasks[COMMAND_COUNT] = {
-    [COMMAND_UPDATE] = "Get RFCs", [COMMAND_SEARCH] = "Look up", [COMMAND_RS] = "Run a network",
-    [COMMAND_KEY] = "Protect it",  [COMMAND_VERIFY] = "Check",   [COMMAND_DEMO] = "Teach",
+/* The groups of commands, with daily use first. Each ends where another begins in COMMAND_MAP. */
+static const struct task {
+    enum command first;
+    const char *name;
+    const char *summary; /* for all its commands, so that the help fits a screen; may be NULL */
+} tasks[] = {
+    {COMMAND_SEARCH, "Look up", NULL},
+    {COMMAND_UPDATE, "Get RFCs", NULL},
+    {COMMAND_RS, "Run a network", NULL},
+    {COMMAND_VERIFY, "Check", NULL},
+    {COMMAND_KEY, "Protect it", "Keep strangers and false texts out."},
+    {COMMAND_DEMO, "Teach", "Watch peers at work, and time them."},
 };
+#define TASK_COUNT (sizeof(tasks) / sizeof(tasks[0]))
+
+static void explain_task(struct buf *out, const struct task *t)
+{
+    enum command end = COMMAND_COUNT;
+
+    for (size_t i = 0; i < TASK_COUNT; i++)
+        if (tasks[i].first > t->first && tasks[i].first < end)
+            end = tasks[i].first;
+    buf_printf(out, "%-15s", t->name);
+    for (enum command c = t->first; c < end; c++) {
+        const struct command_info *info = command_info(c);
+
+        if (t->summary != NULL)
+            buf_printf(out, "%s%s", info->name, c + 1 < end ? ", " : "   ");
+        else
+            buf_printf(out, "%*s%-12s%s\n", c > t->first ? 15 : 0, "", info->name, info->summary);
+    }
+    if (t->summary != NULL)
+        buf_printf(out, "%s\n", t->summary);
+}
 
 void help_program(struct buf *out)
 {
     buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
                         "An RFC library that the computers of a team share with each other.\n");
-    for (enum command c = 0; c < COMMAND_COUNT; c++)
-        buf_printf(out, "%-15s%-12s%s\n", tasks[c] != NULL ? tasks[c] : "", command_info(c)->name,
-                   command_info(c)->summary);
+    for (size_t i = 0; i < TASK_COUNT; i++)
+        explain_task(out, &tasks[i]);
     buf_append_str(
-        out, "Examples:\n  p2pdi demo\n"
+        out, "Examples:\n"
+             "  p2pdi 9110#8.3           Reads that section. `p2pdi` alone opens the library.\n"
              "  p2pdi help get           Lists its options; `help batch` the batch language.\n");
 }
 
@@ -77,15 +106,28 @@ static bool may_share_line(enum option_kind kind)
            kind == KIND_KEY || kind == KIND_SIGNERS || kind == KIND_WEB || kind == KIND_COMPRESS;
 }
 
+enum option_group { GROUP_OWN, GROUP_LIBRARY, GROUP_SHARED, GROUPS };
+
+static enum option_group group_of(enum option_id id)
+{
+    size_t commands = 0;
+
+    for (enum command c = 0; c < COMMAND_COUNT; c++)
+        commands += option_applies(id, c);
+    if (commands == 1)
+        return GROUP_OWN;
+    return id == OPT_SHARE ? GROUP_LIBRARY : GROUP_SHARED;
+}
+
 /* Two options share a line if they are short, so that the help fits a screen. */
-static void explain_options(struct buf *out, enum command c)
+static void explain_options(struct buf *out, enum command c, enum option_group group)
 {
     enum option_id waits = OPTION_COUNT; /* a short one, for another */
     char left[PART_SIZE], right[PART_SIZE], first[HALF], second[HALF];
 
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         enum option_kind kind = option_info(i)->kind;
-        if (!option_applies(i, c))
+        if (!option_applies(i, c) || group_of(i) != group)
             continue;
         format_option(option_info(i), left, right);
         if (!may_share_line(kind) || snprintf(second, HALF, "%s  %s", left, right) >= HALF) {
@@ -109,7 +151,8 @@ void help_command(struct buf *out, enum command c)
 
     buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n", info->name,
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
-    explain_options(out, c);
+    for (enum option_group group = 0; group < GROUPS; group++)
+        explain_options(out, c, group);
     buf_printf(out, "Examples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 

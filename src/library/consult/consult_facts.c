@@ -80,6 +80,48 @@ bool consult_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
     return true;
 }
 
+void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
+{
+    struct rfc_info info;
+    if (consult_title(c, rfc, out))
+        return;
+    (void)!consult_info(c, rfc, false, &info);
+    memcpy(out, info.card.title, RFC_TITLE_SIZE);
+    rfc_info_fini(&info);
+}
+
+struct titles {
+    consult_title_fn *visit;
+    void *arg;
+    struct number_set texts;
+    uint32_t next; /* the question begins again if the cards were damaged */
+};
+
+static bool pass_title(void *arg, const struct card_brief *brief)
+{
+    struct titles *t = arg;
+    t->next = brief->rfc + 1;
+    return !number_set_has(&t->texts, brief->rfc) || t->visit(t->arg, brief->rfc, brief->title);
+}
+
+static enum di_err ask_titles(struct consult *c, void *arg)
+{
+    struct titles *t = arg;
+    if (c->from.cards == NULL)
+        return DI_OK;
+    cards_texts(c->from.cards, &t->texts);
+    cards_each(c->from.cards, t->next, RFC_NUMBER_MAX, pass_title, t);
+    return DI_OK;
+}
+
+enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg)
+{
+    struct titles t = {.visit = visit, .arg = arg, .next = 1};
+    const enum di_err err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_titles, &t);
+    number_set_fini(&t.texts);
+    return err;
+}
+
 /* ---- briefs ---------------------------------------------------------------------------------- */
 
 struct briefing {

@@ -360,6 +360,27 @@ TEST(help_fits_the_screen_and_ends_with_two_examples)
     }
 }
 
+TEST(help_begins_with_the_options_of_the_command)
+{
+    static const struct {
+        enum command command;
+        const char *own;
+    } cases[] = {{COMMAND_SEARCH, "--limit"},
+                 {COMMAND_GET, "--with-references"},
+                 {COMMAND_VERIFY, "--repair"},
+                 {COMMAND_READ, "--share"}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct buf b;
+
+        buf_init(&b, 65536);
+        help_command(&b, cases[i].command);
+        const char *text = text_of(&b), *own = strstr(text, cases[i].own);
+        assert_true(own != NULL && own < strstr(text, "--rs"));
+        buf_fini(&b);
+    }
+}
+
 TEST_HERE(settings_can_be_read_back)
 {
     struct buf b;

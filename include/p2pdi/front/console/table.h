@@ -25,7 +25,7 @@ struct peer_table {
 /* Adds a row. A visitor for peer_walk_peers and the like; arg is the table. */
 bool peer_table_add(void *arg, const struct wire_peer_row *row);
 void peer_table_fini(struct peer_table *t);
-/* Sorts by peer id. The text has the columns of the original program. */
+/* Sorts by peer id. The text has the columns of the original program, if the terminal has room. */
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out);
 
 /* ---- index ----------------------------------------------------------------------------------- */

@@ -87,6 +87,11 @@ enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struc
 enum di_err consult_citers(struct consult *c, struct rfc_info *info) DI_MUST_CHECK;
 /* Writes the title that this library knows. Returns false and leaves out as it is if there is none. */
 bool consult_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
+/* Asks the peers if this library has no title for the RFC. Without an answer it is empty. */
+void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
+/* Visits the RFCs whose texts are in this library, in ascending order, until visit returns false. */
+typedef bool consult_title_fn(void *arg, uint32_t rfc, const char *title);
+enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg) DI_MUST_CHECK;
 /* Adds years, statuses and successors. Other peers are not asked about a range. */
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
     DI_MUST_CHECK;
