@@ -226,6 +226,22 @@ static const struct vt_step the_reader_follows_references_and_comes_back[] = {
     {0},
 };
 
+static const struct vt_step the_reader_takes_the_keys_of_less[] = {
+    {0, ENTER, SHOWS, "Comments: 8586"},
+    {0, "f", SHOWS, "More text, line 9."},
+    {KEY_DO_PAGE_BACK, "b", SHOWS, "Comments: 8586"},
+    {KEY_DO_HALF_DOWN, "d", HIDES, "Comments: 8586"},
+    {KEY_DO_HALF_UP, "u", SHOWS, "Comments: 8586"},
+    {KEY_DO_LINE_DOWN, "\005", HIDES, "Internet Eng"},
+    {KEY_DO_LINE_UP, "y", SHOWS, "Internet Eng"},
+    {KEY_DO_LAST, ">", SHOWS, "100%"},
+    {KEY_DO_FIRST, "<", SHOWS, "Comments: 8586"},
+    {0, "?", SHOWS, "go to the next erratum"},
+    {0, NULL, HIDES, "go to the peers"},
+    {0, "QQ", SHOWS, "RFC index"},
+    {0},
+};
+
 static const struct vt_step links_lead_to_sections[] = {
     {0, "/8626" ENTER ENTER "/Section 1.1" ENTER "\t\t", SELECTS, "Section 1.1"},
     {0, ENTER, SHOWS, "Historic  1.1.  Terms"},
@@ -398,7 +414,7 @@ static const struct vt_step a_reference_is_fetched_and_the_way_back_stays[] = {
     {0, "\t\t" ENTER, RUNS, "fetch 1"},
     {0, "?", SHOWS, "P2P-DI: help"},
     {FETCH_IS(FETCH_IS_HERE), "?", SHOWS, "Request for Comments: 1 "},
-    {0, BACKSPACE, SHOWS, "Request for Comments: 8586"},
+    {0, BACKSPACE, SHOWS, "This text stands where"},
     {0},
 };
 
@@ -422,6 +438,7 @@ static const struct vt_play plays[] = {
     PLAY(commands_that_print_a_table_show_its_pane, SCENE_IDLE, 24, 80),
     PLAY(enter_on_a_peer_shows_what_it_holds, SCENE_IDLE, 24, 103),
     PLAY(the_reader_follows_references_and_comes_back, SCENE_PEER, 24, 80),
+    PLAY(the_reader_takes_the_keys_of_less, SCENE_PEER, 24, 80),
     PLAY(links_lead_to_sections, SCENE_PEER, 24, 80),
     PLAY(the_reader_shows_successors_and_errata, SCENE_PEER, 24, 80),
     PLAY(a_typed_number_selects_that_rfc, SCENE_PEER, 24, 80),
@@ -519,7 +536,8 @@ TEST(a_document_that_was_deleted_is_fetched_again)
 
 TEST(all_keys_were_pressed)
 {
-    bool pressed[256] = {[KEY_DO_PAGER] = true,
+    bool pressed[256] = {[KEY_DO_NUMBER] = true, /* in test_tui_library.c */
+                         [KEY_DO_PAGER] = true,
                          [KEY_DO_SUSPEND] = true,
                          [KEY_DO_QUIT] = true,
                          [KEY_DO_QUIT_TOO] = true};

@@ -1,6 +1,10 @@
-/* `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Main thread. */
+/*
+ * `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Without arguments it
+ * opens the list of the library. Main thread.
+ */
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/dashboard/librarian.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/setup/inquiry.h"
 
@@ -23,6 +27,10 @@
 struct reading {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
     struct inquiry *inquiry;
+    enum rfc_series series; /* the user has named one in place of an RFC */
+    uint32_t series_number;
+    char series_name[32];
+    struct number_set parts; /* of that series */
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE];
     enum cli_exit code;
@@ -66,32 +74,49 @@ static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out, struct co
     consult_gaps(r->inquiry->consult, gaps);
 }
 
-/* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", or a link. */
-static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
+/* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", "bcp14", or a link. false: *word is wrong. */
+static bool parse_words(const char *all, struct reading *r, struct slice *word)
 {
-    char all[ARGUMENTS_SIZE] = "";
-    struct slice word;
-    struct rfc_range range;
-
-    for (int i = 0; i < o->arg_count; i++)
-        snprintf(all + strlen(all), sizeof(all) - strlen(all), " %s", o->args[i]);
-
     struct slice rest = typed_trim(slice_of(all));
     const char *digit = strpbrk(all, "0123456789"); /* "RFC #9111" has no anchor */
     const char *hash = digit == NULL ? NULL : strchr(digit, '#');
+    struct rfc_range range = {0};
 
     rest.n = hash == NULL ? rest.n : (size_t)(hash - rest.p);
-    if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
-        range.first != range.last) {
-        char why[160];
-
-        snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(word), word.p);
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2", why, "read");
-    }
+    r->series = rfc_series_parse(rest, &r->series_number);
+    if (r->series != RFC_SERIES_NONE)
+        rest.n = 0;
+    else if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, word) != RFC_SET_RANGE ||
+             range.first != range.last)
+        return false;
     r->rfc = range.first;
     typed_skip(&rest, TYPED_BLANKS ",");
     text_clean(r->anchor, sizeof(r->anchor), typed_trim(hash == NULL ? rest : slice_of(hash + 1)));
-    return CLI_EXIT_OK;
+    return true;
+}
+
+bool cmd_read_takes(int argc, char *const *argv)
+{
+    char two[ARGUMENTS_SIZE]; /* "RFC 9110", "BCP 14" */
+    struct reading r;
+    struct slice word;
+
+    snprintf(two, sizeof(two), "%s %s", argv[0], argc > 1 ? argv[1] : "");
+    return argv[0][0] != '-' && (parse_words(argv[0], &r, &word) || parse_words(two, &r, &word));
+}
+
+static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
+{
+    char all[ARGUMENTS_SIZE] = "", why[160];
+    struct slice word = {all, 0};
+
+    for (int i = 0; i < o->arg_count; i++)
+        snprintf(all + strlen(all), sizeof(all) - strlen(all), " %s", o->args[i]);
+    if (o->arg_count == 0 ? cmd_read_has_terminal(e) : parse_words(all, r, &word))
+        return CLI_EXIT_OK;
+    snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(word), word.p);
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2",
+                       o->arg_count == 0 ? "an argument is missing" : why, "read");
 }
 
 /* With --trust, and no text was found. */
@@ -227,7 +252,7 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
 
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
-static bool has_terminal(const struct events *e)
+bool cmd_read_has_terminal(const struct events *e)
 {
     char why[256];
 
@@ -235,27 +260,78 @@ static bool has_terminal(const struct events *e)
            screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
 }
 
+/* Adds a row to the list on the screen. No other thread runs yet. */
+static bool add_row(void *arg, uint32_t rfc, const char *title)
+{
+    struct reading *r = arg;
+    struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
+
+    if (row == NULL)
+        r->code = fail_to_open(r->inquiry->events, r, DI_NOMEM);
+    else
+        *row = (struct snap_rfc){
+            .rfc = rfc, .state = SNAP_RFC_HELD, .title = shared_text_new(slice_of(title))};
+    return row != NULL;
+}
+
+static void add_parts(struct reading *r)
+{
+    for (size_t i = 0; r->parts.count > 1 && i < r->parts.count && r->code == CLI_EXIT_OK; i++) {
+        char title[RFC_TITLE_SIZE];
+
+        consult_any_title(r->inquiry->consult, r->parts.at[i], title);
+        (void)add_row(r, r->parts.at[i], title);
+    }
+}
+
+/* The parts of a series are listed behind the reader. */
 static enum cli_exit show(struct events *e, struct reading *r)
 {
-    struct tui_config cfg = {.kind = TUI_PEER,
+    struct tui_config cfg = {.kind = r->parts.count > 1 ? TUI_LIBRARY : TUI_PEER,
+                             .title = r->series_name,
                              .open = open_text,
                              .notes = find_notes,
                              .library = r,
                              .read_rfc = r->rfc,
                              .read_section = r->anchor};
-    enum di_err err = top_screen_init(&r->screen);
 
+    add_parts(r);
     /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
     inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
     r->inquiry->has_screen = true;
-    r->screen.filled = true; /* the reader needs nothing of a dashboard */
-
-    enum cli_exit code =
-        err == DI_OK ? top_screen_run(&r->screen, e, &cfg) : fail_to_open(e, r, err);
-
-    top_screen_fini(&r->screen);
-    return code;
+    return r->code != CLI_EXIT_OK ? r->code : top_screen_run(&r->screen, e, &cfg);
 }
+
+/* Shows the list of the library. It asks no other machine. */
+static enum di_err browse(struct inquiry *in, struct reading *r)
+{
+    const struct librarian_config with = {.state = options_text(&in->options, OPT_STATE),
+                                          .library = options_text(&in->options, OPT_SHARE),
+                                          .has_index = options_flag(&in->options, OPT_SEARCH),
+                                          .wake_fd = r->screen.wake};
+    struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
+    const enum di_err err = consult_titles(in->consult, add_row, r);
+    char why[256];
+
+    if (err != DI_OK || r->code != CLI_EXIT_OK)
+        return err;
+    if (r->screen.board.content.rfcs.count == 0) {
+        snprintf(why, sizeof(why), "%.200s has no RFCs", with.library);
+        r->code = events_fail(in->events, CLI_EXIT_USAGE,
+                              "p2pdi update, which fills one, or p2pdi --help", why,
+                              "there is no library to open");
+        return DI_OK;
+    }
+    in->has_looked = in->has_screen = true;
+
+    struct librarian *librarian = librarian_new(&with, &cfg);
+
+    r->code = top_screen_run(&r->screen, in->events, &cfg);
+    librarian_free(librarian);
+    return DI_OK;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
 
 static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_text *t)
 {
@@ -264,7 +340,7 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
 
     if (s == NULL && rfc_anchor_number(r->anchor, number))
         return fail_to_find(e, t, number);
-    if (has_terminal(e))
+    if (cmd_read_has_terminal(e))
         return show(e, r);
 
     enum cli_exit code = print(e, r, t, s);
@@ -274,33 +350,77 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
     return code;
 }
 
-static enum di_err read_rfc(struct inquiry *in, void *arg)
+static enum di_err read_rfc(struct inquiry *in, struct reading *r)
 {
-    struct reading *r = arg;
     struct rfc_text *t = NULL;
-
-    r->inquiry = in;
-
     enum di_err err = load_text(r, r->rfc);
 
-    if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked && access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
+    if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked &&
+        access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
         return err; /* the whole library cannot be read */
     if (err == DI_OK)
         err = rfc_text_new(r->rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
     r->code = err == DI_OK ? read_text(in->events, r, t) : fail_to_open(in->events, r, err);
-    inquiry_tell_gaps(in);
     rfc_text_free(t);
     return DI_OK;
+}
+
+/* Prints all parts, one behind the other. The reader opens the first one that can be read. */
+static enum di_err read_series(struct inquiry *in, struct reading *r)
+{
+    enum di_err err = inquiry_series(in, r->series, r->series_number, &r->parts, &r->code);
+    enum cli_exit worst = r->code;
+    char hint[RFC_ANCHOR_SIZE + 32];
+
+    snprintf(r->series_name, sizeof(r->series_name), "%s %u", rfc_series_text(r->series),
+             r->series_number);
+    if (err == DI_OK && r->parts.count > 1 && r->anchor[0] != '\0') {
+        snprintf(hint, sizeof(hint), "p2pdi read %u#%s", r->parts.at[0], r->anchor);
+        r->code = events_fail(in->events, CLI_EXIT_USAGE, hint,
+                              "it has several RFCs, and each has its own sections",
+                              "cannot read a section of %s", r->series_name);
+        return DI_OK;
+    }
+    for (size_t i = 0;
+         i < r->parts.count && err == DI_OK && !in->has_screen && signals_exit_code() == 0; i++) {
+        r->rfc = r->parts.at[i];
+        r->code = CLI_EXIT_OK;
+        err = read_rfc(in, r);
+        worst = r->code != CLI_EXIT_OK ? r->code : worst;
+    }
+    r->code = worst;
+    return err;
+}
+
+static enum di_err read_any(struct inquiry *in, void *arg)
+{
+    struct reading *r = arg;
+
+    r->inquiry = in;
+    if (in->options.arg_count == 0)
+        return browse(in, r);
+
+    const enum di_err err = r->series != RFC_SERIES_NONE ? read_series(in, r) : read_rfc(in, r);
+
+    if (err == DI_OK)
+        inquiry_tell_gaps(in);
+    return err;
 }
 
 enum cli_exit cmd_read(const struct options *o, struct events *e)
 {
     struct reading r = {0};
-    enum cli_exit code = parse(o, e, &r);
+    const enum di_err err = top_screen_init(&r.screen);
+    enum cli_exit code =
+        err == DI_OK ? parse(o, e, &r)
+                     : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
 
+    r.screen.filled = true;          /* no other thread fills it */
     buf_init(&r.last, SIZE_MAX / 2); /* the library and the download have their limits */
     if (code == CLI_EXIT_OK)
-        code = inquiry_run(o, e, read_rfc, &r);
+        code = inquiry_run(o, e, read_any, &r);
+    top_screen_fini(&r.screen);
+    number_set_fini(&r.parts);
     buf_fini(&r.last);
     return code != CLI_EXIT_OK ? code : r.code;
 }

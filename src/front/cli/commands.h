@@ -11,4 +11,9 @@
 COMMAND_MAP(X)
 #undef X
 
+/* Do the arguments begin with what `read` takes, such as "9110#8.3" or "bcp14"? */
+bool cmd_read_takes(int argc, char *const *argv);
+/* Can `read` show its screens? */
+bool cmd_read_has_terminal(const struct events *e);
+
 #endif

@@ -190,6 +190,8 @@ static enum cli_exit fail_unknown(struct events *e, const char *word)
         snprintf(hint, sizeof(hint), "p2pdi peer -c '%.50s'", word);
     else if (nearest != NULL || batch_is_script(slice_of(get)))
         snprintf(hint, sizeof(hint), "p2pdi %s", nearest != NULL ? nearest : get);
+    else
+        snprintf(hint, sizeof(hint), "p2pdi --help, or p2pdi search WORDS");
     return events_fail(e, CLI_EXIT_USAGE, hint, "there is no such command", "%.80s", word);
 }
 
@@ -204,6 +206,8 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (strcasecmp(word, command_info(c)->name) == 0)
             return run_command(e, c, argc - 1, argv + 1, text);
+    if (argc < 2 ? cmd_read_has_terminal(e) : cmd_read_takes(argc - 1, argv + 1))
+        return run_command(e, COMMAND_READ, argc, argv, text);
     if (argc < 2)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "a command is missing");
     if (strcasecmp(name, "help") == 0 || strcmp(word, "-h") == 0)

@@ -248,7 +248,10 @@ static const struct {
      "p2pdi keeps a library of RFCs that the computers of a team share, with or without internet. "
      "It searches the texts, and shows them in a terminal or a browser. A registration server "
      "knows which peers are active. Each peer serves what it has, and downloads from all others at "
-     "once.\n`p2pdi help COMMAND` prints the options of a command, `p2pdi man` prints this page, "
+     "once.\n`p2pdi 9110`, `p2pdi 9110#8.3` and `p2pdi bcp14` are short for `p2pdi read`. On a "
+     "terminal, `p2pdi` alone opens the library: a list of its RFCs, the search and the reader. It "
+     "runs no peer and opens no port. DASHBOARDS lists the keys.\n`p2pdi help COMMAND` prints the "
+     "options of a command, `p2pdi man` prints this page, "
      "and `p2pdi completion SHELL` prints completions for bash, zsh or fish. The other commands "
      "are:",
      commands, NULL},
@@ -453,7 +456,8 @@ void help_man(struct buf *out)
 {
     buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI 1\n.Os\n.Sh NAME\n.Nm p2pdi\n"
                         ".Nd an RFC library that the computers of a team share\n.Sh SYNOPSIS\n"
-                        ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
+                        ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n"
+                        ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n");
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         buf_printf(out, ".Sh %s\n", sections[i].name);
         prose(out, sections[i].text);

@@ -8,9 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#define SIGN_CELLS 10
+#define MARGIN (SIGN_CELLS + 3)
+#define WHAT_SIZE 256
+
 struct help_text {
     struct buf text, styles; /* styles: a byte for each line */
-    enum key_context context;
+    const struct help_wish *wish;
 };
 
 static void add_title(struct help_text *h, const char *title)
@@ -25,8 +29,18 @@ static void add_title(struct help_text *h, const char *title)
 
 static void add_line(struct help_text *h, unsigned contexts, const char *sign, struct slice what)
 {
-    buf_printf(&h->text, "  %s%*s %.*s\n", sign, 10 - text_cells(sign), "", (int)what.n, what.p);
-    buf_append_char(&h->styles, (contexts & h->context) != 0 ? STYLE_TEXT : STYLE_DIM);
+    const int room = h->wish->cells > 2 * MARGIN ? h->wish->cells - MARGIN : WHAT_SIZE;
+    char text[WHAT_SIZE];
+
+    snprintf(text, sizeof(text), "%.*s", (int)what.n, what.p);
+    for (const char *rest = text; *rest != '\0'; sign = "") {
+        const size_t n = text_fit(rest, room);
+
+        buf_printf(&h->text, "  %s%*s %.*s\n", sign, SIGN_CELLS - text_cells(sign), "", (int)n,
+                   rest);
+        buf_append_char(&h->styles, (contexts & h->wish->context) != 0 ? STYLE_TEXT : STYLE_DIM);
+        rest += n + strspn(rest + n, " ");
+    }
 }
 
 static void add_table(struct help_text *h, const char *pane, const struct table_type *t)
@@ -47,22 +61,57 @@ static void add_table(struct help_text *h, const char *pane, const struct table_
             add_line(h, KEY_IN_ANY, t->columns[c].title, slice_of(t->columns[c].about));
 }
 
-enum di_err help_new(enum key_context context, const char *pane, const struct table_type *table,
-                     struct document **out)
+static bool is_listed(const struct help_wish *wish, const struct key_row *key)
 {
-    struct help_text h = {.context = context};
+    return wish->has_dashboard ||
+           ((key->contexts & wish->context) != 0 && strcmp(key->section, KEYS_PEER) != 0);
+}
+
+static void add_section(struct help_text *h, const char *section)
+{
+    bool has_title = false;
+
+    for (const struct key_row *key = keys; key < keys + keys_count; key++) {
+        if (strcmp(key->section, section) != 0 || !is_listed(h->wish, key))
+            continue;
+        if (!has_title)
+            add_title(h, section);
+        has_title = true;
+        add_line(h, key->contexts, key->shown, (struct slice){key->what, strcspn(key->what, ".")});
+    }
+}
+
+static void add_keys(struct help_text *h)
+{
+    static const char *const of_reader[] = {KEYS_READER, KEYS_SEARCH, KEYS_LESS, NULL};
+    static const char *const of_library[] = {KEYS_SEARCH, KEYS_TABLE, NULL};
+    static const char *const none[] = {NULL};
+    const char *const *first = h->wish->has_dashboard ? none : of_library;
+
+    if (h->wish->context == KEY_IN_READER)
+        first = of_reader;
+    for (size_t i = 0; first[i] != NULL; i++)
+        add_section(h, first[i]);
+    for (size_t i = 0; i < keys_count; i++) {
+        bool is_new = keys_starts_section(i);
+
+        for (size_t k = 0; first[k] != NULL; k++)
+            is_new = is_new && strcmp(keys[i].section, first[k]) != 0;
+        if (is_new)
+            add_section(h, keys[i].section);
+    }
+}
+
+enum di_err help_new(const struct help_wish *wish, struct document **out)
+{
+    struct help_text h = {.wish = wish};
     char version[8 + P2PDI_VERSION_SIZE];
 
     buf_init(&h.text, 1 << 16);
     buf_init(&h.styles, 1 << 12);
-    if (table != NULL)
-        add_table(&h, pane, table);
-    for (size_t i = 0; i < keys_count; i++) {
-        if (keys_starts_section(i))
-            add_title(&h, keys[i].section);
-        add_line(&h, keys[i].contexts, keys[i].shown,
-                 (struct slice){keys[i].what, strcspn(keys[i].what, ".")});
-    }
+    if (wish->table != NULL)
+        add_table(&h, wish->pane, wish->table);
+    add_keys(&h);
     snprintf(version, sizeof(version), "p2pdi %s", p2pdi_version());
     add_title(&h, version);
 

@@ -14,6 +14,42 @@ void reader_init(struct reader *r)
     *r = (struct reader){.page = 20}; /* a guess for keys that come before the first drawing */
 }
 
+/* The help and the page about a download are made for their width. */
+static void break_lines(struct reader *r, int cells)
+{
+    flow_fini(&r->flow);
+    r->text = r->document->text;
+    r->at.cells = cells;
+    if (r->document->styles != NULL || !flow_is_needed(cells))
+        return;
+    if (flow_init(&r->flow, r->text, cells) == DI_OK)
+        r->text = &r->flow.text;
+    else
+        flow_fini(&r->flow); /* the user can still scroll sideways */
+}
+
+void reader_fit(struct reader *r, int cells)
+{
+    size_t *const lines[] = {&r->at.top, &r->at.reach, &r->found_line};
+    size_t spots[sizeof(lines) / sizeof(lines[0])];
+
+    if (cells == r->at.cells)
+        return;
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        spots[i] = flow_spot(&r->flow, *lines[i]);
+    r->at.has_link = r->at.has_link && !flow_is_needed(cells) && !flow_is_needed(r->at.cells);
+    break_lines(r, cells);
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        *lines[i] = flow_row(&r->flow, spots[i]);
+}
+
+void reader_go(struct reader *r, const struct reader_place *at)
+{
+    r->at = *at;
+    break_lines(r, at->cells);
+    reader_fit(r, r->body.w);
+}
+
 bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at)
 {
     const struct rfc_section *s = rfc_anchor_find(d->text, at->section);
@@ -21,13 +57,13 @@ bool reader_show_again(struct reader *r, struct document *d, const struct reader
 
     document_free(r->document);
     r->document = d;
-    r->at = *at;
+    reader_go(r, at);
     r->shift = 0;
     r->has_found = false;
     r->contents = false;
     r->at.section[0] = '\0';
     if (s != NULL)
-        reader_jump(r, s->line);
+        reader_jump(r, r->text->sections[s - d->text->sections].line);
     return !lacks_section;
 }
 
@@ -58,7 +94,9 @@ bool reader_back(struct reader *r, struct reader_place *out)
 void reader_close(struct reader *r)
 {
     document_free(r->document);
+    flow_fini(&r->flow);
     r->document = NULL;
+    r->text = NULL;
     r->depth = 0;
     r->search[0] = '\0';
 }
@@ -67,7 +105,7 @@ void reader_close(struct reader *r)
 
 static size_t last_top(const struct reader *r)
 {
-    size_t count = r->document->text->count, last = count > r->page ? count - r->page : 0;
+    size_t count = r->text->count, last = count > r->page ? count - r->page : 0;
 
     return r->at.reach > last && r->at.reach < count ? r->at.reach : last;
 }
@@ -103,7 +141,7 @@ static void show_line(struct reader *r, size_t line)
 /* Goes to the next link, or the one before, around the end. */
 static void choose_link(struct reader *r, bool forward)
 {
-    size_t count = r->document->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
+    size_t count = r->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
     bool from_chosen = r->at.has_link && is_visible(r, r->at.link_line);
 
     if (from_chosen)
@@ -113,7 +151,7 @@ static void choose_link(struct reader *r, bool forward)
     for (size_t i = 0; i <= count; i++) {
         size_t n;
 
-        (void)rfc_text_links(r->document->text, line, &n);
+        (void)rfc_text_links(r->text, line, &n);
 
         size_t at = forward ? 0 : n - 1; /* not below n if there is none */
 
@@ -133,7 +171,7 @@ static void choose_link(struct reader *r, bool forward)
 const struct rfc_link *reader_link(const struct reader *r)
 {
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->document->text, r->at.link_line, &n);
+    const struct rfc_link *links = rfc_text_links(r->text, r->at.link_line, &n);
 
     return r->at.has_link && is_visible(r, r->at.link_line) && r->at.link_index < n
                ? &links[r->at.link_index]
@@ -142,7 +180,7 @@ const struct rfc_link *reader_link(const struct reader *r)
 
 bool reader_next_erratum(struct reader *r)
 {
-    const struct rfc_text *t = r->document->text;
+    const struct rfc_text *t = r->text;
     size_t above = r->page / 4; /* lines of what it corrects */
     size_t start = r->has_found && is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
 
@@ -173,12 +211,12 @@ static const char *row_of(const struct rfc_section *s, char out[ROW_SIZE])
 /* Counts what a search looks at: the lines, or the rows of the contents. */
 static size_t search_count(const struct reader *r)
 {
-    return r->contents ? r->document->text->section_count : r->document->text->count;
+    return r->contents ? r->text->section_count : r->text->count;
 }
 
 static bool has_search(const struct reader *r, size_t i)
 {
-    const struct rfc_text *t = r->document->text;
+    const struct rfc_text *t = r->text;
     char row[ROW_SIZE];
 
     return strcasestr(r->contents ? row_of(&t->sections[i], row) : t->lines[i].text, r->search) !=
@@ -187,7 +225,7 @@ static bool has_search(const struct reader *r, size_t i)
 
 static size_t search_start(const struct reader *r, bool from_here)
 {
-    const struct rfc_text *t = r->document->text;
+    const struct rfc_text *t = r->text;
     const struct rfc_section *named = rfc_text_section(t, r->search); /* "4.2", and not "14.2" */
 
     if (r->contents)
@@ -235,9 +273,9 @@ void reader_matches(const struct reader *r, size_t *at, size_t *of)
 /* The heading that the first visible line belongs to. */
 static size_t heading_here(const struct reader *r)
 {
-    const struct rfc_section *s = rfc_text_section_at(r->document->text, r->at.top);
+    const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);
 
-    return s == NULL ? 0 : (size_t)(s - r->document->text->sections);
+    return s == NULL ? 0 : (size_t)(s - r->text->sections);
 }
 
 /* A page down leaves one line of the page before. */
@@ -250,7 +288,7 @@ static bool contents_key(struct reader *r, enum key_action action)
 {
     switch (action) {
     case KEY_DO_FOLLOW:
-        reader_jump(r, r->document->text->sections[r->contents_at].line);
+        reader_jump(r, r->text->sections[r->contents_at].line);
         r->contents = false;
         return true;
     case KEY_DO_CONTENTS:
@@ -260,8 +298,7 @@ static bool contents_key(struct reader *r, enum key_action action)
         r->contents = false;
         return true;
     default:
-        return keys_move(action, page_step(r), r->document->text->section_count - 1,
-                         &r->contents_at);
+        return keys_move(action, page_step(r), r->text->section_count - 1, &r->contents_at);
     }
 }
 
@@ -278,11 +315,11 @@ bool reader_key(struct reader *r, enum key_action action)
         return true;
     case KEY_DO_LINK_NEXT:
     case KEY_DO_LINK_PREV:
-        if (r->document->text->count > 0)
+        if (r->text->count > 0)
             choose_link(r, action == KEY_DO_LINK_NEXT);
         return true;
     case KEY_DO_CONTENTS:
-        r->contents = r->document->text->section_count > 0;
+        r->contents = r->text->section_count > 0;
         r->contents_at = heading_here(r);
         return true;
     default:
@@ -308,20 +345,20 @@ bool reader_click(struct reader *r, int y, int x)
     if (y < r->body.y || y >= r->body.y + r->body.h)
         return false;
     if (r->contents) {
-        if (r->contents_top + row < r->document->text->section_count) {
+        if (r->contents_top + row < r->text->section_count) {
             r->contents_at = r->contents_top + row;
             contents_key(r, KEY_DO_FOLLOW);
         }
         return false;
     }
-    if (line >= r->document->text->count)
+    if (line >= r->text->count)
         return false;
 
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->document->text, line, &n);
+    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        int at = r->body.x + link_cell(r, r->document->text->lines[line].text, &links[i]);
+        int at = r->body.x + link_cell(r, r->text->lines[line].text, &links[i]);
 
         if (x < at || x >= at + (int)(links[i].to - links[i].from))
             continue;
@@ -336,9 +373,9 @@ bool reader_click(struct reader *r, int y, int x)
 /* Draws the links of a line again, in their own style. */
 static void draw_links(const struct reader *r, size_t line, int y, struct rect body)
 {
-    const char *text = r->document->text->lines[line].text;
+    const char *text = r->text->lines[line].text;
     size_t n;
-    const struct rfc_link *links = rfc_text_links(r->document->text, line, &n);
+    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
     char part[1024];
 
     for (size_t i = 0; i < n; i++) {
@@ -363,9 +400,9 @@ static unsigned style_of(const struct reader *r, size_t line)
                                        [RFC_NOTE_SUCCESSORS] = STYLE_BUSY,
                                        [RFC_NOTE_LIMIT] = STYLE_BUSY};
     const struct document *d = r->document;
-    const struct rfc_section *s = rfc_text_section_at(d->text, line);
+    const struct rfc_section *s = rfc_text_section_at(r->text, line);
     unsigned style =
-        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[d->text->lines[line].note];
+        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[r->text->lines[line].note];
 
     if (s != NULL && line < s->line + s->heading_lines)
         style |= STYLE_BOLD;
@@ -376,7 +413,7 @@ static unsigned style_of(const struct reader *r, size_t line)
 
 static void draw_document(const struct reader *r, struct rect body)
 {
-    const struct rfc_text *t = r->document->text;
+    const struct rfc_text *t = r->text;
 
     for (size_t i = 0; i < (size_t)body.h && r->at.top + i < t->count; i++) {
         size_t line = r->at.top + i;
@@ -390,7 +427,7 @@ static void draw_document(const struct reader *r, struct rect body)
 
 static void draw_contents(struct reader *r, struct rect body)
 {
-    const struct rfc_text *t = r->document->text;
+    const struct rfc_text *t = r->text;
     size_t page = (size_t)body.h;
     char row[ROW_SIZE];
 
@@ -419,7 +456,8 @@ static void draw_header(const struct reader *r, struct rect header)
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
         draw_text(header.y, header.x, header.w, style,
-                  " P2P-DI: help        (Esc or q closes, / searches)");
+                  header.w < WIDE ? " P2P-DI: help  (q closes)"
+                                  : " P2P-DI: help        (Esc or q closes, / searches)");
         return;
     }
     if (d->notes.year != 0)
@@ -429,11 +467,11 @@ static void draw_header(const struct reader *r, struct rect header)
                          : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
                                                                : rfc_status_text(d->notes.status);
 
-    snprintf(text, sizeof(text), " RFC %u%s%s%s%s", d->rfc, year, *status != '\0' ? "  " : "",
-             status, r->contents ? "  contents" : "");
+    snprintf(text, sizeof(text), " RFC %u%s%s%s%s%s", d->rfc, year, *status != '\0' ? "  " : "",
+             status, d->is_unchecked ? "  (unchecked)" : "", r->contents ? "  contents" : "");
 
     int n = draw_text(header.y, header.x, header.w, style, text);
-    const struct rfc_section *s = rfc_text_section_at(d->text, r->at.top);
+    const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);
 
     if (s != NULL && !r->contents)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
@@ -483,6 +521,7 @@ void reader_draw(struct reader *r, struct rect all)
 
     r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
     r->page = r->body.h > 0 ? (size_t)r->body.h : 1;
+    reader_fit(r, all.w);
     go_to(r, r->at.top);
     if (has_header)
         draw_header(r, (struct rect){all.y, all.x, 1, all.w});

@@ -12,8 +12,10 @@
 
 enum key_context app_context(const struct app *a)
 {
-    static const enum key_context contexts[] = {
-        [TUI_PEER] = KEY_IN_PEER, [TUI_RS] = KEY_IN_RS, [TUI_DEMO] = KEY_IN_DEMO};
+    static const enum key_context contexts[] = {[TUI_PEER] = KEY_IN_PEER,
+                                                [TUI_RS] = KEY_IN_RS,
+                                                [TUI_DEMO] = KEY_IN_DEMO,
+                                                [TUI_LIBRARY] = KEY_IN_LIBRARY};
 
     return a->help.document != NULL     ? KEY_IN_HELP
            : a->reader.document != NULL ? KEY_IN_READER

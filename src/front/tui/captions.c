@@ -103,7 +103,9 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
 
     if (t != NULL)
         table_state(t, m, table);
-    if (p == PANE_1)
+    if (kind == TUI_LIBRARY)
+        snprintf(out, TITLE_SIZE, "RFCs%s (%zu here)", table, m->content->rfcs.count);
+    else if (p == PANE_1)
         snprintf(out, TITLE_SIZE, "1 Peers%s (%zu)", table, peers);
     else if (p == PANE_4)
         snprintf(out, TITLE_SIZE, "4 Log%s", table);
@@ -186,6 +188,16 @@ void header_draw_peer(struct rect r, const struct moment *m)
         parts_add(&p, 65, STYLE_TEXT, "sync");
     if (s->rs_silent)
         parts_add(&p, 87, STYLE_BAD, "RS does not answer");
+    parts_add(&p, PART_RIGHT + 75, STYLE_DIM, "? help  q quit");
+    parts_draw(&p, r, 2);
+}
+
+void header_draw_library(struct rect r, const char *title)
+{
+    struct parts p = {0};
+
+    parts_add(&p, 90, STYLE_TITLE, "P2P-DI");
+    parts_add(&p, 80, STYLE_HEAD, "%s", title);
     parts_add(&p, PART_RIGHT + 75, STYLE_DIM, "? help  q quit");
     parts_draw(&p, r, 2);
 }

@@ -17,6 +17,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
 
 /* Draws the first line. */
 void header_draw_peer(struct rect r, const struct moment *m);
+void header_draw_library(struct rect r, const char *title);
 void header_draw_rs(struct rect r, const struct moment *m);
 
 #endif

@@ -30,6 +30,9 @@ static const struct {
                 {"last requests", &view_requests, ROWS(requests), HINTS_REQUESTS},
                 {"log", &view_log, ROWS(log), HINTS_RS_LOG}},
     [TUI_DEMO] = {{"", NULL, 0, HINTS_DEMO}},
+    /* Its log has no pane. New lines appear at the bottom. */
+    [TUI_LIBRARY] = {[PANE_2] = {"the library", &view_library, ROWS(rfcs), HINTS_LIBRARY},
+                     [PANE_4] = {"log", &view_log, ROWS(log), HINTS_LOG}},
 #undef ROWS
 };
 
@@ -56,9 +59,13 @@ struct grid *dash_table(struct dash *d)
     return dash_table_of(d, d->focus);
 }
 
-void dash_init(struct dash *d, enum tui_kind kind)
+void dash_init(struct dash *d, const struct tui_config *cfg)
 {
-    *d = (struct dash){.kind = kind, .focus = kind == TUI_PEER ? PANE_2 : PANE_1};
+    const enum tui_kind kind = cfg->kind;
+
+    *d = (struct dash){.kind = kind,
+                       .cfg = cfg,
+                       .focus = kind == TUI_PEER || kind == TUI_LIBRARY ? PANE_2 : PANE_1};
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_init(&d->table[p], panes[kind][p].type);
@@ -167,6 +174,8 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
 /* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
 static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
 {
+    if (d->kind == TUI_LIBRARY)
+        return p == PANE_2;
     if (!is_outside(m))
         return true;
     if (p == PANE_4)
@@ -245,6 +254,13 @@ static bool is_working(const struct dash *d, const struct moment *m)
     return is_much && s->run_start_us != 0 && (s->run_end_us == 0 || s->run_end_us > d->key_us);
 }
 
+static unsigned hints_of(const struct dash *d)
+{
+    const bool finds = d->kind == TUI_LIBRARY && d->cfg->find != NULL;
+
+    return panes[d->kind][d->focus].hints | (finds ? (unsigned)HINTS_FIND : 0U);
+}
+
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
@@ -260,8 +276,8 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
                                  .has_log = has_pane(d, PANE_4, m)};
     enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
 
-    if (outside)
-        layout_outside(&d->layout, all.h, all.w, &needs, d->kind == TUI_PEER);
+    if (outside || d->kind == TUI_LIBRARY)
+        layout_outside(&d->layout, all.h, all.w, &needs, d->kind != TUI_RS);
     else if (d->kind == TUI_PEER)
         layout_peer(&d->layout, all.h, all.w, &needs);
     else
@@ -272,10 +288,12 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
         whole_draw_line(d->layout.summary, &m->content->peer);
     if (d->layout.header.h > 0 && d->kind == TUI_PEER)
         header_draw_peer(d->layout.header, m);
+    else if (d->layout.header.h > 0 && d->kind == TUI_LIBRARY)
+        header_draw_library(d->layout.header, d->cfg->title);
     else if (d->layout.header.h > 0)
         header_draw_rs(d->layout.header, m);
     if (d->layout.footer.h > 0)
-        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : panes[d->kind][d->focus].hints,
+        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : hints_of(d),
                    next == d->focus  ? ""
                    : d->layout.alone ? panes[d->kind][next].name
                                      : NULL);

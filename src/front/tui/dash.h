@@ -9,6 +9,7 @@
 
 struct dash {
     enum tui_kind kind;
+    const struct tui_config *cfg;
     struct grid table[PANE_FOCUS_MAX]; /* by pane; some panes have none */
     struct layout layout;
     enum pane focus;
@@ -19,7 +20,7 @@ struct dash {
 };
 
 /* For the demo, which has a screen of its own, there are only the curves. */
-void dash_init(struct dash *d, enum tui_kind kind);
+void dash_init(struct dash *d, const struct tui_config *cfg);
 void dash_fini(struct dash *d);
 /* Shows this snapshot, which lives until the next call. */
 void dash_update(struct dash *d, const struct moment *m);

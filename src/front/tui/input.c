@@ -198,7 +198,7 @@ static void hit_key(struct app *a, enum key_action action)
         open_hit(a);
     else if (action == KEY_DO_BACK || action == KEY_DO_CLOSE)
         hits_close(&a->hits);
-    else if (!command_key(a, action))
+    else if (a->cfg->kind != TUI_PEER || !command_key(a, action))
         (void)hits_key(&a->hits, action);
 }
 
@@ -375,6 +375,10 @@ void input_key(struct app *a, int key, uint32_t ch)
 
     switch (action) {
     case KEY_NONE:
+        break;
+    case KEY_DO_NUMBER:
+        open_prompt(a, PROMPT_SEARCH);
+        prompt_input(a, key, ch);
         break;
     case KEY_DO_HELP:
         if (document == &a->help)

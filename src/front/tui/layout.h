@@ -33,7 +33,7 @@ struct layout_needs {
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n);
-/* Of a peer or RS that is seen from outside. index: it has documents in pane 2. */
+/* Of a library, or of a peer or RS that is seen from outside. index: pane 2 has documents. */
 void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index);
 
 #endif

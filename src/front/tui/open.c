@@ -148,6 +148,7 @@ bool open_link(struct app *a)
 void open_errata(struct app *a)
 {
     const struct document *old = a->reader.document;
+    const struct rfc_text *shown = a->reader.text;
     struct reader_place at = {.all_errata = !a->reader.at.all_errata};
     size_t count = rfc_notes_unverified(&old->notes);
     struct document *d = NULL;
@@ -157,8 +158,8 @@ void open_errata(struct app *a)
     } else if (read_document(a, old->rfc, &at, &d) != DI_OK) {
         app_say(a, "RFC %u could not be read again", old->rfc);
     } else {
-        while (at.top + 1 < d->text->count && old->text->count > 0 &&
-               d->text->lines[at.top].source < old->text->lines[a->reader.at.top].source)
+        while (at.top + 1 < d->text->count && shown->count > 0 &&
+               d->text->lines[at.top].source < shown->lines[a->reader.at.top].source)
             at.top++;
         show(a, d, &at);
         app_say(a, "errata that are not verified: %zu %s", count,
@@ -174,7 +175,7 @@ bool open_last(struct app *a)
         return false;
     if (!has_page(a) && place.rfc == a->reader.document->rfc &&
         place.all_errata == a->reader.at.all_errata) {
-        a->reader.at = place;
+        reader_go(&a->reader, &place);
         return true;
     }
 
@@ -287,9 +288,15 @@ void open_help(struct app *a)
     const struct table_type *type = app_document(a) != NULL || a->hits.is_open ? NULL
                                     : t != NULL                                ? t->type
                                                                                : &view_rates;
+    const struct help_wish wish = {.context = app_context(a),
+                                   .has_dashboard =
+                                       a->cfg->kind != TUI_LIBRARY && a->cfg->read_rfc == 0,
+                                   .pane = dash_pane_name(&a->dash, a->dash.focus),
+                                   .table = type,
+                                   .cells = screen_width()};
     struct document *d;
 
-    if (help_new(app_context(a), dash_pane_name(&a->dash, a->dash.focus), type, &d) == DI_OK)
+    if (help_new(&wish, &d) == DI_OK)
         reader_show(&a->help, d);
     else
         app_say(a, "out of memory");
@@ -299,8 +306,7 @@ void open_pager(struct app *a)
 {
     screen_leave();
 
-    enum di_err err =
-        pager_run(a->reader.document->text, a->cfg->wake_fd, a->cfg->stopping, a->cfg->ctx);
+    enum di_err err = pager_run(a->reader.text, a->cfg->wake_fd, a->cfg->stopping, a->cfg->ctx);
 
     screen_return();
     if (err != DI_OK)

@@ -105,7 +105,8 @@ static void on_signals(struct app *a, int fd)
 
 static bool is_over(const struct app *a)
 {
-    return a->over || (a->cfg->read_rfc != 0 && a->reader.document == NULL);
+    return a->over ||
+           (a->cfg->read_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
 }
 
 /* Carries out all keys that wait. false: the terminal is gone. */
@@ -214,13 +215,15 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     err = screen_start(cfg->in_fd, cfg->out_fd, why);
     if (err != DI_OK)
         goto out;
-    dash_init(&a->dash, cfg->kind);
+    dash_init(&a->dash, cfg);
     view_index_use(&a->briefs);
     reader_init(&a->reader);
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
     a->dash.key_us = a->moment.now_us = now_us(a);
     screen_fit();
+    if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
+        app_say(a, "%s has several RFCs: q lists them", cfg->title);
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);
     err = loop(a, signals);

@@ -1,4 +1,4 @@
-/* Two tables of a peer: the others that it knows, and its index of documents. */
+/* The peers that a peer knows, its index of documents, and the list of a library. */
 #include "views.h"
 
 #include "p2pdi/common/rfc/pattern.h"
@@ -233,17 +233,30 @@ static bool fits(const void *row, struct slice filter)
     return pattern_fits(filter, r->rfc, shared_text_str(r->title));
 }
 
+/* What an index and a library have in common. */
+#define RFC_COLUMNS                                                                                \
+    {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_rfc, rfc), .about = "its number"},     \
+        {"title",                                                                                  \
+         COLUMN_FLEX_MIN,                                                                          \
+         .most = COLUMN_TITLE,                                                                     \
+         .rank = 7,                                                                                \
+         .whole = true,                                                                            \
+         FIELD(TEXT, snap_rfc, title),                                                             \
+         .format = title_format},                                                                  \
+        {"year",          5,                                                                       \
+         .rank = 3,       .right = true,                                                           \
+         .falling = true, .format = year_format,                                                   \
+         .key = year_key, .is_unused = knows_nothing},                                             \
+    {                                                                                              \
+        "status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style, \
+                     .is_unused = knows_nothing,                                                   \
+                     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"  \
+    }
+
 static const struct column rfc_columns[] = {
     {"", 1, .rank = 8, .falling = true, FIELD(NUMBER, snap_rfc, state), .format = state_format,
      .style = state_style},
-    {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_rfc, rfc), .about = "its number"},
-    {"title", COLUMN_FLEX_MIN, .most = COLUMN_TITLE, .rank = 7, .whole = true,
-     FIELD(TEXT, snap_rfc, title), .format = title_format},
-    {"year", 5, .rank = 3, .right = true, .falling = true, .format = year_format, .key = year_key,
-     .is_unused = knows_nothing},
-    {"status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style,
-     .is_unused = knows_nothing,
-     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"},
+    RFC_COLUMNS,
     {"size", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
      .about = "1 kB is 1,000 bytes"},
     {"peers", 6, .rank = 1, .right = true, .falling = true, FIELD(NUMBER, snap_rfc, holders),
@@ -268,4 +281,16 @@ const struct table_type view_index = {
     .wanted = is_held_by,
     .detail = who_holds,
     .legend = rfc_states,
+};
+
+static const struct column library_columns[] = {RFC_COLUMNS};
+
+const struct table_type view_library = {
+    .columns = TABLE_COLUMNS(library_columns),
+    .sort = 0,
+    .identity = &library_columns[0],
+    .of_rfcs = true,
+    .hint = "",
+    .describe = describe_rfc,
+    .fits = fits,
 };

@@ -6,6 +6,7 @@
 
 extern const struct table_type view_peers, view_index, view_transfers; /* of a peer */
 extern const struct table_type view_records, view_requests;            /* of the RS */
+extern const struct table_type view_library; /* the index, without a peer */
 extern const struct table_type view_log;
 extern const struct table_type view_rates; /* of the RS: only a legend, the pane has curves */
 /* With only the columns that a peer or RS tells others. */

@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/front/reader/document.h"
+#include "p2pdi/front/reader/flow.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
 
@@ -13,6 +14,7 @@
 
 struct reader_place {
     uint32_t rfc;
+    int cells;    /* the width for which the text was broken into lines; 0: it has its own */
     size_t top;   /* the first visible line */
     size_t reach; /* top may go this far even if the text ends on that page: a jump led there */
     char section[RFC_ANCHOR_SIZE]; /* where the document is to open, in place of top */
@@ -22,11 +24,13 @@ struct reader_place {
 };
 
 struct reader {
-    struct document *document; /* NULL: closed */
-    struct reader_place at;    /* its rfc is not used */
-    size_t page;               /* how many lines are visible */
-    int shift;                 /* cells scrolled away to the left */
-    bool has_found;            /* the last search found this line: */
+    struct document *document;   /* NULL: closed */
+    const struct rfc_text *text; /* what is shown: the document's text, or that of the flow */
+    struct flow flow;
+    struct reader_place at; /* its rfc is not used */
+    size_t page;            /* how many lines are visible */
+    int shift;              /* cells scrolled away to the left */
+    bool has_found;         /* the last search found this line: */
     size_t found_line;
     bool contents; /* the table of contents is open */
     size_t contents_at, contents_top;
@@ -41,6 +45,10 @@ void reader_init(struct reader *r);
 void reader_show(struct reader *r, struct document *d);
 /* Shows a document in place of the one that is open. Takes it. false: it lacks at->section. */
 bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at);
+/* Goes to a place in the document that is open. */
+void reader_go(struct reader *r, const struct reader_place *at);
+/* Breaks the text into lines for a screen of so many cells, and keeps the place. */
+void reader_fit(struct reader *r, int cells);
 /* Puts this place on the way back. */
 void reader_remember(struct reader *r);
 /* Makes a line the first visible one. */

@@ -18,7 +18,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO };
+/* TUI_LIBRARY has the list of RFCs, the search and the reader, but no peer. */
+enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
 
 /* The download of a document that the user wants to read. */
 #define TUI_ASKED_MAX 64
@@ -73,7 +74,7 @@ struct tui_config {
     /* Tells what a typed line is. The demo needs none. */
     struct tui_line (*read_line)(const char *line);
 
-    /* ---- only for a peer ---- */
+    /* ---- only for a peer; a library has open, and the callbacks that take `library` ---- */
     /*
      * Takes a line of the batch language, from a key or from `:`. Must not wait: another thread
      * runs the line, and later snapshots show its effect. `quit` is never passed on.
@@ -104,9 +105,13 @@ struct tui_config {
     /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
     bool (*found)(void *library, struct tui_found *out);
     void *library; /* for these four callbacks */
-    /* Only the reader is shown, from this RFC and section ("": the top) on. 0: the dashboard. */
+    /*
+     * The reader opens at this RFC and section ("": the top); 0: it does not. When the user closes
+     * it, a library shows its list, and any other screen ends.
+     */
     uint32_t read_rfc;
     const char *read_section;
+    const char *title; /* of a library: its directory, or the series that it lists */
 
     /* ---- what the user sets, until the next start; NULL: it is forgotten ---- */
 #define TUI_KEPT_SIZE 160

@@ -21,7 +21,9 @@ enum hints_place {
     HINTS_OUTSIDE = 4096,     /* panes of what is seen from outside */
     HINTS_ERRATA = 8192,      /* the reader shows some, */
     HINTS_UNVERIFIED = 16384, /* or could show more */
-    HINTS_HITS = 32768
+    HINTS_HITS = 32768,
+    HINTS_LIBRARY = 65536,
+    HINTS_FIND = 131072 /* its texts can be searched */
 };
 
 /*

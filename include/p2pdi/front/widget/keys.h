@@ -16,17 +16,20 @@ enum key_context {
     KEY_IN_READER = 4,
     KEY_IN_HELP = 8,
     KEY_IN_DEMO = 16,
-    KEY_IN_HITS = 32 /* the results of a search of the texts */
+    KEY_IN_HITS = 32,   /* the results of a search of the texts */
+    KEY_IN_LIBRARY = 64 /* the list of a library, without a peer */
 };
 #define KEY_IN_DASH (KEY_IN_PEER | KEY_IN_RS)
 #define KEY_IN_TEXT (KEY_IN_READER | KEY_IN_HELP)
-#define KEY_IN_ANY (KEY_IN_DASH | KEY_IN_TEXT)
+#define KEY_IN_TABLE (KEY_IN_DASH | KEY_IN_LIBRARY)
+#define KEY_IN_ANY (KEY_IN_TABLE | KEY_IN_TEXT)
 #define KEY_IN_ANY_OR_HITS (KEY_IN_ANY | KEY_IN_HITS)
 #define KEY_IN_EVERYWHERE (KEY_IN_ANY_OR_HITS | KEY_IN_DEMO)
-#define KEY_IN_DASH_OR_HITS (KEY_IN_DASH | KEY_IN_HITS)
+#define KEY_IN_TABLE_OR_HITS (KEY_IN_TABLE | KEY_IN_HITS)
+#define KEY_IN_RFCS (KEY_IN_PEER | KEY_IN_LIBRARY | KEY_IN_HITS)
 #define KEY_IN_PEER_OR_HITS (KEY_IN_PEER | KEY_IN_HITS)
 #define KEY_IN_TEXT_OR_HITS (KEY_IN_TEXT | KEY_IN_HITS)
-#define KEY_IN_DASH_OR_DEMO (KEY_IN_DASH | KEY_IN_DEMO)
+#define KEY_IN_TABLE_OR_DEMO (KEY_IN_TABLE | KEY_IN_DEMO)
 #define KEY_IN_PEER_OR_READER (KEY_IN_PEER | KEY_IN_READER)
 
 #define KEY_CTRL(c) ((c)&0x1f)
@@ -34,9 +37,11 @@ enum key_context {
 
 /* The sections of the help. Their keys follow each other in the table. */
 #define KEYS_MOVE "Moving"
+#define KEYS_SEARCH "Searching"
 #define KEYS_TABLE "Tables"
 #define KEYS_PEER "What a peer does"
 #define KEYS_READER "The reader"
+#define KEYS_LESS "Moving in a text, as in less"
 #define KEYS_ALL "Everywhere"
 
 /*
@@ -60,25 +65,26 @@ enum key_context {
     X(PANE_3, MOVE, DASH, '3', 0, 0, "3", "go to the transfers, or to a server's last requests")   \
     X(PANE_4, MOVE, DASH, '4', 0, 0, "4", "go to the log")                                         \
     X(ZOOM, MOVE, DASH, 'z', 0, 0, "z", "show this pane alone, or all again")                      \
-    X(SEARCH, TABLE, ANY, '/', 0, 0, "/", "search as you type")                                    \
-    X(SEARCH_NEXT, TABLE, ANY, 'n', 0, 0, "n", "go to the next match")                             \
-    X(SEARCH_PREV, TABLE, ANY, 'N', 0, 0, "N", "go to the match before")                           \
-    X(FILTER, TABLE, DASH, '\\', 0, 0, "\\",                                                       \
-      "show only the rows with a text; the index also takes A-B or words")                         \
-    X(SORT_LEFT, TABLE, DASH, '<', 0, 0, "<", "sort by the column to the left")                    \
-    X(SORT_RIGHT, TABLE, DASH, '>', 0, 0, ">", "sort by the column to the right")                  \
-    X(SORT_REVERSE, TABLE, DASH, '!', 0, 0, "!", "reverse the order")                              \
+    X(SEARCH, SEARCH, ANY, '/', 0, 0, "/", "search as you type")                                   \
+    X(SEARCH_NEXT, SEARCH, ANY, 'n', 0, 0, "n", "go to the next match")                            \
+    X(SEARCH_PREV, SEARCH, ANY, 'N', 0, 0, "N", "go to the match before")                          \
+    X(FIND, SEARCH, RFCS, 'f', 0, 0, "f", "find words in the texts. A peer also asks the others")  \
+    X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9",                                                     \
+      "type the number of an RFC in the list of a library")                                        \
+    X(FILTER, TABLE, TABLE, '\\', 0, 0, "\\",                                                      \
+      "show only the rows with a text; lists of RFCs take A-B or words")                           \
+    X(SORT_LEFT, TABLE, TABLE, '<', 0, 0, "<", "sort by the column to the left")                   \
+    X(SORT_RIGHT, TABLE, TABLE, '>', 0, 0, ">", "sort by the column to the right")                 \
+    X(SORT_REVERSE, TABLE, TABLE, '!', 0, 0, "!", "reverse the order")                             \
     X(MARK, TABLE, DASH, ' ', 0, 0, "Space", "mark the row, or unmark it")                         \
     X(MARK_RANGE, TABLE, DASH, 'v', 0, 0, "v",                                                     \
       "mark what the cursor passes, until you press v again")                                      \
     X(MARK_UP, TABLE, DASH, KEY_SR, 0, 0, "Shift-Up", "mark this row and the one above")           \
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
     X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark all rows that are shown, or unmark them")     \
-    X(OPEN, TABLE, DASH_OR_HITS, '\r', '\n', KEY_ENTER, "Enter",                                   \
+    X(OPEN, TABLE, TABLE_OR_HITS, '\r', '\n', KEY_ENTER, "Enter",                                  \
       "open the row: an RFC, what a peer holds, or a whole line of log. On a server it shows the " \
       "last requests of that peer")                                                                \
-    X(FIND, PEER, PEER_OR_HITS, 'f', 0, 0, "f",                                                    \
-      "find words in the texts, here and at other peers")                                          \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
     X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the RS")                                           \
     X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "ask the RS for the peers")                              \
@@ -96,26 +102,33 @@ enum key_context {
     X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "choose the next link to an RFC or a section") \
     X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "choose the link before")            \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \
-      "follow this link; an RFC that is not here is downloaded")                                   \
+      "follow this link. A peer downloads an RFC that is not here")                                \
     X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "go back to the place before")   \
     X(CONTENTS, READER, READER, 't', 0, 0, "t", "choose a section from the table of contents")     \
     X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide the errata that are not verified")     \
     X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "go to the next erratum")                      \
-    X(PAGE_SPACE, READER, TEXT, ' ', 0, 0, "Space", "move a page down")                            \
     X(PAGER, READER, READER, 'P', 0, 0, "P", "read the document in $PAGER")                        \
-    X(CLOSE, READER, TEXT_OR_HITS, 'q', 0, 0, "q",                                                 \
+    X(CLOSE, READER, TEXT_OR_HITS, 'q', 'Q', 0, "q Q",                                             \
       "close the reader, the help, or what f has found")                                           \
+    X(PAGE_SPACE, LESS, TEXT, ' ', 'f', 'z', "Space f z", "move a page down")                      \
+    X(PAGE_BACK, LESS, TEXT, 'b', 'w', 0, "b w", "move a page up")                                 \
+    X(HALF_DOWN, LESS, TEXT, 'd', KEY_CTRL('d'), 0, "d ^D", "move half a page down")               \
+    X(HALF_UP, LESS, TEXT, 'u', KEY_CTRL('u'), 0, "u ^U", "move half a page up")                   \
+    X(LINE_DOWN, LESS, TEXT, KEY_CTRL('e'), KEY_CTRL('n'), 0, "^E ^N", "move a line down")         \
+    X(LINE_UP, LESS, TEXT, 'y', KEY_CTRL('y'), KEY_CTRL('p'), "y ^Y ^P", "move a line up")         \
+    X(FIRST, LESS, TEXT, '<', 'p', 0, "< p", "go to the first line")                               \
+    X(LAST, LESS, TEXT, '>', 0, 0, ">", "go to the last line")                                     \
     X(COMMAND, ALL, DASH, ':', 0, 0, ":", "type a command of the batch language (Tab completes)")  \
     X(BACK, ALL, ANY_OR_HITS, KEY_ESC, 0, 0, "Esc",                                                \
       "clear the search, the filter or the marks, or close what is open")                          \
     X(MOUSE, ALL, ANY_OR_HITS, 'm', 0, 0, "m", "turn the mouse on or off")                         \
     X(THEME, ALL, ANY_OR_HITS, 'c', 0, 0, "c",                                                     \
       "choose colours for a dark background, for a light one, or none")                            \
-    X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 0, "? F1", "show the list of keys")                   \
+    X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 'H', "? F1 H", "show the list of keys")               \
     X(REPAINT, ALL, EVERYWHERE, KEY_CTRL('l'), 0, 0, "^L", "redraw the screen")                    \
     X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), 0, 0, "^Z",                                         \
       "suspend the program; fg in the shell brings it back")                                       \
-    X(QUIT, ALL, DASH_OR_DEMO, 'q', 0, 0, "q",                                                     \
+    X(QUIT, ALL, TABLE_OR_DEMO, 'q', 0, 0, "q",                                                    \
       "quit. The program asks first if downloads would stop, or if peers are registered with "     \
       "this server")                                                                               \
     X(QUIT_TOO, ALL, EVERYWHERE, KEY_F(10), KEY_CTRL('c'), 0, "F10 ^C", "quit, from anywhere")
@@ -142,7 +155,7 @@ extern const struct key_row keys[];
 extern const size_t keys_count;
 /* Is keys[i] the first of its section? */
 bool keys_starts_section(size_t i);
-/* Moves *at within 0..last by a row, by a page or to an end. false: the key does not move. */
+/* Moves *at within 0..last by rows, or to an end. false: the key does not move. */
 bool keys_move(enum key_action action, size_t page, size_t last, size_t *at);
 
 #endif

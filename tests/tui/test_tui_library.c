@@ -1,0 +1,116 @@
+/* The real program on a pseudo-terminal, alone: the library's screen, and answers that fit. */
+
+#include "../support/test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+
+#include "programs.h"
+
+#define ALONE "export P2PDI_SHARE=$DIR/%s P2PDI_STATE=$DIR/state; exec 2>&1; \"$P2PDI\" %s"
+#define LONG_TITLE "A Title That Goes On for So Long That No Table Has Room"
+
+static void run(struct vt *v, int cols, const char *library, const char *arguments)
+{
+    char command[400];
+
+    snprintf(command, sizeof(command), ALONE, library, arguments);
+    program_shell(v, 24, cols, command);
+}
+
+static void wait_for_exit(struct vt *v, int code)
+{
+    vt_wait_end(v);
+    assert_true(WIFEXITED(v->status));
+    assert_int_equal(WEXITSTATUS(v->status), code);
+}
+
+TEST(the_program_alone_lists_searches_and_reads)
+{
+    struct vt v;
+
+    run(&v, 80, "full", "");
+    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "RFCs (13 here)"},
+                                         {0, "90003" ENTER, SELECTS, "The Title of Number 3"},
+                                         {0, ENTER, SHOWS, "Request for Comments: 90003"},
+                                         {0, "\t\t" ENTER, SHOWS, "RFC 77777 is not here"},
+                                         {0, "qfswifts" ENTER, SELECTS, "90020  A Title"},
+                                         {0, "dD" ENTER, SHOWS, " RFC 90020"},
+                                         {0, "qq?", SHOWS, "find words in the texts"},
+                                         {0, "/RS" ENTER "/register" ENTER, SHOWS, "not found"},
+                                         {0, "q", SHOWS, "RFCs (13 here)"},
+                                         {0}});
+    program_quit(&v);
+}
+
+TEST(without_rfcs_it_says_what_to_type)
+{
+    struct vt v;
+
+    run(&v, 80, "none", "");
+    vt_wait(&v, "p2pdi update");
+    wait_for_exit(&v, 2);
+    vt_stop(&v);
+}
+
+TEST(a_series_opens_at_its_first_part_and_lists_the_others)
+{
+    struct vt v;
+
+    run(&v, 80, "full", "bcp7");
+    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "Request for Comments: 90001"},
+                                         {0, NULL, SHOWS, "BCP 7 has several RFCs"},
+                                         {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
+                                         {0, "q", SHOWS, "RFCs (2 here)"},
+                                         {0}});
+    program_quit(&v);
+}
+
+TEST(the_reader_follows_the_width_of_the_terminal)
+{
+    struct vt v;
+
+    run(&v, 50, "full", "90020#1");
+    vt_wait(&v, "   flight, although nobody has seen them do it.");
+    vt_resize(&v, 24, 80);
+    vt_wait(&v, "   has seen them do it.");
+    program_quit(&v);
+}
+
+TEST(tables_fit_the_terminal)
+{
+    struct vt rs, peer, v;
+
+    program_rs(&rs);
+    program_peer(&peer, 30, 100, "full", "");
+    vt_wait(&peer, "registered  TTL");
+    vt_wait(&peer, "13 here");
+    run(&v, 80, "none", "peers --rs $RS; \"$P2PDI\" ls 90020 --rs $RS");
+    vt_wait(&v, "A Title That Goes On");
+    wait_for_exit(&v, 0);
+    assert_int_equal(vt_find(&v, "127.0.0.1"), 1); /* no line took two rows */
+    assert_int_equal(vt_find(&v, "Held by"), 2);
+    assert_int_equal(vt_find(&v, "..."), 3);
+    vt_stop(&v);
+    program_quit(&peer);
+    program_quit(&rs);
+}
+
+static int prepare(void **state)
+{
+    if (programs_prepare(state) != 0 || program_library("full", 12) != 0)
+        return -1;
+    program_document("full", 90020, LONG_TITLE,
+                     "Swifts are said to sleep while they are in flight, although nobody\n"
+                     "   has seen them do it.\n",
+                     0);
+    /* NOLINTNEXTLINE(cert-env33-c) */
+    return system(
+        "(echo '(CREATED ON: 01/02/2020.)'; echo; for n in 1 2; do"
+        " echo \"9000$n The Title of Number $n. A. Author. May 2020. "
+        "(Format: TXT) (Also BCP7) (Status: BEST CURRENT PRACTICE) (DOI: x)\"; echo; done) "
+        ">\"$DIR\"/full/rfc-index.txt");
+}
+
+TEST_GROUP(prepare, NULL)
