@@ -30,7 +30,7 @@ other=$rs
 # Each of the commands remembers, and each uses what another has remembered.
 expect 0 first read 8601 --rs "$open"
 has_not first.err "$REMEMBERED"
-until P2PDI_STATE=$work/state "$P2PDI" search document "${closed[@]}" >/dev/null 2>&1; do # the peer builds its index
+until "$P2PDI" search document "${closed[@]}" >/dev/null 2>&1; do # the peer builds its index
     ((SECONDS < patience)) || fail 'the peer does not search'
 done
 expect 0 first get 8801 --rs "$other" --share first.rfcs
@@ -57,6 +57,7 @@ expect 3 search search marmalade --rs "$open"
 expect 4 search search marmalade --rs "$open" --share new.rfcs
 has_not open.err marmalade
 expect 0 search search document 8702 "${closed[@]}"
+has closed.err 'document%208702'
 has search.log 8702
 expect 0 get get 8701 "${closed[@]}" --share new.rfcs
 
