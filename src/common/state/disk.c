@@ -2,7 +2,10 @@
 #include "p2pdi/common/state/disk.h"
 
 #include <errno.h>
-#include <stdint.h>
+#include <ftw.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -71,4 +74,31 @@ enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure)
     if (is_unsure != NULL && (rc != 0 || disk_kind(fd, NULL) == DISK_FOREIGN))
         *is_unsure = true;
     return DI_OK;
+}
+
+#define WALK_DESCRIPTORS 16
+#define BLOCK_BYTES 512 /* the unit of st_blocks */
+
+/* nftw passes no argument on. */
+static _Thread_local struct {
+    const char *prefix;
+    uint64_t bytes;
+} sum;
+
+static int add_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    if (kind == FTW_F &&
+        (sum.prefix == NULL || strncmp(path + at->base, sum.prefix, strlen(sum.prefix)) == 0))
+        sum.bytes += (uint64_t)st->st_blocks * BLOCK_BYTES;
+    return 0;
+}
+
+uint64_t disk_bytes(const char *dir, const char *prefix)
+{
+    char inside[PATH_MAX + 2]; /* dir itself may be a link */
+    (void)snprintf(inside, sizeof inside, "%s/.", dir);
+    sum.prefix = prefix;
+    sum.bytes = 0;
+    (void)nftw(inside, add_file, WALK_DESCRIPTORS, FTW_PHYS); /* what it has seen counts */
+    return sum.bytes;
 }

@@ -71,6 +71,7 @@ static bool find(const char *root, const char *shown, struct state_running *out)
             (shown == NULL || (one.site[0] != '\0' && strcmp(one.library, shown) == 0))) {
             latest = started;
             *out = one;
+            (void)snprintf(out->directory, sizeof out->directory, "%s/%s", root, entry->d_name);
         }
     }
     (void)closedir(dir);

@@ -170,17 +170,54 @@ static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
     return DI_OK;
 }
 
-enum di_err state_library_directory(const char *root, const char *library,
-                                    char out[STATE_PATH_SIZE])
+/* ---- notes ---------------------------------------------------------------------------------- */
+
+bool state_note_load(const char *dir, const char *name, char *out, size_t size)
 {
-    char peer[40], name[48];
+    char path[STATE_PATH_SIZE];
+    const int fd = join(path, dir, name) == DI_OK
+                       ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+                       : -1;
+    const ssize_t n = fd >= 0 ? read(fd, out, size) : -1;
+    if (fd >= 0)
+        (void)close(fd);
+    if (n <= 0 || memchr(out, '\0', (size_t)n) == NULL)
+        out[0] = '\0';
+    return out[0] != '\0';
+}
+
+enum di_err state_note_save(const char *dir, const char *name, const char *text)
+{
+    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE + 4];
     size_t there = 0;
-    enum di_err err = state_peer_name("", library, peer);
-    if (err != DI_OK)
-        return err;
-    (void)snprintf(name, sizeof name, "library%s", strchr(peer, '-'));
-    err = join(out, root, name);
-    return err == DI_OK && access(out, F_OK) != 0 ? make_directories(out, &there) : err;
+    enum di_err err = join(path, dir, name);
+    if (err == DI_OK && access(dir, F_OK) != 0)
+        err = make_directories(dir, &there);
+    (void)snprintf(fresh, sizeof fresh, "%s.new", path);
+    return err == DI_OK ? sync_replace(path, fresh, (struct slice){text, strlen(text) + 1}, false)
+                        : err;
+}
+
+void state_note_forget(const char *dir, const char *name)
+{
+    char path[STATE_PATH_SIZE];
+    if (join(path, dir, name) == DI_OK)
+        (void)unlink(path);
+}
+
+bool state_is_locked(const char *dir, const char *name)
+{
+    char path[STATE_PATH_SIZE];
+    struct flock lock = {.l_type = F_WRLCK};
+    const int fd = join(path, dir, name) == DI_OK
+                       ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+                       : -1;
+    if (fd < 0)
+        return false;
+    const bool is = (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
+                    (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
+    (void)close(fd);
+    return is;
 }
 
 /* ---- the cookies ---------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum disk_kind {
     DISK_LOCAL,
@@ -36,5 +37,8 @@ static inline bool disk_announces_changes(int dir_fd)
 enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK;
 #define DISK_UNSURE_TEXT                                                                           \
     "this disk refuses to sync: it cannot promise that documents survive a power cut"
+
+/* Adds up the space of the files below a directory. prefix, unless NULL: how their names begin. */
+uint64_t disk_bytes(const char *dir, const char *prefix);
 
 #endif

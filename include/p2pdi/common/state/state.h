@@ -36,10 +36,20 @@ void state_dir_close(struct state_dir *d);
 enum di_err state_peer_name(const char *rs, const char *library, char out[40]) DI_MUST_CHECK;
 /*
  * Makes the subdirectory for what is known about a library, which all processes share, and tells its
- * path. DI_NOT_FOUND: there is no such library. Any thread.
+ * path. That counts as a use (libraries.h). DI_NOT_FOUND: there is no such library. Any thread.
  */
 enum di_err state_library_directory(const char *root, const char *library,
                                     char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
+
+/*
+ * A note is a small file with a text and a NUL. Saving makes the directory, and does not wait for the
+ * disk. A note that is missing, damaged or too long is loaded as "", with false. Any thread.
+ */
+bool state_note_load(const char *dir, const char *name, char *out, size_t size);
+enum di_err state_note_save(const char *dir, const char *name, const char *text) DI_MUST_CHECK;
+void state_note_forget(const char *dir, const char *name);
+/* Does anybody hold a lock on that file? Never ask it of a database that this process has open. */
+bool state_is_locked(const char *dir, const char *name);
 
 /*
  * The cookie kept from earlier registrations; written through a temporary file, synced, mode 0600.
@@ -58,8 +68,9 @@ enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CH
 
 /* What a peer that runs tells the commands of its user. */
 struct state_running {
-    char library[STATE_PATH_SIZE]; /* its real path */
-    char rs[1024];                 /* the servers that it is registered with; "": none */
+    char directory[STATE_PATH_SIZE]; /* its own, below the state directory */
+    char library[STATE_PATH_SIZE];   /* its real path */
+    char rs[1024];                   /* the servers that it is registered with; "": none */
     char site[96]; /* "http://127.0.0.1:PORT"; "": it shows no pages, or has not told */
 };
 /* Tells that until the descriptor that it returns is closed, or the process ends. -1: it failed. */

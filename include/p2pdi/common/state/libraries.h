@@ -1,0 +1,32 @@
+/*
+ * What the state directory knows of the user's libraries: which one is remembered, and a
+ * subdirectory for the cards and the index of each (docs/FILES.md). root is what --state names.
+ */
+#ifndef P2PDI_STATE_LIBRARIES_H
+#define P2PDI_STATE_LIBRARIES_H
+
+#include "p2pdi/common/state/state.h"
+
+#define LEFT_BEHIND_DAYS 90
+
+/* Tells the real path of the remembered library, which may be gone. False: there is none. */
+bool state_home_load(const char *root, char out[STATE_PATH_SIZE]);
+enum di_err state_home_save(const char *root, const char *library) DI_MUST_CHECK;
+
+/* A directory of state_library_directory whose library is not found. */
+struct left_behind {
+    char directory[STATE_PATH_SIZE];
+    char library[STATE_PATH_SIZE]; /* where it was; "": an earlier release has not noted that */
+    int64_t used_s;                /* last, since 1970 */
+};
+typedef void left_behind_fn(void *arg, const struct left_behind *l);
+
+/* Visits each of them. library: the one that the caller uses. */
+void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg);
+/*
+ * Removes those that nobody has locked, nor used for LEFT_BEHIND_DAYS. It deletes only files that
+ * p2pdi makes. Call it before this process opens a database.
+ */
+void state_remove_left_behind(const char *root, const char *library);
+
+#endif

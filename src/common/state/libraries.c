@@ -1,0 +1,183 @@
+/* The file "home" and the directories "library-…" of the state. Any thread. */
+#include "p2pdi/common/state/libraries.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/sqlite_util.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define HOME "home"
+#define RECORD "path" /* where the library is; it is written anew on each day of use */
+#define PREFIX "library-"
+#define NAME_SIZE (sizeof PREFIX + 32)
+#define DAY_S INT64_C(86400)
+
+static const char *const databases[] = {"cards.db", "search.db", "hashes.db"};
+#define DATABASE_COUNT (sizeof databases / sizeof databases[0])
+
+static enum di_err save_real_path(const char *dir, const char *name, const char *library)
+{
+    char real[PATH_MAX];
+    return realpath(library, real) != NULL ? state_note_save(dir, name, real) : DI_NOT_FOUND;
+}
+
+bool state_home_load(const char *root, char out[STATE_PATH_SIZE])
+{
+    return state_note_load(root, HOME, out, STATE_PATH_SIZE) && out[0] == '/';
+}
+
+enum di_err state_home_save(const char *root, const char *library)
+{
+    return save_real_path(root, HOME, library);
+}
+
+static enum di_err directory_of(const char *root, const char *library, char out[STATE_PATH_SIZE])
+{
+    char peer[40];
+    const enum di_err err = state_peer_name("", library, peer);
+    if (err != DI_OK)
+        return err;
+    const int len = snprintf(out, STATE_PATH_SIZE, "%s/" PREFIX "%s", root, strchr(peer, '-') + 1);
+    return len < STATE_PATH_SIZE ? DI_OK : DI_LIMIT;
+}
+
+/* Returns when a file was changed; 0 if it is not there. */
+static int64_t changed_s(const char *dir, const char *name)
+{
+    char path[STATE_PATH_SIZE + NAME_MAX + 1];
+    struct stat st;
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    return lstat(path, &st) == 0 ? st.st_mtime : 0;
+}
+
+enum di_err state_library_directory(const char *root, const char *library,
+                                    char out[STATE_PATH_SIZE])
+{
+    enum di_err err = directory_of(root, library, out);
+    if (err != DI_OK || llabs(clock_wall_s() - changed_s(out, RECORD)) < DAY_S)
+        return err;
+    err = save_real_path(out, RECORD, library);
+    return access(out, F_OK) == 0 ? DI_OK
+                                  : err; /* a full disk does not keep anybody from reading */
+}
+
+/* ---- what is left behind --------------------------------------------------------------------- */
+
+struct looking {
+    const char *root, *library;
+    int64_t before_s; /* only directories that were not used since then */
+    left_behind_fn *visit;
+    void *arg;
+};
+
+static bool belongs_to(const char *root, const char *library, const char *directory)
+{
+    char own[STATE_PATH_SIZE];
+    return directory_of(root, library, own) == DI_OK && strcmp(own, directory) == 0;
+}
+
+/* Is it the directory of the caller's library, of the remembered one, or of one that a peer had? */
+static bool is_of_known_library(const struct looking *k, const char *directory)
+{
+    char library[STATE_PATH_SIZE], peer[STATE_PATH_SIZE + NAME_MAX + 1];
+    bool is = belongs_to(k->root, k->library, directory) ||
+              (state_home_load(k->root, library) && belongs_to(k->root, library, directory));
+    DIR *all = opendir(k->root);
+    for (const struct dirent *e; all != NULL && !is && (e = readdir(all)) != NULL;) {
+        (void)snprintf(peer, sizeof peer, "%s/%s", k->root, e->d_name);
+        is = state_note_load(peer, "running", library, sizeof library) &&
+             belongs_to(k->root, library, directory);
+    }
+    if (all != NULL)
+        (void)closedir(all);
+    return is;
+}
+
+/* Sets l->library. A library that cannot be looked at, as on a failing disk, counts as found. */
+static bool is_found(const struct looking *k, struct left_behind *l)
+{
+    char own[STATE_PATH_SIZE];
+    if (!state_note_load(l->directory, RECORD, l->library, sizeof l->library))
+        return is_of_known_library(k, l->directory);
+    const enum di_err err = directory_of(k->root, l->library, own);
+    return err == DI_OK ? strcmp(own, l->directory) == 0 : err != DI_NOT_FOUND;
+}
+
+/* Earlier releases leave no record, but SQLite makes files in the directory whenever they read. */
+static int64_t last_use_s(const char *directory)
+{
+    static const char *const names[] = {".", RECORD, "cards.db", "search.db"};
+    int64_t last_s = 0;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const int64_t at_s = changed_s(directory, names[i]);
+        last_s = at_s > last_s ? at_s : last_s;
+    }
+    return last_s;
+}
+
+static void look(const struct looking *k)
+{
+    DIR *all = opendir(k->root);
+    struct left_behind l;
+    struct stat st;
+    if (all == NULL)
+        return;
+    for (const struct dirent *e; (e = readdir(all)) != NULL;) {
+        if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || strlen(e->d_name) != NAME_SIZE - 1 ||
+            snprintf(l.directory, STATE_PATH_SIZE, "%s/%s", k->root, e->d_name) >=
+                STATE_PATH_SIZE ||
+            lstat(l.directory, &st) != 0 || !S_ISDIR(st.st_mode))
+            continue;
+        l.used_s = last_use_s(l.directory);
+        if (l.used_s < k->before_s && !is_found(k, &l))
+            k->visit(k->arg, &l);
+    }
+    (void)closedir(all);
+}
+
+void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg)
+{
+    look(&(struct looking){root, library, INT64_MAX, visit, arg});
+}
+
+/* SQLite holds a lock on a database for as long as it is open. */
+static bool is_in_use(const char *directory)
+{
+    DIR *all = opendir(directory);
+    bool is = all == NULL;
+    for (const struct dirent *e; !is && (e = readdir(all)) != NULL;)
+        is = strcmp(e->d_name, "..") != 0 && state_is_locked(directory, e->d_name);
+    if (all != NULL)
+        (void)closedir(all);
+    return is;
+}
+
+static void remove_one(void *arg, const struct left_behind *l)
+{
+    char path[STATE_PATH_SIZE + NAME_MAX + 1];
+    (void)arg;
+    if (is_in_use(l->directory))
+        return;
+    for (size_t i = 0; i < DATABASE_COUNT; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", l->directory, databases[i]);
+        sqlite_delete(path);
+        (void)snprintf(path, sizeof path, "%s/%s.lock", l->directory, databases[i]);
+        (void)unlink(path);
+    }
+    state_note_forget(l->directory, "companions");
+    state_note_forget(l->directory, RECORD);
+    if (rmdir(l->directory) == 0)
+        log_write(LOG_INFO, "removed %s, the index of a library that is not found", l->directory);
+}
+
+void state_remove_left_behind(const char *root, const char *library)
+{
+    const int64_t before_s = clock_wall_s() - LEFT_BEHIND_DAYS * DAY_S;
+    look(&(struct looking){root, library, before_s, remove_one, NULL});
+}
