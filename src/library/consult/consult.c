@@ -34,6 +34,8 @@ enum di_err consult_new(const struct consult_config *cfg, struct consult **out)
     if (c == NULL)
         return DI_NOMEM;
     c->cfg = *cfg;
+    c->libraries[CONSULT_FIRST].path = cfg->library;
+    c->libraries[CONSULT_SECOND].path = cfg->second;
     c->place = (struct search_place){cfg->state, cfg->library, is_cancelled, c};
     *out = c;
     return DI_OK;
@@ -54,11 +56,22 @@ void consult_free(struct consult *c)
         return;
     close_files(c);
     others_free(c->from.others);
+    number_set_fini(&c->libraries[CONSULT_FIRST].texts);
+    number_set_fini(&c->libraries[CONSULT_SECOND].texts);
     free(c->peers);
     free(c);
 }
 
 /* ---- the cards ------------------------------------------------------------------------------- */
+
+void consult_turn_to(struct consult *c, enum consult_which which)
+{
+    if (c->cfg.library == c->libraries[which].path)
+        return;
+    close_files(c);
+    c->parts = 0;
+    c->place.library = c->cfg.library = c->libraries[which].path;
+}
 
 /* If another writes the file, or if it cannot be kept, reading the facts anew takes half a second. */
 static enum di_err open_cards(struct consult *c, unsigned parts)

@@ -52,6 +52,7 @@ static enum di_err ask_info(struct consult *c, void *arg)
 enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
 {
     *out = (struct rfc_info){.card.rfc = rfc};
+    consult_turn_to_facts(c, rfc);
     return consult_ask(c, CARDS_ALL, ask_info, &(struct info_question){rfc, reads_text, out});
 }
 
@@ -73,6 +74,7 @@ static enum di_err ask_title(struct consult *c, void *arg)
 bool consult_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     struct rfc_card card = {.rfc = rfc};
+    consult_turn_to_facts(c, rfc);
     if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_title, &card) != DI_OK ||
         card.title[0] == '\0')
         return false;
@@ -186,6 +188,7 @@ static void add_peers_briefs(struct consult *c, const struct briefs_question *q,
 
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
 {
+    consult_turn_to_facts(c, 0);
     const bool has_index = c->cfg.library != NULL && cards_have_index(c->cfg.library);
     /* A first page does not tell what has replaced it. So peers are asked about all, then. */
     const bool is_for_peers = !has_index && q->rfcs != NULL && c->cfg.walk_peers != NULL;
@@ -273,6 +276,7 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
     struct rfc_notes heard = {0};
     char path[32];
     c->is_unchecked = false;
+    consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     struct others *o =
         n.is_whole || err == DI_CANCELLED ? NULL : consult_others(c, CONSULT_MAY_ADD);

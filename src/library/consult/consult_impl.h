@@ -1,6 +1,6 @@
 /*
  * The inside of struct consult. consult.c opens the sources, and gaps.c says what they lacked. The
- * questions are in consult_search.c, consult_facts.c and consult_text.c.
+ * questions are in consult_search.c, consult_facts.c, consult_text.c and consult_library.c.
  */
 #ifndef P2PDI_CONSULT_CONSULT_IMPL_H
 #define P2PDI_CONSULT_CONSULT_IMPL_H
@@ -11,8 +11,17 @@
 
 #define INFO_TEXT_MAX ((size_t)16 << 20) /* sections and references are read from so many bytes */
 
+enum consult_which { CONSULT_FIRST, CONSULT_SECOND };
+
+struct consult_library {
+    const char *path; /* NULL: there is none */
+    bool is_listed;   /* texts is filled */
+    struct number_set texts;
+};
+
 struct consult {
-    struct consult_config cfg;
+    struct consult_config cfg; /* its library is the one that is open */
+    struct consult_library libraries[2];
     struct search_place place; /* its callback also names long waits */
     struct search from;        /* the sources that are open */
     unsigned parts;            /* of the cards, which are up to date */
@@ -46,6 +55,10 @@ void consult_step(struct consult *c, const char *sentence);
  */
 enum di_err consult_ask(struct consult *c, unsigned parts,
                         enum di_err (*ask)(struct consult *c, void *arg), void *arg) DI_MUST_CHECK;
+/* Makes that library the one which consult_ask opens. */
+void consult_turn_to(struct consult *c, enum consult_which which);
+/* Turns to the library that knows more of this RFC, or with 0 of any (consult_library.c). */
+void consult_turn_to_facts(struct consult *c, uint32_t rfc);
 /* Returns the peers, or NULL if there are none. The next step is to wait for them. */
 struct others *consult_others(struct consult *c, enum consult_need need);
 

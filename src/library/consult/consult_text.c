@@ -175,9 +175,18 @@ static enum di_err read_own(struct consult *c, void *arg)
 
 enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out)
 {
+    struct reading r = {rfc, out};
     c->has_borrowed = false;
+    consult_turn_to(c, CONSULT_FIRST);
     /* The notes are asked for next, so the errata are opened at once. */
-    const enum di_err own_err = consult_ask(c, CARDS_ALL, read_own, &(struct reading){rfc, out});
+    enum di_err own_err = consult_ask(c, CARDS_ALL, read_own, &r);
+    if (own_err == DI_NOT_FOUND && c->libraries[CONSULT_SECOND].path != NULL) {
+        consult_turn_to(c, CONSULT_SECOND);
+        if (consult_ask(c, CARDS_ALL, read_own, &r) == DI_OK)
+            return DI_OK;
+        consult_turn_to(c, CONSULT_FIRST); /* the gaps tell of that one */
+        own_err = consult_ask(c, CARDS_ALL, read_own, &r);
+    }
     if (own_err != DI_NOT_FOUND && own_err != DI_IO)
         return own_err;
     buf_clear(out);

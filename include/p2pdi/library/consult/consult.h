@@ -40,8 +40,10 @@ struct consult_offers {
 /* Each field that is left zero turns something off. The strings stay the caller's. */
 struct consult_config {
     const char *library; /* its directory, which need not exist */
-    const char *state;   /* what --state names; without it, each process reads the facts anew */
-    void *arg;           /* for all callbacks but trace */
+    const char
+        *second; /* another one, for the texts and facts that the first lacks; is not searched */
+    const char *state; /* what --state names; without it, each process reads the facts anew */
+    void *arg;         /* for all callbacks but trace */
 
     /* With neither of these two, the texts here are not searched. */
     bool may_index;          /* the caller's thread may build the full-text index */
@@ -105,6 +107,16 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
 enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /* Does the same, but asks only the peers. */
 enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
+
+struct consult_stock {
+    struct number_set texts;
+    size_t unindexed; /* of them; all, without may_index */
+    bool is_indexing; /* by another thread or process */
+};
+/* Tells what the library has, and indexes nothing. Free out->texts in any case. */
+enum di_err consult_stock(struct consult *c, struct consult_stock *out) DI_MUST_CHECK;
+/* Brings the cards and the full-text index up to date, so that no later question waits for that. */
+enum di_err consult_prepare(struct consult *c) DI_MUST_CHECK;
 
 /* These three answer other peers from this library's index (PROTOCOL.md, "Searching"). */
 
