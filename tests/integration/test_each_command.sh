@@ -49,6 +49,8 @@ kill -TERM "${pid[open]}"
 ended open 143
 expect 0 verify verify "${mine[@]}" --trust "$signer"
 expect 0 doctor doctor "${mine[@]}" --listen 127.0.0.1:0
+expect 0 status status --share a.rfcs --state "$work/a.state" --trust "$signer"
+has status.log 'with 2 RFCs' "$signer"
 expect 0 library library --share a.rfcs
 start mirror mirror --json --rs "$rs" --listen 127.0.0.1:0 --share m.rfcs --state "$work/m.state"
 for number in 8609 8610; do becomes "m.rfcs/rfc$number.txt" "source/rfc$number.txt"; done

@@ -3,6 +3,7 @@
  * Main thread.
  */
 #include "commands.h"
+#include "mirror_report.h"
 #include "p2pdi/front/batch/script.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/screen.h"
@@ -99,16 +100,38 @@ static bool has_input(void)
     return isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
-static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
-                         struct screen *screen)
+/* Those who hear what the peer reports. */
+struct audience {
+    struct screen *screen;
+    struct mirror_report report;
+};
+
+static void on_event(void *arg, const struct peer_event *ev)
 {
+    struct audience *a = arg;
+
+    screen_on_event(a->screen, ev);
+    mirror_report_on_news(&a->report);
+}
+
+static void on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
+                     size_t len)
+{
+    screen_on_trace(((struct audience *)arg)->screen, received, remote, bytes, len);
+}
+
+static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
+                         struct audience *a)
+{
+    struct screen *screen = a->screen;
     struct setup_peer own;
     struct problem p;
     struct input input;
     char site[BROWSER_SITE_SIZE];
     const bool mirrors = is_mirror(o, source);
 
-    enum cli_exit code = setup_peer_open(o, screen_on_event, screen_on_trace, screen, &own, &p);
+    e->is_mirror = mirrors;
+    enum cli_exit code = setup_peer_open(o, on_event, on_trace, a, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
@@ -121,8 +144,11 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
         screen_serve_peer(screen, own.peer, own.state.path, options_text(o, OPT_SHARE));
     input_init(&input, source->input);
     struct batch_command hold = {.verb = BATCH_HOLD};
-    if (mirrors)
+    state_note_forget(own.state.path, MIRROR_NOTE);
+    if (mirrors) {
         peer_mirror(own.peer, LAB_RFC_FIRST - 1); /* without generated samples */
+        mirror_report_start(&a->report, &own);
+    }
     struct batch_session s = {
         .peer = own.peer, .events = e, .input = &input, .manual = options_flag(o, OPT_MANUAL)};
     if (source->input || source->text != NULL)
@@ -137,6 +163,7 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
         code = batch_run(&s, &hold);
     }
     input_fini(&input);
+    mirror_report_stop(&a->report);
     if (screen_is_hidden(screen))
         screen_serve_end(screen);
     setup_peer_close(&own);
@@ -146,7 +173,7 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
 enum cli_exit cmd_peer(const struct options *o, struct events *e)
 {
     struct source source;
-    struct screen *screen = NULL;
+    struct audience a = {0};
     struct batch_session check = {.events = e}; /* without a peer */
     struct nearby nearby;
 
@@ -159,10 +186,13 @@ enum cli_exit cmd_peer(const struct options *o, struct events *e)
         code = signals_exit_or(CLI_EXIT_OK);
     }
     if (code == CLI_EXIT_OK)
-        code = screen_open(o, e, source.text == NULL && !source.input, &screen);
-    if (code == CLI_EXIT_OK)
-        code = run(o, e, &source, screen);
-    screen_free(screen);
+        code = screen_open(o, e, source.text == NULL && !source.input, &a.screen);
+    if (code == CLI_EXIT_OK) {
+        mirror_report_init(&a.report, o, e);
+        code = run(o, e, &source, &a);
+        mirror_report_fini(&a.report);
+    }
+    screen_free(a.screen);
     free(source.owned);
     free(source.path);
     return code;

@@ -1,5 +1,7 @@
 /* `p2pdi update`: fills or refreshes a library, and says what is new. Main thread. */
 #include "commands.h"
+#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/setup.h"
 #include "p2pdi/front/setup/vouched.h"
 
@@ -9,18 +11,22 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/update/update.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
 #define NAMED_MAX 20  /* files that are lacking, and warnings; the same */
+#define EXAMPLE_RFC 9110
 #define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
 #define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* without a terminal */
 
 struct telling {
     struct events *events;
     const char *library;
+    char real[PATH_MAX]; /* its whole path */
     bool has_bar;
     int64_t shown_us;
     size_t counts[UPDATE_CHANGE_KINDS];
@@ -139,6 +145,7 @@ static void tell_result(struct telling *t, const struct update_result *r, bool i
     }
     if (e->json) {
         event_json_begin(&t->others, "updated", events_since_start_us(e));
+        json_text(&t->others, "library", t->real);
         json_u64(&t->others, "files", r->offered);
         json_u64(&t->others, "new", t->counts[UPDATE_NEW]);
         json_u64(&t->others, "replaced", t->counts[UPDATE_REPLACED]);
@@ -175,6 +182,66 @@ static void remind_to_sign(const struct options *o)
         log_write(LOG_WARN, "%s; run " VOUCHED_SIGN_HINT, what);
 }
 
+/* ---- what follows ---------------------------------------------------------------------------- */
+
+struct stock {
+    size_t count;
+    uint32_t example;
+};
+
+static void count_text(void *arg, uint32_t rfc, const char *name)
+{
+    struct stock *s = arg;
+    (void)name;
+    if (s->count++ == 0 || rfc == EXAMPLE_RFC)
+        s->example = rfc;
+}
+
+/* The library is as good without the index, so a failure here does not change the exit code. */
+static enum di_err build_index(struct inquiry *q, void *arg)
+{
+    const enum di_err err = consult_prepare(q->consult);
+    (void)arg;
+    if (err == DI_CANCELLED)
+        events_say(q->events, "the first search will index the rest");
+    else if (err != DI_OK)
+        log_write(LOG_WARN, "the texts are not indexed for searching: %s; see p2pdi doctor",
+                  options_text(&q->options, OPT_STATE) != NULL ? di_err_text(err)
+                                                               : "there is no state directory");
+    return DI_OK;
+}
+
+static void say_next(const struct options *o, const struct telling *t, bool is_home, uint32_t rfc)
+{
+    const enum setting_source source = o->set[OPT_SHARE].source;
+    const bool is_configured = source == SOURCE_USER || source == SOURCE_SYSTEM;
+    const bool is_anywhere = is_home || (is_configured && !o->set[OPT_SHARE].for_command);
+    char share[PATH_MAX + 16] = "";
+    if (!is_anywhere)
+        (void)snprintf(share, sizeof share, " --share %c%s%c", quote_of(t->real), t->real,
+                       quote_of(t->real));
+    events_say(t->events, "next, in any directory:\n  p2pdi search%s WORDS\n  p2pdi read%s %u",
+               share, share, rfc);
+}
+
+/* Remembers the library, says where it is, and makes it ready for questions. */
+static enum cli_exit hand_over(const struct options *o, const struct telling *t, bool is_whole)
+{
+    const bool is_home = home_remember(o);
+    enum cli_exit code = signals_exit_or(CLI_EXIT_OK);
+    struct stock s = {0};
+    if (code != CLI_EXIT_OK || library_texts(t->library, count_text, NULL, &s) != DI_OK)
+        return code;
+    if (!t->events->json)
+        events_say(t->events, "the library is %s, with %zu RFC%s", t->real, s.count,
+                   s.count == 1 ? "" : "s");
+    if (s.count > 0 && options_flag(o, OPT_SEARCH))
+        code = inquiry_run(o, t->events, build_index, NULL);
+    if (s.count > 0 && code == CLI_EXIT_OK && is_whole && !t->events->json)
+        say_next(o, t, is_home, s.example);
+    return code;
+}
+
 enum cli_exit cmd_update(const struct options *o, struct events *e)
 {
     struct telling t = {.events = e,
@@ -197,13 +264,16 @@ enum cli_exit cmd_update(const struct options *o, struct events *e)
         events_say(e, "updating from the RFC Editor, " UPDATE_EDITOR_RSYNC);
     const enum di_err err = update_run(&cfg, &result);
     events_bar(e, SLICE(""));
+    if (realpath(t.library, t.real) == NULL)
+        (void)snprintf(t.real, sizeof t.real, "%s", t.library);
     if (result.offered > 0 || t.lacking > 0)
         tell_result(&t, &result, err == DI_OK);
     if (result.offered > 0 && err != DI_CANCELLED && e->level != EVENTS_QUIET)
         remind_to_sign(o);
     buf_fini(&t.new_rfcs);
     buf_fini(&t.others);
+    const enum cli_exit code = result.offered > 0 ? hand_over(o, &t, err == DI_OK) : CLI_EXIT_OK;
     if (err == DI_OK || err == DI_CANCELLED)
-        return signals_exit_or(CLI_EXIT_OK);
-    return tell_failure(o, e, err, &result);
+        return signals_exit_or(code);
+    return signals_exit_or(tell_failure(o, e, err, &result));
 }

@@ -1,5 +1,6 @@
 /* The checks of `p2pdi doctor` for the state directory and the library. Main thread. */
 #include "doctor.h"
+#include "p2pdi/front/setup/home.h"
 
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/store/library.h"
@@ -46,6 +47,16 @@ static void check_space(struct doctor *d, const char *name, enum option_id optio
                                                : "");
 }
 
+static void report_left(void *arg, const struct left_behind *l)
+{
+    char sentence[HOME_SENTENCE_SIZE], hint[STATE_PATH_SIZE + 16];
+    const char quote = quote_of(l->directory);
+
+    home_describe_left(l, sentence);
+    snprintf(hint, sizeof(hint), "rm -r %c%s%c", quote, l->directory, quote);
+    doctor_report(arg, NOTE, "unused", hint, "%s", sentence);
+}
+
 void doctor_check_state(struct doctor *d)
 {
     struct problem p;
@@ -69,6 +80,8 @@ void doctor_check_state(struct doctor *d)
     if (fstat(d->state.lock_fd, &st) == 0 && (st.st_mode & (S_IRGRP | S_IROTH)) != 0)
         doctor_report(d, NOTE, "cookie", "--state OTHER-DIR",
                       "others on this machine may be able to read it: this disk keeps no modes");
+    state_left_behind(options_text(d->options, OPT_STATE), options_text(d->options, OPT_SHARE),
+                      report_left, d);
 }
 
 /* Says on what kind of disk the library is, and what follows from it. */

@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
+#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/membership.h"
 #include "p2pdi/front/setup/vouched.h"
 
@@ -140,8 +141,9 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
     char path[4096];
     enum cli_exit code = CLI_EXIT_OK;
 
-    enum di_err err = options_load(&o, c, argc, argv, user_config(path, sizeof(path)),
-                                   SYSTEM_CONFIG, batch_is_script, &p);
+    const char *user_file = user_config(path, sizeof(path));
+    enum di_err err =
+        options_load(&o, c, argc, argv, user_file, SYSTEM_CONFIG, batch_is_script, &p);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);
@@ -159,6 +161,8 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
         code = membership_begin(&o, e);
+        if (code == CLI_EXIT_OK)
+            code = home_choose(&o, user_file, e);
         if (code == CLI_EXIT_OK)
             code = vouched_begin(&o, e);
         if (code == CLI_EXIT_OK)

@@ -243,6 +243,8 @@ static bool is_printed_locked(struct events *e, const struct peer_event *ev)
         return is_failure_printed_locked(e, ev);
     case PEER_EV_START:
         return e->level == EVENTS_VERBOSE;
+    case PEER_EV_DONE:
+        return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && !e->is_mirror);
     case PEER_EV_RECEIVING: /* a progress bar shows it */
         return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && e->bar.len == 0);
     case PEER_EV_PEERS:

@@ -25,7 +25,7 @@ static const struct task {
     {COMMAND_SEARCH, "Look up", NULL},
     {COMMAND_UPDATE, "Get RFCs", NULL},
     {COMMAND_RS, "Run a network", NULL},
-    {COMMAND_VERIFY, "Check", NULL},
+    {COMMAND_STATUS, "Check", NULL},
     {COMMAND_KEY, "Protect it", "Keep strangers and false texts out."},
     {COMMAND_DEMO, "Teach", "Watch peers at work, and time them."},
 };

@@ -343,6 +343,17 @@ static const struct {
      "offers none of its own files, and ignores all other options of the experiment. If one leaves "
      "or cannot be reached, the leader keeps what was measured and offers to repeat without it.",
      NULL, NULL},
+    {"THE LIBRARY",
+     "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
+     "that is gone. A command that only reads takes the first of these: `--share`, the library of "
+     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. "
+     "`read` and `info` take from the remembered one what `./rfcs` lacks.\n"
+     "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
+     "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one library. "
+     "`p2pdi status` tells which library counts.\n"
+     "If a library is not found any more, its index is removed from the state directory after 90 "
+     "days without use. Until then `status` and `doctor` name it.",
+     NULL, NULL},
     {"SEARCHING",
      "`p2pdi search` finds the texts that have all the words. It takes phrases in double quotes, "
      "and `prefix*`. Only letters and digits count, and no text is a syntax error. Obsolete RFCs "

@@ -10,7 +10,8 @@ const char *const manual_options[OPTION_COUNT] = {
         "time or a free one. A peer that listens on one address also connects from there, so the "
         "server lists that address.",
     [OPT_SHARE] = "Names the library. A peer offers the RFCs in this directory, and downloads go "
-                  "there. SHARED FILES says which files count.",
+                  "there. THE LIBRARY says which one counts without this option, and SHARED FILES "
+                  "which files count.",
     [OPT_FROM] = "Takes the RFCs from a directory, an rsync address or an `https://` site, and "
                  "contacts nothing else. "
                  "Without this option they come from the RFC Editor.",
@@ -119,6 +120,8 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
                      "Give that key to another machine."},
     [COMMAND_SIGN] = {"Sign the list of the files in `./rfcs` with your SSH key.",
                       "Sign from a script, with the key in the file `librarian`."},
+    [COMMAND_STATUS] = {"See which library is yours, whether it is ready, and what runs.",
+                        "Print the same for a script."},
     [COMMAND_VERIFY] = {"List the RFCs that are missing here, or differ from those of the others.",
                         "Replace the copies that differ, and keep the old files."},
     [COMMAND_LIBRARY] = {"Learn why a file in `./rfcs` is not offered.",

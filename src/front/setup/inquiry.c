@@ -116,19 +116,6 @@ static enum di_err borrow(void *arg, const struct consult_offers *offers, struct
 
 /* ---- running --------------------------------------------------------------------------------- */
 
-/* Only the command line and the environment go before the running peer's library. */
-static void follow_running_peer(struct inquiry *q)
-{
-    struct setting *share = &q->options.set[OPT_SHARE], *rs = &q->options.set[OPT_RS];
-    const char *state = options_text(&q->options, OPT_STATE);
-    if (share->source == SOURCE_LINE || share->source == SOURCE_ENVIRONMENT || state == NULL ||
-        !state_running_find(state, &q->running))
-        return;
-    *share = (struct setting){.value = q->running.library, .source = SOURCE_LINE};
-    if (rs->source == SOURCE_DEFAULT && q->running.rs[0] != '\0')
-        *rs = (struct setting){.value = q->running.rs, .source = SOURCE_LINE};
-}
-
 static enum di_err begin(struct inquiry *q)
 {
     const struct options *o = &q->options;
@@ -136,6 +123,7 @@ static enum di_err begin(struct inquiry *q)
     const bool needs_no_texts = o->command == COMMAND_GET || o->command == COMMAND_LS;
     const struct consult_config cfg = {
         .library = options_text(o, OPT_SHARE),
+        .second = o->second_library,
         .state = options_text(o, OPT_STATE),
         .arg = q,
         .may_index = options_flag(o, OPT_SEARCH),
@@ -179,7 +167,6 @@ enum cli_exit inquiry_run(const struct options *o, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
 {
     struct inquiry q = {.options = *o, .events = e};
-    follow_running_peer(&q);
     enum di_err err = begin(&q);
     if (err == DI_OK)
         err = ask(&q, arg);

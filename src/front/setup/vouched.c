@@ -16,9 +16,16 @@
 
 #define NAMED_MAX 3 /* of the files that are not signed */
 
-static int open_share(const struct options *o)
+/* library: may be NULL, and a peer may yet make it. */
+static void look_for_list(const char *library)
 {
-    return open(options_text(o, OPT_SHARE), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int dir_fd =
+        trust_is_on() && library != NULL ? open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (dir_fd >= 0) {
+        trust_look(dir_fd);
+        (void)close(dir_fd);
+    }
 }
 
 enum cli_exit vouched_begin(const struct options *o, struct events *e)
@@ -35,14 +42,9 @@ enum cli_exit vouched_begin(const struct options *o, struct events *e)
     if (options_text(o, OPT_TRUST) != NULL)
         (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
     trust_begin(&cfg);
-
-    /* A peer may yet make the library, and `top` learns of it later. */
-    const int dir_fd = trust_is_on() && option_applies(OPT_SHARE, o->command) ? open_share(o) : -1;
-
-    if (dir_fd >= 0) {
-        trust_look(dir_fd);
-        (void)close(dir_fd);
-    }
+    look_for_list(o->second_library);
+    if (option_applies(OPT_SHARE, o->command)) /* `top` learns of its library later */
+        look_for_list(options_text(o, OPT_SHARE));
     if (trust_is_on() && trust_serial() == 0 && options_run_peer(o))
         events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
     return CLI_EXIT_OK;
@@ -52,7 +54,7 @@ enum cli_exit vouched_open_library(const struct options *o, struct events *e, in
 {
     struct problem p;
 
-    *out_fd = open_share(o);
+    *out_fd = open(options_text(o, OPT_SHARE), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (*out_fd >= 0)
         return CLI_EXIT_OK;
     problem_set(&p, "", di_err_text(di_err_from_errno(errno)), "cannot open library %.150s",

@@ -17,7 +17,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define FILE_NAME "precompressed"
 #define FORMAT 1
 #define DISK_SHARE 4 /* the file takes at most a quarter of the size of the texts */
 
@@ -261,6 +260,7 @@ static enum di_err prepare(struct prepared *p, struct pass *w)
     w->fd = open(p->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (w->fd < 0)
         return di_err_from_errno(errno);
+    (void)fcntl(w->fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}); /* only to show the work */
     enum di_err err = load_dictionary(p, w, &recipe);
     if (err == DI_OK)
         err = load_places(p, w);
@@ -355,7 +355,7 @@ struct compressed *prepared_get(struct prepared *p, const struct library_doc *do
 enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
 {
     struct prepared *p = calloc(1, sizeof *p);
-    if (p == NULL || asprintf(&p->path, "%s/" FILE_NAME, state) < 0) {
+    if (p == NULL || asprintf(&p->path, "%s/" PREPARED_FILE, state) < 0) {
         free(p);
         return DI_NOMEM;
     }

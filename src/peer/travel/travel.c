@@ -364,6 +364,20 @@ static bool is_lacking_locked(struct travel *t, enum companion c, int64_t since_
     return is_lacking || *is_unoffered;
 }
 
+unsigned travel_lacking(struct travel *t, bool *is_busy)
+{
+    enum companion due = COMPANION_INDEX;
+    bool is_unoffered = false;
+    unsigned lacking = 0;
+    lock_acquire(&t->lock);
+    *is_busy = t->is_busy || t->lists > 0 || find_due_locked(t, &due) != NULL;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_lacking_locked(t, c, 0, &is_unoffered))
+            lacking |= 1U << c;
+    lock_release(&t->lock);
+    return lacking;
+}
+
 unsigned travel_get(struct travel *t)
 {
     const int64_t begun_us = clock_mono_us();

@@ -103,8 +103,9 @@
       "name, key")                                                                                 \
     X("hit",                                                                                       \
       "`search` has found this RFC. `current` lists the RFCs that are in force in place of an "    \
-      "obsolete one. With `--trust`, a further member `unchecked` marks what the signed list does " \
- "not vouch for, here and in the next three events.", \
+      "obsolete one. With `--trust`, a further member `unchecked` marks what the signed list "     \
+      "does "                                                                                      \
+      "not vouch for, here and in the next three events.",                                         \
       "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
     X("obsolete",                                                                                  \
       "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
@@ -118,9 +119,19 @@
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
       "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
       "errata_known, errata")                                                                      \
-    X("change", "`update` says that a file is new, replaced, refused, or absent from the source.",                          \
-      "change, file, rfc, title, kept, why, lacking")                                                       \
-    X("updated", "These are the totals of `update`.", "files, new, replaced, refused, lacking, uncompared")             \
+    X("change", "`update` says that a file is new, replaced, refused, or absent from the source.", \
+      "change, file, rfc, title, kept, why, lacking")                                              \
+    X("updated", "These are the totals of `update`.",                                              \
+      "library, files, new, replaced, refused, lacking, uncompared")                               \
+    X("mirror", "A mirror says how far it is. `has_all` is true when it has reached its goal.",    \
+      "has_all, held, lacking, what")                                                              \
+    X("overview",                                                                                  \
+      "This is the answer of `p2pdi status`. What does not apply is left out. `peer` has "         \
+      "library, rs, "                                                                              \
+      "web and work. Each of `unused` has directory, library, bytes and used.",                    \
+      "library, rfcs, remembered, index_date, errata_date, signed, signer, serial, trusted, "      \
+      "missing, unlisted, indexed, key, peer, library_bytes, replaced_bytes, state, state_bytes, " \
+      "search_bytes, compressed_bytes, unused")                                                    \
     X("file",                                                                                      \
       "`sign` says that a file is added, changed or removed. Or `verify --trust` says that it "    \
       "differs, is missing or is unlisted.",                                                       \

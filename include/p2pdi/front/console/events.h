@@ -43,6 +43,7 @@ struct events {
     bool json; /* the rest is constant */
     enum events_level level;
     int64_t start_us;
+    bool is_mirror; /* only -v prints a line for each document */
 };
 
 /* Prints text at first. Log lines go through it, too. */

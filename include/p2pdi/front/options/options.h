@@ -54,6 +54,8 @@
       "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
     X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
       "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
+    X(STATUS, status, "", 0, 0, "Tells how library, peer and disk stand.", "p2pdi status",         \
+      "p2pdi status --json")                                                                       \
     X(VERIFY, verify, "", 0, 0, "Compares the library with what others have.", "p2pdi verify",     \
       "p2pdi verify --repair --share ~/rfcs")                                                      \
     X(LIBRARY, library, "", 0, 0, "Lists files that a peer does not offer, and why.",              \
@@ -118,7 +120,7 @@ enum option_kind {
 #define ON_KEYED (ON_ALL & ~(ON_LAB | ON(LIBRARY) | ON(SIGN)))
 #define ON_TRUST                                                                                   \
     (ON_CONSULT | ON(LS) | ON(TOP) | ON(OPEN) | ON(PEER) | ON(GET) | ON(VERIFY) | ON(UPDATE) |     \
-     ON(DOCTOR))
+     ON(DOCTOR) | ON(STATUS))
 #define ON_MESSAGE (ON_RUN | ON_ASK | ON(TOP))
 
 /*
@@ -136,12 +138,13 @@ enum option_kind {
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
-          ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                                      \
+          ON(STATUS) | ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                         \
       "directory of the documents")                                                                \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "directory, rsync or https address (RFC Editor)")                                            \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
-      ON_OPEN | ON(LS) | ON(TOP) | ON(VERIFY) | ON(UPDATE) | ON(OPEN) | ON_CONSULT,                \
+      ON_OPEN | ON(LS) | ON(TOP) | ON(STATUS) | ON(LIBRARY) | ON(VERIFY) | ON(UPDATE) | ON(OPEN) | \
+          ON_CONSULT,                                                                              \
       "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
@@ -169,8 +172,8 @@ enum option_kind {
     X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
-    X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE, ON(PEER) | ON(OPEN) | ON_CONSULT,          \
-      "no: keep no text index")                                                                    \
+    X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE,                                            \
+      ON(PEER) | ON(UPDATE) | ON(STATUS) | ON(OPEN) | ON_CONSULT, "no: keep no text index")        \
     X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
       "also what they cite as normative, or at all")                                               \
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
@@ -226,6 +229,7 @@ enum option_kind {
     X("u", UP, ON(PEER) | ON(GET))                                                                 \
     X("p", PRINT_CONFIG, ON(PEER))                                                                 \
     X("pr", PRINT_CONFIG, ON(PEER))                                                                \
+    X("s", SHARE, ON(LIBRARY))                                                                     \
     X("c", COMPRESS, ON(GET))
 
 enum option_id {
@@ -253,7 +257,7 @@ void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE]
 enum setting_source {
     SOURCE_NONE,
     SOURCE_LINE,
-    SOURCE_FOUND, /* a server that answered in this network, to download only (nearby.h) */
+    SOURCE_FOUND, /* a server that answered in this network (nearby.h), or the home library (home.h) */
     SOURCE_ENVIRONMENT,
     SOURCE_USER,   /* $XDG_CONFIG_HOME/p2pdi/config */
     SOURCE_SYSTEM, /* /etc/p2pdi.conf */
@@ -276,7 +280,8 @@ struct options {
     struct setting set[OPTION_COUNT];
     char **args; /* what is not an option; borrowed from argv */
     int arg_count;
-    char *path[2]; /* of the configuration files: the user's, the system's */
+    char *path[2];        /* of the configuration files: the user's, the system's */
+    char *second_library; /* owned; has what that of --share lacks (home.h); may be NULL */
 };
 
 /*

@@ -1,6 +1,6 @@
 /*
- * Sets up a struct consult for a command, and prints what it reports. The command uses this machine's
- * library, or that of the user's running peer, and makes none. Main thread.
+ * Sets up a struct consult for a command, and prints what it reports. The command uses the library
+ * that home_choose has set, and makes none. Main thread.
  */
 #ifndef P2PDI_SETUP_INQUIRY_H
 #define P2PDI_SETUP_INQUIRY_H
@@ -12,7 +12,7 @@
 #include "p2pdi/library/consult/consult.h"
 
 struct inquiry {
-    struct options options; /* with the running peer's library and servers */
+    struct options options;
     struct events *events;
     struct consult *consult;
     bool has_screen; /* the command sets it: nothing may be printed */
@@ -22,7 +22,6 @@ struct inquiry {
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */
-    struct state_running running;
     struct nearby nearby;
     int64_t draw_us;
     int64_t start_us; /* of the indexing; 0: it has not been announced */

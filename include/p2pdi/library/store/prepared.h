@@ -11,6 +11,8 @@
 
 #include "p2pdi/library/store/compressed.h"
 
+#define PREPARED_FILE "precompressed" /* it is locked while the thread works on it */
+
 struct prepared;
 
 /* state: the file's directory; is copied. The cache gets the dictionary, and outlives p. DI_NOMEM. */

@@ -35,5 +35,7 @@ void travel_sync(struct travel *t, bool on);
  * future counts only while no edition is here.
  */
 unsigned travel_get(struct travel *t);
+/* Returns those bits without waiting or logging. *is_busy: a download is due or under way. */
+unsigned travel_lacking(struct travel *t, bool *is_busy);
 
 #endif

@@ -1,0 +1,26 @@
+/* How far a mirror is from its goal (docs/MIRROR.md). Any thread. */
+#ifndef P2PDI_PEER_STANDING_H
+#define P2PDI_PEER_STANDING_H
+
+#include "p2pdi/peer/peer.h"
+
+#define STANDING_RANGES_MAX 5
+
+struct peer_standing {
+    size_t held, pending;
+    uint64_t serial;  /* of the trusted list; 0: there is none */
+    bool has_heard;   /* some peer has told what it holds */
+    bool has_unasked; /* some have not been asked for that yet, or are still answering */
+    size_t silent;    /* peers that were asked, and have never told it */
+    bool is_busy;     /* it reads or downloads, and what follows is not known */
+
+    size_t lacking; /* RFCs that a peer offers or the trusted list names */
+    struct rfc_range ranges[STANDING_RANGES_MAX]; /* the first of them */
+    size_t range_count;                           /* of all */
+    unsigned companions;                          /* 1 << c for each one that is lacking */
+};
+
+/* Walks through the whole index, unless the peer is busy. Asks nobody. */
+void peer_standing(struct peer *p, struct peer_standing *out);
+
+#endif

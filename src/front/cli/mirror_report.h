@@ -1,0 +1,30 @@
+/* Says how far a mirror is: to its user, and in its state directory to `p2pdi status`. */
+#ifndef P2PDI_CLI_MIRROR_REPORT_H
+#define P2PDI_CLI_MIRROR_REPORT_H
+
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/setup/setup.h"
+
+#define MIRROR_NOTE "mirror"
+#define MIRROR_SENTENCE_SIZE 400
+
+struct mirror_report {
+    const struct options *options;
+    struct events *events;
+    const struct setup_peer *own;
+    struct thread thread;
+
+    struct lock lock; /* guards what follows */
+    struct cond wake;
+    bool has_news, stop;
+};
+
+void mirror_report_init(struct mirror_report *r, const struct options *o, struct events *e);
+/* Starts the thread "report". The peer runs until mirror_report_stop. */
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own);
+/* The peer has reported an event. Any thread, from init to fini. */
+void mirror_report_on_news(struct mirror_report *r);
+void mirror_report_stop(struct mirror_report *r);
+void mirror_report_fini(struct mirror_report *r);
+
+#endif

@@ -1,0 +1,47 @@
+/* Compares the library of a mirror with its goal. The caller's thread. */
+#include "p2pdi/peer/standing.h"
+
+#include "parts.h"
+
+#include "p2pdi/library/companion/trust.h"
+
+/* Adds what is offered or listed, and not here. */
+static void find_lacking(struct peer *p, struct numbers *out)
+{
+    const struct rfc_range all = {1, downloads_sync_last(p->downloads)};
+    (void)select_known(p->catalog, all.first, all.last, NULL, out); /* out->err tells */
+    select_listed(p->catalog, &(struct peer_get){.ranges = &all, .count = 1}, out);
+    for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++) {
+        const uint32_t rfc = p->env.too_large[i];
+        if (rfc != 0 && rfc <= all.last && trust_allows(rfc, NULL) && !catalog_has(p->catalog, rfc))
+            numbers_add(out, rfc);
+    }
+}
+
+void peer_standing(struct peer *p, struct peer_standing *out)
+{
+    struct numbers lacking = {0}, sorted = {0};
+    struct peer_status status;
+    bool is_fetching = false;
+
+    /* What comes in between makes it look busy: a peer's rows are there before it counts as heard. */
+    const struct neighbours_survey others = neighbours_survey(p->neighbours, 1);
+    *out = (struct peer_standing){.serial = trust_is_on() ? trust_serial() : 0,
+                                  .has_unasked = others.any_unasked || others.any_first_index,
+                                  .silent = neighbours_silent(p->neighbours, NULL, NULL, 0)};
+    out->has_heard = neighbours_asked(p->neighbours, NULL, 0) > out->silent;
+    out->companions = travel_lacking(p->travel, &is_fetching);
+    peer_status(p, &status);
+    out->held = status.held;
+    out->pending = status.pending;
+    out->is_busy =
+        !status.scanned || status.pending > 0 || is_fetching || p->list_serial < out->serial;
+    if (out->is_busy)
+        return;
+    find_lacking(p, &lacking);
+    out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;
+    out->lacking = sorted.count;
+    out->range_count = numbers_ranges(&sorted, out->ranges, STANDING_RANGES_MAX);
+    numbers_fini(&sorted);
+    numbers_fini(&lacking);
+}
