@@ -2,8 +2,10 @@
 #include "manual_text.h"
 
 const char *const manual_options[OPTION_COUNT] = {
-    [OPT_RS] = "Names the registration server. With several between commas, a peer registers with "
-               "each, so that others find it while one is down.",
+    [OPT_RS] =
+        "Names the registration server. With several between commas, a peer registers with "
+        "each, so that others find it while one is down. If none answers, `read`, `info` and "
+        "`get` ask the peers that it named in the last 24 hours, and so does `search` with a key.",
     [OPT_LISTEN] =
         "Sets the address and the port on which the program serves. Port 0 means any free one. "
         "Without this option a server takes port 65423, and a peer takes the port that it had last "
@@ -107,8 +109,9 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
         {"Show that section with `$BROWSER` or `xdg-open`. If no peer runs, the command "
          "serves the pages to this machine until Ctrl-C.",
          "Show the results of a search."},
-    [COMMAND_LS] = {"See which of these RFCs the peers have.",
-                    "List the titles with these words. Behind `title` a number is a word, too."},
+    [COMMAND_LS] =
+        {"See which of these RFCs the peers have. Without any server, see which the library has.",
+         "List the titles with these words. Behind `title` a number is a word, too."},
     [COMMAND_RS] = {"Run a registration server on port 65423.",
                     "Run a server for a test, on any free port that only this machine reaches."},
     [COMMAND_PEER] = {"Share a library, and send at most 2 MB a second.",
