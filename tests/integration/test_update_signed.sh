@@ -70,10 +70,25 @@ check() {
     offer_as_source second
     sed -i /rfc8601/d source/SHA256SUMS
     update 1 "$lib" "${trust[@]}" -q
-    has update.err 'changed after it was signed'
+    has update.err 'changed after it was signed' 'right copies of SHA256SUMS'
     offer_as_source first
     update 0 "$lib" "${trust[@]}"
     diff -r -x .p2pdi -x errata.json second "$lib"
+
+    # A damaged list in the library is mended. A file or folder of the user's that is in the way is named.
+    offer_as_source second
+    truncate -s 200 "$lib/SHA256SUMS"
+    update 0 "$lib" "${trust[@]}"
+    cmp second/SHA256SUMS "$lib/SHA256SUMS"
+    mkdir -p "$2.blocked/rfc8601.txt"
+    echo 'My own sums.' >"$2.blocked/SHA256SUMS"
+    update 1 "$2.blocked" "${trust[@]}"
+    has update.err 'rfc8601.txt is not taken: the library has a folder' 'the library has another file of that name'
+    cmp second/rfc8608.txt "$2.blocked/rfc8608.txt"
+    truncate -s 200 source/SHA256SUMS
+    update 0 "$2.cut"
+    has update.err "the source's SHA256SUMS is not taken: it is cut off" 'see the warnings'
+    offer_as_source first
 
     # Without --trust the list comes along, and a difference only warns.
     rm source/rfc8603.txt

@@ -212,18 +212,28 @@ void trust_look(int dir_fd)
     lock_release(&trust.changing);
 }
 
-void trust_keep(int dir_fd)
+static bool is_damaged(int dir_fd)
+{
+    struct sums *own = NULL;
+    const char *why = sums_read(dir_fd, &own);
+    sums_unref(own);
+    return why != NULL;
+}
+
+bool trust_keep(int dir_fd)
 {
     struct sums *list = trust_is_on() ? trust_list() : NULL;
     uint64_t serial = 0;
     if (list == NULL)
-        return;
+        return true;
     enum di_err err = sums_read_serial(dir_fd, &serial);
-    if (err == DI_NOT_FOUND || (err == DI_OK && serial < list->serial))
+    if (err == DI_NOT_FOUND ||
+        (err == DI_OK && (serial < list->serial || (serial == list->serial && is_damaged(dir_fd)))))
         err = sums_write(dir_fd, list);
     if (err != DI_OK && err != DI_INVALID && err != DI_IN_USE)
         log_write(LOG_WARN, SUMS_FILE " cannot be written into the library: %s", di_err_text(err));
     sums_unref(list);
+    return err != DI_INVALID;
 }
 
 /* ---- what it allows -------------------------------------------------------------------------- */

@@ -4,12 +4,15 @@
  */
 #include "run.h"
 
-#include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <unistd.h>
 
 #define HINT_SIGNER "ask the librarian for a new list, or for the fingerprint that --trust needs"
+#define HINT_COPY_LIST                                                                             \
+    "the same command, once the source has right copies of " SUMS_FILE " and " SUMS_SIGNATURE_FILE
+#define IN_THE_WAY                                                                                 \
+    "the library has another file of that name, whose signer is not known; rename that"
 
 /* ---- the source's list ----------------------------------------------------------------------- */
 
@@ -21,39 +24,61 @@ static void adopt(struct update *u)
         u->list_why = why;
 }
 
+static const char *advise_on_list(const struct update *u)
+{
+    if (u->list_why == NULL)
+        return "--from a signed library, or --trust none";
+    return u->list != NULL ? HINT_SIGNER : HINT_COPY_LIST;
+}
+
+/* Warns that the library does not get the list. */
+static void tell_left_behind(const struct update *u, const char *why)
+{
+    char doubt[200];
+    (void)snprintf(doubt, sizeof doubt, "is not taken: %s", why);
+    u->cfg->doubted(u->cfg->arg, "the source's " SUMS_FILE, doubt);
+}
+
 static void pass_on(const struct update *u)
 {
     const enum di_err err = sums_renew(u->library_fd, u->list);
-    const char *why = di_err_text(err);
     if (err == DI_MISMATCH)
-        why = "another key has signed the library's";
-    if (err == DI_INVALID)
-        why = "the library has another file of that name, whose signer is not known";
-    if (err != DI_OK && err != DI_EXISTS)
-        log_write(LOG_WARN, "the source's " SUMS_FILE " is not taken: %s", why);
+        tell_left_behind(u, "another key has signed the library's");
+    else if (err == DI_INVALID)
+        tell_left_behind(u, IN_THE_WAY);
+    else if (err != DI_OK && err != DI_EXISTS)
+        tell_left_behind(u, di_err_text(err));
 }
 
-/* companions_look warns of a list that does not hold, but without --trust only if it begins as one. */
-enum di_err goal_take_list(struct update *u)
+/* A SHA256SUMS of another program has neither our first line nor a signature. */
+static bool claims_list(const struct update *u)
 {
     uint64_t serial = 0;
+    const enum di_err err = sums_read_serial(u->source_fd, &serial);
+    if (err == DI_INVALID && !trust_is_on())
+        return faccessat(u->source_fd, SUMS_SIGNATURE_FILE, F_OK, 0) == 0;
+    return err != DI_NOT_FOUND;
+}
+
+enum di_err goal_take_list(struct update *u)
+{
     sums_unref(u->list);
     u->list = NULL;
     const char *why = sums_read(u->source_fd, &u->list);
     if (!trust_is_on()) {
         if (u->list != NULL)
             pass_on(u);
-        else if (sums_read_serial(u->source_fd, &serial) == DI_INVALID &&
-                 faccessat(u->source_fd, SUMS_SIGNATURE_FILE, F_OK, 0) == 0)
-            log_write(LOG_WARN, "the source's " SUMS_FILE " is not taken: %s", why);
+        else if (claims_list(u))
+            tell_left_behind(u, why);
         return DI_OK;
     }
     if (u->list != NULL)
         adopt(u);
-    else if (sums_read_serial(u->source_fd, &serial) != DI_NOT_FOUND)
+    else if (claims_list(u))
         u->list_why = why;
     if (trust_serial() != 0) {
-        trust_keep(u->library_fd);
+        if (!trust_keep(u->library_fd) && u->list != NULL)
+            tell_left_behind(u, IN_THE_WAY);
         return DI_OK;
     }
     char text[sizeof u->result->why] = "no list by a signer of --trust was found";
@@ -61,9 +86,7 @@ enum di_err goal_take_list(struct update *u)
         (void)snprintf(text, sizeof text,
                        "no list by a signer of --trust was found; the source's is refused: %s",
                        u->list_why);
-    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text,
-                       u->list_why != NULL ? HINT_SIGNER
-                                           : "--from a signed library, or --trust none");
+    return update_fail(u, DI_NOT_FOUND, "cannot update", u->cfg->library, text, advise_on_list(u));
 }
 
 /* ---- what is lacking ------------------------------------------------------------------------- */
@@ -121,7 +144,7 @@ enum di_err goal_check(struct update *u, enum di_err so_far)
         return update_fail(u, DI_NOMEM, "cannot update", u->cfg->library, NULL, "");
     if (u->list_why != NULL)
         return update_fail(u, DI_REMOTE, "cannot take the signed list of", u->from, u->list_why,
-                           HINT_SIGNER);
+                           advise_on_list(u));
     if (u->result->offered == 0 && u->unread_dirs == 0)
         return update_fail(u, DI_NOT_FOUND, "cannot update from", u->from,
                            "it has no files like rfc8609.txt", HINT_OTHER_SOURCE);

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define NS_PER_S INT64_C(1000000000)
@@ -212,6 +213,12 @@ static enum di_err copy_in(const struct update *u, const char *name, const struc
     return err;
 }
 
+static bool is_folder(int dir_fd, const char *name)
+{
+    struct stat st;
+    return fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode);
+}
+
 /* Decides on one file. An error means that nothing more can be stored. */
 static enum di_err consider(struct update *u, struct item *item)
 {
@@ -233,6 +240,10 @@ static enum di_err consider(struct update *u, struct item *item)
         item->is_sound = true;
         if (u->kind == FROM_RSYNC && item_is_text(item) && strstr(item->ours, item->theirs) != NULL)
             set_date(u->library_fd, item->ours, &theirs.id); /* then rsync skips it next time */
+    } else if (!item->is_refused && is_folder(u->library_fd, item->name)) {
+        item_refuse(u, item, "the library has a folder of that name",
+                    "the same command, once that folder has another name");
+        item->is_unknown = true;
     } else if (!item->is_refused) {
         if (u->kind == FROM_DIRECTORY)
             err = copy_in(u, item->name, &theirs);

@@ -38,8 +38,11 @@ const char *trust_receive(struct slice body);
 #define TRUST_OTHER_HINT                                                                           \
     "ask your librarian whether the key has changed; only then add it to --trust"
 bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[TRUST_WHAT_SIZE]);
-/* Writes a trusted list into a library that has none, or an older one. Logs a failure. */
-void trust_keep(int dir_fd);
+/*
+ * Writes the trusted list into a library that has none, an older one, or a damaged copy. Returns false
+ * if a file of that name is there that p2pdi has not made. Logs other failures.
+ */
+bool trust_keep(int dir_fd);
 
 /* The list that is in force, for sums_unref; NULL: there is none. */
 struct sums *trust_list(void);
