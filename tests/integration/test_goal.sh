@@ -49,7 +49,10 @@ for _ in first repeat; do
     on short 1 get all -q --trust "$signer"
     has said.err '8 RFCs are lacking (8602-8609)'
 done
+ln -s nowhere short.rfcs/rfc8602.txt
+mkdir short.rfcs/rfc8603.txt
 on short 0 verify --trust "$signer"
+has said.log 'RFCs 8602-8609 are missing'
 
 # More holders than a peer asks at a time, and each has an RFC of its own.
 for n in {8701..8760}; do

@@ -40,19 +40,28 @@ static void on_event(void *arg, const struct peer_event *ev)
 }
 
 /* What a file is that has an RFC's name, although the library does not count it as that RFC. */
-enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_UNREADABLE, OTHER_NO_TEXT };
+enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_NO_TEXT, OTHER_FORBIDDEN, OTHER_READ_ERROR };
 
 static enum other_file other_file(const struct options *o, uint32_t rfc)
 {
-    char path[STATE_PATH_SIZE];
+    char path[STATE_PATH_SIZE], bytes[1 << 14];
     struct stat st;
+    ssize_t got = 1;
 
     snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", options_text(o, OPT_SHARE), rfc);
-    if (lstat(path, &st) != 0)
+    if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
         return OTHER_NONE;
     if (st.st_size == 0)
         return OTHER_EMPTY;
-    return eaccess(path, R_OK) != 0 && errno == EACCES ? OTHER_UNREADABLE : OTHER_NO_TEXT;
+
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno == EACCES ? OTHER_FORBIDDEN : OTHER_READ_ERROR;
+    for (off_t at = 0; got > 0; at += got)
+        got = pread(fd, bytes, sizeof(bytes), at);
+    (void)close(fd);
+    return got < 0 ? OTHER_READ_ERROR : OTHER_NO_TEXT;
 }
 
 /* The paths of the library that cannot be read. */
@@ -75,8 +84,9 @@ static bool note_unreadable(void *arg, const struct surveyed *f)
 
 static enum cli_exit fail_unreadable(struct events *e, size_t count)
 {
-    return events_fail(e, CLI_EXIT_INCOMPLETE, "ls -ld on the paths above: they must be readable",
-                       "", "%zu %s of the library could not be compared", count,
+    return events_fail(e, CLI_EXIT_INCOMPLETE,
+                       "ls -ld on the paths above; after an input/output error, check the disk", "",
+                       "%zu %s of the library could not be compared", count,
                        count == 1 ? "path" : "paths");
 }
 
@@ -100,13 +110,15 @@ static size_t tell_unreadable(const struct options *o, struct events *e)
 
 /* The RFC seems to be missing, but the user has a file that differs from what the others have. */
 static void check_other_file(const struct options *o, struct events *e, struct peer *peer,
-                             uint32_t rfc, struct verified *v)
+                             uint32_t rfc, enum other_file other, struct verified *v)
 {
     const struct peer_get get = {.ranges = &(struct rfc_range){rfc, rfc}, .count = 1};
     struct peer_result result;
 
     if (options_flag(o, OPT_REPAIR) && peer_get(peer, &get, &result) == DI_OK && result.done == 1) {
         v->copies.replaced++;
+    } else if (other == OTHER_READ_ERROR) {
+        return; /* tell_unreadable names it */
     } else {
         v->copies.differing++;
         on_event(e, &(struct peer_event){.kind = PEER_EV_DIFFERS,
@@ -143,10 +155,10 @@ static enum cli_exit print_rest(const struct options *o, struct events *e, struc
     (void)select_known(peer_modules(peer).catalog, 1, WIRE_RFC_MAX, NULL, &lacking);
     for (size_t i = 0; i < lacking.count; i++) {
         const enum other_file other = other_file(o, lacking.n[i]);
-        if (other == OTHER_EMPTY || other == OTHER_NO_TEXT)
-            check_other_file(o, e, peer, lacking.n[i], v);
-        else if (other == OTHER_NONE)
+        if (other == OTHER_NONE)
             numbers_add(&missing, lacking.n[i]);
+        else if (other != OTHER_FORBIDDEN)
+            check_other_file(o, e, peer, lacking.n[i], other, v);
     }
     v->missing = missing.count;
     buf_init(&out, EVENTS_RESULT_MAX);
