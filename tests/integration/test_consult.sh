@@ -22,10 +22,22 @@ has stateless_search.err 'cannot keep the index'
 document long 8602
 awk 'BEGIN { for (i = 0; i < 70000; i++) print "   A line of ordinary words, which is here again and again and again."
     print "   The zebra." }' >>long/rfc8602.txt
-expect 4 long search zebra --share long --rs "$rs"
+expect 4 long search -q zebra --share long --rs "$rs"
 has long.err 'of 1 long text only the first 4 MiB are searched'
 "$P2PDI" read 8602 --share long --rs "$rs" | tail -n 1 >long_read.log
 has long_read.log 'The zebra.'
+mkdir longer
+for n in 8603 8604; do
+    document longer $n
+    { yes "   $(printf '%0900d' 0)" || :; } | head -n 19000 >>longer/rfc$n.txt
+done
+expect 0 longer info 8603 8604 --share longer --rs "$rs" --search=no
+has longer.err 'of RFCs 8603, 8604 only the first 16 MiB are read'
+
+# A file that is here, and of no use, is not called absent.
+echo '<!DOCTYPE html><p>Please log in.' >docs/rfc8605.txt
+expect 4 page read 8605 --share docs --rs "$rs"
+has page.err 'leaves out the file of that name'
 
 # A new copy of a library gets its answers from a holder that has an index, and builds its own only without one.
 mkdir holder.rfcs

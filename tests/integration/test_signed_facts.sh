@@ -38,6 +38,17 @@ expect 4 changed search pigeon "${trusting[@]}"
 has changed.err 'RFC 8602 here differs from the signed list'
 expect 0 in_force info 8601 "${trusting[@]}"
 has_not in_force.log OBSOLETE
+expect 0 changed_info info -q 8602 "${trusting[@]}"
+has changed_info.err 'RFC 8602 here differs from the signed list'
+
+# A text that the list does not name has a mark, although the signed index knows its RFC.
+document unlisted 8602
+cp mine/rfc-index.txt unlisted
+sign unlisted
+document unlisted 8601
+expect 0 unlisted read -q --json 8601 --share unlisted --state unlisted.state --rs "$rs" --trust "$signer"
+has unlisted.log '"unchecked":true'
+has unlisted.err 'the text of RFC 8601 is unchecked'
 
 # A peer's index and errata do not count against the signed ones.
 document other.rfcs 8601

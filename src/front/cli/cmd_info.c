@@ -161,7 +161,7 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
     if (info->lists[INFO_UNDIVIDED].count > 0)
         add_row(s, "", "(the text does not say which of these are normative)");
     if (!info->has_text)
-        add_row(s, "References", "not known: nobody has the text");
+        add_row(s, "References", "not known without the text");
     add_errata(s, info);
 }
 

@@ -137,6 +137,14 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
         "cannot read RFC %u", rfc);
 }
 
+static bool has_file(const struct inquiry *in, uint32_t rfc)
+{
+    char path[STATE_PATH_SIZE];
+
+    snprintf(path, sizeof(path), "%s/rfc%u.txt", options_text(&in->options, OPT_SHARE), rfc);
+    return access(path, F_OK) == 0;
+}
+
 static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enum di_err err)
 {
     struct inquiry *in = r->inquiry;
@@ -149,11 +157,15 @@ static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enu
              (unsigned)(BORROW_MAX >> 20));
     if (err == DI_LIMIT && in->has_server)
         return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", r->rfc);
-    if (err != DI_NOT_FOUND && in->peers.count > 0)
+    if (err != DI_NOT_FOUND && err != DI_IO && in->peers.count > 0)
         return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
                            "p2pdi peers", di_err_text(err), "no holder has sent RFC %u", r->rfc);
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
+                           r->rfc);
+    if (!trust_is_on() && has_file(in, r->rfc))
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
+                           "the library leaves out the file of that name", "cannot read RFC %u",
                            r->rfc);
     if (inquiry_has_nothing(in))
         return inquiry_nobody(in, "nothing to read");

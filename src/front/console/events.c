@@ -318,6 +318,15 @@ void events_say(struct events *e, const char *fmt, ...)
     put_err(e, LOG_INFO, &text);
 }
 
+void events_gap(struct events *e, const char *sentence)
+{
+    struct buf text;
+
+    buf_init(&text, STDERR_MAX);
+    event_append_lines(&text, PROGRAM, slice_of(sentence));
+    put_err(e, LOG_WARN, &text);
+}
+
 void events_listening(struct events *e, const struct addr *addr)
 {
     struct peer_event ev = {.kind = PEER_EV_LISTENING, .at_us = clock_mono_us(), .addr = *addr};

@@ -215,7 +215,7 @@ void inquiry_tell_gaps(struct inquiry *q)
         return;
     consult_gaps(q->consult, &gaps);
     for (size_t i = 0; i < gaps.count; i++)
-        events_say(q->events, "p2pdi: %s", gaps.sentences[i]);
+        events_gap(q->events, gaps.sentences[i]);
 }
 
 bool inquiry_has_nothing(struct inquiry *q)

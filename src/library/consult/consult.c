@@ -58,6 +58,9 @@ void consult_free(struct consult *c)
     others_free(c->from.others);
     number_set_fini(&c->libraries[CONSULT_FIRST].texts);
     number_set_fini(&c->libraries[CONSULT_SECOND].texts);
+    number_set_fini(&c->differing);
+    number_set_fini(&c->unread);
+    number_set_fini(&c->cut);
     free(c->peers);
     free(c);
 }

@@ -30,6 +30,15 @@ struct info_question {
     struct rfc_info *info;
 };
 
+/* Lets the gaps tell why a text that is here was not used. */
+static void explain_no_text(struct consult *c, uint32_t rfc)
+{
+    struct buf text;
+    buf_init(&text, INFO_TEXT_MAX);
+    (void)consult_read_own(c, rfc, &text);
+    buf_fini(&text);
+}
+
 static enum di_err ask_info(struct consult *c, void *arg)
 {
     const struct info_question *q = arg;
@@ -45,7 +54,9 @@ static enum di_err ask_info(struct consult *c, void *arg)
     if (c->cfg.indexer != NULL) /* else consult_citers may yet build the index */
         c->lacks_index = from.is_partial;
     if (q->info->is_cut)
-        c->cut = q->rfc;
+        (void)number_set_add(&c->cut, q->rfc);
+    if (q->reads_text && !q->info->has_text)
+        explain_no_text(c, q->rfc);
     return err == DI_NOT_FOUND && c->lacks_index && c->cfg.indexer != NULL ? DI_BUSY : err;
 }
 
@@ -276,6 +287,7 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
     struct rfc_notes heard = {0};
     char path[32];
     c->is_unchecked = false;
+    c->unlisted = trust_judge(rfc, NULL) == TRUST_RIGHT ? 0 : rfc;
     consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     struct others *o =

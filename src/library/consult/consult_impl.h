@@ -43,8 +43,10 @@ struct consult {
     bool has_searched;                /* an answer depends on the words in the index */
     bool has_asked_few;               /* an answer depends on peers, and they were too many */
     bool is_unchecked;
-    uint32_t differs, cut; /* an RFC that was refused by the signed list, or was too long; or 0 */
-    size_t starting;       /* peers that did not say in time whether they hold a text */
+    uint32_t unlisted; /* the RFC of the last notes, if the signed list does not name it; or 0 */
+    uint32_t differs;
+    struct number_set differing, unread, cut; /* texts here: not as signed, unreadable, too long */
+    size_t starting; /* peers that did not say in time whether they hold a text */
 };
 
 /* Names the step that begins. The sentence is a constant, or NULL if nothing is to be said. */
@@ -61,6 +63,9 @@ void consult_turn_to(struct consult *c, enum consult_which which);
 void consult_turn_to_facts(struct consult *c, uint32_t rfc);
 /* Returns the peers, or NULL if there are none. The next step is to wait for them. */
 struct others *consult_others(struct consult *c, enum consult_need need);
+
+/* Reads a text from the open cards, and notes for the gaps why it cannot (consult_text.c). */
+enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
 
 /* These are in consult_search.c. */
 

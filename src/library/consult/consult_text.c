@@ -156,21 +156,30 @@ struct reading {
     struct buf *text;
 };
 
+enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out)
+{
+    buf_clear(out);
+    if (c->from.cards == NULL)
+        return DI_NOT_FOUND;
+    const enum di_err err = cards_read_text(c->from.cards, rfc, out);
+    if (err == DI_IO || err == DI_ACCESS) {
+        (void)number_set_add(&c->unread, rfc);
+        return DI_IO;
+    }
+    if (err != DI_OK)
+        return err;
+    if (out->len == out->max)
+        return DI_LIMIT;
+    if (cards_judge_bytes(rfc, out) != TRUST_DIFFERS)
+        return DI_OK;
+    (void)number_set_add(&c->differing, rfc);
+    return DI_NOT_FOUND;
+}
+
 static enum di_err read_own(struct consult *c, void *arg)
 {
     const struct reading *r = arg;
-    buf_clear(r->text);
-    if (c->from.cards == NULL)
-        return DI_NOT_FOUND;
-    const enum di_err err = cards_read_text(c->from.cards, r->rfc, r->text);
-    if (err != DI_OK)
-        return err;
-    if (r->text->len == r->text->max)
-        return DI_LIMIT;
-    if (cards_judge_bytes(r->rfc, r->text) != TRUST_DIFFERS)
-        return DI_OK;
-    c->differs = r->rfc;
-    return DI_NOT_FOUND;
+    return consult_read_own(c, r->rfc, r->text);
 }
 
 enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #define MISSING "something may be missing: "
+#define NAMED_MAX 5 /* RFCs in a sentence */
 
 static void say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 static void say(struct consult_gaps *g, const char *fmt, ...)
@@ -20,6 +21,23 @@ static void say_count(struct consult_gaps *g, size_t count, const char *one, con
 {
     if (count > 0)
         say(g, MISSING "%zu %s", count, count == 1 ? one : several);
+}
+
+/* Says "RFC 7 ONE" or "RFCs 7, 8, 9 and 2 more SEVERAL". */
+static void say_rfcs(struct consult_gaps *g, const char *before, const struct number_set *rfcs,
+                     const char *one, const char *several)
+{
+    struct buf names;
+    if (rfcs->count == 0)
+        return;
+    buf_init(&names, CONSULT_SENTENCE_SIZE);
+    for (size_t i = 0; i < rfcs->count && i < NAMED_MAX; i++)
+        buf_printf(&names, "%s%u", i > 0 ? ", " : "", rfcs->at[i]);
+    if (rfcs->count > NAMED_MAX)
+        buf_printf(&names, " and %zu more", rfcs->count - NAMED_MAX);
+    say(g, "%s%s %.*s %s", before, rfcs->count == 1 ? "RFC" : "RFCs", (int)names.len,
+        buf_bytes(&names), rfcs->count == 1 ? one : several);
+    buf_fini(&names);
 }
 
 static void say_peers(const struct consult *c, struct consult_gaps *g)
@@ -70,27 +88,33 @@ static const char *why_not_kept(const struct consult *c, enum di_err err)
 
 void consult_gaps(struct consult *c, struct consult_gaps *out)
 {
+    char limit[48];
     *out = (struct consult_gaps){
         .has_texts = c->from.cards != NULL && cards_has_texts(c->from.cards),
         .has_index = c->from.fulltext != NULL,
         .is_indexing = c->from.is_partial,
-        .is_unchecked = c->is_unchecked,
+        .is_unchecked = c->is_unchecked || c->unlisted != 0,
         .is_early = c->lacks_index,
         .has_peers = c->from.others != NULL,
     };
+    if (c->unlisted != 0)
+        say(out, "the text of RFC %u is unchecked: the signed list does not name it", c->unlisted);
     if (c->is_unchecked)
         say(out,
             "status, successors or errata are unchecked: the signed list does not vouch for them");
     if (c->differs != 0)
-        say(out, "RFC %u here differs from the signed list, and is not shown", c->differs);
+        (void)number_set_add(&c->differing, c->differs);
+    say_rfcs(out, "", &c->differing, "here differs from the signed list, and is not shown",
+             "here differ from the signed list, and are not shown");
+    say_rfcs(out, "", &c->unread, "here cannot be read", "here cannot be read");
     if (c->lacks_index)
         say(out, MISSING "the texts are still being indexed");
     if (c->from.others != NULL)
         say_peers(c, out);
     if (c->from.fulltext != NULL)
         say_index(c, out);
-    if (c->cut != 0)
-        say(out, MISSING "of RFC %u only the first %zu MiB are read", c->cut, INFO_TEXT_MAX >> 20);
+    (void)snprintf(limit, sizeof limit, "only the first %zu MiB are read", INFO_TEXT_MAX >> 20);
+    say_rfcs(out, MISSING "of ", &c->cut, limit, limit);
     if (c->from.cards != NULL)
         say_cards(c, out);
     if (c->index_err != DI_OK)

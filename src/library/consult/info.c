@@ -74,7 +74,10 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
         (trust_is_on() && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
-    return s->skips_text ? DI_OK : read_text(s->cards, info);
+    if (!s->skips_text)
+        return read_text(s->cards, info);
+    info->is_unchecked |= trust_judge(rfc, NULL) != TRUST_RIGHT; /* the caller shows the text */
+    return DI_OK;
 }
 
 /* Takes from a peer's answer what is lacking, and leaves it what to free. */
@@ -128,6 +131,8 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     const size_t own_facts = count_facts(info);
     if (s->cards != NULL && !s->is_partial) /* else the peers also tell which of them cite it */
         cards_texts(s->cards, &held);
+    if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
+        number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
     others_ask(o, &held, info->card.title[0] != '\0', slice_of(path));
     for (struct other *p = o->at; p < o->at + o->count; p++) {

@@ -70,6 +70,8 @@ enum cli_exit events_fail(struct events *e, enum cli_exit code, const char *hint
 void events_result(struct events *e, const struct buf *text);
 /* Prints a table, or reports that there was not enough memory for all of it. */
 enum cli_exit events_table(struct events *e, const struct buf *text, bool complete) DI_MUST_CHECK;
+/* Says on standard error what an answer lacks, also with -q. */
+void events_gap(struct events *e, const char *sentence);
 /* Prints a line for people on standard error, unless -q was given. */
 void events_say(struct events *e, const char *fmt, ...) DI_PRINTF(2, 3);
 /* Keeps these lines, without a last newline, below all others; n 0: takes them away. */

@@ -102,7 +102,8 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
 
 /*
  * Fills the empty out with a text from this library, or else from a peer. DI_NOT_FOUND: nobody who
- * answers has one that the signed list allows. DI_LIMIT: it is too large.
+ * answers has one that the signed list allows. DI_LIMIT: it is too large. DI_IO: the copy here cannot
+ * be read, and no peer has one.
  */
 enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /* Does the same, but asks only the peers. */
@@ -131,7 +132,7 @@ enum di_err consult_describe(struct consult *c, const struct search_query *q,
 
 /* ---- what the answers lack ------------------------------------------------------------------- */
 
-#define CONSULT_GAPS_MAX 16
+#define CONSULT_GAPS_MAX 20
 #define CONSULT_SENTENCE_SIZE 160
 
 struct consult_gaps {
@@ -140,13 +141,14 @@ struct consult_gaps {
     size_t count;
 
     /* These help to explain an empty answer. */
-    bool has_texts;    /* the library has some */
-    bool has_index;    /* its full-text index was used */
-    bool is_indexing;  /* that index is not complete */
-    bool is_unchecked; /* with --trust: the list does not vouch for the last briefs or notes */
-    bool is_early;     /* asking again in a moment may bring more */
-    bool has_peers;    /* other peers were known */
-    bool has_unable;   /* some of them cannot search */
+    bool has_texts;   /* the library has some */
+    bool has_index;   /* its full-text index was used */
+    bool is_indexing; /* that index is not complete */
+    bool
+        is_unchecked; /* with --trust: the list does not vouch for the last briefs, notes or text */
+    bool is_early;    /* asking again in a moment may bring more */
+    bool has_peers;   /* other peers were known */
+    bool has_unable;  /* some of them cannot search */
 };
 
 /* Tells what the answers so far lack. */
