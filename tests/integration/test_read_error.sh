@@ -12,13 +12,13 @@ failing() {
     # LeakSanitizer cannot work on a process that is watched.
     ASAN_OPTIONS="${ASAN_OPTIONS-}:detect_leaks=0" timeout "$patience" \
         strace -f -o /dev/null -P "$path" -e trace=pread64 -e inject=pread64:error=EIO \
-        "$P2PDI" "$@" "${asked[@]}" >"$name.log" 2>"$name.err" </dev/null || rc=$?
+        "$P2PDI" "$@" --rs "$rs" --share a.rfcs --state a.state >"$name.log" 2>"$name.err" </dev/null || rc=$?
     ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want"
 }
 
 offering b 8601 8602
 for n in 8601 8602 8603; do document a.rfcs $n; done
-expect 0 sound info 8601 "${asked[@]}"
+expect 0 sound info 8601 --rs "$rs" --share a.rfcs --state a.state
 
 failing 8603 6 alone read 8603
 has alone.err 'cannot read RFC 8603: input/output error'
