@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #define LINE_SIZE 2048
-#define ROOM_MIN 16 /* a text with less room is left to the terminal */
+#define ROOM_MIN 10 /* a text with less room is left to the terminal */
 #define DOTS "..."
 
 static struct winsize size_of_terminal(void)

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #define PEERS_WIDTH 88  /* of the original's table, without host and version */
+#define FACTS_WIDTH 64  /* leaves room for year and status */
 #define INDEX_WIDTH 120 /* leaves room for most titles */
 
 /* Is the output a terminal with fewer columns? */
@@ -248,11 +249,12 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
                          struct buf *out)
 {
     const struct index_form *form = is_narrow(INDEX_WIDTH) ? &narrow_form : &wide_form;
+    const bool has_facts = t->briefs != NULL && !is_narrow(FACTS_WIDTH);
     struct buf title;
 
     buf_init(&title, EVENTS_RESULT_MAX);
     buf_printf(out, "%*s  %5s  %-*s  %sTitle\n", form->number, "RFC", "Size", form->holders,
-               form->holders_title, t->briefs != NULL ? "Year  Status  " : "");
+               form->holders_title, has_facts ? "Year  Status  " : "");
     for (size_t i = 0, n = 0; i < t->count; i += n) {
         const struct rfc_entry *first = &t->rows[i].entry;
         const size_t line = out->len;
@@ -264,7 +266,7 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         n = append_holders(out, t, i, peers, form->holders_shown);
         int used = (int)(out->len - start);
         buf_printf(out, "%*s  ", used < form->holders ? form->holders - used : 0, "");
-        if (t->briefs != NULL) {
+        if (has_facts) {
             struct brief b = briefs_get(t->briefs, first->rfc);
             buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
         }
