@@ -2,6 +2,7 @@
 
 #include "../support/test.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -76,6 +77,28 @@ TEST(the_reader_follows_the_width_of_the_terminal)
     vt_resize(&v, 24, 80);
     vt_wait(&v, "   has seen them do it.");
     program_quit(&v);
+}
+
+TEST(a_wait_for_a_holder_is_named_and_can_be_ended)
+{
+    struct vt rs, peer, v;
+
+    program_document("slow", 77777, "Far Away", "", 3);
+    program_rs(&rs);
+    program_peer(&peer, 30, 100, "slow", "");
+    vt_wait(&peer, "registered  TTL");
+    vt_wait(&peer, "1 here");
+    run(&v, 80, "full", "90001 --rs $RS");
+    vt_wait(&v, "Comments: 90001");
+    assert_int_equal(kill(peer.child, SIGSTOP), 0);
+    vt_play(&v, (const struct vt_step[]){{0, "\t\t" ENTER, SHOWS, "Esc stops"},
+                                         {0, ESC, SHOWS, "RFC 77777 could not be read: cancelled"},
+                                         {0}});
+    assert_int_equal(kill(peer.child, SIGCONT), 0);
+    vt_play(&v, (const struct vt_step[]){{0, ENTER, SHOWS, "Comments: 77777"}, {0}});
+    program_quit(&v);
+    program_quit(&peer);
+    program_quit(&rs);
 }
 
 TEST(tables_fit_the_terminal)

@@ -56,6 +56,7 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
     struct reading *r = ctx;
     const enum di_err err = load_text(r, rfc);
 
+    inquiry_end_wait(r->inquiry);
     if (err != DI_OK)
         return err;
     *len = r->last.len;
@@ -72,6 +73,7 @@ static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out, struct co
 
     (void)!consult_notes(r->inquiry->consult, rfc, out); /* the text is shown in any case */
     consult_gaps(r->inquiry->consult, gaps);
+    inquiry_end_wait(r->inquiry);
 }
 
 /* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", "bcp14", or a link. false: *word is wrong. */
@@ -264,6 +266,8 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
 
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
+static const struct inquiry_screen waits = {screen_tell_wait, screen_ends_wait};
+
 bool cmd_read_has_terminal(const struct events *e)
 {
     char why[256];
@@ -310,7 +314,7 @@ static enum cli_exit show(struct events *e, struct reading *r)
     add_parts(r);
     /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
     inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
-    r->inquiry->has_screen = true;
+    r->inquiry->screen = &waits;
     return r->code != CLI_EXIT_OK ? r->code : top_screen_run(&r->screen, e, &cfg);
 }
 
@@ -334,7 +338,8 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
                               "there is no library to open");
         return DI_OK;
     }
-    in->has_looked = in->has_screen = true;
+    in->has_looked = true;
+    in->screen = &waits;
 
     struct librarian *librarian = librarian_new(&with, &cfg);
 
@@ -394,7 +399,8 @@ static enum di_err read_series(struct inquiry *in, struct reading *r)
         return DI_OK;
     }
     for (size_t i = 0;
-         i < r->parts.count && err == DI_OK && !in->has_screen && signals_exit_code() == 0; i++) {
+         i < r->parts.count && err == DI_OK && in->screen == NULL && signals_exit_code() == 0;
+         i++) {
         r->rfc = r->parts.at[i];
         r->code = CLI_EXIT_OK;
         err = read_rfc(in, r);

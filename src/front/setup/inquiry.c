@@ -27,9 +27,19 @@ static bool is_interrupted(void *arg)
 
 static void on_waiting(void *arg, const char *sentence)
 {
-    const struct inquiry *q = arg;
-    if (!q->has_screen)
+    struct inquiry *q = arg;
+    q->is_waiting = q->screen != NULL;
+    if (q->screen != NULL)
+        q->screen->tell_wait(sentence);
+    else
         events_say(q->events, "%s; Ctrl-C stops", sentence);
+}
+
+static bool is_cancelled(void *arg)
+{
+    struct inquiry *q = arg;
+    q->is_given_up = q->is_given_up || (q->is_waiting && q->screen->ends_wait());
+    return q->is_given_up || is_interrupted(NULL);
 }
 
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
@@ -134,13 +144,22 @@ static enum di_err begin(struct inquiry *q)
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
         .borrow = borrow,
-        .is_cancelled = is_interrupted,
+        .is_cancelled = is_cancelled,
         .waiting = on_waiting,
         .progress = on_progress};
     if (!needs_no_texts && o->set[OPT_SHARE].source == SOURCE_LINE &&
         access(cfg.library, F_OK) != 0)
         return DI_NOT_FOUND;
     return consult_new(&cfg, &q->consult);
+}
+
+/* A struct consult that was cancelled stays so, and takes the peers that it waited for as silent. */
+void inquiry_end_wait(struct inquiry *q)
+{
+    struct consult *old = q->consult;
+    if (q->is_given_up && begin(q) == DI_OK)
+        consult_free(old);
+    q->is_waiting = q->is_given_up = false;
 }
 
 static enum cli_exit report(const struct inquiry *q, enum di_err err)

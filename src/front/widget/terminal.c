@@ -5,6 +5,8 @@
  */
 #include "p2pdi/front/widget/terminal.h"
 
+#include "p2pdi/front/widget/keys.h"
+
 #include <fcntl.h>
 #include <langinfo.h>
 #include <locale.h>
@@ -403,4 +405,24 @@ int screen_key(uint32_t *ch)
         return (int)c;
     *ch = (uint32_t)c;
     return c < 0x80 ? (int)c : KEY_CHARACTER;
+}
+
+void screen_tell_wait(const char *sentence)
+{
+    char text[256];
+
+    snprintf(text, sizeof(text), "%s; Esc stops", sentence);
+    draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
+    screen_show();
+}
+
+bool screen_ends_wait(void)
+{
+    uint32_t ch = 0;
+    int key = 0;
+
+    do
+        key = screen_key(&ch);
+    while (key >= 0 && key != KEY_ESC && key != 'q' && key != KEY_CTRL('c'));
+    return key != -1;
 }

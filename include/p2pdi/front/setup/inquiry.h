@@ -11,11 +11,17 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/consult/consult.h"
 
+/* How a screen names a long wait, and learns that the user ends it. */
+struct inquiry_screen {
+    void (*tell_wait)(const char *sentence);
+    bool (*ends_wait)(void);
+};
+
 struct inquiry {
     struct options options;
     struct events *events;
     struct consult *consult;
-    bool has_screen; /* the command sets it: nothing may be printed */
+    const struct inquiry_screen *screen; /* the command sets it: nothing may be printed */
     bool has_looked; /* for peers; a command that knows them sets both this and the next */
     struct peer_table peers;
     bool has_server;       /* it has told the peers, perhaps earlier */
@@ -23,6 +29,7 @@ struct inquiry {
 
     /* Private. */
     struct nearby nearby;
+    bool is_waiting, is_given_up; /* on the screen */
     int64_t draw_us;
     int64_t start_us; /* of the indexing; 0: it has not been announced */
 };
@@ -31,6 +38,8 @@ struct inquiry {
 enum cli_exit inquiry_run(const struct options *o, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
     DI_MUST_CHECK;
+/* Call it after each question of a screen, so that the next one works though the user ended it. */
+void inquiry_end_wait(struct inquiry *q);
 /* Asks the server for the peers, once. A question does that by itself, but it may print. */
 void inquiry_find_peers(struct inquiry *q, enum consult_need need);
 /* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */

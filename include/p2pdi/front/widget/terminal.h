@@ -45,4 +45,9 @@ void screen_cursor(int y, int x);
 #define KEY_PASTE_END 0x7001
 int screen_key(uint32_t *ch);
 
+/* These two are for a callback of tui_run that has to wait. The next drawing removes the sentence. */
+void screen_tell_wait(const char *sentence);
+/* Takes all keys that are waiting. Should the wait end? */
+bool screen_ends_wait(void);
+
 #endif
