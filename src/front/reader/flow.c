@@ -261,20 +261,18 @@ static void put_shape(struct writer *w, const struct rfc_block *b)
 
 static void put_block(struct writer *w, const struct rfc_block *b)
 {
-    const struct rfc_line *lines = w->from->lines;
+    const struct rfc_line *lines = w->from->lines, *last = &lines[b->end - 1];
     bool has_note = false;
 
     for (size_t line = b->line; line < b->end; line++)
         has_note = has_note || lines[line].note != RFC_NOTE_NONE;
-    if (has_note || b->kind == RFC_BLOCK_SHAPE)
+    /* A heading may be underlined. */
+    if (has_note || b->kind == RFC_BLOCK_SHAPE || (b->kind == RFC_BLOCK_HEADING && !is_prose(last)))
         put_shape(w, b);
-    else if (b->kind == RFC_BLOCK_PARAGRAPH)
-        put_words(w, b->line, b->end,
-                  lines[b->end - 1].indent + (b->end - b->line == 1 ? b->marker : 0U));
-    else if (is_prose(&lines[b->end - 1]))
+    else if (b->kind == RFC_BLOCK_HEADING)
         put_words(w, b->line, b->end, b->indent + 3U);
     else
-        put_shape(w, b); /* a heading that is underlined */
+        put_words(w, b->line, b->end, last->indent + (b->end - b->line == 1 ? b->marker : 0U));
 }
 
 static void finish(struct flow *f, const char *bytes)
