@@ -4,6 +4,7 @@
 #   bench_library.sh [-v]
 #
 # TRUTH names the directory with the answers, LIBRARY one with the RFCs; the default is ../shared beside the checkout.
+# EARLIER may name an earlier p2pdi, whose time for making the index is then measured, too.
 # -v prints each query that fails, and each fault in the texts.
 set -eu
 # shellcheck source=tests/bench/lib.sh

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Measures `p2pdi search`: how often the wanted RFC comes first, and what queries and the index cost.
+"""Measures `p2pdi search`: how often the wanted RFC and section come first, and what queries and the index cost.
 
     bench_search.py [-v] P2PDI LIBRARY TRUTH WORK
 
-TRUTH has queries.tsv (kind, query, rfcs, section). The successors of an answer count as right. WORK is an empty
-directory. All times are processor times of whole commands. -v prints each query whose answer is not first.
+TRUTH has queries.tsv (kind, query, rfcs, section) and questions.tsv (kind, query, rfcs, sections, source,
+answer_pattern). The successors of an RFC count as right, and so do the subsections of a section. WORK is an empty
+directory. All times are processor times of whole commands. -v prints each query whose answer is not first. If EARLIER
+names another p2pdi, the time that it takes to make its index is measured, too.
 """
 import collections
 import glob
@@ -20,12 +22,20 @@ import time
 
 PEERS = 5
 RG_EVERY = 10  # ripgrep gets each tenth query
+CONTEXT = 300  # characters in which the answer to a question has to stand
+# Queries of up to 256 bytes that make the most work: prefixes, common words, long phrases, words to correct.
+HEAVY = ["co* th* re* in* pr* se* de* an* st* to* of* ma* pa* us* is* ad*", '"' + "0 " * 127 + '"',
+         '"the" "of" "to" "a" "and" "is" "in" "be" "for" "that" "this" "1" "2" "0" "as" "with"',
+         " ".join(f'"{"the of " * i}the"' for i in range(1, 8)), "0-0-0-0-0-0-0 " * 16, "the-co* of-th* a-re* to-in* ",
+         " ".join(f"internationali{letter}" for letter in "bcdefghijklmnopq"),
+         "protocols messages servers clients sections documents networks values addresses packets fields numbers"]
 
 verbose = "-v" in sys.argv
 p2pdi, library, truth, work = (os.path.abspath(a) for a in sys.argv[1:] if a != "-v")
 os.environ.update(XDG_STATE_HOME=work + "/state", XDG_CONFIG_HOME=work, P2PDI_DISCOVER="no")
 texts = sorted(glob.glob(library + "/rfc[0-9]*.txt"))
 Run = collections.namedtuple("Run", "out seconds")
+Query = collections.namedtuple("Query", "words rfcs sections answer")
 
 
 def run(*argv):
@@ -58,23 +68,45 @@ def right_answers(rfcs):
     return right
 
 
-def judge(what, options):
-    """Prints how good the answers are, and returns the times."""
-    ranks, times, sections = [], [], []
-    for query, right, section in queries:
-        done = run(p2pdi, "search", *options, "--", query)
+def read_table(name):
+    with open(f"{truth}/{name}", encoding="utf-8") as table:
+        rows = [row.rstrip("\n").split("\t") + [""] * 3 for row in table][1:]
+    return [Query(row[1], right_answers(map(int, row[2].split())), row[3].split(),
+                  row[5] if row[0] == "question" else "") for row in rows]
+
+
+def is_wanted(query, hit, section):
+    place = f"{hit['rfc']}#{section['section']}."
+    return any(place.startswith(wanted + ".") for wanted in query.sections)
+
+
+def share(verdicts):
+    return f"{100 * sum(verdicts) / len(verdicts):.0f}% of {len(verdicts)}"
+
+
+def judge(name, options):
+    """Prints how good the answers to a table are, and returns the times."""
+    ranks, times, first_sections, shown_sections, answers = [], [], [], [], []
+    for query in tables[name]:
+        done = run(p2pdi, "search", *options, "--", query.words)
         hits = events(done.out, "hit")
-        rank = next((i + 1 for i, hit in enumerate(hits) if hit["rfc"] in right), 0)
+        rank = next((i + 1 for i, hit in enumerate(hits) if hit["rfc"] in query.rfcs), 0)
         ranks.append(rank)
         times.append(done.seconds)
-        for hit in hits:
-            if section.startswith(f"{hit['rfc']}#"):
-                sections.append(f"{hit['rfc']}#{hit['section']}" in section.split())
-        if verbose and rank != 1:
-            print("   ", rank or "-", query, sorted(right), [hit["rfc"] for hit in hits[:3]])
-    first, five = (100 * sum(0 < r <= most for r in ranks) / len(ranks) for most in (1, 5))
-    print(f"{what:52} first {first:.0f}%, among five {five:.0f}% of {len(ranks)};",
-          f"the named section in {sum(sections)} of {len(sections)}")
+        if query.sections:
+            first_sections.append(any(is_wanted(query, hit, hit) for hit in hits[:1]))
+            shown_sections.append(any(is_wanted(query, hit, s) for hit in hits[:3] for s in hit.get("sections", [hit])))
+        if query.answer:
+            answers.append(any(re.search(query.answer, hit["text"][:CONTEXT], re.I) for hit in hits[:1]))
+        if verbose and (rank != 1 or (query.sections and not first_sections[-1])):
+            print("     ", rank or "-", query.words, query.sections or sorted(query.rfcs),
+                  [f"{hit['rfc']}#{hit['section']}" for hit in hits[:3]])
+    print(f"  {name}: the RFC is first in {share([r == 1 for r in ranks])},",
+          f"among five in {share([0 < r <= 5 for r in ranks])}")
+    print(f"    the section is first in {share(first_sections)},",
+          f"shown for the first three RFCs in {share(shown_sections)}")
+    if answers:
+        print(f"    the first {CONTEXT} characters of context answer {share(answers)} questions")
     return times
 
 
@@ -105,16 +137,22 @@ def build_index():
     print(f"index of {len(texts)} texts: {100 * size / sum(map(os.path.getsize, texts)):.0f}% of their size,",
           f"{peak_kb / 1000:.0f} MB of memory, {seconds:.1f} s; that is {seconds / plain:.2f} times a plain FTS5",
           f"index ({plain:.1f} s)")
+    if earlier := os.environ.get("EARLIER"):
+        before = run(os.path.abspath(earlier), "search", "protocol", *alone, "--state", work + "/earlier").seconds
+        print(f"  and {seconds / before:.2f} times as long as {earlier} takes ({before:.1f} s)")
 
 
 def one_library():
-    times = judge("one library", alone)
-    words = [query.strip('"') for query, _, _ in queries[::RG_EVERY]]
-    rg = statistics.median(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--", w, library).seconds
-                           for w in words)
-    median = statistics.median(times)
-    print(f"a query with sections: median {1000 * median:.1f} ms, worst {1000 * max(times):.0f} ms;",
-          f"rg -i -c takes {rg / median:.0f} times as long ({1000 * rg:.0f} ms)")
+    print("one library")
+    for name, queries in tables.items():
+        times = judge(name, alone)
+        rg = statistics.median(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--",
+                                   query.words.strip('"'), library).seconds for query in queries[::RG_EVERY])
+        median = statistics.median(times)
+        print(f"    a query takes {1000 * median:.1f} ms (median), at worst {1000 * max(times):.0f} ms;",
+              f"rg -i -c takes {rg / median:.0f} times as long ({1000 * rg:.0f} ms)")
+    worst = max((run(p2pdi, "search", *alone, "-n", "100", "--", words[:256]).seconds, words) for words in HEAVY)
+    print(f"  the worst of {len(HEAVY)} heavy queries takes {1000 * worst[0]:.0f} ms: {worst[1][:40]}...")
 
 
 def five_peers():
@@ -133,7 +171,9 @@ def five_peers():
         while b"indexing" in subprocess.run([p2pdi, "search", "protocol", "--rs", rs], cwd=work,
                                             capture_output=True).stderr:
             pass
-        judge(f"an empty machine, five peers {what}", ["--json", "-q", "--rs", rs])
+        print(f"an empty machine, five peers {what}")
+        for name in tables:
+            judge(name, ["--json", "-q", "--rs", rs])
         stop()
 
 
@@ -148,9 +188,7 @@ try:
     # A server without peers, so that nobody else is asked.
     alone = ["--json", "-q", "--share", library, "--rs", start("rs", "--state", work + "/rs")]
     build_index()
-    with open(truth + "/queries.tsv", encoding="utf-8") as table:
-        rows = [row.rstrip("\n").split("\t") + [""] for row in table][1:]
-    queries = [(row[1], right_answers(map(int, row[2].split())), row[3]) for row in rows]
+    tables = {name: read_table(name) for name in ("queries.tsv", "questions.tsv")}
     one_library()
     five_peers()
 finally:
