@@ -13,10 +13,14 @@ static void try_words(struct slice bytes, struct search_query *q)
     struct slice found;
     if (query_parse(bytes, q) != DI_OK)
         return;
-    for (size_t i = 0; i < q->count; i++)
-        if (q->terms[i].words[0] == '\0' || strpbrk(q->terms[i].words, "\"*\n") != NULL)
+    for (size_t i = 0; i < q->form_count; i++)
+        if (*query_words(q, i) == '\0' || strpbrk(query_words(q, i), "\"*\n") != NULL)
             abort(); /* FTS5 would read it as syntax */
-    while (query_find(q, &bytes, &found) >= 0)
+    struct search_query other = *q;
+    (void)query_loosen(&other);
+    if (other.series != RFC_SERIES_NONE)
+        (void)query_name_rfcs(&other, (const uint32_t[]){7, 8}, 2);
+    while (query_find(q, &bytes, &found) != 0)
         if (found.n == 0)
             abort();
 }
@@ -32,6 +36,8 @@ static void try_scores(struct slice bytes, const struct search_query *q)
     if (rank(&scores, 1, &r) == DI_OK && r.count > 0 && !number_set_has(&scores.held, r.best->rfc))
         abort();
     free(r.best);
+    struct search_query respelt = *q;
+    (void)rank_respell(&scores, 1, &respelt);
     scores_fini(&scores);
     holdings_fini(&holdings);
 }
@@ -64,8 +70,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     number_set_fini(&visit.rfcs);
     (void)search_json_read_results(bytes, &results);
     for (size_t i = 0; i < results.count; i++)
-        if (strchr(results.hits[i].text, '\033') != NULL)
-            abort();
+        for (size_t k = 0; k < results.hits[i].section_count; k++)
+            if (strchr(results.hits[i].sections[k].text, '\033') != NULL)
+                abort();
     free(results.hits);
     if (search_json_read_info(bytes, &info) && strchr(info.card.title, '\033') != NULL)
         abort();

@@ -41,7 +41,15 @@ has found.log 'Informational, 2001; 20#2 Details' 'A pigeon carries one message.
 has_not found.log $'\033'
 expect 0 current search pigeon --current --json "${own[@]}"
 has current.log '"event":"hit"' '"rfc":20,"title":"Pigeon Post, Revised","status":"Informational"' '"section":"2"'
+has current.log '"sections":[{"section":"2","title":"Details","text":"A pigeon carries'
 has_not current.log '"rfc":10'
+expect 0 sections search rfc 10 birds and messages "${own[@]}"
+has sections.log 'OBSOLETE, see RFC 20' '10#1 Introduction' '10#2 Details'
+has_not sections.log 'RFC 20 '
+expect 0 slip search --json pidgeon "${own[@]}"
+has slip.log '"corrected":"pigeon"'
+expect 0 slip_told search pidgeon "${own[@]}"
+has slip_told.err 'searched for: pigeon'
 expect 4 none search ostrich "${own[@]}"
 has none.err 'nothing found for ostrich'
 expect 2 long search "$(printf '%0300d' 1)" "${own[@]}"
@@ -77,14 +85,18 @@ settled far_info info --json 10 40 --rs "$rs"
 settled far search --json avian mail --rs "$rs"
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
+# Only one of the two peers has "millet", and only the other one "shelter".
+expect 0 far_slip search milet shelter --rs "$rs"
+has far_slip.log '40#2 Details' '30#2 Details'
+has far_slip.err 'searched for: millet shelter'
 settled far_told info 10 --rs "$rs"
 has far_told.log 'RFC 20  Pigeon Post, Revised'
 [[ ! -e rfcs ]] || fail 'a library was made'
-expect 0 whole search millet "${own[@]}"
+expect 0 whole search seeds "${own[@]}"
 say b status
 event b status
 has b.err 'q=avian%20mail'
-has_not b.err millet # it has nothing that was lacking
+has_not b.err seeds # it has nothing that was lacking
 has_not off.err 'q='
 compgen -G 'off.state/library-*' && fail '--search=no keeps an index'
 
@@ -99,6 +111,23 @@ for ((tries = 0; tries < patience * 10; tries++)); do
     sleep 0.1
 done
 has page '"rfc":60' 'A swift sleeps in flight.'
+# Places lead to the page, a series to its RFCs, and a page has a search of its own.
+printf '%s\n' 'RFC INDEX' '(CREATED ON: 08/21/2026.)' '' \
+    '0030 Lofts. A. Bird. June 2001. (Format: TXT) (Also STD97) (Status: INTERNET STANDARD)' '' >a.rfcs/rfc-index.txt
+for asked in 'search?q=10%232 read/10#section-2' 'search?q=rfc+10+appendix+a read/10#appendix-A' \
+    'search?q=example.org/rfc/rfc10.html%23name-details read/10#name-details' 'info/std97 search?q=std97'; do
+    [[ $(get -w '%{redirect_url}' "http://$a/${asked% *}") == "http://$a/${asked#* }" ]] || fail "$asked: no such redirect"
+done
+for ((tries = 0; tries < patience * 10; tries++)); do
+    [[ $(get "http://$a/search?q=STD+97") == 200 ]] && grep -q 'RFC 30: Lofts' page && break
+    sleep 0.1
+done
+has page 'RFC 30: Lofts'
+[[ $(get "http://$a/read/10") == 200 ]] || fail 'no page'
+has page 'name="in" value="10"'
+[[ $(get "http://$a/search?in=10&q=birds+message") == 200 ]] || fail 'no search within'
+has page 'read/10#section-1' 'read/10#section-2'
+has_not page 'read/30'
 [[ $(get "http://$a/info/10.json") == 200 ]] || fail 'no info'
 has page '"title":"Pigeon Post"' '"id":7'
 for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414:search.json?q=$(printf '%0300d' 1)"; do

@@ -181,37 +181,41 @@ static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out,
 
 /* The library's answers. Years are known once the user has searched; "slow" never ends. */
 static struct {
+    struct search_query query;
     bool has_hits, has_briefs;
 } answers;
 
 static void child_find(void *library, const struct search_query *q)
 {
     (void)library;
+    answers.query = *q;
     answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;
 }
 
 static bool child_found(void *library, struct tui_found *out)
 {
     static const struct search_hit hits[] = {
-        {8600,
-         "Pigeon Post",
-         RFC_STATUS_HISTORIC,
-         2020,
-         false,
-         {0},
-         0,
-         "1",
-         "Birds",
-         "a needle",
-         false},
-        {8645, "Lofts", RFC_STATUS_UNKNOWN, 0, true, {8600}, 1, "", "", "no needle", false},
-        {8641, "Seeds", RFC_STATUS_UNKNOWN, 0, false, {0}, 0, "", "", "", false}};
+        {.rfc = 8600,
+         .title = "Pigeon Post",
+         .status = RFC_STATUS_HISTORIC,
+         .year = 2020,
+         .sections = {{"1", "Birds", "a needle"}, {"2", "Nests", "another needle"}},
+         .section_count = 2},
+        {.rfc = 8645,
+         .title = "Lofts",
+         .is_obsolete = true,
+         .current = {8600},
+         .current_count = 1,
+         .sections = {{"", "", "no needle"}},
+         .section_count = 1},
+        {.rfc = 8641, .title = "Seeds"}};
 
     (void)library;
     if (!answers.has_hits || (out->results.hits = malloc(sizeof(hits))) == NULL)
         return false;
     memcpy(out->results.hits, hits, sizeof(hits));
     out->results.count = sizeof(hits) / sizeof(hits[0]);
+    out->results.query = answers.query;
     out->is_over = true;
     answers.has_hits = false;
     return true;

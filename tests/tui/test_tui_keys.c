@@ -272,6 +272,8 @@ static const struct vt_step hits_of_a_search_are_read_and_downloaded[] = {
     {0, "fneedle" ENTER, SELECTS, "8600  Pigeon Post"},
     {0, NULL, SHOWS, "Historic  2020  1 Birds"},
     {0, NULL, SHOWS, "OBSOLETE, see 8600"},
+    {0, "l", SHOWS, "> 2 Nests  another needle"},
+    {0, "h", SHOWS, "> Historic"},
     {0, ENTER, SHOWS, "RFC 8600"},
     {0, NULL, HIDES, "Request for Comments: 8600"}, /* it opens at the section */
     {0, "qj", SELECTS, "8645  Lofts"},

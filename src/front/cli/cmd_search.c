@@ -1,4 +1,4 @@
-/* `p2pdi search`: the best RFCs for some words, each with a section and a line. Main thread. */
+/* `p2pdi search`: the best RFCs for some words, each with its best sections. Main thread. */
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define MARGIN "    "
+#define FURTHER "  - " /* before the second and third section */
 #define COLUMNS_MIN 40
 
 struct searched {
@@ -20,26 +21,41 @@ static void append_marked(struct buf *out, const struct search_query *q, struct 
 {
     struct slice found;
     for (const char *from = text.p, *end = text.p + text.n; from < end; from = text.p) {
-        bool is_found = query_find(q, &text, &found) >= 0;
+        bool is_found = query_find(q, &text, &found) != 0;
         buf_append(out, from, (size_t)((is_found ? found.p : end) - from));
         if (is_found)
             inquiry_bold(out, found);
     }
 }
 
-/* Breaks the line of context between words, so that it keeps its margin on a terminal. */
-static void append_context(struct buf *out, const struct search_query *q, struct slice text)
+/*
+ * Breaks a context between words, so that it keeps its margin on a terminal. is_brief: a terminal
+ * gets only its first line.
+ */
+static void append_context(struct buf *out, const struct search_query *q, struct slice text,
+                           bool is_brief)
 {
-    size_t columns = inquiry_columns();
-    size_t room = columns < COLUMNS_MIN ? text.n : columns - sizeof MARGIN;
+    const size_t columns = inquiry_columns();
+    const size_t room = columns < COLUMNS_MIN ? text.n : columns - sizeof MARGIN;
     while (text.n > 0) {
-        const char *blank = text.n > room ? memrchr(text.p, ' ', room + 1) : NULL;
-        size_t len = blank != NULL ? (size_t)(blank - text.p) : text.n;
+        const bool is_cut = is_brief && text.n > room;
+        const char *blank =
+            text.n > room ? memrchr(text.p, ' ', is_cut ? room - 2 : room + 1) : NULL;
+        const size_t len = blank != NULL ? (size_t)(blank - text.p) : text.n;
         buf_append_str(out, MARGIN);
         append_marked(out, q, (struct slice){text.p, len});
-        buf_append_char(out, '\n');
-        text = slice_trim((struct slice){text.p + len, text.n - len});
+        buf_append_str(out, is_cut && blank != NULL ? "...\n" : "\n");
+        text = is_cut ? SLICE("") : slice_trim((struct slice){text.p + len, text.n - len});
     }
+}
+
+/* Names the section as `read` takes it. */
+static void append_place(struct buf *out, const struct search_query *q, uint32_t rfc,
+                         const struct hit_section *s)
+{
+    if (s->number[0] != '\0')
+        buf_printf(out, "%u#%s ", rfc, s->number);
+    append_marked(out, q, slice_of(s->title));
 }
 
 static void append_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
@@ -58,19 +74,22 @@ static void append_hit(struct buf *out, const struct search_query *q, const stru
                    hit->status == RFC_STATUS_UNKNOWN ? "No status" : rfc_status_text(hit->status));
     if (hit->year != 0)
         buf_printf(out, ", %u", hit->year);
-    if (hit->section[0] != '\0')
-        buf_printf(out, "; %u#%s ", hit->rfc, hit->section); /* as `read` takes it */
-    else if (hit->section_title[0] != '\0')
+    if (hit->sections[0].number[0] != '\0' || hit->sections[0].title[0] != '\0')
         buf_append_str(out, "; ");
-    append_marked(out, q, slice_of(hit->section_title));
+    append_place(out, q, hit->rfc, &hit->sections[0]);
     if (hit->is_unchecked)
         buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
-    append_context(out, q, slice_of(hit->text));
+    append_context(out, q, slice_of(hit->sections[0].text), false);
+    for (size_t i = 1; i < hit->section_count; i++) {
+        buf_append_str(out, FURTHER);
+        append_place(out, q, hit->rfc, &hit->sections[i]);
+        buf_append_char(out, '\n');
+        append_context(out, q, slice_of(hit->sections[i].text), true);
+    }
 }
 
-static enum cli_exit print_hits(struct events *e, const struct search_query *q,
-                                const struct search_results *r)
+static enum cli_exit print_hits(struct events *e, const struct search_results *r)
 {
     struct buf out;
     buf_init(&out, EVENTS_RESULT_MAX);
@@ -78,16 +97,15 @@ static enum cli_exit print_hits(struct events *e, const struct search_query *q,
         if (e->json) {
             event_json_begin(&out, "hit", events_since_start_us(e));
             search_json_hit(&out, &r->hits[i]);
+            search_json_correction(&out, r);
             event_json_end(&out);
         } else {
             buf_append_str(&out, i > 0 ? "\n" : "");
-            append_hit(&out, q, &r->hits[i]);
+            append_hit(&out, &r->query, &r->hits[i]);
         }
     }
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
-    if (!r->has_all_words && q->rfc == 0)
-        events_say(e, "no RFC has exactly these words; these come closest");
     return code;
 }
 
@@ -99,8 +117,9 @@ static enum di_err find(struct inquiry *in, void *arg)
     enum di_err err = consult_search(in->consult, &s->request, &results);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
-        s->code = results.count > 0 ? print_hits(in->events, &s->request.query, &results)
-                                    : inquiry_nobody(in, what);
+        s->code = results.count > 0 ? print_hits(in->events, &results) : inquiry_nobody(in, what);
+        if (results.remark[0] != '\0')
+            events_say(in->events, "%s", results.remark);
         inquiry_tell_gaps(in);
     }
     free(results.hits);
@@ -129,7 +148,7 @@ enum cli_exit cmd_search(const struct options *o, struct events *e)
     if (err != DI_OK)
         return events_fail(e, CLI_EXIT_USAGE, "leave out some words", "",
                            "the words have more than %d bytes", QUERY_BYTES_MAX);
-    if (s.request.query.count == 0)
+    if (query_is_empty(&s.request.query))
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
                            "nothing found");
     enum cli_exit code = inquiry_run(o, e, find, &s);

@@ -1,4 +1,7 @@
-/* See hits.h. A hit has a row for the RFC, one for its section, one of text, and an empty one. */
+/*
+ * See hits.h. A hit has a row for the RFC, one for its best section, up to two of context, one for
+ * each further section, and an empty one.
+ */
 #include "hits.h"
 
 #include "p2pdi/front/widget/hints.h"
@@ -10,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HIT_ROWS 4
 #define MARGIN 8    /* before the title, and the rows below it */
 #define LEAD_MAX 20 /* bytes before the first word, if the line is too long */
 
@@ -32,21 +34,81 @@ const struct search_hit *hits_chosen(const struct hits *h)
     return h->at < h->found.results.count ? &h->found.results.hits[h->at] : NULL;
 }
 
+/* Leaves out the first words of a context, so that a word of the query is in its first `cells`. */
+static const char *visible_part(const struct hits *h, const char *text, int cells)
+{
+    struct slice rest = slice_of(text), found;
+    const char *blank = NULL;
+
+    if (query_find(&h->found.results.query, &rest, &found) != 0 && rest.p - text > cells)
+        while (found.p - text > LEAD_MAX && (blank = strchr(text, ' ')) != NULL && blank < found.p)
+            text = blank + 1;
+    return text;
+}
+
+static const char *context_of(const struct hits *h, const struct search_hit *hit)
+{
+    return visible_part(h, hit->sections[0].text, 2 * (h->body.w - MARGIN) - LEAD_MAX);
+}
+
+/* Returns the row of a hit, from its first on, in which its further sections begin. */
+static int further_row(const struct hits *h, const struct search_hit *hit)
+{
+    return text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+}
+
+/* Without the empty row. */
+static int rows_of(const struct hits *h, size_t i)
+{
+    const struct search_hit *hit = &h->found.results.hits[i];
+
+    return further_row(h, hit) + (hit->section_count > 1 ? (int)hit->section_count - 1 : 0);
+}
+
+/* Counts the hits from that one on that fit on the screen. One is always shown. */
+static size_t count_fitting(const struct hits *h, size_t first)
+{
+    size_t end = first;
+
+    for (int y = 0; end < h->found.results.count && y + rows_of(h, end) <= h->body.h; end++)
+        y += rows_of(h, end) + 1;
+    return end > first ? end - first : 1;
+}
+
 bool hits_key(struct hits *h, enum key_action action)
 {
-    size_t count = h->found.results.count;
+    const struct search_hit *hit = hits_chosen(h);
+    const size_t count = h->found.results.count, before = h->at;
 
-    return keys_move(action, h->page, count > 0 ? count - 1 : 0, &h->at);
+    if (action == KEY_DO_LEFT || action == KEY_DO_RIGHT) {
+        const size_t sections = hit != NULL && hit->section_count > 0 ? hit->section_count : 1;
+
+        h->section = (h->section + (action == KEY_DO_RIGHT ? 1 : sections - 1)) % sections;
+        return true;
+    }
+
+    const bool is_move = keys_move(action, h->page, count > 0 ? count - 1 : 0, &h->at);
+
+    if (h->at != before)
+        h->section = 0;
+    return is_move;
 }
 
 bool hits_click(struct hits *h, int y)
 {
-    size_t place = (size_t)(y - h->body.y) / HIT_ROWS;
+    int row = y - h->body.y;
 
-    if (y < h->body.y || place >= h->page || h->top + place >= h->found.results.count)
-        return false;
-    h->at = h->top + place;
-    return true;
+    for (size_t i = h->top; row >= 0 && i < h->top + h->page && i < h->found.results.count; i++) {
+        const int rows = rows_of(h, i), further = further_row(h, &h->found.results.hits[i]);
+
+        if (row <= rows) {
+            h->at = i;
+            h->section = row >= further && row < rows ? (size_t)(row - further) + 1 : 0;
+            return true;
+        }
+        row -= rows + 1;
+    }
+    return false;
 }
 
 /* Draws the text from x on, with the words of the query marked. */
@@ -56,8 +118,10 @@ static void draw_marked(const struct hits *h, int y, int x, unsigned style, cons
     int w = h->body.x + h->body.w - x;
     char part[CELL_SIZE];
 
+    if (y >= h->body.y + h->body.h || w <= 0)
+        return;
     draw_text(y, x, w, style, text);
-    while (query_find(&h->query, &rest, &found) >= 0) {
+    while (query_find(&h->found.results.query, &rest, &found) != 0) {
         snprintf(part, sizeof(part), "%.*s", (int)(found.p - text), text);
 
         int before = text_cells(part);
@@ -68,17 +132,36 @@ static void draw_marked(const struct hits *h, int y, int x, unsigned style, cons
     }
 }
 
-/* Leaves out the first words of a line that is too long, so that a word of the query is seen. */
-static const char *visible_part(const struct hits *h, const char *text)
+/* Draws the number and the title. Returns how many cells they take. */
+static int draw_section(const struct hits *h, int y, int x, const struct search_hit *hit, size_t i)
 {
-    struct slice rest = slice_of(text), found;
-    const char *blank = NULL;
+    const struct hit_section *s = &hit->sections[i];
+    const bool is_chosen = hit == hits_chosen(h) && i == h->section && hit->section_count > 1;
+    char text[CELL_SIZE];
 
-    if (query_find(&h->query, &rest, &found) >= 0)
-        while (text_cells(text) > h->body.w - MARGIN && found.p - text > LEAD_MAX &&
-               (blank = strchr(text, ' ')) != NULL && blank < found.p)
-            text = blank + 1;
-    return text;
+    snprintf(text, sizeof(text), "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
+    draw_marked(h, y, x, STYLE_TEXT, text);
+    if (is_chosen && y < h->body.y + h->body.h)
+        draw_text(y, h->body.x + MARGIN - 2, 1, STYLE_TEXT | STYLE_BOLD, ">");
+    return text_cells(text);
+}
+
+static void draw_contexts(const struct hits *h, int y, const struct search_hit *hit)
+{
+    const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = further_row(h, hit);
+    const char *text = context_of(h, hit);
+    const size_t len = text_fit(text, w);
+    char line[CELL_SIZE];
+
+    snprintf(line, sizeof(line), "%.*s", (int)len, text);
+    draw_marked(h, y + 2, x, STYLE_TEXT, line);
+    draw_marked(h, y + 3, x, STYLE_TEXT, text + len + (text[len] == ' '));
+    for (size_t i = 1; i < hit->section_count; i++) {
+        const int row = y + further + (int)i - 1, taken = draw_section(h, row, x, hit, i) + 2;
+
+        draw_marked(h, row, x + taken, STYLE_DIM,
+                    visible_part(h, hit->sections[i].text, w - taken));
+    }
 }
 
 static void draw_facts(const struct hits *h, int y, const struct search_hit *hit,
@@ -103,17 +186,16 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
     snprintf(text, sizeof(text), "%u", hit->year);
     if (hit->year != 0)
         x += draw_text(y, x, end - x, STYLE_DIM, text) + 2;
-    snprintf(text, sizeof(text), "%s%s%s", hit->section, hit->section[0] != '\0' ? " " : "",
-             hit->section_title);
-    draw_marked(h, y, x, STYLE_TEXT, text);
+    draw_section(h, y, x, hit, 0);
 }
 
-static void draw_hit(const struct hits *h, size_t i, const struct moment *m, const struct briefs *b)
+static void draw_hit(const struct hits *h, int y, size_t i, const struct moment *m,
+                     const struct briefs *b)
 {
     const struct search_hit *hit = &h->found.results.hits[i];
     const struct snap_rfc *row = view_index_row(m, hit->rfc);
     const struct column *state = &view_index.columns[0];
-    int y = h->body.y + (int)(i - h->top) * HIT_ROWS, x = h->body.x;
+    int x = h->body.x;
     unsigned chosen = i == h->at ? STYLE_REVERSE : 0;
     char text[CELL_SIZE];
 
@@ -125,10 +207,10 @@ static void draw_hit(const struct hits *h, size_t i, const struct moment *m, con
     }
     if (i == h->at)
         screen_cursor(y, x);
-    if (h->body.h < HIT_ROWS - 1)
+    if (h->body.h < 2)
         return;
     draw_facts(h, y + 1, hit, b);
-    draw_marked(h, y + 2, x + MARGIN, STYLE_TEXT, visible_part(h, hit->text));
+    draw_contexts(h, y, hit);
 }
 
 static void draw_header(const struct hits *h, struct rect r)
@@ -138,8 +220,6 @@ static void draw_header(const struct hits *h, struct rect r)
 
     parts_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s", (int)text_fit(h->query.typed, r.w / 2),
               h->query.typed);
-    if (results->count > 0 && !results->has_all_words && h->query.count > 1 && h->query.rfc == 0)
-        parts_add(&p, 7, STYLE_BUSY, "no RFC has all of these words");
     if (results->count > 0 && h->found.note[0] != '\0')
         parts_add(&p, 6, STYLE_BUSY, "%s", h->found.note);
     if (results->count > 0)
@@ -150,16 +230,20 @@ static void draw_header(const struct hits *h, struct rect r)
 void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b)
 {
     const struct tui_found *f = &h->found;
+    int y = all.y + 2;
 
-    h->body = (struct rect){all.y + 2, all.x, all.h - 3, all.w};
-    h->page = h->body.h >= HIT_ROWS ? (size_t)(h->body.h + 1) / HIT_ROWS : 1;
+    h->body = (struct rect){y, all.x, all.h - 3, all.w};
     if (h->at < h->top)
         h->top = h->at;
-    else if (h->at >= h->top + h->page)
-        h->top = h->at + 1 - h->page;
+    while (h->at >= h->top + count_fitting(h, h->top))
+        h->top++;
+    h->page = count_fitting(h, h->top);
     draw_header(h, (struct rect){all.y, all.x, 1, all.w});
-    for (size_t i = h->top; i < f->results.count && i < h->top + h->page; i++)
-        draw_hit(h, i, m, b);
+    draw_text(all.y + 1, all.x, all.w, STYLE_BUSY, f->results.remark);
+    for (size_t i = h->top; i < f->results.count && i < h->top + h->page; i++) {
+        draw_hit(h, y, i, m, b);
+        y += rows_of(h, i) + 1;
+    }
     if (f->results.count == 0) {
         draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
                   f->is_over ? "Nothing was found." : "Searching ...");

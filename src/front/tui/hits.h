@@ -11,6 +11,7 @@ struct hits {
     struct search_query query;
     struct tui_found found;
     size_t at, top;   /* the chosen hit, and the first visible one */
+    size_t section;   /* the chosen one of that hit */
     size_t page;      /* how many are visible */
     struct rect body; /* of the last drawing */
 };
@@ -22,7 +23,7 @@ void hits_close(struct hits *h);
 const struct search_hit *hits_chosen(const struct hits *h);
 /* Carries out a key that moves. false: it is another key. */
 bool hits_key(struct hits *h, enum key_action action);
-/* Chooses the hit in that row of the screen. false: there is none. */
+/* Chooses the hit and the section in that row of the screen. false: there is none. */
 bool hits_click(struct hits *h, int y);
 void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b);
 

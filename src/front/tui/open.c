@@ -321,7 +321,7 @@ void open_hits(struct app *a, const char *words)
 
     if (query_parse(slice_of(words), &q) != DI_OK) {
         app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);
-    } else if (q.count > 0) {
+    } else if (!query_is_empty(&q)) {
         hits_open(&a->hits, &q);
         a->cfg->find(a->cfg->library, &q);
     } else if (words[0] != '\0') {
@@ -333,8 +333,12 @@ void open_hit(struct app *a)
 {
     const struct search_hit *hit = hits_chosen(&a->hits);
 
-    if (hit != NULL)
-        open_rfc(a, hit->rfc, hit->section);
+    if (hit == NULL)
+        return;
+
+    const struct hit_section *s = &hit->sections[a->hits.section];
+
+    open_rfc(a, hit->rfc, s->number[0] != '\0' ? s->number : s->title);
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */

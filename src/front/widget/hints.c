@@ -41,6 +41,7 @@ static const struct hint {
     {KEY_DO_ZOOM, 0, PEER_PANES | RS_PANES, 40, "zoom"},
     {KEY_DO_COMMAND, 0, PEER_PANES, 30, "command"},
     {KEY_DO_CLOSE, 0, HINTS_READER | HINTS_HITS, 85, "close"},
+    {KEY_DO_RIGHT, 0, HINTS_HITS, 78, "next section"},
     {KEY_DO_FOLLOW, 0, HINTS_CONTENTS, 80, "go there"},
     {KEY_DO_CONTENTS, 0, HINTS_READER, 70, "contents"},
     {KEY_DO_CONTENTS, 0, HINTS_CONTENTS, 70, "back to the text"},

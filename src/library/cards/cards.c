@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/no_text.h"
-#include "p2pdi/library/cards/query.h"
+#include "p2pdi/library/cards/words.h"
 #include "p2pdi/library/folder/beneath.h"
 
 #include <string.h>
@@ -271,8 +271,8 @@ static bool is_an_rfc(struct slice text, const char *card_title)
     if (!title_from_head(head, title) || strlen(card_title) >= RFC_TITLE_SIZE ||
         *card_title == '\0')
         return false;
-    const size_t own_len = query_fold(slice_of(title), own, &n);
-    const size_t listed_len = query_fold(slice_of(card_title), listed, &n);
+    const size_t own_len = words_fold(slice_of(title), own, &n);
+    const size_t listed_len = words_fold(slice_of(card_title), listed, &n);
     return slice_equal((struct slice){own, own_len}, (struct slice){listed, listed_len});
 }
 

@@ -163,11 +163,32 @@ static enum di_err ask_search(struct consult *c, void *arg)
     return s->results->has_searched ? DI_OK : c->index_err;
 }
 
+/* Puts the RFCs of a series in place of its name, if this library or a peer knows them. */
+static enum di_err name_series(struct consult *c, struct search_query *q)
+{
+    const struct briefs_question question = {.series = q->series,
+                                             .series_number = q->series_number};
+    struct briefs parts = {0};
+    uint32_t rfcs[QUERY_RFCS_MAX];
+    size_t count = 0;
+    const enum di_err err = consult_briefs(c, &question, &parts);
+    for (; count < parts.count && count < QUERY_RFCS_MAX; count++)
+        rfcs[count] = parts.at[count].rfc;
+    (void)query_name_rfcs(q, rfcs, count);
+    briefs_fini(&parts);
+    return err;
+}
+
 enum di_err consult_search(struct consult *c, const struct search_request *request,
                            struct search_results *out)
 {
     *out = (struct search_results){0};
-    return consult_ask(c, SEARCH_PARTS, ask_search, &(struct searching){request, out});
+    struct search_request named = *request;
+    const enum di_err err =
+        named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
+    if (err != DI_OK)
+        return err;
+    return consult_ask(c, SEARCH_PARTS, ask_search, &(struct searching){&named, out});
 }
 
 static enum di_err ask_citers(struct consult *c, void *arg)
@@ -192,6 +213,7 @@ enum di_err consult_citers(struct consult *c, struct rfc_info *info)
 struct peer_question {
     const struct search_query *query;
     const struct number_set *rfcs;
+    bool takes_proposals;
     /* The answer goes into the one that is not NULL. */
     struct holdings *holdings;
     struct scores *scores;
@@ -213,8 +235,7 @@ static enum di_err answer_peer(struct consult *c, void *arg)
         q->holdings->is_indexing = c->from.is_partial;
     } else if (q->scores != NULL) {
         scores_fini(q->scores);
-        *q->scores = (struct scores){0};
-        fulltext_scores(c->from.fulltext, q->query, q->scores);
+        err = search_scores(&c->from, q->query, q->takes_proposals, q->scores);
     } else {
         free(q->results->hits);
         err = search_describe(&c->from, q->query, q->rfcs, q->results);
@@ -228,10 +249,12 @@ enum di_err consult_holdings(struct consult *c, struct holdings *out)
     return consult_ask(c, SEARCH_PARTS, answer_peer, &(struct peer_question){.holdings = out});
 }
 
-enum di_err consult_scores(struct consult *c, const struct search_query *q, struct scores *out)
+enum di_err consult_scores(struct consult *c, const struct search_query *q, bool takes_proposals,
+                           struct scores *out)
 {
-    return consult_ask(c, SEARCH_PARTS, answer_peer,
-                       &(struct peer_question){.query = q, .scores = out});
+    return consult_ask(
+        c, SEARCH_PARTS, answer_peer,
+        &(struct peer_question){.query = q, .takes_proposals = takes_proposals, .scores = out});
 }
 
 enum di_err consult_describe(struct consult *c, const struct search_query *q,

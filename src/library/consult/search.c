@@ -1,19 +1,23 @@
 /*
- * A search in two rounds: every library tells its scores, and then each tells the section and a line
- * of the winners that it holds. Run by the caller's thread.
+ * A search in two rounds: every library tells its scores, and then each tells the sections of the
+ * winners that it holds. If the libraries agree on another spelling, the first round is repeated with
+ * that. Run by the caller's thread.
  */
 #include "others_impl.h"
 
 #include "p2pdi/library/companion/trust.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Library 0 is this one, and library i the other peer i - 1. */
 struct searching {
     const struct search *from;
-    const struct search_query *query;
-    struct scores libraries[1 + OTHERS_MAX];
+    struct search_query *query;
+    struct scores *libraries;
+    size_t count;
     struct lineage lineage; /* of all of them; empty without other peers */
     struct ranking ranking;
 };
@@ -47,6 +51,7 @@ static void ask_for_scores(struct searching *s, struct others *o)
     const struct number_set none = {0}, *held = s->from->is_partial ? &none : &s->libraries[0].held;
     const bool is_signed = s->from->cards != NULL && cards_are_signed(s->from->cards, CARDS_INDEX);
     append_path(&path, "scores.json", s->query);
+    buf_append_str(&path, "&propose=1");
     others_ask(o, held, held->count > 0, (struct slice){buf_bytes(&path), path.len});
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
@@ -131,12 +136,12 @@ static void make_hits(const struct searching *s, struct search_results *out)
         if (r->best[out->count].library == 0)
             own[own_count++] = &out->hits[out->count];
     }
-    if (own_count > 0)
-        fulltext_locate(s->from->fulltext, s->query, own, own_count);
     if (own_count < r->count)
         ask_for_hits(s, s->from->others, out->hits);
     for (size_t i = 0; i < out->count; i++)
         add_card(s->from, r->lineage, &out->hits[i]);
+    if (own_count > 0)
+        fulltext_locate(s->from->fulltext, s->query, &s->libraries[0], own, own_count);
 }
 
 enum di_err search_status(const struct search *s)
@@ -146,25 +151,90 @@ enum di_err search_status(const struct search *s)
     return s->cards != NULL ? cards_status(s->cards) : DI_OK;
 }
 
+static void gather_scores(struct searching *s, unsigned parts)
+{
+    for (size_t i = 0; i < s->count; i++)
+        scores_fini(&s->libraries[i]);
+    if (s->from->fulltext != NULL)
+        fulltext_scores(s->from->fulltext, s->query, parts, &s->libraries[0]);
+    if (search_status(s->from) == DI_OK && s->count > 1)
+        ask_for_scores(s, s->from->others);
+}
+
+/* Gathers the scores of the query as it was probably meant. */
+static enum respelt understand(struct searching *s)
+{
+    gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
+    const enum respelt respelt = rank_respell(s->libraries, s->count, s->query);
+    if (respelt == RESPELT_NOTHING)
+        return respelt;
+    gather_scores(s, SCORES_RFCS);
+    for (size_t i = 0; i < s->count; i++)
+        s->libraries[i].has_all_words = false; /* that tells of the words as they were typed */
+    return respelt;
+}
+
+static bool is_held(const struct searching *s, uint32_t rfc)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (number_set_has(&s->libraries[i].held, rfc))
+            return true;
+    return false;
+}
+
+/* Does the result begin with the section whose number was typed, if one was? */
+static bool has_named_section(const struct search_results *r)
+{
+    char number[RFC_SECTION_SIZE];
+    const char *shown = r->hits[0].sections[0].number;
+    if (!rfc_anchor_number(r->query.anchor, number) || strcasecmp(number, shown) == 0)
+        return true;
+    number[strcspn(number, "-")] = '\0'; /* a paragraph of it */
+    return strcasecmp(number, shown) == 0;
+}
+
+static void write_remark(const struct searching *s, struct search_results *r)
+{
+    const struct search_query *q = &r->query;
+    char *out = r->remark;
+    const size_t size = sizeof r->remark;
+    if (q->rfc_count == 1 && r->has_searched && !is_held(s, q->rfcs[0]))
+        (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
+    else if (r->is_corrected)
+        (void)snprintf(out, size, "searched for: %s", q->typed);
+    else if (r->count == 0 && q->is_within && q->count > 0)
+        (void)snprintf(out, size, "only the RFC that you named was searched");
+    else if (r->count > 0 && !has_named_section(r))
+        (void)snprintf(out, size, "section %s was not found in RFC %u", q->anchor, q->rfcs[0]);
+    else if (q->is_cut)
+        (void)snprintf(out, size, "only the first %d words count, and only %d may end with *",
+                       QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
+    else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
+        (void)snprintf(out, size, "%s exactly these words; these come closest",
+                       q->is_within ? "no RFC that you named has" : "no RFC has");
+}
+
 enum di_err search_find(const struct search *from, const struct search_request *request,
                         struct search_results *out)
 {
-    struct searching s = {.from = from, .query = &request->query};
-    size_t count = 1 + (from->others != NULL ? from->others->count : 0);
-    *out = (struct search_results){0};
+    const size_t count = 1 + (from->others != NULL ? from->others->count : 0);
+    *out = (struct search_results){.query = request->query};
+    struct searching s = {.from = from,
+                          .query = &out->query,
+                          .libraries = calloc(count, sizeof *s.libraries),
+                          .count = count};
+    if (s.libraries == NULL)
+        return DI_NOMEM;
     const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
     if (own != NULL && count > 1)
         lineage_add_all(&s.lineage, own);
-    if (from->fulltext != NULL)
-        fulltext_scores(from->fulltext, s.query, &s.libraries[0]);
-    enum di_err err = search_status(from);
-    if (err == DI_OK && count > 1)
-        ask_for_scores(&s, from->others);
+    out->is_corrected = understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,
                                  .limit = request->limit < SEARCH_LIMIT_MAX ? request->limit
                                                                             : SEARCH_LIMIT_MAX};
+    enum di_err err = search_status(from);
     if (err == DI_OK)
         err = rank(s.libraries, count, &s.ranking);
     if (err == DI_OK && (out->hits = calloc(s.ranking.count + 1, sizeof *out->hits)) == NULL)
@@ -172,13 +242,29 @@ enum di_err search_find(const struct search *from, const struct search_request *
     if (err == DI_OK)
         make_hits(&s, out);
     out->has_all_words = s.ranking.has_all_words;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         out->has_searched |= s.libraries[i].held.count > 0;
+    if (err == DI_OK)
+        write_remark(&s, out);
+    for (size_t i = 0; i < count; i++)
         scores_fini(&s.libraries[i]);
-    }
+    free(s.libraries);
     free(s.ranking.best);
     lineage_fini(&s.lineage);
     return err != DI_OK ? err : search_status(from);
+}
+
+enum di_err search_scores(const struct search *s, const struct search_query *q,
+                          bool takes_proposals, struct scores *out)
+{
+    const struct search alone = {.cards = s->cards, .fulltext = s->fulltext};
+    struct search_query meant = *q;
+    if (takes_proposals)
+        fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
+    else
+        (void)understand(
+            &(struct searching){.from = &alone, .query = &meant, .libraries = out, .count = 1});
+    return search_status(s);
 }
 
 enum di_err search_describe(const struct search *s, const struct search_query *q,
@@ -186,7 +272,8 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
 {
     struct search_hit *hits[SEARCH_LIMIT_MAX];
     size_t count = rfcs->count < SEARCH_LIMIT_MAX ? rfcs->count : SEARCH_LIMIT_MAX;
-    *out = (struct search_results){.hits = calloc(count + 1, sizeof *out->hits)};
+    struct scores known = {0};
+    *out = (struct search_results){.hits = calloc(count + 1, sizeof *out->hits), .query = *q};
     if (out->hits == NULL)
         return DI_NOMEM;
     for (; out->count < count; out->count++) {
@@ -194,6 +281,8 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
         hits[out->count]->rfc = rfcs->at[out->count];
         add_card(s, cards_lineage(s->cards), hits[out->count]);
     }
-    fulltext_locate(s->fulltext, q, hits, count);
+    fulltext_scores(s->fulltext, q, 0, &known);
+    fulltext_locate(s->fulltext, q, &known, hits, count);
+    scores_fini(&known);
     return search_status(s);
 }

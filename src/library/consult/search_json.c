@@ -5,10 +5,23 @@
 #include "p2pdi/common/base/json.h"
 
 #include <jansson.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define ITEMS_MAX 10000 /* sections or errata of one RFC */
+
+/* The second number of a score is on the scale of 59a7c775, whose peers know only the first four. */
+#define OLD_TEXT_MAX 5000
+#define OLD_TEXT_STEP 6 /* so much of struct score's `text` is 1 there */
+enum score_column {
+    SCORE_RFC,
+    SCORE_OLD_TEXT,
+    SCORE_CALLED,
+    SCORE_CITED,
+    SCORE_TEXT,
+    SCORE_BY_TERM
+};
 
 static const char *const list_keys[] = {
 #define X(name, key) key,
@@ -95,26 +108,80 @@ bool search_json_read_holdings(struct slice json, struct holdings *out)
     return is_good;
 }
 
+static void write_score(struct buf *out, const struct score *s)
+{
+    const uint32_t old_text = (s->text + OLD_TEXT_STEP - 1) / OLD_TEXT_STEP;
+    uint32_t row[SCORE_BY_TERM + QUERY_TERMS_MAX] = {
+        s->rfc, old_text < OLD_TEXT_MAX ? old_text : OLD_TEXT_MAX, s->called.by_all, s->cited,
+        s->text};
+    size_t count = SCORE_BY_TERM;
+    for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
+        row[SCORE_BY_TERM + i] = s->called.by_term[i];
+        if (s->called.by_term[i] > 0)
+            count = SCORE_BY_TERM + i + 1;
+    }
+    write_numbers(out, NULL, row, count);
+}
+
 void search_json_scores(struct buf *out, const struct scores *s)
 {
     json_bool(out, "all_words", s->has_all_words);
-    json_array_begin(out, "scores");
-    for (const struct score *c = s->at; c < s->at + s->count; c++)
-        write_numbers(out, NULL, (uint32_t[]){c->rfc, c->text, c->called, c->cited}, 4);
+    json_array_begin(out, "terms");
+    for (size_t i = 0; i < QUERY_TERMS_MAX && s->weights[i] > 0; i++) {
+        json_object_begin(out, NULL);
+        json_u64(out, "weight", (uint64_t)lround(1000 * s->weights[i]));
+        json_u64(out, "texts", s->spellings[i].texts);
+        json_text(out, "meant", s->spellings[i].meant);
+        json_object_end(out);
+    }
     json_array_end(out);
+    json_array_begin(out, "scores");
+    for (size_t i = 0; i < s->count; i++)
+        write_score(out, &s->at[i]);
+    json_array_end(out);
+}
+
+static struct score read_score(const json_t *row, bool has_all_words)
+{
+    struct score s = {.rfc = number_of(json_array_get(row, SCORE_RFC), RFC_NUMBER_MAX),
+                      .text = number_of(json_array_get(row, SCORE_TEXT), SCORE_TEXT_MAX),
+                      .cited = number_of(json_array_get(row, SCORE_CITED), NUMBER_SET_MAX),
+                      .called.by_all =
+                          (uint16_t)number_of(json_array_get(row, SCORE_CALLED), UINT16_MAX)};
+    const bool is_old = json_array_size(row) <= SCORE_TEXT;
+    if (is_old)
+        s.text = number_of(json_array_get(row, SCORE_OLD_TEXT), OLD_TEXT_MAX) *
+                 (has_all_words ? OLD_TEXT_STEP : OLD_TEXT_STEP / 2);
+    for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
+        s.called.by_term[i] =
+            is_old ? s.called.by_all
+                   : (uint16_t)number_of(json_array_get(row, SCORE_BY_TERM + i), UINT16_MAX);
+    return s;
+}
+
+/* A proposal becomes part of the query. So it must be plain words. */
+static void read_term(const json_t *term, double *weight, struct spelling *spelling)
+{
+    *weight = READ_NUMBER(term, "weight", 1000) / 1000.0;
+    spelling->texts = READ_NUMBER(term, "texts", NUMBER_SET_MAX);
+    READ_TEXT(term, "meant", spelling->meant);
+    if (strpbrk(spelling->meant, "\"*#") != NULL)
+        *spelling = (struct spelling){0};
 }
 
 bool search_json_read_scores(struct slice json, struct scores *out)
 {
     json_t *root = load(json), *rows = json_object_get(root, "scores");
+    const json_t *terms = json_object_get(root, "terms");
     bool is_good = json_is_array(rows);
     out->has_all_words = READ_FLAG(root, "all_words");
+    for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
+        read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
+        if (terms == NULL) /* a word that an earlier peer has is not corrected */
+            out->spellings[i].texts = out->has_all_words;
+    }
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        struct score s = {number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
-                          number_of(json_array_get(row, 1), SCORE_TEXT_MAX),
-                          number_of(json_array_get(row, 2), NUMBER_SET_MAX),
-                          number_of(json_array_get(row, 3), NUMBER_SET_MAX)};
+        const struct score s = read_score(json_array_get(rows, i), out->has_all_words);
         if (s.rfc != 0 && !scores_add(out, s))
             break;
     }
@@ -124,6 +191,12 @@ bool search_json_read_scores(struct slice json, struct scores *out)
 
 /* ---- hits ------------------------------------------------------------------------------------ */
 
+void search_json_correction(struct buf *out, const struct search_results *r)
+{
+    if (r->is_corrected)
+        json_text(out, "corrected", r->query.typed);
+}
+
 void search_json_hit(struct buf *out, const struct search_hit *hit)
 {
     json_u64(out, "rfc", hit->rfc);
@@ -132,9 +205,19 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_u64(out, "year", hit->year);
     json_bool(out, "obsolete", hit->is_obsolete);
     write_numbers(out, "current", hit->current, hit->current_count);
-    json_text(out, "section", hit->section);
-    json_text(out, "section_title", hit->section_title);
-    json_text(out, "text", hit->text);
+    json_array_begin(out, "sections");
+    for (const struct hit_section *s = hit->sections; s < hit->sections + hit->section_count; s++) {
+        json_object_begin(out, NULL);
+        json_text(out, "section", s->number);
+        json_text(out, "title", s->title);
+        json_text(out, "text", s->text);
+        json_object_end(out);
+    }
+    json_array_end(out);
+    /* Behind the list, so that a script that takes the last "section" of the line gets the best. */
+    json_text(out, "section", hit->sections[0].number);
+    json_text(out, "section_title", hit->sections[0].title);
+    json_text(out, "text", hit->sections[0].text);
     if (hit->is_unchecked)
         json_bool(out, "unchecked", true);
 }
@@ -143,6 +226,7 @@ void search_json_results(struct buf *out, const struct search_query *q,
                          const struct search_results *r)
 {
     json_text(out, "query", q->typed);
+    search_json_correction(out, r);
     json_bool(out, "all_words", r->has_all_words);
     json_array_begin(out, "hits");
     for (size_t i = 0; i < r->count; i++) {
@@ -151,6 +235,21 @@ void search_json_results(struct buf *out, const struct search_query *q,
         json_object_end(out);
     }
     json_array_end(out);
+}
+
+/* An earlier peer tells one section, and no list. */
+static void read_hit_sections(const json_t *from, struct search_hit *hit)
+{
+    const json_t *list = json_object_get(from, "sections");
+    const size_t count = list == NULL ? 1 : json_array_size(list);
+    for (; hit->section_count < count && hit->section_count < HIT_SECTIONS_MAX;
+         hit->section_count++) {
+        const json_t *told = list == NULL ? from : json_array_get(list, hit->section_count);
+        struct hit_section *s = &hit->sections[hit->section_count];
+        READ_TEXT(told, "section", s->number);
+        READ_TEXT(told, list == NULL ? "section_title" : "title", s->title);
+        READ_TEXT(told, "text", s->text);
+    }
 }
 
 /* What is obsolete the asker tells by the successors of all libraries. */
@@ -168,9 +267,7 @@ bool search_json_read_results(struct slice json, struct search_results *out)
         hit->status = rfc_status_parse(text_at(from, "status"));
         hit->year = READ_NUMBER(from, "year", 9999);
         READ_TEXT(from, "title", hit->title);
-        READ_TEXT(from, "section", hit->section);
-        READ_TEXT(from, "section_title", hit->section_title);
-        READ_TEXT(from, "text", hit->text);
+        read_hit_sections(from, hit);
     }
     json_decref(root);
     return out->hits != NULL;

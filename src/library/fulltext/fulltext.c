@@ -18,22 +18,23 @@
 /* Give it a new version when rfc_text finds other sections or parts, too. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 4,
+    .version = 5,
     .is_cache = true,
     .is_shared = true,
-    .create =
-        DB_NOTES "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest,"
-                 " content = '', tokenize = 'ascii');"
-                 /* A table of words that fits the processor's cache; see merge_segments. */
-                 "INSERT INTO texts (texts, rank) VALUES ('hashsize', 3000000), ('automerge', 0),"
-                 " ('usermerge', 8), ('crisismerge', 500);"
-                 "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
-                 " columnsize = 0, tokenize = 'porter ascii');"
-                 "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest, is_cut);"
-                 "CREATE TABLE passages (rfc INTEGER PRIMARY KEY, packed);"
-                 "CREATE TABLE cite (cited, row, PRIMARY KEY (cited, row)) WITHOUT ROWID;"
-                 "CREATE TABLE cited (rfc INTEGER PRIMARY KEY, count);"
-                 "CREATE TABLE dead (row INTEGER PRIMARY KEY);",
+    .create = DB_NOTES
+    "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest, links,"
+    " content = '', tokenize = 'ascii');"
+    /* A table of words that fits the processor's cache; see merge_segments. */
+    "INSERT INTO texts (texts, rank) VALUES ('hashsize', 3000000), ('automerge', 0),"
+    " ('usermerge', 8), ('crisismerge', 500);"
+    "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
+    " columnsize = 0, tokenize = 'porter ascii');"
+    "CREATE TABLE doc (rfc INTEGER PRIMARY KEY, row, stamp, digest, is_cut);"
+    "CREATE TABLE passages (rfc INTEGER PRIMARY KEY, packed, headings);"
+    "CREATE TABLE cite (cited, section, row, PRIMARY KEY (cited, section, row))"
+    " WITHOUT ROWID;"
+    "CREATE TABLE cited (rfc, section, count, PRIMARY KEY (rfc, section)) WITHOUT ROWID;"
+    "CREATE TABLE dead (row INTEGER PRIMARY KEY);",
 };
 
 enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
@@ -106,7 +107,8 @@ void fulltext_held(struct fulltext *f, struct number_set *out)
 void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out)
 {
     sqlite3_stmt *rows =
-        db_ask(&f->db, "SELECT row FROM cite WHERE cited = ? AND row NOT IN dead", "u", rfc);
+        db_ask(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = 0 AND row NOT IN dead",
+               "u", rfc);
     while (db_next(&f->db, rows))
         (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
 }
@@ -120,7 +122,7 @@ struct update {
     size_t done, unread;
     uint64_t bytes;
     int64_t restarts;
-    struct buf text, passages;
+    struct buf text;
 };
 
 static int64_t mix(int64_t key, struct slice bytes)
@@ -206,12 +208,9 @@ static void index_text(struct update *u, uint32_t rfc)
     int64_t row = rfc;
     while (db_run(db, "SELECT 1 FROM dead WHERE row = ?", "i", row) != 0)
         row += INT64_C(1) << ROW_RFC_BITS;
-    buf_clear(&u->passages);
-    fulltext_add(u->f, row, title, text, &u->passages);
+    fulltext_add(u->f, row, title, text);
     (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", rfc, row, stamp, digest,
                  is_cut);
-    (void)db_run(db, "REPLACE INTO passages VALUES (?, ?)", "ub", rfc,
-                 (struct slice){buf_bytes(&u->passages), u->passages.len});
 }
 
 static void tell(const struct update *u)
@@ -283,7 +282,6 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     else if (db_is_pressed(&f->db))
         return DI_IN_USE;
     buf_init(&u.text, FULLTEXT_TEXT_MAX + 1);
-    buf_init(&u.passages, PASSAGES_MAX);
     db_begin(&f->db);
     int64_t state = cards_state(f);
     find_pending(&u);
@@ -296,7 +294,8 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     }
     note_held(&f->db);
     db_script(&f->db, "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
-                      "INSERT INTO cited SELECT cited, count(*) FROM cite GROUP BY cited");
+                      "INSERT INTO cited SELECT cited, section, count(*) FROM cite"
+                      " GROUP BY cited, section");
     if (ended == DI_OK)
         ended = merge_segments(&u);
     if (ended == DI_OK) {
@@ -306,7 +305,6 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     db_end(&f->db);
     tell(&u);
     buf_fini(&u.text);
-    buf_fini(&u.passages);
     number_set_fini(&u.pending);
     return fulltext_status(f) != DI_OK ? fulltext_status(f) : ended;
 }

@@ -1,270 +1,200 @@
 /*
- * Finds the best passage of each result by the places of the words in the index, and reads a line of
- * context from there. Run by the thread that opened the index.
+ * Gives each result its best sections, with their headings and a context. Run by the thread that
+ * opened the index.
  */
+#include "context.h"
 #include "fulltext_impl.h"
 
-#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/rfc/head.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define LEAD_BYTES 50 /* of context before the first word that matches */
-
-struct passage {
-    uint32_t words[TEXT_COLUMNS];
-    size_t from, size_bytes;
-    struct slice number, title;
-    double score;
-};
-
 struct locating {
     struct fulltext *f;
     const struct search_query *query;
-    struct search_hit *const *hits;
-    size_t count;
-    struct buf unpacked; /* the passages of one text */
-    size_t text_bytes;
-    struct passage *at;
-    size_t passage_count, cap;
+    const double *weights;
+
+    /* Of the text that is being described. */
+    uint32_t rfc;
+    struct passages passages;
+    struct buf headings;
+    struct buf file, plain; /* only if parts of it will not do */
+    struct slice text;
 };
 
-static uint32_t take_number(struct slice *line)
-{
-    uint32_t n = 0;
-    return text_parse_u32(slice_split(*line, '\t', line), UINT32_MAX / 2, &n) ? n : 0;
-}
-
-static void read_passages(struct locating *l, uint32_t rfc)
+static void read_headings(struct locating *l)
 {
     struct db *db = &l->f->db;
-    sqlite3_stmt *row = db_ask(db, "SELECT packed FROM passages WHERE rfc = ?", "u", rfc);
-    buf_clear(&l->unpacked);
-    while (db_next(db, row))
-        if (coding_decode(sqlite3_column_blob(row, 0), (size_t)sqlite3_column_bytes(row, 0),
-                          &l->unpacked) == DI_PROTOCOL)
-            db_fail(db, DI_CORRUPT);
-    struct slice rest = {buf_bytes(&l->unpacked), l->unpacked.len};
-    struct slice size = slice_split(rest, '\n', &rest);
-    size_t from = 0;
-    l->text_bytes = take_number(&size);
-    l->passage_count = 0;
-    while (rest.n > 0 && ARRAY_ROOM(l->at, l->passage_count, l->cap)) {
-        struct slice line = slice_split(rest, '\n', &rest);
-        struct passage *p = &l->at[l->passage_count++];
-        *p = (struct passage){.from = from};
-        for (enum text_column c = TEXT_ABSTRACT; c < TEXT_COLUMNS; c++)
-            p->words[c] = take_number(&line);
-        p->size_bytes = take_number(&line);
-        p->number = slice_split(line, '\t', &p->title);
-        from += p->size_bytes;
+    sqlite3_stmt *row = db_ask(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
+    buf_clear(&l->headings);
+    while (db_next(db, row)) {
+        enum di_err err = coding_decode(sqlite3_column_blob(row, 0),
+                                        (size_t)sqlite3_column_bytes(row, 0), &l->headings);
+        db_fail(db, err == DI_PROTOCOL || err == DI_LIMIT ? DI_CORRUPT : err);
     }
 }
 
-/* What n places of a term in that column of a passage are worth. */
-static double worth(const struct passage *p, int column, double n)
+/* Returns the title of a section, and its number in *number. */
+static struct slice heading_of(const struct locating *l, uint32_t section, struct slice *number)
 {
-    if (column == TEXT_HEADINGS) /* the more of the heading it is, the better */
-        return 0.8 + 0.8 / p->words[column];
-    double often = n / (n + 0.6 + p->words[column] / 400.0);
-    return column == TEXT_REST ? 0.05 * often : often;
+    struct slice rest = {buf_bytes(&l->headings), l->headings.len}, line = SLICE(""), title;
+    for (uint32_t i = 0; i < section; i++)
+        line = rest.n > 0 ? slice_split(rest, '\n', &rest) : SLICE("");
+    *number = slice_split(line, '\t', &title);
+    return title.p != NULL ? title : SLICE("");
 }
 
-/* The places of a term come in the order of the columns, and in each in the order of the text. */
-static void score_term(struct locating *l, const Fts5ExtensionApi *api, Fts5Context *fts, int term,
-                       double weight)
+static struct slice whole_text(struct locating *l)
 {
-    Fts5PhraseIter places;
-    int column = -1, word = 0;
-    (void)api->xPhraseFirst(fts, term, &places, &column, &word);
-    for (int c = TEXT_ABSTRACT; c < TEXT_COLUMNS; c++) {
-        int64_t end = 0;
-        while (column >= 0 && column < c)
-            api->xPhraseNext(fts, &places, &column, &word);
-        for (struct passage *p = l->at; p < l->at + l->passage_count && column == c; p++) {
-            unsigned n = 0;
-            for (end += p->words[c]; column == c && word < end; n++)
-                api->xPhraseNext(fts, &places, &column, &word);
-            if (n > 0 && p->words[c] > 0)
-                p->score += weight * worth(p, c, n);
-        }
+    if (l->text.p == NULL) {
+        enum di_err err = cards_read_text(l->f->cards, l->rfc, &l->file);
+        db_fail(&l->f->db, err == DI_NOMEM ? err : DI_OK);
+        l->text = titles_plain((struct slice){buf_bytes(&l->file), l->file.len}, &l->plain);
     }
+    return l->text;
 }
-
-/* Where no word matches, the first passage that says something will do. */
-static const struct passage *best_passage(const struct locating *l)
-{
-    const struct passage *best = NULL;
-    for (const struct passage *p = l->at; p < l->at + l->passage_count; p++)
-        if (best == NULL ? p->score > 0 || p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0
-                         : p->score > best->score)
-            best = p;
-    return best;
-}
-
-/* ---- a line of context ----------------------------------------------------------------------- */
 
 /* Reads the whole file only if it is a link, has changed, or must be decoded. */
-static void read_passage(const struct locating *l, const struct passage *p, uint32_t rfc,
-                         struct buf *out)
+static struct slice read_passage(struct locating *l, const struct passage *p, struct buf *room)
 {
-    struct buf file, plain;
-    if (cards_read_part(l->f->cards, rfc, l->text_bytes, p->from, p->size_bytes, out) == DI_OK)
-        return;
-    buf_init(&file, FULLTEXT_TEXT_MAX);
-    bool is_read = cards_read_text(l->f->cards, rfc, &file) == DI_OK;
-    struct slice text = titles_plain((struct slice){buf_bytes(&file), file.len}, &plain);
-    if (is_read && p->from <= text.n && p->size_bytes <= text.n - p->from)
-        buf_append(out, text.p + p->from, p->size_bytes);
-    buf_fini(&plain);
-    buf_fini(&file);
+    if (l->text.p == NULL && cards_read_part(l->f->cards, l->rfc, l->passages.text_bytes, p->from,
+                                             p->size_bytes, room) == DI_OK)
+        return (struct slice){buf_bytes(room), room->len};
+    const struct slice text = whole_text(l);
+    if (p->from > text.n || p->size_bytes > text.n - p->from)
+        return SLICE("");
+    return (struct slice){text.p + p->from, p->size_bytes};
 }
 
-/* Joins the lines behind the heading, with single blanks. */
-static void join_lines(const struct rfc_text *t, bool has_heading, struct buf *out)
+static unsigned terms_in(const struct search_query *q, struct slice text)
 {
-    size_t first = 0;
-    while (has_heading && first < t->count && t->lines[first].len > 0)
-        first++;
-    for (size_t i = first < t->count ? first : 0; i < t->count; i++)
-        for (struct slice rest = slice_of(t->lines[i].text); rest.n > 0;) {
-            struct slice word = slice_split(rest, ' ', &rest);
-            buf_append(out, word.p, word.n);
-            bool is_broken = rest.n == 0 && word.n > 1 && word.p[word.n - 1] == '-';
-            if (word.n > 0 && !is_broken)
-                buf_append_char(out, ' ');
-        }
+    struct slice found;
+    unsigned terms = 0;
+    for (unsigned more = 0; (more = query_find(q, &text, &found)) != 0;)
+        terms |= more;
+    return terms;
 }
 
-/* Returns the place from which the most different terms stand within one line. */
-static size_t best_place(const struct search_query *q, struct slice text)
+static bool has_text(const struct passage *p)
 {
-    struct slice rest = text, found, other;
-    size_t best = 0;
-    int most = 0;
-    while (most < (int)q->count && query_find(q, &rest, &found) >= 0) {
-        size_t left = text.n - (size_t)(found.p - text.p), room = HIT_TEXT_SIZE / 3;
-        struct slice near = {found.p, left < found.n + room ? left : found.n + room};
-        unsigned terms = 0;
-        for (int term = 0; (term = query_find(q, &near, &other)) >= 0;)
-            terms |= 1U << term;
-        if (__builtin_popcount(terms) > most) {
-            most = __builtin_popcount(terms);
-            best = (size_t)(found.p - text.p);
-        }
-    }
-    return best;
+    return p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0;
 }
 
-/* Begins with the sentence if that is near, and ends with a word. */
-static void cut_line(struct slice text, size_t place, char out[HIT_TEXT_SIZE])
+static void add_section(struct locating *l, const struct passage *p, struct search_hit *hit)
 {
-    size_t from = place;
-    while (from > 0 && place - from < LEAD_BYTES &&
-           (from < 2 || memcmp(text.p + from - 2, ". ", 2) != 0))
-        from--;
-    bool is_inside = from > 0 && place - from == LEAD_BYTES;
-    while (is_inside && from < place && text.p[from - 1] != ' ')
-        from++;
-    size_t lead = is_inside ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
-    size_t len = text_clean(out + lead, HIT_TEXT_SIZE - lead - 3,
-                            slice_trim((struct slice){text.p + from, text.n - from}));
-    char *blank = strrchr(out, ' ');
-    if (len + 1 < text.n - from)
-        memcpy(blank != NULL ? blank : out + lead + len, "...", 4);
-}
-
-static void read_context(struct locating *l, const struct passage *p, struct search_hit *hit)
-{
-    struct buf bytes, joined;
-    struct rfc_text *t = NULL;
-    buf_init(&bytes, 2 * FULLTEXT_TEXT_MAX); /* decoding may double a text */
-    buf_init(&joined, FULLTEXT_TEXT_MAX);
-    read_passage(l, p, hit->rfc, &bytes);
-    if (bytes.len > 0 &&
-        rfc_text_new(hit->rfc, (struct slice){buf_bytes(&bytes), bytes.len}, &t) == DI_OK) {
-        join_lines(t, p > l->at, &joined);
-        struct slice text = {buf_bytes(&joined), joined.len};
-        cut_line(text, best_place(l->query, text), hit->text);
-    }
-    rfc_text_free(t);
-    buf_fini(&joined);
-    buf_fini(&bytes);
-}
-
-static void describe(struct locating *l, struct search_hit *hit)
-{
-    const struct passage *p = best_passage(l);
-    if (p == NULL)
-        return;
-    (void)text_clean(hit->section, sizeof hit->section, p->number);
-    (void)text_clean(hit->section_title, sizeof hit->section_title, p->title);
+    struct hit_section *out = &hit->sections[hit->section_count++];
+    struct slice number, title = heading_of(l, p->section, &number);
+    struct context_wish wish = {l->query, l->weights, 0, {0}};
+    struct buf room;
+    (void)text_clean(out->number, sizeof out->number, number);
+    (void)text_clean(out->title, sizeof out->title, title);
+    wish.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
     /* A heading may have nothing but subsections under it. */
-    while (p->words[TEXT_HEADINGS] > 0 && p->words[TEXT_BODY] == 0 &&
-           p + 1 < l->at + l->passage_count)
+    while (p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
+           p + 1 < l->passages.at + l->passages.count && p[1].level > p->level)
         p++;
-    read_context(l, p, hit);
+    if (p->level > 0)
+        wish.heading = heading_of(l, p->section, &number);
+    buf_init(&room, FULLTEXT_TEXT_MAX);
+    db_fail(&l->f->db, context_write(&wish, l->rfc, read_passage(l, p, &room), out->text));
+    buf_fini(&room);
 }
 
-/* The SQL function locate(texts). The whole query is the last phrase, and counts as all others. */
-static void locate_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
-                       int argc, sqlite3_value **argv)
+/* Returns the first passage of the section that the query names; NULL: there is none. */
+static const struct passage *named_passage(struct locating *l)
 {
-    struct locating *l = api->xUserData(fts);
-    uint32_t rfc = row_rfc(api->xRowid(fts));
-    (void)result, (void)argc, (void)argv;
-    read_passages(l, rfc);
-    for (int i = 0; i < api->xPhraseCount(fts); i++)
-        score_term(l, api, fts, i, (size_t)i == l->query->count ? i : 1);
-    for (size_t i = 0; i < l->count; i++)
-        if (l->hits[i]->rfc == rfc && l->hits[i]->text[0] == '\0')
-            describe(l, l->hits[i]);
+    struct rfc_text *t = NULL;
+    if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
+        return NULL;
+    const struct rfc_cancel cancel = {l->f->db.place.is_cancelled, l->f->db.place.arg};
+    db_fail(&l->f->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
+    const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, l->query->anchor);
+    const size_t section = s == NULL ? 0 : (size_t)(s - t->sections) + 1;
+    rfc_text_free(t);
+    for (size_t i = 0; i < l->passages.count && section != 0; i++)
+        if (l->passages.at[i].section == section)
+            return &l->passages.at[i];
+    return NULL;
 }
 
-/* Describes those hits that have no text yet, and in which a term stands. */
-static void locate(struct locating *l, const struct search_query *q)
+static void describe(struct locating *l, const struct score *score, struct search_hit *hit)
 {
-    struct buf match, sql;
-    size_t lacking = 0;
-    l->query = q;
-    buf_init(&match, MATCH_MAX);
-    buf_init(&sql, MATCH_MAX);
-    for (size_t i = 0; i < q->count; i++)
-        match_append(&match, " OR ", &q->terms[i]);
-    if (q->count > 1)
-        match_append(&match, " OR ", &q->whole);
-    /* With "+", FTS5 passes all rows once. Else it gathers the words of a prefix for each hit. */
-    buf_printf(&sql,
-               "SELECT locate(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
-               " (SELECT row FROM doc WHERE rfc IN (",
-               memchr(buf_bytes(&match), '*', match.len) != NULL ? "+" : "");
-    for (size_t i = 0; i < l->count; i++)
-        if (l->hits[i]->text[0] == '\0')
-            buf_printf(&sql, "%s%u", lacking++ > 0 ? ", " : "", l->hits[i]->rfc);
-    buf_append_str(&sql, "))");
-    if (lacking > 0 && q->count > 0)
-        db_run_once(&l->f->db, match_end(l->f, &sql), match_end(l->f, &match));
-    buf_fini(&sql);
-    buf_fini(&match);
+    l->rfc = hit->rfc;
+    fulltext_passages(l->f, l->rfc, &l->passages);
+    read_headings(l);
+    const struct passage *named = named_passage(l), *all = l->passages.at;
+    if (named != NULL)
+        add_section(l, named, hit);
+    for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++)
+        if (score->passages[i] < l->passages.count &&
+            (named == NULL || all[score->passages[i]].section != named->section))
+            add_section(l, &all[score->passages[i]], hit);
+    /* Where no word matches, the first section that says something will do. */
+    const struct passage *first = NULL;
+    for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)
+        if (has_text(&all[i]) && (first == NULL || all[i].section > 0))
+            first = &all[i];
+    if (hit->section_count == 0 && first != NULL)
+        add_section(l, first, hit);
+    buf_fini(&l->file);
+    buf_fini(&l->plain);
+    l->text = (struct slice){0};
 }
 
-void fulltext_locate(struct fulltext *f, const struct search_query *q,
+/* An RFC whose number was typed is shown from its beginning, wherever that number stands in it. */
+static bool needs_passages(const struct search_query *q, const struct score *s)
+{
+    return s->passage_count == 0 && !(query_is_place(q) && query_names(q, s->rfc));
+}
+
+/* Finds the best passages for those scores that have none. */
+static void find_passages(struct fulltext *f, const struct search_query *q, const double *weights,
+                          struct score *scores, size_t count)
+{
+    struct score lacking[SEARCH_LIMIT_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++)
+        if (needs_passages(q, &scores[i]))
+            lacking[n++] = scores[i];
+    sections_score(f, q, NULL, weights, lacking, n);
+    for (size_t i = 0, k = 0; i < count; i++)
+        if (needs_passages(q, &scores[i]))
+            scores[i] = lacking[k++];
+}
+
+void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
                      struct search_hit *const *hits, size_t count)
 {
-    struct locating l = {.f = f, .hits = hits, .count = count};
-    struct search_query loose;
-    buf_init(&l.unpacked, PASSAGES_MAX);
-    fulltext_define(f, "locate", locate_row, &l);
-    locate(&l, q);
-    if (query_loosen(q, &loose))
-        locate(&l, &loose);
+    struct locating l = {.f = f, .query = q, .weights = known->weights};
+    struct score scores[SEARCH_LIMIT_MAX];
+    bool was_missed[SEARCH_LIMIT_MAX];
+    struct search_query loose = *q;
+    double equal[QUERY_TERMS_MAX];
+    for (size_t i = 0; i < count; i++) {
+        scores[i] = (struct score){.rfc = hits[i]->rfc};
+        for (size_t k = 0; k < known->count && !(query_is_place(q) && query_names(q, hits[i]->rfc));
+             k++)
+            if (known->at[k].rfc == hits[i]->rfc)
+                scores[i] = known->at[k];
+    }
+    find_passages(f, q, known->weights, scores, count);
     for (size_t i = 0; i < count; i++)
-        if (hits[i]->text[0] == '\0') {
-            read_passages(&l, hits[i]->rfc);
-            describe(&l, hits[i]);
-        }
-    buf_fini(&l.unpacked);
-    free(l.at);
+        was_missed[i] = needs_passages(q, &scores[i]);
+    /* Others call RFC 1918 "172.16.0.0/12", but it has only some of these words in a row. */
+    const bool is_loosened = query_loosen(&loose);
+    for (size_t i = 0; i < loose.count; i++)
+        equal[i] = 1.0 / (double)loose.count;
+    if (is_loosened)
+        find_passages(f, &loose, equal, scores, count);
+    buf_init(&l.headings, HEADINGS_MAX);
+    buf_init(&l.file, FULLTEXT_TEXT_MAX);
+    for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
+        l.query = was_missed[i] ? &loose : q;
+        l.weights = was_missed[i] ? equal : known->weights;
+        describe(&l, &scores[i], hits[i]);
+    }
+    buf_fini(&l.headings);
+    passages_fini(&l.passages);
 }

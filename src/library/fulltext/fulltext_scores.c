@@ -1,6 +1,7 @@
 /*
- * Asks the full-text index which RFCs match a query, and how well (docs/SEARCH.md, "Ranking"). Run by
- * the thread that opened it.
+ * Finds the RFCs that have a chance to be among the best (docs/SEARCH.md, "Ranking"). A quick pass
+ * over all texts counts the terms in each. Only the best of these have their sections scored. Run by
+ * the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -10,254 +11,181 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLED_FEW 5  /* so many that others call so are scored though they lack a word */
-#define SHORTLIST 200 /* so many of the best by their text have a chance, and by what others say */
+#define COUNTED_MAX 16 /* places of one form in one text; the quick pass looks no further */
+#define SCORED_MAX 60  /* texts whose sections are scored */
+#define LISTED_MAX                                                                                 \
+    200 /* RFCs that are told, by their rough score; and as many by their citations */
 
-void match_append(struct buf *out, const char *between, const struct query_term *t)
-{
-    /* Folded words have no quotes. */
-    buf_printf(out, "%s\"%s\"%s", out->len > 0 ? between : "", t->words, t->is_prefix ? "*" : "");
-}
+/* The weights of the rough score. Each multiplies a share of the terms. */
+#define ROUGH_ANYWHERE 5.0
+#define ROUGH_OFTEN 5.0
+#define ROUGH_TITLE 3.0
+#define ROUGH_HEADINGS 3.0
+#define ROUGH_ABSTRACT 1.5
+#define ROUGH_TRUSTED 0.4 /* so much of it counts for a text whose sections were not scored */
 
-const char *match_end(struct fulltext *f, struct buf *match)
-{
-    buf_append_char(match, '\0');
-    db_fail(&f->db, buf_status(match));
-    return buf_bytes(match);
-}
-
-void fulltext_define(struct fulltext *f, const char *name, fts5_extension_function function,
-                     void *arg)
-{
-    fts5_api *api = NULL;
-    sqlite3_stmt *stmt = db_ask(&f->db, "SELECT fts5(?)", "");
-    if (stmt != NULL)
-        (void)sqlite3_bind_pointer(stmt, 1, (void *)&api, "fts5_api_ptr", NULL);
-    while (db_next(&f->db, stmt))
-        continue;
-    if (api == NULL || api->xCreateFunction(api, name, arg, function, NULL) != SQLITE_OK)
-        db_fail(&f->db, DI_NOMEM);
-}
-
-/* ---- the score of a text --------------------------------------------------------------------- */
-
-/* What is the same for all rows of one MATCH. */
-struct weights {
-    bool is_set;
-    double of_heading;
-    double of_term[QUERY_TERMS_MAX]; /* their sum is 1 */
-    double mean_words[TEXT_COLUMNS];
+struct candidate {
+    uint32_t rfc;
+    uint16_t terms[TEXT_LINKS]; /* in each column */
+    uint8_t times[QUERY_TERMS_MAX];
+    struct called called;
+    float text, by_others, total; /* its rough score, and the parts of that */
 };
 
-static int count_row(const Fts5ExtensionApi *api, Fts5Context *fts, void *count)
-{
-    (void)api, (void)fts;
-    ++*(int64_t *)count;
-    return SQLITE_OK;
-}
-
-static int set_weights(const Fts5ExtensionApi *api, Fts5Context *fts, struct weights *w)
-{
-    sqlite3_int64 rows = 0, words = 0;
-    int terms = api->xPhraseCount(fts), rc = api->xRowCount(fts, &rows);
-    double sum = 0;
-    for (int c = 0; c < TEXT_COLUMNS && rc == SQLITE_OK; c++) {
-        rc = api->xColumnTotalSize(fts, c, &words);
-        w->mean_words[c] = ((double)words + 1) / ((double)rows + 1);
-    }
-    for (int i = 0; i < terms && rc == SQLITE_OK; i++) {
-        int64_t with = 0;
-        if (terms > 1)
-            rc = api->xQueryPhrase(fts, i, &with, count_row);
-        w->of_term[i] = log1p((fabs((double)(rows - with)) + 0.5) / ((double)with + 0.5));
-        sum += w->of_term[i];
-    }
-    for (int i = 0; i < terms; i++)
-        w->of_term[i] /= sum;
-    /* A section that has the whole query as its name is likely to define it. */
-    w->of_heading = terms == 1 ? 0.7 : 0.2;
-    w->is_set = true;
-    return rc;
-}
-
-/* Returns the length of a column of this row, over the mean. */
-static double length_of(const Fts5ExtensionApi *api, Fts5Context *fts, enum text_column c)
-{
-    const struct weights *w = api->xUserData(fts);
-    int words = 0;
-    (void)api->xColumnSize(fts, (int)c, &words);
-    return words / w->mean_words[c];
-}
-
-static double score_term(const Fts5ExtensionApi *api, Fts5Context *fts, int term)
-{
-    double n[TEXT_COLUMNS] = {0};
-    Fts5PhraseIter places;
-    int column = -1, word = 0;
-    (void)api->xPhraseFirst(fts, term, &places, &column, &word);
-    for (; column >= 0 && column < TEXT_REST; api->xPhraseNext(fts, &places, &column, &word))
-        n[column]++;
-    const struct weights *w = api->xUserData(fts);
-    double score = n[TEXT_BODY] / (n[TEXT_BODY] + 2) +
-                   w->of_heading * n[TEXT_HEADINGS] / (n[TEXT_HEADINGS] + 1);
-    if (n[TEXT_TITLE] > 0)
-        score +=
-            0.5 * n[TEXT_TITLE] / (n[TEXT_TITLE] + 0.25 + 0.75 * length_of(api, fts, TEXT_TITLE));
-    if (n[TEXT_ABSTRACT] > 0)
-        score += 0.5 * n[TEXT_ABSTRACT] /
-                 (n[TEXT_ABSTRACT] + 0.5 + 0.5 * length_of(api, fts, TEXT_ABSTRACT));
-    return score;
-}
-
-/* The SQL function score(texts). */
-static void score_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
-                      int argc, sqlite3_value **argv)
-{
-    struct weights *w = api->xUserData(fts);
-    int rc = w->is_set ? SQLITE_OK : set_weights(api, fts, w);
-    double score = 0;
-    (void)argc, (void)argv;
-    for (int i = 0; i < api->xPhraseCount(fts) && rc == SQLITE_OK; i++)
-        score += w->of_term[i] * score_term(api, fts, i);
-    if (rc == SQLITE_OK)
-        sqlite3_result_int(result, 1 + (int)(1000 * score));
-    else
-        sqlite3_result_error_code(result, rc);
-}
-
-/* ---- a query --------------------------------------------------------------------------------- */
-
-struct scoring {
+struct survey {
     struct fulltext *f;
-    struct weights weights;
-    struct buf match;
-    struct number_set rfcs;
-    struct score *all; /* in the order of rfcs */
-    size_t cap;
+    const struct search_query *q;
+    struct scores *out;
+    bool is_found[QUERY_FORMS_MAX];
+    struct term_use uses[QUERY_TERMS_MAX];
+    struct candidate *at;
+    size_t count, cap;
+    uint32_t *places; /* for each RFC below CITED_END: 0, or 1 and the place of its candidate */
 };
 
-/* Finds or makes the score of an RFC. NULL: there is no memory. */
-static struct score *score_of(struct scoring *s, uint32_t rfc)
+/* Finds or makes the candidate of an RFC. That may move the others. NULL: there is no memory. */
+static struct candidate *candidate_of(struct survey *s, uint32_t rfc)
 {
-    size_t i = number_set_place(&s->rfcs, rfc);
-    if (number_set_has(&s->rfcs, rfc))
-        return &s->all[i];
-    if (!ARRAY_ROOM(s->all, s->rfcs.count, s->cap) || !number_set_add(&s->rfcs, rfc)) {
+    if (rfc < CITED_END && s->places[rfc] != 0)
+        return &s->at[s->places[rfc] - 1];
+    if (!ARRAY_ROOM(s->at, s->count, s->cap)) {
         db_fail(&s->f->db, DI_NOMEM);
         return NULL;
     }
-    memmove(s->all + i + 1, s->all + i, (s->rfcs.count - 1 - i) * sizeof *s->all);
-    s->all[i] = (struct score){.rfc = rfc};
-    return &s->all[i];
+    s->at[s->count++] = (struct candidate){.rfc = rfc};
+    if (rfc < CITED_END)
+        s->places[rfc] = (uint32_t)s->count;
+    return &s->at[s->count - 1];
 }
 
-static const char *match_terms(struct scoring *s, const struct query_term *terms, size_t count,
-                               const char *between)
+static unsigned terms_anywhere(const struct candidate *c)
 {
-    buf_clear(&s->match);
-    for (size_t i = 0; i < count; i++)
-        match_append(&s->match, between, &terms[i]);
-    return match_end(s->f, &s->match);
+    unsigned terms = 0;
+    for (enum text_column column = 0; column < TEXT_LINKS; column++)
+        terms |= c->terms[column];
+    return terms;
 }
 
-static void add_scores(struct scoring *s, sqlite3_stmt *rows)
+/* ---- the quick pass -------------------------------------------------------------------------- */
+
+/* Returns whether the text has that form. The places come in the order of the columns. */
+static bool count_form(const Fts5ExtensionApi *api, Fts5Context *fts, int form, uint16_t terms,
+                       struct candidate *c)
 {
-    while (db_next(&s->f->db, rows)) {
-        struct score *score = score_of(s, row_rfc(sqlite3_column_int64(rows, 0)));
-        if (score != NULL)
-            score->text += db_u32(rows, 1);
+    Fts5PhraseIter places;
+    int column = -1, word = 0;
+    unsigned times = 0;
+    (void)api->xPhraseFirst(fts, form, &places, &column, &word);
+    if (column < 0 || column >= TEXT_LINKS)
+        return false;
+    c->terms[column] |= terms;
+    for (; column >= 0 && column < TEXT_REST && times < COUNTED_MAX; times++) {
+        c->terms[column] |= terms;
+        api->xPhraseNext(fts, &places, &column, &word);
     }
+    for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
+        uint8_t *sum = &c->times[__builtin_ctz(rest)];
+        *sum = (uint8_t)(*sum + times < COUNTED_MAX ? *sum + times : COUNTED_MAX);
+    }
+    return true;
 }
 
-/* Adds the scores of the texts that have these terms. */
-static void score_texts(struct scoring *s, const struct query_term *terms, size_t count,
-                        const char *between)
+/* The SQL function survey(texts). */
+static void survey_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
+                       int argc, sqlite3_value **argv)
 {
-    s->weights.is_set = false;
-    add_scores(
-        s,
-        db_ask(&s->f->db,
-               "SELECT rowid, score(texts) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead",
-               "s", match_terms(s, terms, count, between)));
-}
-
-/* Counts the texts that cite an RFC with all the words, in any order. */
-static void count_called(struct scoring *s, const struct search_query *q)
-{
-    struct db *db = &s->f->db;
-    buf_clear(&s->match);
-    for (const struct query_term *t = q->terms; t < q->terms + q->count; t++)
-        for (struct slice rest = slice_of(t->words); rest.p != NULL;) {
-            struct slice word = slice_split(rest, ' ', &rest);
-            buf_printf(&s->match, "\"%.*s\"%s ", (int)word.n, word.p,
-                       t->is_prefix && rest.p == NULL ? "*" : "");
+    struct survey *s = api->xUserData(fts);
+    const struct search_query *q = s->q;
+    struct candidate c = {.rfc = row_rfc(api->xRowid(fts))};
+    size_t as_typed = 0;
+    (void)result, (void)argc, (void)argv;
+    for (size_t i = 0; i < q->form_count; i++)
+        if (count_form(api, fts, (int)i, q->forms[i].terms, &c)) {
+            s->is_found[i] = true;
+            as_typed += i < q->count;
         }
+    unsigned terms = terms_anywhere(&c);
+    for (size_t i = 0; i < q->count; i++) {
+        s->uses[i].texts += terms >> i & 1;
+        s->uses[i].times += c.times[i];
+    }
+    if (terms == 0 || (q->quoted & ~terms) != 0 || (q->is_within && !query_names(q, c.rfc)))
+        return;
+    s->out->has_all_words |= as_typed == q->count;
+    struct candidate *kept = candidate_of(s, c.rfc);
+    if (kept != NULL)
+        *kept = c;
+}
+
+static void survey_texts(struct survey *s)
+{
+    struct buf match;
+    buf_init(&match, MATCH_MAX);
+    match_any(&match, s->q, NULL);
+    match_define(s->f, "survey", survey_row, s);
+    sqlite3_stmt *rows = db_ask(
+        &s->f->db, "SELECT survey(texts) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead",
+        "s", match_end(s->f, &match));
+    while (db_next(&s->f->db, rows))
+        continue;
+    buf_fini(&match);
+}
+
+/* A term weighs the more, the less it is used. All that are nearly unknown weigh about the same. */
+static void weigh_terms(struct survey *s)
+{
+    const double texts = (double)s->out->held.count + 1;
+    double sum = 0, *weights = s->out->weights;
+    for (size_t i = 0; i < s->q->count; i++) {
+        weights[i] = log1p(COUNTED_MAX * texts / (s->uses[i].times + texts / 1000 + 1));
+        sum += weights[i];
+    }
+    for (size_t i = 0; i < s->q->count; i++)
+        weights[i] /= sum;
+}
+
+/* ---- what others call an RFC ----------------------------------------------------------------- */
+
+/* Counts the texts that cite an RFC with these terms, in any order. */
+static void count_called(struct survey *s, unsigned terms)
+{
+    const bool is_all = terms == (1U << s->q->count) - 1, is_one = (terms & (terms - 1)) == 0;
+    struct db *db = &s->f->db;
+    struct buf match;
+    buf_init(&match, MATCH_MAX);
+    match_called(&match, s->q, s->is_found, terms);
     sqlite3_stmt *rows =
         db_ask(db, "SELECT rowid FROM called WHERE called MATCH ? AND rowid >> ? NOT IN dead", "su",
-               match_end(s->f, &s->match), CITED_BITS);
+               match_end(s->f, &match), CITED_BITS);
     while (db_next(db, rows)) {
-        struct score *score = score_of(s, db_u32(rows, 0) % CITED_END);
-        if (score != NULL)
-            score->called++;
+        struct candidate *c = candidate_of(s, db_u32(rows, 0) % CITED_END);
+        if (c == NULL)
+            continue;
+        uint16_t *by_term = &c->called.by_term[__builtin_ctz(terms)];
+        if (is_all && c->called.by_all < UINT16_MAX)
+            c->called.by_all++;
+        if (is_one && *by_term < UINT16_MAX)
+            ++*by_term;
     }
+    buf_fini(&match);
 }
 
-static int by_text(const void *a, const void *b)
+/* Returns what others call the RFC, or one that it has replaced. */
+static struct called inherited(const struct survey *s, const struct candidate *c)
 {
-    const struct score *x = a, *y = b;
-    return x->text != y->text ? (x->text < y->text ? 1 : -1) : (x->rfc < y->rfc ? 1 : -1);
-}
-
-static int by_called(const void *a, const void *b)
-{
-    const struct score *x = a, *y = b;
-    return x->called != y->called ? (x->called < y->called ? 1 : -1) : by_text(a, b);
-}
-
-/* Adds the best in that order, with the RFCs that have replaced them. */
-static void shortlist(struct scoring *s, int (*order)(const void *, const void *), size_t most,
-                      struct number_set *out)
-{
-    struct score *sorted = calloc(s->rfcs.count + 1, sizeof *sorted);
-    size_t count = 0;
-    db_fail(&s->f->db, sorted == NULL ? DI_NOMEM : DI_OK);
-    for (size_t i = 0; i < s->rfcs.count && sorted != NULL; i++)
-        if ((order == by_text ? s->all[i].text : s->all[i].called) > 0)
-            sorted[count++] = s->all[i];
-    if (count > most)
-        qsort(sorted, count, sizeof *sorted, order);
-    for (size_t i = 0; i < count && i < most; i++) {
-        struct number_set heirs = {0};
-        lineage_follow(cards_lineage(s->f->cards), sorted[i].rfc, LINEAGE_LATER, &heirs);
-        number_set_add_all(out, &heirs);
-        number_set_fini(&heirs);
-    }
-    free(sorted);
-}
-
-/*
- * Gives the RFCs that others call so most a score for the words that they have. RFC 1918 lacks only
- * the last of "private address ranges". The weights must be those of the query's terms.
- */
-static void score_called(struct scoring *s, const struct search_query *q)
-{
-    struct number_set best = {0};
-    /* What is quoted must be there. FTS5 would gather the words of a prefix anew for each row. */
-    for (const struct query_term *t = q->terms; t < q->terms + q->count; t++)
-        if (t->is_quoted || t->is_prefix)
-            return;
-    shortlist(s, by_called, CALLED_FEW, &best);
-    const char *match = match_terms(s, q->terms, q->count, " OR ");
-    for (size_t i = 0; i < best.count; i++) {
-        const struct score *score = score_of(s, best.at[i]);
-        if (score != NULL && score->text == 0 &&
-            !lineage_is_obsolete(cards_lineage(s->f->cards), score->rfc))
-            add_scores(s, db_ask(&s->f->db,
-                                 "SELECT rowid, score(texts) FROM texts WHERE texts MATCH ?"
-                                 " AND rowid = (SELECT row FROM doc WHERE rfc = ?)",
-                                 "su", match, score->rfc));
-    }
-    number_set_fini(&best);
+    const struct lineage *lineage = cards_lineage(s->f->cards);
+    struct number_set replaced = {0};
+    struct called sum = {0};
+    lineage_next(lineage, c->rfc, LINEAGE_EARLIER, &replaced);
+    if (replaced.count == 0)
+        return c->called;
+    number_set_fini(&replaced);
+    lineage_follow(lineage, c->rfc, LINEAGE_EARLIER, &replaced);
+    for (size_t i = 0; i < replaced.count; i++)
+        if (replaced.at[i] < CITED_END && s->places[replaced.at[i]] != 0)
+            rank_add_called(&sum, &s->at[s->places[replaced.at[i]] - 1].called);
+    number_set_fini(&replaced);
+    return sum;
 }
 
 static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
@@ -266,48 +194,122 @@ static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
     int64_t count = 0;
     lineage_follow(cards_lineage(f->cards), rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
-        count += db_run(&f->db, "SELECT count FROM cited WHERE rfc = ?", "u", replaced.at[i]);
+        count += db_run(&f->db, "SELECT count FROM cited WHERE rfc = ? AND section = 0", "u",
+                        replaced.at[i]);
     number_set_fini(&replaced);
     return (uint32_t)count;
 }
 
-/* Returns whether a text has all the words. */
-static bool score_all(struct scoring *s, const struct search_query *q)
+/* ---- choosing -------------------------------------------------------------------------------- */
+
+static double rough_text(const struct survey *s, const struct candidate *c)
 {
-    struct search_query loose;
-    score_texts(s, q->terms, q->count, " AND ");
-    bool has_all_words = s->rfcs.count > 0;
-    if (!has_all_words && query_loosen(q, &loose))
-        score_texts(s, loose.terms, loose.count, " AND ");
-    if (s->rfcs.count == 0 && q->count > 1 && !q->has_quotes)
-        score_texts(s, q->terms, q->count, " OR ");
-    count_called(s, q);
-    if (has_all_words && q->count > 1) {
-        score_called(s, q);
-        score_texts(s, &q->whole, 1, "");
-    }
-    return has_all_words;
+    const double *weights = s->out->weights;
+    const unsigned title = c->terms[TEXT_TITLE] | terms_of_number(s->q, c->rfc);
+    double score = ROUGH_TITLE * share_of(weights, title) +
+                   ROUGH_HEADINGS * share_of(weights, c->terms[TEXT_HEADINGS]) +
+                   ROUGH_ABSTRACT * share_of(weights, c->terms[TEXT_ABSTRACT]);
+    for (size_t i = 0; i < s->q->count; i++)
+        if (c->times[i] > 0 || (title >> i & 1) != 0)
+            score +=
+                weights[i] * (ROUGH_ANYWHERE + ROUGH_OFTEN * c->times[i] / (c->times[i] + 3.0));
+    return terms_anywhere(c) == 0 ? 0 : score + 0.1 * share_of(weights, terms_anywhere(c));
 }
 
-void fulltext_scores(struct fulltext *f, const struct search_query *q, struct scores *out)
+static void score_roughly(struct survey *s)
 {
-    struct scoring s = {.f = f};
-    struct number_set best = {0};
-    buf_init(&s.match, MATCH_MAX);
-    fulltext_define(f, "score", score_row, &s.weights);
+    const struct lineage *lineage = cards_lineage(s->f->cards);
+    for (struct candidate *c = s->at; c < s->at + s->count; c++) {
+        const struct called called = inherited(s, c);
+        c->text = (float)rough_text(s, c);
+        c->by_others = (float)rank_called(s->q, s->out->weights, &called);
+        c->total = c->text + c->by_others;
+        if (lineage_is_obsolete(lineage, c->rfc))
+            c->total -= (float)RANK_OBSOLETE_COST;
+    }
+}
+
+/* The best candidates so far, the best first. Of two that are equal, the later RFC is better. */
+struct best {
+    struct {
+        const struct candidate *candidate;
+        float score;
+    } at[LISTED_MAX + 1];
+    size_t count;
+};
+
+static void offer(struct best *b, const struct candidate *c, float score)
+{
+    size_t i = b->count;
+    for (; i > 0 && (score > b->at[i - 1].score ||
+                     (score >= b->at[i - 1].score && c->rfc > b->at[i - 1].candidate->rfc));
+         i--)
+        b->at[i] = b->at[i - 1];
+    b->at[i].candidate = c;
+    b->at[i].score = score;
+    b->count += b->count < LISTED_MAX;
+}
+
+static void add_scores(struct survey *s, const struct best *b, struct number_set *told)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        const struct candidate *c = b->at[i].candidate;
+        const struct score score = {.rfc = c->rfc,
+                                    .text = (uint32_t)ceil(1000 * ROUGH_TRUSTED * c->text),
+                                    .cited = count_cited(s->f, c->rfc),
+                                    .called = c->called};
+        if (number_set_add(told, c->rfc) && !scores_add(s->out, score))
+            db_fail(&s->f->db, DI_NOMEM);
+    }
+    db_fail(&s->f->db, told->failed ? DI_NOMEM : DI_OK);
+}
+
+static void choose(struct survey *s)
+{
+    struct best by_total = {0}, by_others = {0};
+    struct number_set told = {0};
+    for (size_t i = s->count; i-- > 0;) {
+        const struct candidate *c = &s->at[i];
+        if (c->text > 0)
+            offer(&by_total, c, c->total);
+        if (c->by_others > 0)
+            offer(&by_others, c, c->by_others);
+    }
+    add_scores(s, &by_total, &told);
+    sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
+                   s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX);
+    add_scores(s, &by_others, &told);
+    number_set_fini(&told);
+}
+
+static void score(struct survey *s)
+{
+    const size_t count = s->q->count;
+    for (size_t i = 0; i < count && !s->q->is_within; i++)
+        count_called(s, 1U << i);
+    if (count > 1 && !s->q->is_within)
+        count_called(s, (1U << count) - 1);
+    score_roughly(s);
+    choose(s);
+}
+
+void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
+                     struct scores *out)
+{
+    struct survey s = {.f = f, .q = q, .out = out, .places = calloc(CITED_END, sizeof *s.places)};
+    db_fail(&f->db, s.places == NULL ? DI_NOMEM : DI_OK);
     db_script(&f->db, "BEGIN");
     fulltext_held(f, &out->held);
-    out->has_all_words = q->count > 0 && score_all(&s, q);
-    shortlist(&s, by_text, SHORTLIST, &best);
-    shortlist(&s, by_called, SHORTLIST, &best);
-    for (size_t i = 0; i < s.rfcs.count; i++)
-        if (number_set_has(&best, s.all[i].rfc)) {
-            s.all[i].cited = count_cited(f, s.all[i].rfc);
-            (void)scores_add(out, s.all[i]);
-        }
+    out->has_all_words = q->count == 0;
+    if (q->count > 0 && s.places != NULL) {
+        survey_texts(&s);
+        weigh_terms(&s);
+        for (size_t i = 0; i < q->count && (parts & SCORES_SPELLINGS) != 0; i++)
+            spelling_check(f, q, i, s.uses[i], out);
+        if ((parts & SCORES_RFCS) != 0)
+            score(&s);
+    }
     db_end(&f->db);
-    number_set_fini(&best);
-    number_set_fini(&s.rfcs);
-    free(s.all);
-    buf_fini(&s.match);
+    free(s.places);
+    free(s.at);
 }

@@ -53,7 +53,7 @@ void article_fragment(struct buf *out, const char *number)
     html_url_part(out, slice_of(number));
 }
 
-static void name_of(const char *title, char out[RFC_ANCHOR_SIZE])
+void article_name(const char *title, char out[RFC_ANCHOR_SIZE])
 {
     size_t n = (size_t)snprintf(out, RFC_ANCHOR_SIZE, "name-");
 
@@ -91,7 +91,7 @@ static enum di_err find_anchors(struct article *a)
         if (s->number[0] != '\0')
             (void)snprintf(own->number, sizeof(own->number), "%s%s", prefix_of(s->number),
                            s->number);
-        name_of(s->title, own->name);
+        article_name(s->title, own->name);
         names[i] = own->name;
     }
     qsort((void *)names, count, sizeof(*names), compare_names);

@@ -140,6 +140,14 @@ static void put_facts(struct buf *out, const struct reading *r)
                  is_here ? "This RFC is not here as text. Open it in one of the formats above."
                          : "This peer does not have the text of this RFC, and no other peer has "
                            "sent it.");
+    else
+        html_put(out,
+                 "<form class=\"search within\" role=\"search\" aria-label=\"This RFC\" "
+                 "action=\"../search\"><input type=\"hidden\" name=\"in\" value=\"%u\">"
+                 "<input type=\"search\" name=\"q\" maxlength=\"200\" required "
+                 "aria-label=\"Search in this RFC\" placeholder=\"Words or a question\">"
+                 "<button>Search in this RFC</button></form>\n",
+                 r->info.card.rfc);
     html_put(out, "</header>\n");
 }
 

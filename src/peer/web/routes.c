@@ -1,6 +1,7 @@
 /* The pages: their paths and parameters, and what they say. Workers, and the threads of web.c. */
 #include "routes.h"
 
+#include "article.h"
 #include "pages.h"
 
 #include "p2pdi/common/base/json.h"
@@ -37,7 +38,8 @@ static enum di_err write_scores(const struct visit *v, const struct page_source 
                                 struct buf *out)
 {
     struct scores scores = {0};
-    const enum di_err err = consult_scores(from->consult, &v->request.query, &scores);
+    const enum di_err err =
+        consult_scores(from->consult, &v->request.query, v->takes_proposals, &scores);
     json_object_begin(out, NULL);
     search_json_scores(out, &scores);
     end_object(out);
@@ -142,6 +144,12 @@ static const struct route routes[] = {
     {"/rfc/rfc", ".html", NULL, 0, NULL},
     {"/info/rfc", "", NULL, 0, NULL},
     {"/info/rfc", "/", NULL, 0, NULL},
+    {"/info/std", "", NULL, 0, NULL},
+    {"/info/std", "/", NULL, 0, NULL},
+    {"/info/bcp", "", NULL, 0, NULL},
+    {"/info/bcp", "/", NULL, 0, NULL},
+    {"/info/fyi", "", NULL, 0, NULL},
+    {"/info/fyi", "/", NULL, 0, NULL},
     {"/doc/html/rfc", "", NULL, 0, NULL},
     {"/doc/html/rfc", ".html", NULL, 0, NULL},
     {"/doc/rfc", "/", NULL, 0, NULL},
@@ -193,6 +201,9 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
          v->rfcs.count > SEARCH_LIMIT_MAX))
         return "rfcs needs at most 100 numbers in ascending order";
     v->is_of_peer |= slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own"));
+    v->takes_proposals |= slice_equal(name, SLICE("propose"));
+    if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within))
+        return "in needs the number of an RFC";
     if (slice_equal(name, SLICE("section")))
         (void)text_clean(v->section, sizeof v->section, value);
     if (!slice_equal(name, SLICE("limit")))
@@ -203,16 +214,42 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
     return NULL;
 }
 
-/* Leads from a path to the page of an RFC, or for 0 to the front page. */
-static void lead(struct slice path, uint32_t rfc, struct wire_fault *fault)
+/* Leads from a path of the RFC Editor to the page of that RFC, or to the search for that series. */
+static void lead(const struct route *r, struct slice path, uint32_t number,
+                 struct wire_fault *fault)
 {
+    const char *name = strrchr(r->before, '/') + 1;
     int depth = 0;
     for (size_t i = 1; i < path.n; i++)
         depth += path.p[i] == '/';
-    if (rfc == 0)
-        wire_fault_set(fault, 302, "./");
+    if (strcmp(name, "rfc") == 0)
+        wire_fault_set(fault, 302, "%.*sread/%u", depth * 3, "../../", number);
     else
-        wire_fault_set(fault, 302, "%.*sread/%u", depth * 3, "../../", rfc);
+        wire_fault_set(fault, 302, "%.*ssearch?q=%s%u", depth * 3, "../../", name, number);
+}
+
+/* Leads from a search that names only a place to that place. */
+static void lead_to_place(const struct search_query *q, struct wire_fault *fault)
+{
+    char number[RFC_SECTION_SIZE];
+    struct buf fragment;
+    buf_init(&fragment, sizeof fault->text - sizeof "read/99999999");
+    if (rfc_anchor_number(q->anchor, number)) {
+        article_fragment(&fragment, number);
+    } else if (q->anchor[0] != '\0') {
+        buf_append_char(&fragment, '#');
+        html_url_part(&fragment, slice_of(q->anchor));
+    }
+    wire_fault_set(fault, 302, "read/%u%.*s", q->rfcs[0], (int)fragment.len, buf_bytes(&fragment));
+    buf_fini(&fragment);
+}
+
+/* Puts the name of the RFC before the words, as a user would. */
+static bool search_within(uint32_t rfc, struct search_query *q)
+{
+    char typed[2 * QUERY_BYTES_MAX];
+    (void)snprintf(typed, sizeof typed, "RFC %u %s", rfc, q->typed);
+    return query_parse(slice_of(typed), q) == DI_OK;
 }
 
 bool route_find(struct slice path, struct slice query, struct visit *v, struct wire_fault *fault)
@@ -225,7 +262,7 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
     if (v->route == NULL)
         return false;
     if (v->route->write == NULL)
-        lead(path, v->rfc, fault);
+        lead(v->route, path, v->rfc, fault);
     if (v->route->write == front_page) /* it has always ignored a query */
         return true;
     while (query.p != NULL && fault->status == 0) {
@@ -242,8 +279,12 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
     const struct search_query *q = &v->request.query;
     if (fault->status != 0 || !(v->route->needs & NEEDS_WORDS))
         return true;
-    if (v->route->write == search_page && (q->rfc != 0 || q->typed[0] == '\0'))
-        lead(path, q->rfc, fault);
+    if (v->within != 0 && !search_within(v->within, &v->request.query))
+        wire_fault_set(fault, 414, "q is too long");
+    else if (v->route->write == search_page && q->typed[0] == '\0')
+        wire_fault_set(fault, 302, "./");
+    else if (v->route->write == search_page && query_is_place(q) && q->rfc_count == 1)
+        lead_to_place(q, fault);
     else if (q->typed[0] == '\0')
         wire_fault_set(fault, 400, "the words are missing: add ?q=WORDS");
     return true;

@@ -4,17 +4,36 @@
 
 #include "p2pdi/common/html/site.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 static void put_marked(struct buf *out, const struct search_query *q, const char *text)
 {
     struct slice rest = slice_of(text), found;
-    while (query_find(q, &rest, &found) >= 0) {
+    while (query_find(q, &rest, &found) != 0) {
         html_put(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n, found.p);
         text = found.p + found.n;
     }
     html_put(out, "%s", text);
+}
+
+static void put_section(struct buf *out, const struct search_query *q, const struct search_hit *hit,
+                        const struct hit_section *s)
+{
+    html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
+    if (s->number[0] != '\0') {
+        html_put(out, "<a href=\"read/%u", hit->rfc);
+        article_fragment(out, s->number);
+        html_put(out, "\">%s %s%s%s</a><br>\n", article_section_word(s->number), s->number,
+                 s->title[0] != '\0' ? ": " : "", s->title);
+    } else if (s->title[0] != '\0') {
+        char name[RFC_ANCHOR_SIZE];
+        article_name(s->title, name);
+        html_put(out, "<a href=\"read/%u#%s\">%s</a><br>\n", hit->rfc, name, s->title);
+    }
+    put_marked(out, q, s->text);
+    html_put(out, "</p>\n");
 }
 
 static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
@@ -27,17 +46,12 @@ static void put_hit(struct buf *out, const struct search_query *q, const struct 
     for (size_t i = 0; i < hit->current_count; i++)
         html_put(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
                  hit->current[i], hit->current[i]);
-    html_put(out, "</p>\n<p>");
-    if (hit->section[0] != '\0') {
-        html_put(out, "<a href=\"read/%u", hit->rfc);
-        article_fragment(out, hit->section);
-        html_put(out, "\">%s %s%s%s</a><br>\n", article_section_word(hit->section), hit->section,
-                 hit->section_title[0] != '\0' ? ": " : "", hit->section_title);
-    }
-    put_marked(out, q, hit->text);
     if (hit->is_unchecked)
-        html_put(out, " <span class=\"about\">(unchecked)</span>");
-    html_put(out, "</p></li>\n");
+        html_put(out, " (unchecked)");
+    html_put(out, "</p>\n");
+    for (size_t i = 0; i < hit->section_count; i++)
+        put_section(out, q, hit, &hit->sections[i]);
+    html_put(out, "</li>\n");
 }
 
 static void put_search_link(struct buf *out, const struct search_request *r, const char *text)
@@ -58,10 +72,10 @@ static void put_doubts(struct buf *out, const struct page_source *from,
         html_put(out, "<p class=\"notice\">This peer keeps no index of its own texts. They are in "
                       "the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
-        html_put(out, "<p>No RFC was found. Try fewer words, or other ones.</p>\n");
-    else if (!r->has_all_words)
-        html_put(out,
-                 "<p class=\"faint\">No RFC has all the words. These have some of them.</p>\n");
+        html_put(out, "<p>No RFC was found. Try other words.</p>\n");
+    if (r->remark[0] != '\0') /* it begins with a small letter */
+        html_put(out, "<p class=\"faint\">%c%s</p>\n", toupper((unsigned char)r->remark[0]),
+                 r->remark + 1);
 }
 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
@@ -85,7 +99,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     put_doubts(out, from, &results);
     html_put(out, "<ol class=\"hits\">\n");
     for (size_t i = 0; i < results.count; i++)
-        put_hit(out, q, &results.hits[i]);
+        put_hit(out, &results.query, &results.hits[i]);
     html_put(out, "</ol>\n");
     if (results.count == v->request.limit && results.count < SEARCH_LIMIT_MAX) {
         other = v->request;

@@ -15,6 +15,8 @@ struct visit {
     struct search_request request;
     struct number_set rfcs; /* owned */
     bool is_of_peer;        /* it asks the others itself */
+    bool takes_proposals;   /* of other spellings */
+    uint32_t within;        /* the RFC on whose page the words were typed; 0: none */
     char section[RFC_ANCHOR_SIZE];
     uint32_t first, year; /* of a list; 0: any */
     uint32_t last;        /* of cards; 0: any */

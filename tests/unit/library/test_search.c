@@ -4,7 +4,8 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/consult/search.h"
+#include "p2pdi/library/cards/words.h"
+#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #define BODY(first, second) "1.  One\n\n   " first "\n\n2.  Two\n\n   " second "\n"
 
 static struct search_hit first_hit;
+static struct search_results last_results; /* without its hits */
 static bool disk_fails;
 
 /* ld: -Wl,--wrap=cards_read_text */
@@ -46,6 +48,8 @@ static enum di_err try_search(const struct shelf *shelf, const char *words, char
         (void)snprintf(out + strlen(out), 10, "%s%u", i > 0 ? " " : "", results.hits[i].rfc);
     if (results.count > 0 && first != NULL)
         *first = results.hits[0];
+    if (first != NULL)
+        last_results = results;
     free(results.hits);
     fulltext_close(s.fulltext);
     cards_close(s.cards);
@@ -78,7 +82,7 @@ TEST_WITH(no_typed_text_is_a_syntax_error, shelf_setup, shelf_teardown)
                                            {"AND", "1"},
                                            {"NOT doves", "1"},
                                            {"NEAR(", ""},
-                                           {"body:doves", ""},
+                                           {"title:doves", "1"},
                                            {"C++ ^ * \"\"", ""},
                                            {"", ""},
                                            {"'; DROP TABLE", ""},
@@ -104,9 +108,136 @@ TEST_WITH(a_hit_has_the_section_and_the_line_with_most_of_the_words, shelf_setup
              "Doves are of many kinds, and this sentence is long enough to fill a line\n"
              "   of context without telling any more about any of them. Some grey doves fly."));
     assert_finds(*state, "grey doves", "1");
-    assert_string_equal(first_hit.section, "2");
-    assert_string_equal(first_hit.section_title, "Two");
-    assert_string_equal(first_hit.text, "Some grey doves fly.");
+    assert_string_equal(first_hit.sections[0].number, "2");
+    assert_string_equal(first_hit.sections[0].title, "Two");
+    assert_string_equal(first_hit.sections[0].text, "Some grey doves fly.");
+}
+
+/* Writes the numbers of the first hit's sections. */
+static void assert_sections(const char *expected)
+{
+    char numbers[100] = "";
+    for (size_t i = 0; i < first_hit.section_count; i++)
+        (void)snprintf(numbers + strlen(numbers), 30, "%s%s", i > 0 ? " " : "",
+                       first_hit.sections[i].number);
+    assert_string_equal(numbers, expected);
+}
+
+TEST_WITH(a_hit_has_its_three_best_sections, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(
+        *state, 1, "Birds", "",
+        "1.  One\n\n   Doves coo.\n\n2.  Two\n\n   Doves are tame.\n\n3.  Grey Doves\n\n"
+        "   Grey doves are shy.\n\n4.  Four\n\n   Carp.\n\n5.  Five\n\n   Some doves are grey.\n");
+    assert_finds(*state, "grey doves", "1");
+    assert_sections("3 5 1");
+    assert_string_equal(first_hit.sections[1].text, "Some doves are grey.");
+    assert_finds(*state, "doves \"tame\"", "1");
+    assert_sections("2");
+}
+
+TEST_WITH(the_section_that_answers_goes_before_scattered_words, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "",
+              BODY("Doves coo.", "The maximum length of a feather is a span."));
+    shelf_rfc(*state, 2, "Minutes", "",
+              BODY("I read my notes at length, and can say why.",
+                   "A maximum of guests came.\n\n3.  Three\n\n   A feather fell. It must be so."));
+    assert_finds(*state, "why can my feather be of maximum length?", "1 2");
+    assert_sections("2");
+    assert_true(last_results.has_all_words);
+    assert_finds(*state, "maximum length of a zebra feather", "1 2");
+    assert_false(last_results.has_all_words);
+}
+
+TEST_WITH(the_context_of_a_long_section_is_its_best_sentence, shelf_setup, shelf_teardown)
+{
+    struct buf body;
+    buf_init(&body, 1 << 20);
+    buf_append_str(&body, "1.  One\n\n");
+    for (int i = 0; i < 900; i++)
+        buf_append_str(&body, i == 700 ? "   Carp swim.  Grey doves nest, e.g. on roofs.\n\n"
+                                       : "   Doves are of many kinds.  Slate is grey.\n\n");
+    buf_append(&body, "", 1);
+    shelf_rfc(*state, 1, "Birds", "", buf_bytes(&body));
+    buf_fini(&body);
+    assert_finds(*state, "where do grey doves nest", "1");
+    assert_sections("1");
+    assert_memory_equal(first_hit.sections[0].text, "Grey doves nest, e.g. on roofs. Doves", 37);
+}
+
+TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", "Doves coo."));
+    assert_finds(*state, "coo", "1");
+    assert_sections("1 2");
+    shelf_rfc(*state, 2, "Fish", "", BODY("See Section 2 of [RFC1].", ""));
+    assert_finds(*state, "coo", "1");
+    assert_sections("2 1");
+    shelf_rfc(*state, 3, "Bees", "",
+              BODY("Drones hum.", "Drones hum.\n\n3.  Three\n\n   For drones, see Section 2."));
+    assert_finds(*state, "drones hum", "3");
+    assert_sections("2 1 3");
+}
+
+TEST_WITH(an_rfc_that_is_named_is_searched_alone, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][3] = {
+        {"rfc 8601 wicks", "8601", "2"},
+        {"wicks in RFC8601?", "8601", "2"},
+        {"8601 wicks", "8601 8602", "2"},
+        {"RFC 8601 section 2", "8601", "2"},
+        {"section 1 of rfc 8601, wicks", "8601", "1 2"},
+        {"8601#2", "8601", "2"},
+        {"https://example.org/rfc/rfc8601.html#name-two", "8601", "2"},
+        {"rfc 8601", "8601 8602", ""},
+        {"8602 8601", "8601 8602", ""},
+        {"\"rfc 8601 wicks\"", "8602", "1"}};
+    shelf_rfc(*state, 8601, "Lamps", "", BODY("They shine.", "Wicks burn."));
+    shelf_rfc(*state, 8602, "Survey", "", BODY("Few have RFC 8601 wicks.", "Soot."));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], cases[i][1]);
+        assert_sections(cases[i][2]);
+        assert_string_equal(last_results.remark, "");
+    }
+    assert_finds(*state, "rfc 8601 soot", "");
+    assert_finds(*state, "8601#9", "8601");
+    assert_string_equal(last_results.remark, "section 9 was not found in RFC 8601");
+    assert_finds(*state, "rfc 8603 wicks", "");
+    assert_string_equal(last_results.remark, "the text of RFC 8603 could not be searched");
+}
+
+TEST_WITH(words_are_split_and_joined, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][2] = {
+        {"lamp3", "1"},    {"WICKv1.3", "1"},    {"wick13", "1"}, {"oilcan", "1"},
+        {"sun dial", "2"}, {"sun-dial", "2"},    {"glow 6", "2"}, {"sundials", "2"},
+        {"\"lamp3\"", ""}, {"10.7.0.0/16", "2"}, {"color", "2"}};
+    shelf_rfc(*state, 1, "One", "", BODY("LAMP/3 and WICK 1.3.", "An oil can."));
+    shelf_rfc(*state, 2, "Two", "", BODY("A sundial has GLOW6.", "The colour of 10.7/16."));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], cases[i][1]);
+        assert_false(last_results.is_corrected);
+    }
+}
+
+TEST_WITH(one_wrong_letter_is_corrected_and_told, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][2] = {
+        {"Lanturn oil", "lantern oil"}, {"lantren", "lantern"},
+        {"lanern", "lantern"},          {"lanterrn", "lantern"},
+        {"Lanturn-Oil", "lantern-oil"}, {"rfc 1 authorisation", "rfc 1 authorization"}};
+    shelf_rfc(*state, 1, "One", "", BODY("Lantern oil needs authorization.", ""));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], "1");
+        assert_string_equal(last_results.query.typed, cases[i][1]);
+        assert_true(last_results.is_corrected && !last_results.has_all_words);
+    }
+    assert_string_equal(last_results.remark, "searched for: rfc 1 authorization");
+    assert_finds(*state, "\"lanturn\"", "");
+    assert_finds(*state, "lunturn", "");
+    shelf_rfc(*state, 2, "Two", "", BODY("Mr. Lanturn.", ""));
+    assert_finds(*state, "lanturn", "2");
 }
 
 TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
@@ -117,10 +248,10 @@ TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
     shelf_rfc(*state, 3, "Mail", "", BODY("It uses the avian post [RFC1].", ""));
     shelf_rfc(*state, 4, "News", "", BODY("So does this: avian post (RFC 1).", ""));
     shelf_rfc(*state, 5, "Maps", "", BODY("See avian post, RFC 1.", ""));
-    assert_finds(*state, "avian", "1 5 4 3");
-    assert_finds(*state, "\"avian\"", "5 4 3");
+    assert_finds(*state, "avian", "1 5 3 4");
+    assert_finds(*state, "\"avian\"", "5 3 4");
     shelf_rfc(*state, 6, "Pigeons", "Obsoletes: 1", BODY("Better.", ""));
-    assert_finds(*state, "avian", "6 5 4 3 1");
+    assert_finds(*state, "avian", "6 1 5 3 4");
 }
 
 TEST_WITH(four_words_before_a_citation_and_two_behind_it_are_its_name, shelf_setup, shelf_teardown)
@@ -129,7 +260,7 @@ TEST_WITH(four_words_before_a_citation_and_two_behind_it_are_its_name, shelf_set
     shelf_rfc(*state, 2, "Mail", "",
               BODY("Early avian-post\n   (version 1.2.3) of [RFC1] wing mail today.", ""));
     assert_finds(*state, "early", "2");
-    assert_finds(*state, "avian", "1 2");
+    assert_finds(*state, "avian", "2 1");
     assert_finds(*state, "wing mail", "2 1");
     assert_finds(*state, "today", "2");
 }
@@ -147,8 +278,8 @@ TEST_WITH(a_section_of_that_name_goes_before_mentions, shelf_setup, shelf_teardo
     shelf_rfc(*state, 1, "Birds", "", "1.  Doves\n\n1.1.  Voice\n\n   They coo.\n");
     shelf_rfc(*state, 2, "Fish", "", BODY("No doves.", ""));
     assert_finds(*state, "doves", "1 2");
-    assert_string_equal(first_hit.section, "1");
-    assert_string_equal(first_hit.text, "They coo.");
+    assert_string_equal(first_hit.sections[0].number, "1");
+    assert_string_equal(first_hit.sections[0].text, "They coo.");
 }
 
 TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown)
@@ -163,8 +294,8 @@ TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         shelf_write(*state, "rfc1.txt", texts[i]);
         assert_finds(*state, "coo", "1");
-        assert_string_equal(first_hit.section, "2");
-        assert_string_equal(first_hit.text, "Doves coo.");
+        assert_string_equal(first_hit.sections[0].number, "2");
+        assert_string_equal(first_hit.sections[0].text, "Doves coo.");
     }
 }
 
@@ -175,14 +306,14 @@ TEST(counting_words_agrees_with_folding_them)
         text[i] = (char)(i * 37 % 128);
     for (size_t len = 0; len <= sizeof text; len++) {
         uint32_t counted = 0, expected = 0;
-        (void)query_fold((struct slice){text, len}, folded, &expected);
-        assert_true(query_count_ascii((struct slice){text, len}, &counted));
+        (void)words_fold((struct slice){text, len}, folded, &expected);
+        assert_true(words_count_ascii((struct slice){text, len}, &counted));
         assert_int_equal(counted, expected);
     }
     for (size_t i = 0; i < sizeof text; i++) {
         uint32_t counted = 0;
         text[i] = '\xe9';
-        assert_false(query_count_ascii((struct slice){text, sizeof text}, &counted));
+        assert_false(words_count_ascii((struct slice){text, sizeof text}, &counted));
         assert_int_equal(counted, 0);
         text[i] = 'a';
     }
@@ -217,7 +348,7 @@ TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardow
     char body[100];
     shelf_rfc(*state, 1, "Birds", "", BODY("Doves, as on a perch [RFC2].", ""));
     shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", ""));
-    assert_finds(*state, "perch", "2 1");
+    assert_finds(*state, "perch", "1 2");
     shelf_rfc(*state, 1, "Birds", "", BODY("Swifts.", ""));
     assert_finds(*state, "doves", "");
     assert_finds(*state, "perch", "");
@@ -319,8 +450,11 @@ TEST(a_text_that_two_libraries_hold_counts_once)
     for (size_t i = 0; i < 2; i++) {
         struct ranking r = {.query = &q, .lineage = &none, .limit = 5};
         assert_true(number_set_parse(&libraries[i].held, SLICE("1-9")));
-        assert_true(scores_add(&libraries[i], (struct score){3, 500, 4, 8}));
-        assert_true(scores_add(&libraries[i], (struct score){77, 0, 50, 90})); /* nobody has it */
+        assert_true(scores_add(
+            &libraries[i], (struct score){.rfc = 3, .text = 500, .cited = 8, .called.by_all = 4}));
+        assert_true(scores_add(
+            &libraries[i],
+            (struct score){.rfc = 77, .cited = 90, .called.by_all = 50})); /* nobody has it */
         assert_int_equal(rank(libraries, i + 1, &r), DI_OK);
         assert_true(r.count == 1 && r.best[0].rfc == 3 && r.best[0].library == 0);
         scores[i] = r.best[0].score;
@@ -329,4 +463,45 @@ TEST(a_text_that_two_libraries_hold_counts_once)
     assert_memory_equal(&scores[0], &scores[1], sizeof scores[0]);
     scores_fini(&libraries[0]);
     scores_fini(&libraries[1]);
+}
+
+TEST(a_word_that_one_library_knows_is_not_corrected)
+{
+    struct scores libraries[3] = {{.spellings = {{2, "char"}}}, {.spellings = {{9, "tzar"}}}};
+    struct search_query q;
+    assert_int_equal(query_parse(SLICE("tchar"), &q), DI_OK);
+    libraries[2].spellings[0].texts = 1;
+    assert_int_equal(rank_respell(libraries, 3, &q), RESPELT_NOTHING);
+    assert_int_equal(rank_respell(libraries, 2, &q), RESPELT_LETTERS);
+    assert_string_equal(q.typed, "tzar");
+}
+
+/* The members and the limit of 5,000 are those of 59a7c775. */
+TEST(scores_and_hits_pass_to_and_from_earlier_peers)
+{
+    struct scores theirs = {0}, ours = {0};
+    struct search_results results;
+    struct buf json;
+    assert_true(
+        search_json_read_scores(SLICE("{\"all_words\":true,\"scores\":[[7,2000,3,4]]}"), &theirs));
+    assert_true(theirs.count == 1 && theirs.at->text > 0 && theirs.at->cited == 4);
+    assert_true(theirs.at->called.by_all == 3 && theirs.spellings[0].texts > 0);
+    assert_true(search_json_read_results(SLICE("{\"hits\":[{\"rfc\":7,\"section\":\"2\",\"section_"
+                                               "title\":\"Two\",\"text\":\"Coo.\"}]}"),
+                                         &results));
+    first_hit = results.hits[0];
+    assert_sections("2");
+    assert_string_equal(first_hit.sections[0].title, "Two");
+    assert_string_equal(first_hit.sections[0].text, "Coo.");
+
+    buf_init(&json, 1000);
+    assert_true(scores_add(
+        &ours, (struct score){.rfc = 7, .text = SCORE_TEXT_MAX, .cited = 4, .called.by_all = 3}));
+    search_json_scores(&json, &ours);
+    buf_append(&json, "", 1);
+    assert_non_null(strstr(buf_bytes(&json), "\"scores\":[[7,5000,3,4,"));
+    buf_fini(&json);
+    free(results.hits);
+    scores_fini(&theirs);
+    scores_fini(&ours);
 }

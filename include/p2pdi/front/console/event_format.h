@@ -103,10 +103,11 @@
       "name, key")                                                                                 \
     X("hit",                                                                                       \
       "`search` has found this RFC. `current` lists the RFCs that are in force in place of an "    \
-      "obsolete one. With `--trust`, a further member `unchecked` marks what the signed list "     \
-      "does "                                                                                      \
-      "not vouch for, here and in the next three events.",                                         \
-      "rfc, title, status, year, obsolete, current, section, section_title, text")                 \
+      "obsolete one. `sections` has up to three, the best first, each with `section`, `title` "    \
+      "and `text`. If a spelling was corrected, a further member `corrected` has the words that "  \
+      "were searched. With `--trust`, a further member `unchecked` marks what the signed list "    \
+      "does not vouch for, here and in the next three events.",                                    \
+      "rfc, title, status, year, obsolete, current, sections, section, section_title, text")       \
     X("obsolete",                                                                                  \
       "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
       "place.",                                                                                    \

@@ -51,9 +51,12 @@ enum key_context {
 #define KEYS_MAP(X)                                                                                \
     X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move a row up")                               \
     X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "move a row down")                       \
-    X(LEFT, MOVE, ANY, 'h', KEY_LEFT, 0, "Left h", "scroll left, or go to the pane on the left")   \
-    X(RIGHT, MOVE, ANY, 'l', KEY_RIGHT, 0, "Right l",                                              \
-      "scroll right, or go to the pane on the right")                                              \
+    X(LEFT, MOVE, ANY_OR_HITS, 'h', KEY_LEFT, 0, "Left h",                                         \
+      "scroll left, or go to the pane on the left. In what f has found, choose the section "       \
+      "before")                                                                                    \
+    X(RIGHT, MOVE, ANY_OR_HITS, 'l', KEY_RIGHT, 0, "Right l",                                      \
+      "scroll right, or go to the pane on the right. In what f has found, choose the next "        \
+      "section")                                                                                   \
     X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "move a page up")         \
     X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "move a page down")     \
     X(TOP, MOVE, EVERYWHERE, 'g', KEY_HOME, 0, "Home g", "go to the first row")                    \

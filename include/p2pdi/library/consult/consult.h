@@ -123,8 +123,9 @@ enum di_err consult_prepare(struct consult *c) DI_MUST_CHECK;
 
 /* Fills empty holdings. Free them in any case, as the results of the next two. */
 enum di_err consult_holdings(struct consult *c, struct holdings *out) DI_MUST_CHECK;
-enum di_err consult_scores(struct consult *c, const struct search_query *q, struct scores *out)
-    DI_MUST_CHECK;
+/* takes_proposals: the peer decides about other spellings. Otherwise they are applied here. */
+enum di_err consult_scores(struct consult *c, const struct search_query *q, bool takes_proposals,
+                           struct scores *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs, whatever their rank. */
 enum di_err consult_describe(struct consult *c, const struct search_query *q,
                              const struct number_set *rfcs, struct search_results *out)

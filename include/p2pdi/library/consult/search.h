@@ -8,7 +8,6 @@
 #include "p2pdi/library/fulltext/fulltext.h"
 
 #define SEARCH_LIMIT_DEFAULT 10
-#define SEARCH_LIMIT_MAX 100
 
 struct others;
 
@@ -33,13 +32,22 @@ struct search_request {
 struct search_results {
     struct search_hit *hits; /* for free(), also after a failure; the best comes first */
     size_t count;
-    bool has_all_words; /* false: no text has them all */
-    bool has_searched;  /* false: no library had any text */
+    struct search_query query;         /* as it was searched: for marking its words */
+    bool is_corrected;                 /* that query has another spelling than the one asked for */
+    bool has_all_words;                /* false: no text has them all */
+    char remark[QUERY_BYTES_MAX + 32]; /* tells the user how the query was understood; may be "" */
+    bool has_searched;                 /* false: no library had any text */
 };
 
 /* DI_CORRUPT: a file was damaged, and is deleted. Open it again. DI_CANCELLED, DI_IO, DI_NOMEM. */
 enum di_err search_find(const struct search *from, const struct search_request *request,
                         struct search_results *out) DI_MUST_CHECK;
+/*
+ * Fills empty scores for another peer. If that peer does not take proposals for spellings, they are
+ * applied here. Errors as above.
+ */
+enum di_err search_scores(const struct search *s, const struct search_query *q,
+                          bool takes_proposals, struct scores *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs of this library, whatever their rank; of SEARCH_LIMIT_MAX at most. */
 enum di_err search_describe(const struct search *s, const struct search_query *q,
                             const struct number_set *rfcs, struct search_results *out)

@@ -22,6 +22,7 @@ void holdings_fini(struct holdings *h);
 void search_json_holdings(struct buf *out, const struct number_set *rfcs,
                           const struct lineage *lineage, bool is_indexing);
 void search_json_scores(struct buf *out, const struct scores *s);
+void search_json_correction(struct buf *out, const struct search_results *r);
 void search_json_hit(struct buf *out, const struct search_hit *hit);
 void search_json_results(struct buf *out, const struct search_query *q,
                          const struct search_results *r);

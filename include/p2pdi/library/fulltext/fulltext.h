@@ -11,8 +11,15 @@
 #include "p2pdi/library/fulltext/rank.h"
 
 #define FULLTEXT_TEXT_MAX ((size_t)4 << 20) /* of a longer file only the beginning is indexed */
-#define HIT_TEXT_SIZE 240
+#define SEARCH_LIMIT_MAX 100
+#define HIT_TEXT_SIZE 320
 #define HIT_CURRENT_MAX 16
+
+struct hit_section {
+    char number[RFC_SECTION_SIZE]; /* "": it has none */
+    char title[RFC_TITLE_SIZE];
+    char text[HIT_TEXT_SIZE]; /* from its best sentence on; query_find tells which words to mark */
+};
 
 /* A result of a search. Its strings are clean (text_clean). */
 struct search_hit {
@@ -23,10 +30,9 @@ struct search_hit {
     bool is_obsolete;
     uint32_t current[HIT_CURRENT_MAX]; /* the RFCs that are in force in its place */
     size_t current_count;
-    char section[RFC_SECTION_SIZE]; /* "": the best place has no number */
-    char section_title[RFC_TITLE_SIZE];
-    char text[HIT_TEXT_SIZE]; /* a line from there; query_find tells which words to mark */
-    bool is_unchecked;        /* with --trust: the signed list does not vouch for all of this */
+    struct hit_section sections[HIT_SECTIONS_MAX]; /* the best first; the unused ones are all "" */
+    size_t section_count;
+    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
 };
 
 struct fulltext;
@@ -70,10 +76,20 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
 void fulltext_held(struct fulltext *f, struct number_set *out);
 /* Adds the RFCs whose texts cite that one. */
 void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out);
-/* Fills empty scores for the RFCs that have a chance to be among the best. */
-void fulltext_scores(struct fulltext *f, const struct search_query *q, struct scores *out);
-/* Fills in section and text of hits, of which only rfc is set. Reads these RFCs' files. */
-void fulltext_locate(struct fulltext *f, const struct search_query *q,
+
+enum scores_part {
+    SCORES_RFCS = 1, /* those that have a chance to be among the best */
+    SCORES_SPELLINGS = 2
+};
+
+/* Fills empty scores. parts: a sum of enum scores_part; all else is filled in any case. */
+void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
+                     struct scores *out);
+/*
+ * Fills in the sections of at most SEARCH_LIMIT_MAX hits, of which rfc and title are set. `known` is
+ * what fulltext_scores has told for that query. Reads these RFCs' files.
+ */
+void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
                      struct search_hit *const *hits, size_t count);
 
 #endif

@@ -1,0 +1,60 @@
+/* Writes expressions for FTS5. They have only folded words, so nothing typed is read as syntax. */
+#include "fulltext_impl.h"
+
+void match_any(struct buf *out, const struct search_query *q, const bool *forms)
+{
+    const char *between = "";
+    for (size_t i = 0; i < q->form_count; i++)
+        if (forms == NULL || forms[i]) {
+            buf_printf(out, "%s\"%s\"%s", between, query_words(q, i),
+                       q->forms[i].is_prefix ? "*" : "");
+            between = " OR ";
+        }
+}
+
+/* `called` knows no order of words, and so no phrases. */
+static void append_words(struct buf *out, const struct search_query *q, size_t form)
+{
+    for (struct slice rest = slice_of(query_words(q, form)); rest.p != NULL;) {
+        struct slice word = slice_split(rest, ' ', &rest);
+        buf_printf(out, " \"%.*s\"%s", (int)word.n, word.p,
+                   q->forms[form].is_prefix && rest.p == NULL ? "*" : "");
+    }
+}
+
+void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms)
+{
+    const char *between = "(";
+    for (size_t term = 0; term < q->count; term++) {
+        if ((terms >> term & 1) == 0)
+            continue;
+        buf_append_str(out, between);
+        between = " AND (";
+        append_words(out, q, term);
+        for (size_t i = q->count; i < q->form_count; i++)
+            if ((q->forms[i].terms >> term & 1) != 0 && (forms == NULL || forms[i])) {
+                buf_append_str(out, " OR");
+                append_words(out, q, i);
+            }
+        buf_append_char(out, ')');
+    }
+}
+
+const char *match_end(struct fulltext *f, struct buf *match)
+{
+    buf_append_char(match, '\0');
+    db_fail(&f->db, buf_status(match));
+    return buf_bytes(match);
+}
+
+void match_define(struct fulltext *f, const char *name, fts5_extension_function function, void *arg)
+{
+    fts5_api *api = NULL;
+    sqlite3_stmt *stmt = db_ask(&f->db, "SELECT fts5(?)", "");
+    if (stmt != NULL)
+        (void)sqlite3_bind_pointer(stmt, 1, (void *)&api, "fts5_api_ptr", NULL);
+    while (db_next(&f->db, stmt))
+        continue;
+    if (api == NULL || api->xCreateFunction(api, name, arg, function, NULL) != SQLITE_OK)
+        db_fail(&f->db, DI_NOMEM);
+}

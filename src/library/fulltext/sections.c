@@ -1,0 +1,437 @@
+/*
+ * Scores the passages of some texts by the places of the terms in the index (docs/SEARCH.md,
+ * "Ranking"). Run by the thread that opened it.
+ */
+#include "fulltext_impl.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW_WORDS 10
+#define LEVELS_MAX 16          /* deeper sections count as that deep */
+#define CITED_SECTIONS_MAX 512 /* of one RFC */
+#define LOOKED_UP_MAX 12       /* for more texts than that, FTS5 is quicker if it passes all */
+
+#define WHOLE 0.999 /* the share of all terms, but for rounding */
+
+/*
+ * The score of a passage is a sum of signals, each times its weight. A *share* is the sum of the
+ * weights of some terms, from 0 to 1. "Is" gives 0 or 1. `make bench-library` judges the weights.
+ */
+// clang-format off
+#define SIGNAL_MAP(X)                                                                              \
+    X(ANYWHERE, 5.5)        /* share in the passage, its headings, or the title */                 \
+    X(OFTEN, 3.7)           /* share, where a term counts more the more often it stands there */   \
+    X(WINDOW, 2.5)          /* share in its best WINDOW_WORDS words, or its heading */             \
+    X(PHRASE, 1.0)          /* is the whole query in it, in the order typed? */                    \
+    X(HEADING, 0.9)         /* share in its heading */                                             \
+    X(HEADING_NEW, 1.7)     /* the same for the terms that the title lacks */                      \
+    X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
+    X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
+    X(LINKS, 1.3)           /* share in the words around the text's links to its section */        \
+    X(CITED, 0.9)           /* ln(1 + n), if n texts cite its section */                           \
+    X(ABSTRACT, 1.5)        /* is it the abstract? */                                              \
+    X(ASIDE, -1.3)          /* is it an aside (passages.h)? */                                     \
+    X(LENGTH, -1.5)         /* from 0 to 1; a half for 100 words */                                \
+    /* These are the same for all passages of a text. */                                           \
+    X(TITLE, 2.7)           /* share in the title */                                               \
+    X(TITLE_WHOLE, 2.0)     /* are there several terms, and all in the title? */                   \
+    X(TITLE_COVERED, 2.1)   /* the part of the title that consists of terms */                     \
+    X(TEXT, 1.6)            /* share in the whole text */                                          \
+    X(TEXT_PHRASES, 1.7)    /* n / (n + 2), if the text has the whole query n times */             \
+    X(NO_STANDARD, -0.7)    /* is it neither on the standards track nor a best current practice? */ \
+    X(NUMBER, 6.0)          /* is the first term its number, and has it all the others? */
+// clang-format on
+
+enum signal {
+#define X(name, weight) SIGNAL_##name,
+    SIGNAL_MAP(X)
+#undef X
+        SIGNAL_COUNT
+};
+
+static const double signal_weights[] = {
+#define X(name, weight) weight,
+    SIGNAL_MAP(X)
+#undef X
+};
+
+/* Where the terms stand in a passage, or in the title. */
+struct found {
+    uint16_t in_text, in_heading, in_links, in_rest; /* sets of terms */
+    uint16_t heading_words;                          /* that belong to a term */
+    uint8_t times[QUERY_TERMS_MAX];
+    bool has_phrase;
+    float window; /* the best share */
+};
+
+/* The places of one form in the text. */
+struct cursor {
+    Fts5PhraseIter places;
+    int column, word;
+    const struct query_form *form;
+};
+
+/* The last place of each term in the passage and column that are being read. */
+struct trail {
+    unsigned terms;
+    int end[QUERY_TERMS_MAX];       /* the word behind it */
+    double phrase[QUERY_TERMS_MAX]; /* the share of the terms that lead up to it, in their order */
+    int covered;                    /* the word behind all places so far */
+};
+
+struct judging {
+    struct fulltext *f;
+    const struct search_query *q;
+    const struct query_form *forms[QUERY_FORMS_MAX]; /* by the number of FTS5's phrase */
+    size_t form_count;
+    const double *weights;
+    struct score *scores;
+    size_t count;
+
+    /* Of the text that is being scored. */
+    struct passages passages;
+    struct found *found, title; /* for each passage */
+    size_t found_cap;
+    unsigned numbers; /* the terms that are its own number */
+    unsigned terms, phrases;
+    struct cited_section {
+        uint32_t key, texts;
+    } cited[CITED_SECTIONS_MAX]; /* by key */
+    size_t cited_count;
+};
+
+unsigned terms_of_number(const struct search_query *q, uint32_t rfc)
+{
+    unsigned terms = 0;
+    uint32_t number = 0;
+    for (size_t i = 0; i < q->count && rfc >= QUERY_BARE_RFC_MIN; i++)
+        if (text_is_digit(*query_words(q, i)) &&
+            text_parse_u32(slice_of(query_words(q, i)), rfc, &number) && number == rfc)
+            terms |= 1U << i;
+    return terms;
+}
+
+void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
+{
+    sqlite3_stmt *row = db_ask(&f->db, "SELECT packed FROM passages WHERE rfc = ?", "u", rfc);
+    out->count = 0;
+    while (db_next(&f->db, row)) {
+        const char *packed = sqlite3_column_blob(row, 0);
+        db_fail(&f->db,
+                passages_read((struct slice){packed, (size_t)sqlite3_column_bytes(row, 0)}, out));
+    }
+}
+
+/* ---- where the terms stand ------------------------------------------------------------------- */
+
+/* Notes a place. Returns the share of the terms that stand in a row up to here, as they were typed. */
+static double follow(const struct judging *j, struct trail *t, const struct cursor *c)
+{
+    const unsigned terms = c->form->terms;
+    const int first = __builtin_ctz(terms);
+    double phrase = share_of(j->weights, terms);
+    if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end[first - 1] &&
+        c->word <= t->end[first - 1] + j->q->terms[first].gap)
+        phrase += t->phrase[first - 1];
+    for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
+        t->end[__builtin_ctz(rest)] = c->word + c->form->length;
+        t->phrase[__builtin_ctz(rest)] = phrase;
+    }
+    t->terms |= terms;
+    return phrase;
+}
+
+static void note_heading(struct found *found, struct trail *t, const struct cursor *c)
+{
+    const int from = c->word > t->covered ? c->word : t->covered, end = c->word + c->form->length;
+    found->in_heading |= c->form->terms;
+    if (end > from) {
+        found->heading_words += (uint16_t)(end - from);
+        t->covered = end;
+    }
+}
+
+static void note_text(struct judging *j, struct found *found, struct trail *t,
+                      const struct cursor *c)
+{
+    const bool ends_phrase = follow(j, t, c) > WHOLE;
+    double window = 0;
+    for (unsigned rest = t->terms; rest != 0; rest &= rest - 1)
+        if (t->end[__builtin_ctz(rest)] + WINDOW_WORDS > c->word + 1)
+            window += j->weights[__builtin_ctz(rest)];
+    for (unsigned rest = c->form->terms; rest != 0; rest &= rest - 1) {
+        const int term = __builtin_ctz(rest);
+        if (found->times[term] < UINT8_MAX)
+            found->times[term]++;
+    }
+    found->in_text |= c->form->terms;
+    if (window > found->window)
+        found->window = (float)window;
+    found->has_phrase |= ends_phrase;
+    j->phrases += ends_phrase;
+}
+
+static void note_place(struct judging *j, struct found *found, struct trail *t,
+                       const struct cursor *c)
+{
+    if (c->column == TEXT_LINKS)
+        found->in_links |= c->form->terms;
+    else if (c->column == TEXT_REST)
+        found->in_rest |= c->form->terms;
+    else if (c->column == TEXT_TITLE || c->column == TEXT_HEADINGS)
+        note_heading(found, t, c);
+    else
+        note_text(j, found, t, c);
+    j->terms |= found->in_heading | found->in_text;
+}
+
+static struct cursor *first_cursor(struct cursor *cursors, size_t count)
+{
+    struct cursor *first = cursors;
+    for (struct cursor *c = cursors + 1; c < cursors + count; c++)
+        if (c->column < first->column || (c->column == first->column && c->word < first->word))
+            first = c;
+    return first;
+}
+
+/* Merges the places of all forms. They come in the order of the columns, and of the words in each. */
+static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Context *fts)
+{
+    struct cursor cursors[QUERY_FORMS_MAX];
+    struct trail trail = {0};
+    size_t count = 0, next = 0;
+    int column = TEXT_TITLE;
+    int64_t end = INT64_MAX; /* of passage next - 1, in that column */
+    for (size_t i = 0; i < j->form_count; i++) {
+        struct cursor *c = &cursors[count];
+        c->form = j->forms[i];
+        c->column = -1;
+        (void)api->xPhraseFirst(fts, (int)i, &c->places, &c->column, &c->word);
+        count += c->column >= 0 && (c->form->terms & j->numbers) == 0;
+    }
+    while (count > 0) {
+        struct cursor *c = first_cursor(cursors, count);
+        if (c->column >= TEXT_COLUMNS || c->word < 0 || c->word > INT32_MAX / 2)
+            return; /* the file is damaged */
+        if (c->column != column) {
+            column = c->column;
+            end = 0;
+            next = 0;
+        }
+        for (; c->word >= end && next < j->passages.count; next++) {
+            end += j->passages.at[next].words[column];
+            trail.terms = 0;
+            trail.covered = 0;
+        }
+        note_place(j, next == 0 ? &j->title : &j->found[next - 1], &trail, c);
+        api->xPhraseNext(fts, &c->places, &c->column, &c->word);
+        if (c->column < 0)
+            *c = cursors[--count];
+    }
+}
+
+static void read_cited(struct judging *j, uint32_t rfc)
+{
+    sqlite3_stmt *rows =
+        db_ask(&j->f->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
+               "uu", rfc, CITED_SECTIONS_MAX);
+    for (j->cited_count = 0; db_next(&j->f->db, rows); j->cited_count++)
+        j->cited[j->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
+}
+
+static int by_key(const void *key, const void *cited)
+{
+    const uint32_t a = *(const uint32_t *)key, b = ((const struct cited_section *)cited)->key;
+    return (a > b) - (a < b);
+}
+
+/* ---- what that is worth ---------------------------------------------------------------------- */
+
+static double covered(const struct found *found, uint32_t words)
+{
+    return found->heading_words >= words ? found->heading_words > 0
+                                         : (double)found->heading_words / words;
+}
+
+static bool note_status(void *signals, const struct card_brief *brief)
+{
+    ((double *)signals)[SIGNAL_NO_STANDARD] =
+        brief->status == RFC_STATUS_INFORMATIONAL || brief->status == RFC_STATUS_EXPERIMENTAL ||
+        brief->status == RFC_STATUS_HISTORIC || brief->status == RFC_STATUS_UNKNOWN;
+    return false;
+}
+
+static void signals_of_text(const struct judging *j, uint32_t rfc, uint32_t title_words,
+                            double signals[SIGNAL_COUNT])
+{
+    signals[SIGNAL_TITLE] = share_of(j->weights, j->title.in_heading);
+    signals[SIGNAL_TITLE_WHOLE] = j->q->count > 1 && signals[SIGNAL_TITLE] > WHOLE;
+    signals[SIGNAL_TITLE_COVERED] = covered(&j->title, title_words);
+    signals[SIGNAL_TEXT] = share_of(j->weights, j->terms);
+    signals[SIGNAL_TEXT_PHRASES] = j->phrases / (j->phrases + 2.0);
+    signals[SIGNAL_NUMBER] = (j->numbers & 1) != 0 && signals[SIGNAL_TEXT] > WHOLE;
+    cards_each(j->f->cards, rfc, rfc, note_status, signals);
+}
+
+/* `heading` is the first passage of its section. `above` has the terms of the headings above it. */
+static void signals_of_passage(const struct judging *j, size_t i, const struct found *heading,
+                               unsigned above, double signals[SIGNAL_COUNT])
+{
+    const struct passage *p = &j->passages.at[i];
+    const struct found *found = &j->found[i];
+    const unsigned title = j->title.in_heading, headings = heading->in_heading | above;
+    const double words = p->words[TEXT_BODY] + p->words[TEXT_ABSTRACT];
+    const struct cited_section *cited =
+        bsearch(&p->key, j->cited, j->cited_count, sizeof *j->cited, by_key);
+    signals[SIGNAL_OFTEN] = 0;
+    for (unsigned rest = found->in_text; rest != 0; rest &= rest - 1) {
+        const double times = found->times[__builtin_ctz(rest)];
+        signals[SIGNAL_OFTEN] +=
+            j->weights[__builtin_ctz(rest)] * times / (times + 0.5 + words / 400);
+    }
+    signals[SIGNAL_ANYWHERE] = share_of(j->weights, found->in_text | headings | title);
+    signals[SIGNAL_WINDOW] = fmax(found->window, share_of(j->weights, found->in_heading));
+    signals[SIGNAL_PHRASE] = found->has_phrase;
+    signals[SIGNAL_HEADING_NEW] = share_of(j->weights, heading->in_heading & ~title);
+    signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
+    signals[SIGNAL_HEADINGS] = share_of(j->weights, headings);
+    signals[SIGNAL_HEADING] = share_of(j->weights, heading->in_heading);
+    signals[SIGNAL_ABSTRACT] = p->words[TEXT_ABSTRACT] > 0;
+    signals[SIGNAL_CITED] = cited == NULL ? 0 : log1p(cited->texts);
+    signals[SIGNAL_LINKS] = share_of(j->weights, heading->in_links);
+    signals[SIGNAL_ASIDE] = p->is_aside;
+    signals[SIGNAL_LENGTH] = words / (words + 100);
+}
+
+static double worth(const double signals[SIGNAL_COUNT])
+{
+    double sum = 0;
+    for (enum signal s = 0; s < SIGNAL_COUNT; s++)
+        sum += signal_weights[s] * signals[s];
+    return sum;
+}
+
+/* The best passages so far, each of another section. */
+struct podium {
+    struct {
+        double worth;
+        uint16_t passage;
+    } at[HIT_SECTIONS_MAX + 1];
+    size_t count;
+};
+
+static void offer(struct podium *best, const struct passages *passages, size_t passage,
+                  double worth)
+{
+    size_t i = 0;
+    while (i < best->count &&
+           passages->at[best->at[i].passage].section != passages->at[passage].section)
+        i++;
+    if (i < best->count && best->at[i].worth >= worth)
+        return;
+    best->count += i == best->count && best->count < HIT_SECTIONS_MAX;
+    for (; i > 0 && best->at[i - 1].worth < worth; i--)
+        best->at[i] = best->at[i - 1];
+    best->at[i].worth = worth;
+    best->at[i].passage = (uint16_t)passage;
+}
+
+static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT], struct score *out)
+{
+    const double of_text = worth(signals);
+    const struct found *heading = j->found;
+    struct podium best = {0}, of_rest = {0};
+    unsigned above[LEVELS_MAX + 1] = {0}, level = 1; /* above[n]: in the headings down to level n */
+    for (size_t i = 0; i < j->passages.count; i++) {
+        const struct found *found = &j->found[i];
+        if (j->passages.at[i].level > 0) {
+            heading = found;
+            level = j->passages.at[i].level < LEVELS_MAX ? j->passages.at[i].level : LEVELS_MAX;
+            for (unsigned deeper = level; deeper <= LEVELS_MAX; deeper++)
+                above[deeper] = above[level - 1] | found->in_heading;
+        }
+        const unsigned terms = found->in_text | found->in_heading;
+        /* The passage that has a quoted term must be shown, however well others match. */
+        if (terms != 0 && (j->q->quoted == 0 || (terms & j->q->quoted) != 0)) {
+            signals_of_passage(j, i, heading, above[level - 1], signals);
+            offer(&best, &j->passages, i, worth(signals));
+        } else if ((found->in_rest & (j->q->quoted != 0 ? j->q->quoted : ~0U)) != 0) {
+            offer(&of_rest, &j->passages, i, share_of(j->weights, found->in_rest));
+        }
+    }
+    const double text = best.count > 0 ? best.at[0].worth : of_text;
+    if (best.count == 0 && j->title.in_heading == 0)
+        best = of_rest;
+    out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
+    for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++)
+        out->passages[out->passage_count] = best.at[out->passage_count].passage;
+}
+
+static bool begin_text(struct judging *j, uint32_t rfc)
+{
+    fulltext_passages(j->f, rfc, &j->passages);
+    read_cited(j, rfc);
+    while (j->found_cap <= j->passages.count)
+        if (!ARRAY_ROOM(j->found, j->found_cap, j->found_cap)) {
+            db_fail(&j->f->db, DI_NOMEM);
+            return false;
+        }
+    memset(j->found, 0, j->passages.count * sizeof *j->found);
+    j->terms = j->numbers = terms_of_number(j->q, rfc);
+    j->title = (struct found){.in_heading = (uint16_t)j->numbers};
+    j->phrases = 0;
+    return j->f->db.err == DI_OK;
+}
+
+/* The SQL function judge(texts). */
+static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
+                      int argc, sqlite3_value **argv)
+{
+    struct judging *j = api->xUserData(fts);
+    const uint32_t rfc = row_rfc(api->xRowid(fts));
+    double signals[SIGNAL_COUNT] = {0};
+    int title_words = 0;
+    (void)result, (void)argc, (void)argv;
+    for (struct score *s = j->scores; s < j->scores + j->count; s++)
+        if (s->rfc == rfc && begin_text(j, rfc)) {
+            read_places(j, api, fts);
+            if (j->title.in_heading != 0)
+                (void)api->xColumnSize(fts, TEXT_TITLE, &title_words);
+            signals_of_text(j, rfc, (uint32_t)title_words, signals);
+            score_passages(j, signals, s);
+        }
+}
+
+void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
+                    const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count)
+{
+    struct judging j = {.f = f, .q = q, .weights = weights, .scores = scores, .count = count};
+    struct buf match, sql;
+    bool passes_all = count > LOOKED_UP_MAX;
+    for (size_t i = 0; i < q->form_count; i++)
+        if (forms == NULL || forms[i]) {
+            j.forms[j.form_count++] = &q->forms[i];
+            passes_all |= q->forms[i].is_prefix; /* FTS5 gathers its words for each look-up */
+        }
+    if (count == 0 || j.form_count == 0)
+        return;
+    buf_init(&match, MATCH_MAX);
+    buf_init(&sql, MATCH_MAX);
+    match_any(&match, q, forms);
+    buf_printf(&sql,
+               "SELECT judge(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
+               " (SELECT row FROM doc WHERE rfc IN (",
+               passes_all ? "+" : "");
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&sql, "%u%s", scores[i].rfc, i + 1 < count ? ", " : "))");
+    match_define(f, "judge", judge_row, &j);
+    db_run_once(&f->db, match_end(f, &sql), match_end(f, &match));
+    buf_fini(&sql);
+    buf_fini(&match);
+    passages_fini(&j.passages);
+    free(j.found);
+}
