@@ -188,6 +188,7 @@ enum di_err consult_search(struct consult *c, const struct search_request *reque
         named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
     if (err != DI_OK)
         return err;
+    consult_turn_to(c, CONSULT_FIRST);
     return consult_ask(c, SEARCH_PARTS, ask_search, &(struct searching){&named, out});
 }
 
@@ -205,6 +206,7 @@ static enum di_err ask_citers(struct consult *c, void *arg)
 
 enum di_err consult_citers(struct consult *c, struct rfc_info *info)
 {
+    consult_turn_to_facts(c, info->card.rfc);
     return consult_ask(c, CARDS_ALL, ask_citers, info);
 }
 
