@@ -5,17 +5,24 @@
 
 #include "p2pdi/library/companion/trust.h"
 
-/* Adds what is offered or listed, and not here. */
+/* Adds what is offered or listed, and not here. What failed counts also if its holder has gone. */
 static void find_lacking(struct peer *p, struct numbers *out)
 {
     const struct rfc_range all = {1, downloads_sync_last(p->downloads)};
+    struct numbers missed = {0};
     (void)select_known(p->catalog, all.first, all.last, NULL, out); /* out->err tells */
     select_listed(p->catalog, &(struct peer_get){.ranges = &all, .count = 1}, out);
-    for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++) {
-        const uint32_t rfc = p->env.too_large[i];
+    downloads_failed(p->downloads, &missed);
+    for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++)
+        numbers_add(&missed, p->env.too_large[i]);
+    for (size_t i = 0; i < missed.count; i++) {
+        const uint32_t rfc = missed.n[i];
         if (rfc != 0 && rfc <= all.last && trust_allows(rfc, NULL) && !catalog_has(p->catalog, rfc))
             numbers_add(out, rfc);
     }
+    if (out->err == DI_OK)
+        out->err = missed.err;
+    numbers_fini(&missed);
 }
 
 void peer_standing(struct peer *p, struct peer_standing *out)

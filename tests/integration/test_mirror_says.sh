@@ -61,3 +61,19 @@ stop plain
 expect 0 read read 8612 --state plain.state
 expect 0 status status --state plain.state
 has status.log 'none is running'
+
+echo "nor has it everything when the holder leaves in the middle"
+start_rs rs2
+document slow.rfcs 8613 20000
+start_peer slow --up 20k --compress never
+offer slow 1
+document little.rfcs 8609
+start_peer little
+offer little 1
+mirror cut -v
+becomes cut.rfcs/rfc8609.txt little.rfcs/rfc8609.txt
+says cut.err 'RFC 8613'
+say slow quit
+ended slow 0
+says cut.err 'the mirror still lacks 1 RFC (8613)'
+has_not cut.err 'has everything'

@@ -14,7 +14,7 @@ struct peer_standing {
     size_t silent;    /* peers that were asked, and have never told it */
     bool is_busy;     /* it reads or downloads, and what follows is not known */
 
-    size_t lacking; /* RFCs that a peer offers or the trusted list names */
+    size_t lacking; /* RFCs that a peer has offered, or that the trusted list names */
     struct rfc_range ranges[STANDING_RANGES_MAX]; /* the first of them */
     size_t range_count;                           /* of all */
     unsigned companions;                          /* 1 << c for each one that is lacking */

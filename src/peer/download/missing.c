@@ -88,6 +88,15 @@ void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs)
     }
 }
 
+void downloads_failed(struct downloads *d, struct numbers *out)
+{
+    lock_acquire(&d->lock);
+    for (const struct missing *m = d->missing; m != NULL; m = m->hh.next)
+        if (m->failed)
+            numbers_add(out, m->rfc);
+    lock_release(&d->lock);
+}
+
 void downloads_allow(struct downloads *d, const struct numbers *rfcs)
 {
     lock_acquire(&d->lock);

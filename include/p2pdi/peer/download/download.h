@@ -110,6 +110,8 @@ void downloads_drop(struct downloads *d, uint32_t rfc);
 void downloads_cancel(struct downloads *d, const struct numbers *rfcs);
 void downloads_allow(struct downloads *d, const struct numbers *rfcs);
 void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs);
+/* Adds the documents that were given up. Some may have come since. */
+void downloads_failed(struct downloads *d, struct numbers *out);
 /* How many documents are wanted and not here? */
 size_t downloads_pending(struct downloads *d);
 /* What the number of wanted documents depends on. */
