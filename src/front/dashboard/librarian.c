@@ -57,6 +57,7 @@ static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit
 static struct consult_config config_of(struct librarian *l)
 {
     return (struct consult_config){.library = l->with.library,
+                                   .second = l->with.second,
                                    .state = l->with.state,
                                    .arg = l,
                                    .walk_peers = l->with.peer != NULL ? walk_peers : NULL};

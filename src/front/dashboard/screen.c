@@ -265,7 +265,11 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
     cfg.ctx = s;
     cfg.stopping = is_stopping;
     cfg.bell = s->bell;
-    const struct librarian_config with = {s->root, s->library, s->has_index, s->peer, s->wake};
+    const struct librarian_config with = {.state = s->root,
+                                          .library = s->library,
+                                          .has_index = s->has_index,
+                                          .peer = s->peer,
+                                          .wake_fd = s->wake};
     struct librarian *librarian = s->peer != NULL ? librarian_new(&with, &cfg) : NULL;
     signals_notify(on_signal, s);
     enum cli_exit code = screen_run(s->events, &cfg, s->root);

@@ -130,6 +130,7 @@ static enum di_err ask_titles(struct consult *c, void *arg)
 enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg)
 {
     struct titles t = {.visit = visit, .arg = arg, .next = 1};
+    consult_turn_to(c, CONSULT_FIRST);
     const enum di_err err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_titles, &t);
     number_set_fini(&t.texts);
     return err;

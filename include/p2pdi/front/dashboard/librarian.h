@@ -13,9 +13,10 @@ struct peer;
 struct librarian_config {
     const char *state; /* what --state names; NULL: there is none */
     const char *library;
-    bool has_index;    /* false: the texts here are neither indexed nor searched */
-    struct peer *peer; /* knows the other peers; NULL: none are asked */
-    int wake_fd;       /* an eventfd, which tells the screen of news */
+    bool has_index;     /* false: the texts here are neither indexed nor searched */
+    struct peer *peer;  /* knows the other peers; NULL: none are asked */
+    int wake_fd;        /* an eventfd, which tells the screen of news */
+    const char *second; /* as in struct consult_config; may be NULL */
 };
 
 /* Sets the callbacks of cfg that take `library`. NULL: there is no memory, and they stay NULL. */
