@@ -26,6 +26,10 @@ expect 0 sign sign --with librarian --share lib
 sign lib other
 has sign.err 'another signer'
 sign lib
+: >lib/SHA256SUMS
+expect 1 sign sign --with librarian --share lib
+has sign.err 'the last list is damaged'
+sign lib
 
 # saved HOW: standard input as some program saves it.
 saved() {
@@ -64,6 +68,7 @@ done <<END
 6 page web page
 6 public public key
 6 putty puttygen
+6 lib a directory
 6 ecdsa $signer
 2 missing $signer
 END

@@ -77,9 +77,11 @@ check() {
 
     # A damaged list in the library is mended. A file or folder of the user's that is in the way is named.
     offer_as_source second
-    truncate -s 200 "$lib/SHA256SUMS"
-    update 0 "$lib" "${trust[@]}"
-    cmp second/SHA256SUMS "$lib/SHA256SUMS"
+    for bytes in 200 0; do
+        truncate -s $bytes "$lib/SHA256SUMS"
+        update 0 "$lib" "${trust[@]}"
+        cmp second/SHA256SUMS "$lib/SHA256SUMS"
+    done
     mkdir -p "$2.blocked/rfc8601.txt"
     echo 'My own sums.' >"$2.blocked/SHA256SUMS"
     update 1 "$2.blocked" "${trust[@]}"

@@ -28,7 +28,7 @@ struct signing {
     struct sums next;
     size_t cap;
     size_t added, changed, removed, doubted;
-    bool drops_many;
+    bool drops_many, is_last_damaged;
     size_t elsewhere;   /* files that have another path than the list says */
     enum cli_exit code; /* of the survey */
 };
@@ -105,7 +105,7 @@ static enum cli_exit read_last(const char *dir, struct signing *s, struct sums *
                            "%.150s/" SUMS_FILE " is not replaced", dir);
     if (why != NULL) {
         log_write(LOG_WARN, "the last " SUMS_FILE " cannot tell what has changed: %s", why);
-        s->doubted++;
+        s->is_last_damaged = true;
     }
     s->last.serial = serial;
     if (*last != NULL) {
@@ -147,6 +147,10 @@ static enum cli_exit ask(const struct options *o, const struct signing *s, const
     } else if (s->drops_many) {
         why = "many texts of the last list are gone";
         hint = "bring them back; or p2pdi sign --yes, with the same options";
+    } else if (s->is_last_damaged) {
+        why = "the last list is damaged, so changed texts or another key would go unnoticed";
+        hint = "copy " SUMS_FILE " and " SUMS_SIGNATURE_FILE
+               " back from a mirror; or p2pdi sign --yes, with the same options";
     } else if (s->changed + s->doubted == 0) {
         yes = true;
     }

@@ -84,7 +84,9 @@ static void find_cause(const struct sign_key *key, struct problem *p)
 
     const struct slice head = {seen.head, seen.head_len}; /* also of UTF-16 */
 
-    if (has(head, "PuTTY-User-Key-File"))
+    if (S_ISDIR(st.st_mode))
+        fail_mend(key, "it is a directory, and --with needs the key's file", "ls", p);
+    else if (has(head, "PuTTY-User-Key-File"))
         fail_mend(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
     else if (has(head, "ssh-ed25519 "))
         fail(key, "it is the public key, and no agent has signed for it",

@@ -322,7 +322,9 @@ enum di_err sums_read_serial(int dir_fd, uint64_t *serial)
     append_restored((struct slice){head, len}, &text);
     if (err == DI_OK)
         err = buf_status(&text);
-    if (err == DI_OK && !take_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
+    *serial = 0;
+    if (err == DI_OK && len > 0 &&
+        !take_serial(&(struct slice){buf_bytes(&text), text.len}, serial))
         err = DI_INVALID;
     buf_fini(&text);
     return err;

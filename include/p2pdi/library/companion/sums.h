@@ -72,8 +72,8 @@ bool sums_is_file_name(const char *name);
  */
 const char *sums_read(int dir_fd, struct sums **out);
 /*
- * Tells the serial that SUMS_FILE claims to have. DI_NOT_FOUND. DI_INVALID: the file is none of
- * p2pdi's, and must be left alone.
+ * Tells the serial that SUMS_FILE claims to have, or 0 if it is empty, as after a crash. DI_NOT_FOUND.
+ * DI_INVALID: the file is none of p2pdi's, and must be left alone.
  */
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
 /*
