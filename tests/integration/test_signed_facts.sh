@@ -61,11 +61,16 @@ for ((tries = 0; tries < patience * 10; tries++)); do
     curl -sS --noproxy '*' "http://$at/holdings.json" | grep -F '"indexing":false' >/dev/null && break
     sleep 0.1
 done
-for command in 'info 8601' 'search document' 'read 8601'; do
+for command in 'info 8601' 'search document' 'read 8601' 'ls 8601' 'ls --json signed'; do
     # shellcheck disable=SC2086 # several words
     expect 0 overruled $command "${trusting[@]}"
-    ! grep -iE 'obsolete|False Title|Erratum 9' overruled.log overruled.err || fail "$command believes the peer"
+    ! grep -iE 'obsolete[^"]|"obsolete":true|False Title|Erratum 9' overruled.log overruled.err || fail "$command believes the peer"
 done
+
+expect 4 false_title ls false "${trusting[@]}"
+printf '%s\n' pquery rfcquery ls |
+    "$P2PDI" peer --batch --listen 127.0.0.1:0 --state batch.state "${trusting[@]}" >batch.log 2>batch.err
+has batch.err 'the titles of RFCs that are not here are unchecked'
 
 # A machine that has only the list shows what the peer says, with a mark.
 mkdir bare

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <inttypes.h>
 
@@ -72,6 +73,24 @@ static bool add_lacking(void *arg, const struct rfc_entry *e)
     return e->rfc == l->own || index_table_add(l->to, e);
 }
 
+/* The rows must be sorted. */
+static bool has_title_of_peer(const struct index_table *t)
+{
+    bool is_here = false;
+
+    for (size_t i = 0; i < t->count; i++) {
+        const struct rfc_entry *e = &t->rows[i].entry;
+
+        is_here = is_here || e->own;
+        if (i + 1 < t->count && t->rows[i + 1].entry.rfc == e->rfc)
+            continue;
+        if (!is_here)
+            return true;
+        is_here = false;
+    }
+    return false;
+}
+
 static enum cli_exit print_index(struct batch_session *s, struct slice pattern, struct buf *out)
 {
     bool missing = pattern_is_missing(pattern);
@@ -94,6 +113,9 @@ static enum cli_exit print_index(struct batch_session *s, struct slice pattern, 
     enum cli_exit code = events_table(s->events, out, !t.failed && !peers.failed);
     if (code == CLI_EXIT_OK && documents == 0)
         say_nothing_listed(s, t.pattern, peers.count > 0);
+    if (trust_is_on() && has_title_of_peer(&t))
+        events_gap(s->events, "the titles of RFCs that are not here are unchecked: peers have sent "
+                              "them; `p2pdi ls` shows those of the signed index");
     peer_table_fini(&peers);
     index_table_fini(&t);
     return code;

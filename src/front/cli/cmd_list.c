@@ -19,6 +19,7 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/rfc/head.h"
 #include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -88,7 +89,9 @@ struct survey {
     uint32_t few[FEW];
     size_t few_count;   /* 0: they are too many, or no numbers */
     bool *has_answered; /* for each peer; set by the thread that asks it */
+    struct slice pattern;
     struct briefs briefs;
+    bool has_unchecked_title;
     const char *library; /* is listed, since there is no server; NULL: the peers are asked */
     size_t own_count;    /* of its documents, whatever the pattern */
 
@@ -178,9 +181,10 @@ static void ask_peer(void *arg, size_t i)
     s->has_answered[i] |= err == DI_OK;
     if (err == DI_OK || err == DI_CANCELLED)
         return;
-    char name[ADDR_TEXT_SIZE];
+    char name[ADDR_TEXT_SIZE], gap[CONSULT_SENTENCE_SIZE];
     addr_format(peer, name);
-    events_say(s->events, "p2pdi: %s does not tell what it has: %s", name, di_err_text(err));
+    (void)snprintf(gap, sizeof gap, "%s does not tell what it has: %s", name, di_err_text(err));
+    events_gap(s->events, gap);
     lock_acquire(&s->lock);
     s->silent++;
     lock_release(&s->lock);
@@ -210,12 +214,33 @@ static void ask_all(struct survey *s)
     }
 }
 
+/* With --trust the titles here go before those of the peers, and the pattern has to fit these. */
+static void prefer_own_titles(struct inquiry *in, struct survey *s)
+{
+    struct index_table fitting = {.pattern = s->pattern, .failed = s->all.failed};
+    char title[RFC_TITLE_SIZE];
+    for (size_t i = 0; i < s->all.count; i++) {
+        struct rfc_entry e = s->all.rows[i].entry;
+        const size_t before = fitting.count;
+        const bool is_known = consult_title(in->consult, e.rfc, title);
+        if (is_known)
+            e.title = title;
+        (void)index_table_add(&fitting, &e);
+        s->has_unchecked_title |= fitting.count > before && !is_known &&
+                                  !(e.own && trust_judge(e.rfc, NULL) == TRUST_RIGHT);
+    }
+    index_table_fini(&s->all);
+    s->all = fitting;
+}
+
 /* Only the peers that have answered are asked for years and statuses. */
 static enum di_err find_briefs(struct inquiry *in, void *arg)
 {
     struct survey *s = arg;
     struct number_set rfcs = {0};
     in->has_looked = true;
+    if (trust_is_on())
+        prefer_own_titles(in, s);
     for (size_t i = 0; i < s->peers->count; i++)
         if (s->has_answered[i])
             (void)peer_table_add(&in->peers, &s->peers->rows[i]);
@@ -225,6 +250,9 @@ static enum di_err find_briefs(struct inquiry *in, void *arg)
     if (rfcs.count > 0 &&
         consult_briefs(in->consult, &(struct briefs_question){.rfcs = &rfcs}, &s->briefs) == DI_OK)
         inquiry_tell_gaps(in);
+    if (s->has_unchecked_title && !s->briefs.is_unchecked)
+        events_gap(s->events, "titles are unchecked: the signed list does not vouch for them");
+    s->briefs.is_unchecked |= s->has_unchecked_title;
     number_set_fini(&rfcs);
     return DI_OK;
 }
@@ -239,7 +267,7 @@ static enum di_err survey_library(struct inquiry *in, void *arg)
 static enum cli_exit fail_alone(struct events *e, const struct survey *s,
                                 const struct problem *server)
 {
-    const struct slice pattern = s->all.pattern;
+    const struct slice pattern = s->pattern;
     char why[RFC_SET_WHY_SIZE];
 
     if (s->own_count == 0) {
@@ -256,7 +284,7 @@ static enum cli_exit fail_alone(struct events *e, const struct survey *s,
 static enum cli_exit print_survey(struct events *e, struct survey *s, const struct problem *server)
 {
     const struct peer_table *peers = s->peers;
-    struct slice pattern = s->all.pattern;
+    struct slice pattern = s->pattern;
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
@@ -297,11 +325,13 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
     buf_init(&text, EVENTS_RESULT_MAX);
     for (int i = 0; i < o->arg_count; i++)
         buf_printf(&text, "%s%s", i == 0 ? "" : " ", o->args[i]);
-    s.all.pattern = pattern_of_command((struct slice){buf_bytes(&text), text.len});
-    if (o->arg_count == 1 && s.all.pattern.n == 0 && typed_is(slice_of(o->args[0]), "all"))
+    s.pattern = pattern_of_command((struct slice){buf_bytes(&text), text.len});
+    if (!trust_is_on()) /* else prefer_own_titles applies it */
+        s.all.pattern = s.pattern;
+    if (o->arg_count == 1 && s.pattern.n == 0 && typed_is(slice_of(o->args[0]), "all"))
         events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");
     s.all.failed = buf_status(&text) != DI_OK;
-    s.few_count = list_few(s.all.pattern, s.few);
+    s.few_count = list_few(s.pattern, s.few);
     enum cli_exit code = ask_peers(o, e, l, &peers);
     s.has_answered = calloc(peers.count + 1, sizeof(bool));
     s.all.failed |= s.has_answered == NULL;

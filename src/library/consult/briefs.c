@@ -58,6 +58,7 @@ void briefs_add_all(struct briefs *b, const struct briefs *more)
         briefs_add(b, more->at[i]);
     lineage_add_all(&b->lineage, &more->lineage);
     b->is_unchecked |= more->is_unchecked;
+    b->doubts_peers |= more->doubts_peers;
 }
 
 static bool add_card(void *arg, const struct card_brief *card)

@@ -219,6 +219,7 @@ enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, s
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
         add_peers_briefs(c, q, to);
     to->is_unchecked |= c->is_unchecked;
+    to->doubts_peers = trust_is_on();
     number_set_fini(&lacking);
     briefs_fini(&b.own);
     return c->is_cancelled ? DI_CANCELLED : err;

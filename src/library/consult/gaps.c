@@ -100,8 +100,8 @@ void consult_gaps(struct consult *c, struct consult_gaps *out)
     if (c->unlisted != 0)
         say(out, "the text of RFC %u is unchecked: the signed list does not name it", c->unlisted);
     if (c->is_unchecked)
-        say(out,
-            "status, successors or errata are unchecked: the signed list does not vouch for them");
+        say(out, "titles, status, successors or errata are unchecked: the signed list does not "
+                 "vouch for them");
     if (c->differs != 0)
         (void)number_set_add(&c->differing, c->differs);
     say_rfcs(out, "", &c->differing, "here differs from the signed list, and is not shown",

@@ -20,6 +20,7 @@ struct briefs {
     size_t count, cap;
     struct lineage lineage;
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of them */
+    bool doubts_peers; /* --trust is on, so the titles in peers' indexes need a mark */
 };
 
 /* Which RFCs are meant: the parts of a series; else a set; else those from first to last. */
