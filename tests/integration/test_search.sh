@@ -48,7 +48,7 @@ has sections.log 'OBSOLETE, see RFC 20' '10#1 Introduction' '10#2 Details'
 has_not sections.log 'RFC 20 '
 expect 0 slip search --json pidgeon "${own[@]}"
 has slip.log '"corrected":"pigeon"'
-expect 0 slip_told search pidgeon "${own[@]}"
+expect 0 slip_told search -q pidgeon "${own[@]}"
 has slip_told.err 'searched for: pigeon'
 expect 4 none search ostrich "${own[@]}"
 has none.err 'nothing found for ostrich'
@@ -110,7 +110,7 @@ for ((tries = 0; tries < patience * 10; tries++)); do
     [[ $(get "http://$a/search.json?q=sleeps+in%20fl*&limit=1") == 200 ]] && grep -q '"rfc":60' page && break
     sleep 0.1
 done
-has page '"rfc":60' 'A swift sleeps in flight.'
+has page '"gaps":[' '"rfc":60' 'A swift sleeps in flight.'
 # Places lead to the page, a series to its RFCs, and a page has a search of its own.
 printf '%s\n' 'RFC INDEX' '(CREATED ON: 08/21/2026.)' '' \
     '0030 Lofts. A. Bird. June 2001. (Format: TXT) (Also STD97) (Status: INTERNET STANDARD)' '' >a.rfcs/rfc-index.txt

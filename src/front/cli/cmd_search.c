@@ -119,7 +119,7 @@ static enum di_err find(struct inquiry *in, void *arg)
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         s->code = results.count > 0 ? print_hits(in->events, &results) : inquiry_nobody(in, what);
         if (results.remark[0] != '\0')
-            events_say(in->events, "%s", results.remark);
+            events_gap(in->events, results.remark);
         inquiry_tell_gaps(in);
     }
     free(results.hits);

@@ -124,7 +124,7 @@ static void apply_list(struct consult *c, struct search_results *r, bool has_ask
         hit->is_unchecked = text != TRUST_RIGHT || has_unchecked_card(cards, hit) ||
                             (peers_tell_successors && hit->is_obsolete);
         if (text == TRUST_DIFFERS)
-            c->differs = hit->rfc;
+            (void)number_set_add(&c->differing, hit->rfc);
         else
             r->hits[kept++] = *hit;
     }

@@ -21,6 +21,14 @@ static void end_object(struct buf *out)
     buf_append_char(out, '\n');
 }
 
+static void write_gaps(struct buf *out, const struct consult_gaps *gaps)
+{
+    json_array_begin(out, "gaps");
+    for (size_t i = 0; i < gaps->count; i++)
+        json_text(out, NULL, gaps->sentences[i]);
+    json_array_end(out);
+}
+
 static enum di_err write_holdings(const struct visit *v, const struct page_source *from,
                                   struct buf *out)
 {
@@ -59,6 +67,7 @@ static enum di_err write_search(const struct visit *v, const struct page_source 
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);
     search_json_results(out, &v->request.query, &results);
+    write_gaps(out, &gaps);
     end_object(out);
     free(results.hits);
     return err;
@@ -68,9 +77,12 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
                               struct buf *out)
 {
     struct rfc_info info;
+    struct consult_gaps gaps;
     enum di_err err = consult_info(from->consult, v->rfc, true, &info);
     json_object_begin(out, NULL);
     search_json_info(out, &info);
+    consult_gaps(from->consult, &gaps);
+    write_gaps(out, &gaps);
     end_object(out);
     rfc_info_fini(&info);
     return err;
