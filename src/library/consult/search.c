@@ -202,6 +202,9 @@ static void write_remark(const struct searching *s, struct search_results *r)
         (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
     else if (r->is_corrected)
         (void)snprintf(out, size, "searched for: %s", q->typed);
+    else if (r->count == 0 && q->rfc_count == 1 &&
+             lineage_is_obsolete(s->ranking.lineage, q->rfcs[0]))
+        (void)snprintf(out, size, "RFC %u is obsolete, and no other was searched", q->rfcs[0]);
     else if (r->count == 0 && q->is_within && q->count > 0)
         (void)snprintf(out, size, "only the RFC that you named was searched");
     else if (r->count > 0 && !has_named_section(r))

@@ -11,8 +11,9 @@
 #define PASSAGE_BYTES_MAX 65536 /* that are looked at */
 #define LEAD_BYTES 160          /* of a sentence before its first term; a longer lead is cut */
 #define KNOWN_WEIGHT 0.4        /* of a term that the title or the heading has */
-#define NEXT_WEIGHT 0.5  /* of a term that only the next sentence has, if that is shown too */
-#define AMOUNT_WORTH 0.3 /* for a sentence with a term and an amount, if the query asks for one */
+#define NEXT_WEIGHT 0.5   /* of a term that only the next sentence has, if that is shown too */
+#define INSIDE_WEIGHT 0.9 /* of a beginning in the middle of a sentence */
+#define AMOUNT_WORTH 0.3  /* for a sentence with a term and an amount, if the query asks for one */
 #define FIRST_WORTH                                                                                \
     0.15 /* for the first sentence, under a heading with all terms: it tends to define */
 
@@ -126,7 +127,7 @@ static struct start best_start(const struct context_wish *w, struct slice text)
     for (bool is_last = false; !is_last;) {
         is_last = text.n + sentence.n == 0;
         struct start next = is_last ? (struct start){0} : take_start(w->query, &sentence, &text);
-        double score = worth(w, start.terms) + bonus;
+        double score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
         if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2)
             score += NEXT_WEIGHT * worth(w, next.terms & ~start.terms);
         const char *end = is_last ? last : next.at;

@@ -44,6 +44,8 @@ void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct sli
 void match_any(struct buf *out, const struct search_query *q, const bool *forms);
 /* Appends an expression for the rows of `called` that have all these terms. */
 void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms);
+/* May one pass over the texts take a good part of a second? Then there must be no more than two. */
+bool match_is_heavy(const struct search_query *q);
 /* Ends the expression, and returns it. */
 const char *match_end(struct fulltext *f, struct buf *match);
 /* Gives a function of ours to FTS5's queries. */

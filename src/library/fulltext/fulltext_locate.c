@@ -144,24 +144,39 @@ static void describe(struct locating *l, const struct score *score, struct searc
 }
 
 /* An RFC whose number was typed is shown from its beginning, wherever that number stands in it. */
-static bool needs_passages(const struct search_query *q, const struct score *s)
+static bool is_shown_whole(const struct search_query *q, uint32_t rfc)
 {
-    return s->passage_count == 0 && !(query_is_place(q) && query_names(q, s->rfc));
+    return query_is_place(q) && query_names(q, rfc);
 }
 
-/* Finds the best passages for those scores that have none. */
+/* Finds the best passages for the scores that are wanted. */
 static void find_passages(struct fulltext *f, const struct search_query *q, const double *weights,
-                          struct score *scores, size_t count)
+                          struct score *scores, const bool *is_wanted, size_t count)
 {
-    struct score lacking[SEARCH_LIMIT_MAX];
+    struct score wanted[SEARCH_LIMIT_MAX];
     size_t n = 0;
     for (size_t i = 0; i < count; i++)
-        if (needs_passages(q, &scores[i]))
-            lacking[n++] = scores[i];
-    sections_score(f, q, NULL, weights, lacking, n);
+        if (is_wanted[i])
+            wanted[n++] = scores[i];
+    sections_score(f, q, NULL, weights, wanted, n);
     for (size_t i = 0, k = 0; i < count; i++)
-        if (needs_passages(q, &scores[i]))
-            scores[i] = lacking[k++];
+        if (is_wanted[i])
+            scores[i] = wanted[k++];
+}
+
+/* Copies what is known of that RFC. Returns whether its passages have yet to be scored. */
+static bool take_known(const struct search_query *q, const struct scores *known, uint32_t rfc,
+                       struct score *out)
+{
+    *out = (struct score){.rfc = rfc};
+    if (is_shown_whole(q, rfc))
+        return false;
+    for (size_t i = 0; i < known->count; i++)
+        if (known->at[i].rfc == rfc) {
+            *out = known->at[i];
+            return out->text > 0 && out->passage_count == 0 && !match_is_heavy(q);
+        }
+    return known->count == 0;
 }
 
 void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
@@ -169,30 +184,24 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
 {
     struct locating l = {.f = f, .query = q, .weights = known->weights};
     struct score scores[SEARCH_LIMIT_MAX];
-    bool was_missed[SEARCH_LIMIT_MAX];
+    bool lacks[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
-    for (size_t i = 0; i < count; i++) {
-        scores[i] = (struct score){.rfc = hits[i]->rfc};
-        for (size_t k = 0; k < known->count && !(query_is_place(q) && query_names(q, hits[i]->rfc));
-             k++)
-            if (known->at[k].rfc == hits[i]->rfc)
-                scores[i] = known->at[k];
-    }
-    find_passages(f, q, known->weights, scores, count);
     for (size_t i = 0; i < count; i++)
-        was_missed[i] = needs_passages(q, &scores[i]);
-    /* Others call RFC 1918 "172.16.0.0/12", but it has only some of these words in a row. */
-    const bool is_loosened = query_loosen(&loose);
+        lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
+    find_passages(f, q, known->weights, scores, lacks, count);
+    /* Others may call an RFC "audio/ogg", though it has these words only apart. */
+    const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
+    for (size_t i = 0; i < count; i++)
+        lacks[i] = is_loosened && scores[i].text == 0 && !is_shown_whole(q, scores[i].rfc);
     for (size_t i = 0; i < loose.count; i++)
         equal[i] = 1.0 / (double)loose.count;
-    if (is_loosened)
-        find_passages(f, &loose, equal, scores, count);
+    find_passages(f, &loose, equal, scores, lacks, count);
     buf_init(&l.headings, HEADINGS_MAX);
     buf_init(&l.file, FULLTEXT_TEXT_MAX);
     for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
-        l.query = was_missed[i] ? &loose : q;
-        l.weights = was_missed[i] ? equal : known->weights;
+        l.query = lacks[i] ? &loose : q;
+        l.weights = lacks[i] ? equal : known->weights;
         describe(&l, &scores[i], hits[i]);
     }
     buf_fini(&l.headings);

@@ -12,9 +12,8 @@
 #include <string.h>
 
 #define COUNTED_MAX 16 /* places of one form in one text; the quick pass looks no further */
-#define SCORED_MAX 60  /* texts whose sections are scored */
-#define LISTED_MAX                                                                                 \
-    200 /* RFCs that are told, by their rough score; and as many by their citations */
+#define SCORED_MAX 50  /* texts whose sections are scored */
+#define LISTED_MAX 120 /* RFCs that are told by their rough score, and as many by their citations */
 
 /* The weights of the rough score. Each multiplies a share of the terms. */
 #define ROUGH_ANYWHERE 5.0
@@ -276,9 +275,10 @@ static void choose(struct survey *s)
             offer(&by_others, c, c->by_others);
     }
     add_scores(s, &by_total, &told);
-    sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
-                   s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX);
+    const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
     add_scores(s, &by_others, &told);
+    sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
+                   match_is_heavy(s->q) ? s->out->count : scored);
     number_set_fini(&told);
 }
 

@@ -1,6 +1,16 @@
 /* Writes expressions for FTS5. They have only folded words, so nothing typed is read as syntax. */
 #include "fulltext_impl.h"
 
+#define LIGHT_WORDS_MAX 24
+
+bool match_is_heavy(const struct search_query *q)
+{
+    size_t words = 0;
+    for (size_t i = 0; i < q->count; i++)
+        words += q->forms[i].is_prefix ? LIGHT_WORDS_MAX + 1 : q->forms[i].length;
+    return words > LIGHT_WORDS_MAX;
+}
+
 void match_any(struct buf *out, const struct search_query *q, const bool *forms)
 {
     const char *between = "";

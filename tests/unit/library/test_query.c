@@ -30,6 +30,7 @@ static void assert_read_as(const char *typed, const char *expected)
 TEST(question_words_count_only_in_capitals_or_quotes)
 {
     static const char *const cases[][2] = {{"How do I fold a line?", ":fold|line"},
+                                           {"how long is a long line", ":long|line"},
                                            {"what's the client's key", ":client|key"},
                                            {"what is an AS path", ":as|path"},
                                            {"A list of A records", ":list|a|records"},
@@ -86,6 +87,6 @@ TEST(a_query_says_if_it_was_cut)
     assert_false(q.is_cut);
     assert_int_equal(query_parse(SLICE("b c d e f g h j k l m n o p q r s"), &q), DI_OK);
     assert_true(q.is_cut);
-    assert_int_equal(query_parse(SLICE("aa* bb* cc* dd* ee*"), &q), DI_OK);
-    assert_true(q.is_cut && !q.forms[4].is_prefix);
+    assert_int_equal(query_parse(SLICE("aa* bb* cc* dd*"), &q), DI_OK);
+    assert_true(q.is_cut && !q.forms[3].is_prefix);
 }

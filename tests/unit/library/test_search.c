@@ -166,6 +166,17 @@ TEST_WITH(the_context_of_a_long_section_is_its_best_sentence, shelf_setup, shelf
     assert_memory_equal(first_hit.sections[0].text, "Grey doves nest, e.g. on roofs. Doves", 37);
 }
 
+TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(
+        *state, 1, "Birds", "",
+        BODY("A nest is in Section 2 of this memo.  A nest takes 4 eggs.  Eggs are hatched.", ""));
+    assert_finds(*state, "how large is a nest", "1");
+    assert_memory_equal(first_hit.sections[0].text, "A nest takes", 12);
+    assert_finds(*state, "what is a nest", "1");
+    assert_memory_equal(first_hit.sections[0].text, "A nest is in", 12);
+}
+
 TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)
 {
     shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", "Doves coo."));
@@ -203,6 +214,9 @@ TEST_WITH(an_rfc_that_is_named_is_searched_alone, shelf_setup, shelf_teardown)
     assert_finds(*state, "rfc 8601 soot", "");
     assert_finds(*state, "8601#9", "8601");
     assert_string_equal(last_results.remark, "section 9 was not found in RFC 8601");
+    shelf_rfc(*state, 8700, "Bulbs", "Obsoletes: 8601", BODY("No soot.", ""));
+    assert_finds(*state, "rfc 8601 soot", "");
+    assert_string_equal(last_results.remark, "RFC 8601 is obsolete, and no other was searched");
     assert_finds(*state, "rfc 8603 wicks", "");
     assert_string_equal(last_results.remark, "the text of RFC 8603 could not be searched");
 }

@@ -14,7 +14,7 @@
 #define QUERY_BYTES_MAX 256
 #define QUERY_TERMS_MAX 16 /* later ones are not searched */
 #define QUERY_PREFIXES_MAX                                                                         \
-    4 /* each may take a tenth of a second; later ones count as whole words */
+    3 /* each may take a tenth of a second; later ones count as whole words */
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
 #define QUERY_BARE_RFC_MIN                                                                         \
