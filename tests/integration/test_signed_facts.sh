@@ -92,3 +92,7 @@ ended other 0
 expect 0 edited info 8601 "${trusting[@]}"
 has edited.log 'The Test Document Number 8601'
 has edited.err 'rfc-index.txt differs from the signed list'
+echo ls | "$P2PDI" peer --batch --listen 127.0.0.1:0 --state batch.state "${trusting[@]}" >edited_list.log 2>edited_list.err
+has edited_list.log 'The Test Document Number 8601'
+expect 0 edited_status status --share mine --trust "$signer"
+has edited_status.log 'no rfc-index.txt that counts: it differs from the signed list'

@@ -86,6 +86,8 @@ static void add_companions(struct sheet *s, int dir_fd)
             json_text(&s->json, labels[c][1], date);
         } else {
             companions_own(all, c, &f);
+            if (f.why == NULL && f.id.size_bytes > 0)
+                f.why = "it differs from the signed list";
             row(s, labels[c][0], "no %s%s%s", companion_name(c), f.why ? " that counts: " : "",
                 f.why ? f.why : "");
         }

@@ -93,6 +93,7 @@ struct library {
     size_t left_out;           /* files that the last scan did not list */
     struct rfc_titles *titles; /* the user's own rfc-index.txt */
     struct file_id titles_id;  /* of it, as it was read; all 0: there is none */
+    bool is_index_refused;     /* by the signed list: it only confirms numbers then */
     struct rfc_titles *received; /* a newer one from a peer, or NULL; it never confirms a number */
     struct file_id received_id;
     uint64_t list_serial;     /* of the signed list by which the owner was told */

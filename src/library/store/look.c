@@ -2,6 +2,7 @@
 #include "library_impl.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/library/companion/trust.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +11,7 @@
 static const char *find_title(const struct library *lib, uint32_t rfc)
 {
     const char *title = rfc_titles_find(lib->received, rfc);
-    return title != NULL ? title : rfc_titles_find(lib->titles, rfc);
+    return title != NULL || lib->is_index_refused ? title : rfc_titles_find(lib->titles, rfc);
 }
 
 struct doc *look_make_doc(const struct library *lib, const char *name,
@@ -178,9 +179,14 @@ static bool read_received_titles(struct library *lib)
 
 bool look_at_companions(struct library *lib)
 {
+    const bool was_refused = lib->is_index_refused;
+    struct companion_file own;
     companions_look(lib->companions);
+    companions_own(lib->companions, COMPANION_INDEX, &own);
+    lib->is_index_refused =
+        trust_judge(SUMS_COMPANION(COMPANION_INDEX), &own.sha256) == TRUST_DIFFERS;
     const bool has_own_changed = read_own_titles(lib);
-    if (read_received_titles(lib) || has_own_changed)
+    if (read_received_titles(lib) || has_own_changed || was_refused != lib->is_index_refused)
         retitle(lib);
     return has_own_changed;
 }
