@@ -18,7 +18,7 @@
 #include <stdlib.h>
 
 #define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
-#define NAMED_MAX 20  /* files that are lacking, and warnings; the same */
+#define NAMED_MAX 20  /* files that are lacking, and warnings; -v names all */
 #define EXAMPLE_RFC 9110
 #define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
 #define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* without a terminal */

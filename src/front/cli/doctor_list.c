@@ -22,7 +22,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
 
-    /* A file of that name that another program wrote matters only to who needs a list. */
+    /* Another program may have written a file of that name. That matters only with --trust. */
     if (err == DI_NOT_FOUND || (err == DI_INVALID && !trust_is_on()))
         return;
 

@@ -76,7 +76,7 @@ void consult_turn_to(struct consult *c, enum consult_which which)
     c->place.library = c->cfg.library = c->libraries[which].path;
 }
 
-/* If another writes the file, or if it cannot be kept, reading the facts anew takes half a second. */
+/* If another thread writes cards.db, or if it cannot be kept, the cards are made in memory. */
 static enum di_err open_cards(struct consult *c, unsigned parts)
 {
     const unsigned how = CARDS_NO_WAIT | (c->cfg.takes_earlier ? CARDS_EARLIER_WILL_DO : 0U);
@@ -111,7 +111,8 @@ enum di_err consult_ask(struct consult *c, unsigned parts,
             close_files(c);
             c->parts = 0;
         }
-        if (err == DI_CORRUPT || c->is_cancelled) /* it has no deadline for reading the library */
+        /* The indexer has no deadline, so it can finish what this question could not. */
+        if (err == DI_CORRUPT || c->is_cancelled)
             indexer_hurry(c->cfg.indexer);
     }
     return c->is_cancelled ? DI_CANCELLED : err;

@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A peer that has just started reads errata.json first. Worth it once the silent ones are known. */
+/*
+ * A peer that has just started needs so long to read errata.json. The notes wait for it only after a
+ * text was borrowed, since the silent peers are known by then and are not asked again.
+ */
 #define PATIENT_US (3 * CLOCK_US_PER_S)
 
 static bool is_signed(const struct consult *c, enum cards_part part)
@@ -202,7 +205,7 @@ enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, s
 {
     consult_turn_to_facts(c, 0);
     const bool has_index = c->cfg.library != NULL && cards_have_index(c->cfg.library);
-    /* A first page does not tell what has replaced it. So peers are asked about all, then. */
+    /* A text does not name its successors. So without an index the peers are asked about each RFC. */
     const bool is_for_peers = !has_index && q->rfcs != NULL && c->cfg.walk_peers != NULL;
     struct briefing b = {.question = q};
     struct number_set lacking = {0};

@@ -44,7 +44,6 @@ struct consult {
     bool has_asked_few;               /* an answer depends on peers, and they were too many */
     bool is_unchecked;
     uint32_t unlisted; /* the RFC of the last notes, if the signed list does not name it; or 0 */
-    uint32_t differs;
     struct number_set differing, unread, cut; /* texts here: not as signed, unreadable, too long */
     size_t starting; /* peers that did not say in time whether they hold a text */
 };

@@ -102,8 +102,6 @@ void consult_gaps(struct consult *c, struct consult_gaps *out)
     if (c->is_unchecked)
         say(out, "titles, status, successors or errata are unchecked: the signed list does not "
                  "vouch for them");
-    if (c->differs != 0)
-        (void)number_set_add(&c->differing, c->differs);
     say_rfcs(out, "", &c->differing, "here differs from the signed list, and is not shown",
              "here differ from the signed list, and are not shown");
     say_rfcs(out, "", &c->unread, "here cannot be read", "here cannot be read");

@@ -344,7 +344,10 @@ static bool is_flawed(enum di_err err)
            err == DI_PROTOCOL || err == DI_LIMIT || err == DI_NOT_FOUND;
 }
 
-/* Failures count as long as their holders are not asked again. *is_unoffered: nothing has failed. */
+/*
+ * A failed download counts until its holder is asked again. *is_unoffered: the file is lacking because
+ * the signed list names it and nobody offers it.
+ */
 static bool is_lacking_locked(struct travel *t, enum companion c, int64_t since_us,
                               bool *is_unoffered)
 {

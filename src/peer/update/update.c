@@ -101,7 +101,7 @@ static bool has_offers(const struct update *u)
     return false;
 }
 
-/* The RFC Editor has errata.json only on its site, and the rest there, too. */
+/* The RFC Editor has errata.json only on its web site. If rsync fails, the texts come from there, too. */
 static enum di_err fetch_from_editor(struct update *u)
 {
     enum di_err err = update_by_rsync(u);
@@ -130,7 +130,7 @@ static enum di_err fetch(struct update *u)
 
 static enum di_err fill(struct update *u)
 {
-    /* Only rsync has to run before the list is known; the RFC Editor and other sites have none. */
+    /* An rsync server's list comes with the download. The RFC Editor and web sites have no list. */
     enum di_err err = u->kind != FROM_RSYNC || u->is_editor ? goal_take_list(u) : DI_OK;
     if (err == DI_OK)
         err = items_read_library(u);
