@@ -6,8 +6,11 @@
 #include <malloc.h>
 
 #define REST_US (2 * CLOCK_US_PER_S)
+#define YIELD_US (250 * CLOCK_US_PER_MS)
 #define NICE 19
 #define NEVER INT64_MAX
+
+static _Atomic(unsigned) served; /* counts chore_on_serving */
 
 static void run(void *arg)
 {
@@ -22,6 +25,7 @@ static void run(void *arg)
         } else {
             c->due_us = NEVER;
             c->is_working = true;
+            c->served = served;
             lock_release(&c->lock);
             bool again = c->work(c->arg);
             (void)malloc_trim(0);
@@ -98,4 +102,27 @@ bool chore_is_behind(struct chore *c)
     bool is_behind = c->is_working || c->due_us != NEVER;
     lock_release(&c->lock);
     return is_behind;
+}
+
+void chore_pause(struct chore *c, int64_t pause_us)
+{
+    const int64_t until_us = clock_mono_us() + pause_us;
+    lock_acquire(&c->lock);
+    while (!atomic_load(&c->stop) && c->due_us == NEVER &&
+           cond_wait_until(&c->wake, &c->lock, until_us))
+        continue;
+    lock_release(&c->lock);
+}
+
+void chore_yield(struct chore *c)
+{
+    const unsigned before = c->served;
+    c->served = served;
+    if (c->served != before)
+        chore_pause(c, YIELD_US);
+}
+
+void chore_on_serving(void)
+{
+    served++;
 }

@@ -23,8 +23,9 @@ static bool is_stopped(void *chore)
     return atomic_load(&((struct chore *)chore)->stop);
 }
 
-static bool has_changed(void *chore)
+static bool gives_way(void *chore)
 {
+    chore_yield(chore);
     return chore_is_due(chore);
 }
 
@@ -39,7 +40,7 @@ static bool update(void *arg)
         err = fulltext_open(cards, &index);
     if (err == DI_OK)
         err = fulltext_update(index,
-                              &(struct fulltext_work){.gives_way = has_changed, .arg = &x->chore});
+                              &(struct fulltext_work){.gives_way = gives_way, .arg = &x->chore});
     const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
     fulltext_close(index);
     cards_close(cards);

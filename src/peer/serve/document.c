@@ -4,6 +4,7 @@
  */
 #include "internal.h"
 
+#include "p2pdi/common/base/chore.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
 
@@ -89,6 +90,7 @@ static void send_document_head(struct service_request *q, const struct library_d
 {
     struct buf head;
     STATS_ADD(q->service->stats, getrfc_total, 1);
+    chore_on_serving();
     if (q->wire->method != WIRE_HTTP_HEAD)
         clients_on_document(q, doc->rfc);
     if (q->wire->form == WIRE_LINE)

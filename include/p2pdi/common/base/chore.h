@@ -1,7 +1,7 @@
 /*
  * Work in the background: a thread of the lowest priority calls a function after each change, once
  * no further change has come for a moment. In between it does not wake up. Any thread; all calls
- * but chore_stop and chore_fini are quick.
+ * but chore_stop, chore_fini and those for the work are quick.
  */
 #ifndef P2PDI_BASE_CHORE_H
 #define P2PDI_BASE_CHORE_H
@@ -15,6 +15,7 @@ struct chore {
     void *arg;
     struct thread thread;
     _Atomic(bool) stop;
+    unsigned served; /* only for the thread: see chore_yield */
 
     struct lock lock; /* guards what follows */
     struct cond wake;
@@ -36,5 +37,16 @@ void chore_hurry(struct chore *c);
 bool chore_is_due(struct chore *c);
 /* Is the work due or under way? */
 bool chore_is_behind(struct chore *c);
+
+/* For the work: waits so long, or until it is stopped or due again. */
+void chore_pause(struct chore *c, int64_t pause_us);
+/*
+ * For the work, between its steps: pauses for a moment if the process has served anybody since the
+ * last call. A low priority is not enough, because the work also takes the disk and the caches. The
+ * work goes on slowly under any load.
+ */
+void chore_yield(struct chore *c);
+/* The process serves somebody: all its chores yield. */
+void chore_on_serving(void);
 
 #endif
