@@ -190,8 +190,12 @@ static enum di_err make_serving(struct peer *p)
         err = catalog_new(&p->env, &catalog_events, &p->catalog);
     if (err == DI_OK)
         err = compressed_cache_new(COMPRESSED_BYTES, &p->compressed);
+    const struct prepared_config prepared = {.root = p->env.cfg.search_state,
+                                             .library = p->env.cfg.library,
+                                             .own = p->env.cfg.state,
+                                             .only_uses = p->env.cfg.only_uses_precompressed};
     if (err == DI_OK && p->env.cfg.precompresses && p->env.cfg.compress != PEER_COMPRESS_NEVER)
-        err = prepared_new(p->env.cfg.state->path, p->compressed, &p->prepared);
+        err = prepared_new(&prepared, p->compressed, &p->prepared);
     if (err == DI_OK)
         err = serve_new(&p->env, p->catalog, p->compressed, p->prepared, &serve_events, &p->serve);
     if (err == DI_OK && p->env.cfg.indexes)

@@ -152,7 +152,7 @@ precompress() {
     local pid file p0=("$P2PDI" peer -q --json --manual --rs "$(net_addr rs)" --listen 127.0.0.1:0 --share "$work/seed/h0" --state "$work/warm")
     rm -rf "$work/warm"
     "${p0[@]}" -c "wait rfcs $count timeout 600; quit" </dev/null >/dev/null
-    file=$(echo "$work/warm"/peer-*)/precompressed
+    file=$(echo "$work/warm"/library-*)/precompressed
     [[ ! -s ${PRECOMPRESSED:-} ]] || cp "$PRECOMPRESSED" "$file"
     "${p0[@]}" --search=no -c hold </dev/null >/dev/null &
     pid=$!

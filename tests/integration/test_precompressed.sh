@@ -28,7 +28,7 @@ hold() {
     : >holder.err
     P2PDI=$work/apart start_peer holder -v --search=no --compress always "$@"
     offer holder "$(find holder.rfcs -name 'rfc*' | wc -l)"
-    file=$(echo holder.state/peer-*)/precompressed
+    file=$(echo holder.state/library-*)/precompressed
 }
 let_go() {
     say holder quit
@@ -70,12 +70,51 @@ fetch_small 'from a receiver'
 say relay quit
 ended relay 0
 
-# After a restart the file is used as it is.
+# The file is used as it is: after a restart, with another name for the server, and by a mirror.
 written=$(stat -c %y "$file")
-hold
+is_used() { # WHEN [OPTION...]
+    hold "${@:2}"
+    says holder.err "$said"
+    fetch_small "$1"
+    [[ $(stat -c %y "$file") == "$written" ]] || fail "$1: the file was written again"
+    [[ $(find holder.state -name precompressed) == "$file" ]] || fail "$1: there are other files"
+}
+is_used 'as a mirror' --mirror
+let_go
+own=$(echo holder.state/peer-*)
+
+# Older releases keep a file for each peer. The largest is taken over, also from a peer with another server.
+mv "$file" "$own"
+is_used 'with the file of an older release'
+let_go
+mv "$file" "$own"
+head -c 500000 first >"$file"
+mkdir holder.state/peer-of-another-library
+printf '/another/library\0%s\0' "$rs" >holder.state/peer-of-another-library/running
+cat first first >holder.state/peer-of-another-library/precompressed
+hold --rs "localhost:${rs##*:}"
 says holder.err "$said"
-fetch_small 'after a restart'
-[[ $(stat -c %y "$file") == "$written" ]] || fail "the file was written again"
+let_go
+rm holder.state/peer-of-another-library/precompressed || fail "the file of another library was taken"
+is_used 'with the file of another peer'
+
+# A mirror compresses only if it is told to. It would begin when its indexer does.
+mirror() {
+    : >mirror.err
+    P2PDI=$work/apart start_peer mirror -v --mirror "$@"
+    say mirror 'wait rfcs 450 timeout 120'
+}
+has_index() { [[ -n $(find mirror.state -name 'search.db*' -size +1000) ]]; }
+mirror
+for ((i = 0; i < patience * 20; i++)); do has_index && break || sleep 0.05; done
+has_index || fail "the mirror makes no index"
+say mirror quit
+ended mirror 0
+[[ -z $(find mirror.state -name precompressed) ]] || fail "a mirror has compressed what it received"
+mirror --precompress=yes --search=no
+says mirror.err "$said"
+say mirror quit
+ended mirror 0
 
 # Each damages more documents than a download requests before it has the dictionary.
 overwrite() { dd if=/dev/zero of="$file" bs=100000 seek=$(($(stat -c %s "$file") / 100000 - 4)) count=3 conv=notrunc status=none; }

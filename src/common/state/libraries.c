@@ -171,6 +171,7 @@ static void remove_one(void *arg, const struct left_behind *l)
         (void)unlink(path);
     }
     state_note_forget(l->directory, "companions");
+    state_note_forget(l->directory, "precompressed");
     state_note_forget(l->directory, RECORD);
     if (rmdir(l->directory) == 0)
         log_write(LOG_INFO, "removed %s, the index of a library that is not found", l->directory);

@@ -90,3 +90,49 @@ bool state_running_find_site(const char *root, const char *library, struct state
     free(real);
     return is_found;
 }
+
+/* ---- peers that have ended ------------------------------------------------------------------- */
+
+/* Has that peer ended, and did it serve this library? real: the library's real path. */
+static bool has_served(const char *peer, const char *real)
+{
+    char path[STATE_PATH_SIZE + NAME_MAX + sizeof NAME + 1], text[STATE_PATH_SIZE] = "";
+    struct flock lock = {.l_type = F_RDLCK};
+    (void)snprintf(path, sizeof path, "%s/" NAME, peer);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+    const bool has_ended = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_UNLCK &&
+                           read(fd, text, sizeof text - 1) > 0;
+    (void)close(fd);
+    return has_ended && strcmp(text, real) == 0;
+}
+
+static void keep_larger(const char *peer, const char *name, const char *to)
+{
+    char from[STATE_PATH_SIZE + 2 * NAME_MAX + 2];
+    struct stat theirs, ours;
+    (void)snprintf(from, sizeof from, "%s/%s", peer, name);
+    if (lstat(from, &theirs) != 0 || !S_ISREG(theirs.st_mode))
+        return;
+    if (lstat(to, &ours) == 0 && ours.st_size >= theirs.st_size)
+        (void)unlink(from);
+    else
+        (void)rename(from, to);
+}
+
+void state_take_over(const char *root, const char *library, const struct state_dir *own,
+                     const char *name, const char *to)
+{
+    char peer[STATE_PATH_SIZE + NAME_MAX + 1], real[PATH_MAX];
+    keep_larger(own->path, name, to);
+    DIR *dir = realpath(library, real) != NULL ? opendir(root) : NULL;
+    if (dir == NULL)
+        return;
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        (void)snprintf(peer, sizeof peer, "%s/%s", root, entry->d_name);
+        if (has_served(peer, real))
+            keep_larger(peer, name, to);
+    }
+    (void)closedir(dir);
+}

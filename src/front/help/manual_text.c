@@ -27,7 +27,8 @@ const char *const manual_options[OPTION_COUNT] = {
                      "`auto`. With `auto` they do if the link is slower than the compressor.",
     [OPT_PRECOMPRESS] =
         "Compresses a large library once, in the background, so that it crosses slow links sooner. "
-        "A peer does so without this option. `--precompress=no` saves a few minutes of processor "
+        "A peer does so without this option, a mirror only with it. The work pauses on battery. "
+        "`--precompress=no` saves a few minutes of processor "
         "time, and up to a quarter of the library's size in the state directory.",
     [OPT_UP] = "Limits how many bytes a second a peer sends. In an experiment each peer has this "
                "limit. VALUES says how to write a rate.",

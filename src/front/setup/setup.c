@@ -361,7 +361,6 @@ static struct peer_config config_of(const struct options *o, const struct role *
         .hashes_anew = o->command == COMMAND_VERIFY,
         .only_downloads = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
         .search_state = role->lasts ? options_text(o, OPT_STATE) : NULL,
-        .precompresses = role->is_own && options_flag(o, OPT_PRECOMPRESS),
         .workers = (unsigned)options_number(o, OPT_WORKERS),
         .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
         .up_rate = options_number(o, OPT_UP),
@@ -372,6 +371,11 @@ static struct peer_config config_of(const struct options *o, const struct role *
     };
 
     cfg.indexes = cfg.search_state != NULL && options_flag(o, OPT_SEARCH);
+    cfg.precompresses =
+        cfg.search_state != NULL && role->is_own && options_flag(o, OPT_PRECOMPRESS);
+    /* Otherwise each mirror would repeat the work of the peer that it got the texts from. */
+    cfg.only_uses_precompressed = o->set[OPT_PRECOMPRESS].source == SOURCE_DEFAULT &&
+                                  (o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR));
     /* The original's RS never removes a record, and its peers crash once the list is long. */
     cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
     if (option_applies(OPT_COMPRESS, o->command))

@@ -5,7 +5,9 @@
 #include "p2pdi/library/store/prepared.h"
 
 #include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/power.h"
 
 #include "dictionary.h"
 
@@ -19,6 +21,7 @@
 
 #define FORMAT 1
 #define DISK_SHARE 4 /* the file takes at most a quarter of the size of the texts */
+#define POWER_EVERY_US (10 * CLOCK_US_PER_S) /* so often it looks at the battery */
 
 /* The head of a record; len bytes follow it. */
 struct record {
@@ -37,12 +40,14 @@ struct place {
 };
 
 struct prepared {
-    char *path;
+    struct prepared_config cfg;
+    char path[STATE_PATH_SIZE + sizeof PREPARED_FILE];
     struct compressed_cache *cache;
     struct library *lib;
     struct chore chore;
     /* only for the thread */
     uint64_t told_bytes; /* the size that was logged last */
+    int64_t power_us;    /* when to look at the battery again */
     bool tries_again;
 
     struct lock lock; /* guards what follows; only the thread changes all but the last */
@@ -155,6 +160,25 @@ static void publish(struct prepared *p, const struct buf *dictionary, struct pla
     lock_release(&p->lock);
 }
 
+/* Waits until the next step may take the processor. DI_CANCELLED: the pass ends instead. */
+static enum di_err await_turn(struct prepared *p)
+{
+    chore_yield(&p->chore);
+    for (bool is_told = false; !atomic_load(&p->chore.stop) && !chore_is_due(&p->chore);
+         is_told = true) {
+        if (clock_mono_us() < p->power_us)
+            return DI_OK;
+        if (!power_is_on_battery(POWER_SUPPLIES)) {
+            p->power_us = clock_mono_us() + POWER_EVERY_US;
+            return DI_OK;
+        }
+        if (!is_told)
+            log_write(LOG_INFO, "compressing pauses while the machine runs on its battery");
+        chore_pause(&p->chore, POWER_EVERY_US);
+    }
+    return DI_CANCELLED;
+}
+
 /* Reads it from the file. If that has another one, the file begins anew. */
 static enum di_err load_dictionary(struct prepared *p, struct pass *w, const struct recipe *recipe)
 {
@@ -169,6 +193,8 @@ static enum di_err load_dictionary(struct prepared *p, struct pass *w, const str
     publish(p, &w->dictionary, NULL, 0); /* the old one may have pieces of texts that are gone */
     if (ftruncate(w->fd, 0) != 0 || fstatvfs(w->fd, &disk) != 0)
         return DI_IO;
+    if (p->cfg.only_uses)
+        return DI_CANCELLED;
     if ((uint64_t)disk.f_bavail * disk.f_frsize < w->text_bytes)
         return DI_NO_SPACE; /* downloads need it more */
     err = dictionary_make(p->lib, recipe, &p->chore.stop, &w->dictionary);
@@ -214,7 +240,7 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
     const struct library_doc *doc = w->docs[i];
     const uint64_t at = w->end;
     char *text = NULL;
-    if (atomic_load(&p->chore.stop) || chore_is_due(&p->chore))
+    if (await_turn(p) != DI_OK)
         return DI_CANCELLED;
     buf_clear(&w->frame);
     enum di_err err = library_read(p->lib, doc, &text);
@@ -249,6 +275,7 @@ static enum di_err add_missing(struct prepared *p, struct pass *w)
     return err;
 }
 
+/* DI_BUSY: another peer of the library works on the file. */
 static enum di_err prepare(struct prepared *p, struct pass *w)
 {
     struct recipe recipe;
@@ -257,14 +284,15 @@ static enum di_err prepare(struct prepared *p, struct pass *w)
         (void)unlink(p->path);
         return DI_CANCELLED;
     }
-    w->fd = open(p->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    w->fd = open(p->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | (p->cfg.only_uses ? 0 : O_CREAT), 0600);
     if (w->fd < 0)
-        return di_err_from_errno(errno);
-    (void)fcntl(w->fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}); /* only to show the work */
-    enum di_err err = load_dictionary(p, w, &recipe);
+        return p->cfg.only_uses ? DI_CANCELLED : di_err_from_errno(errno);
+    const bool is_taken =
+        fcntl(w->fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 && errno == EAGAIN;
+    enum di_err err = is_taken ? DI_BUSY : load_dictionary(p, w, &recipe);
     if (err == DI_OK)
         err = load_places(p, w);
-    if (err == DI_OK)
+    if (err == DI_OK && !p->cfg.only_uses)
         err = add_missing(p, w);
     (void)close(w->fd);
     return err != DI_OK ? err : w->unread;
@@ -282,12 +310,13 @@ static bool work(void *arg)
     if (err == DI_OK)
         err = prepare(p, &w);
     /* It tries a second time: files may only have been touched, or descriptors were short. */
-    const bool has_failed = err != DI_OK && err != DI_LIMIT && err != DI_CANCELLED;
+    const bool has_ended = err != DI_CANCELLED && err != DI_BUSY;
+    const bool has_failed = has_ended && err != DI_OK && err != DI_LIMIT;
     p->tries_again = has_failed && !p->tries_again;
     if (has_failed && !p->tries_again) {
         log_write(LOG_INFO, "not all of the library can be compressed into %s: %s", p->path,
                   di_err_text(err));
-    } else if (!has_failed && err != DI_CANCELLED && w.end != p->told_bytes) {
+    } else if (!has_failed && has_ended && w.end != p->told_bytes) {
         log_write(LOG_INFO, "the library is compressed for slow links: %ju bytes",
                   (uintmax_t)w.end);
         p->told_bytes = w.end;
@@ -297,7 +326,7 @@ static bool work(void *arg)
     free(w.docs);
     buf_fini(&w.frame);
     buf_fini(&w.dictionary);
-    return p->tries_again;
+    return p->tries_again || err == DI_BUSY;
 }
 
 /* ---- callers --------------------------------------------------------------------------------- */
@@ -352,13 +381,13 @@ struct compressed *prepared_get(struct prepared *p, const struct library_doc *do
     return d;
 }
 
-enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
+enum di_err prepared_new(const struct prepared_config *cfg, struct compressed_cache *cache,
+                         struct prepared **out)
 {
     struct prepared *p = calloc(1, sizeof *p);
-    if (p == NULL || asprintf(&p->path, "%s/" PREPARED_FILE, state) < 0) {
-        free(p);
+    if (p == NULL)
         return DI_NOMEM;
-    }
+    p->cfg = *cfg;
     p->cache = cache;
     p->good_bytes = UINT64_MAX;
     chore_init(&p->chore, work, p);
@@ -369,8 +398,17 @@ enum di_err prepared_new(const char *state, struct compressed_cache *cache, stru
 
 void prepared_start(struct prepared *p, struct library *lib)
 {
+    char directory[STATE_PATH_SIZE];
     if (p == NULL)
         return;
+    const enum di_err err = state_library_directory(p->cfg.root, p->cfg.library, directory);
+    if (err != DI_OK) {
+        log_write(LOG_INFO, "the library cannot be compressed into %s: %s", p->cfg.root,
+                  di_err_text(err));
+        return;
+    }
+    (void)snprintf(p->path, sizeof p->path, "%s/" PREPARED_FILE, directory);
+    state_take_over(p->cfg.root, p->cfg.library, p->cfg.own, PREPARED_FILE, p->path);
     p->lib = lib;
     if (access(p->path, F_OK) == 0)
         chore_hurry(&p->chore); /* it only has to be read */
@@ -397,6 +435,5 @@ void prepared_free(struct prepared *p)
     chore_fini(&p->chore);
     lock_fini(&p->lock);
     free(p->places);
-    free(p->path);
     free(p);
 }

@@ -81,5 +81,12 @@ void state_running_tell_site(int fd, const char *site);
 bool state_running_find(const char *root, struct state_running *out);
 /* The same among the peers that show the pages of that library. */
 bool state_running_find_site(const char *root, const char *library, struct state_running *out);
+/*
+ * Older releases keep a cache of this name for each peer. Moves the largest one among the library's
+ * peers to `to`, and deletes the others. It leaves those of other peers that run. own: the caller's
+ * directory. Any thread.
+ */
+void state_take_over(const char *root, const char *library, const struct state_dir *own,
+                     const char *name, const char *to);
 
 #endif

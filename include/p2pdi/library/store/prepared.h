@@ -2,22 +2,32 @@
  * A library that is compressed beforehand, for slow links. A library hardly changes, and its holder is
  * idle most of the time. So the thread "precompress" makes a dictionary, compresses each text once against
  * it, as well as it can, and keeps the results in one file (docs/FILES.md). It is a chore (chore.h). It
- * leaves a small library alone, and the file takes at most a quarter of the texts' size.
+ * leaves a small library alone, and the file takes at most a quarter of the texts' size. It pauses while
+ * the machine runs on its battery. All peers of a library share the file; one at a time works on it.
  *
  * Any thread. p may be NULL: then nothing is prepared.
  */
 #ifndef P2PDI_STORE_PREPARED_H
 #define P2PDI_STORE_PREPARED_H
 
+#include "p2pdi/common/state/state.h"
 #include "p2pdi/library/store/compressed.h"
 
 #define PREPARED_FILE "precompressed" /* it is locked while the thread works on it */
 
 struct prepared;
 
-/* state: the file's directory; is copied. The cache gets the dictionary, and outlives p. DI_NOMEM. */
-enum di_err prepared_new(const char *state, struct compressed_cache *cache, struct prepared **out)
-    DI_MUST_CHECK;
+/* All that it points to outlives p. */
+struct prepared_config {
+    const char *root;            /* what --state names */
+    const char *library;         /* directory */
+    const struct state_dir *own; /* of the peer */
+    bool only_uses;              /* it compresses nothing, but uses what the file has */
+};
+
+/* Copies cfg. The cache gets the dictionary, and outlives p. DI_NOMEM. */
+enum di_err prepared_new(const struct prepared_config *cfg, struct compressed_cache *cache,
+                         struct prepared **out) DI_MUST_CHECK;
 /* The library was read for the first time. It stays open until prepared_stop. */
 void prepared_start(struct prepared *p, struct library *lib);
 /* A text has come, changed or gone. Quick. */

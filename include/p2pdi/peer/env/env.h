@@ -48,7 +48,8 @@ struct peer_config {
     /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;
     bool indexes;       /* it keeps a full-text index; that needs search_state */
-    bool precompresses; /* it compresses a large library beforehand */
+    bool precompresses; /* it compresses a large library beforehand; that needs search_state, too */
+    bool only_uses_precompressed; /* but it only uses what another peer of the library has made */
     unsigned workers, downloads;
     enum peer_compress compress;
     uint64_t up_rate;   /* bytes/s that its port sends to all clients together; 0: no limit */
