@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/active_peers.h"
+#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/related.h"
 #include "p2pdi/front/setup/setup.h"
@@ -180,6 +181,17 @@ static enum cli_exit open_without_server(const struct options *o, struct get *g,
     return setup_failed(o, err, "", p);
 }
 
+/* In another folder than the library's, the user has no need to fill one. */
+static void hint_at_home(const struct options *o, struct problem *p)
+{
+    char home[STATE_PATH_SIZE];
+
+    if (o->set[OPT_SHARE].source == SOURCE_DEFAULT && options_text(o, OPT_STATE) != NULL &&
+        state_home_load(options_text(o, OPT_STATE), home) &&
+        !home_has_rfcs(options_text(o, OPT_SHARE)) && home_has_rfcs(home))
+        problem_hint(p, "p2pdi read, which finds your library %.150s from here", home);
+}
+
 /* Asks the server before the peer starts, since the answer decides what the peer may offer. */
 static enum cli_exit open_peer(const struct options *o, struct get *g, const struct nearby *n,
                                const struct batch_command *c, struct setup_peer *out,
@@ -192,6 +204,8 @@ static enum cli_exit open_peer(const struct options *o, struct get *g, const str
     if (c->from.n == 0 && !options_flag(o, OPT_CLASSIC))
         source = active_peers(o, g->events, &(struct peers_question){n, PEERS_FOR_DOWNLOAD}, &peers,
                               &g->server);
+    if (source == PEERS_ALONE)
+        hint_at_home(o, &g->server);
     if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {
         g->no_server = &g->server;
         code = open_without_server(o, g, &peers, out, p);
