@@ -37,6 +37,7 @@ TEST(the_program_alone_lists_searches_and_reads)
                                          {0, ENTER, SHOWS, "Request for Comments: 90003"},
                                          {0, "\t\t" ENTER, SHOWS, "RFC 77777 is not here"},
                                          {0, "qfswifts" ENTER, SELECTS, "90020  A Title"},
+                                         {0, NULL, HIDES, "ownload"},
                                          {0, "dD" ENTER, SHOWS, " RFC 90020"},
                                          {0, "qq?", SHOWS, "find words in the texts"},
                                          {0, "/RS" ENTER "/register" ENTER, SHOWS, "not found"},
@@ -77,6 +78,27 @@ TEST(the_reader_follows_the_width_of_the_terminal)
     vt_resize(&v, 24, 80);
     vt_wait(&v, "   has seen them do it.");
     program_quit(&v);
+}
+
+TEST(the_answer_of_a_search_fits_the_screen)
+{
+    static const int widths[] = {80, 50};
+    struct vt v;
+
+    for (size_t i = 0; i < sizeof(widths) / sizeof(widths[0]); i++) {
+        run(&v, widths[i], "full", "search more to say");
+        vt_wait(&v, "shows more");
+
+        const int last = vt_find(&v, "To read: p2pdi 900");
+
+        assert_int_equal(vt_find(&v, "RFC 900"), 0);
+        assert_in_range(last, 16, 21); /* it leaves rows for the command and the prompt */
+        vt_stop(&v);
+    }
+    run(&v, 80, "full", "search -n 10 more to say");
+    vt_wait(&v, "To read: ");
+    assert_int_equal(vt_find(&v, "shows more"), -1);
+    vt_stop(&v);
 }
 
 TEST(a_wait_for_a_holder_is_named_and_can_be_ended)

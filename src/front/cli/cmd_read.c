@@ -323,6 +323,7 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 {
     const struct librarian_config with = {.state = options_text(&in->options, OPT_STATE),
                                           .library = options_text(&in->options, OPT_SHARE),
+                                          .second = in->options.second_library,
                                           .has_index = options_flag(&in->options, OPT_SEARCH),
                                           .wake_fd = r->screen.wake};
     struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};

@@ -1,6 +1,8 @@
 /* `p2pdi search`: the best RFCs for some words, each with its best sections. Main thread. */
 #include "commands.h"
+#include "hit_lines.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
 
@@ -9,63 +11,38 @@
 
 #define MARGIN "    "
 #define FURTHER "  - " /* before the second and third section */
-#define COLUMNS_MIN 40
+#define AROUND_ROWS 3  /* on a terminal: the command, what to type next, and the prompt */
 
 struct searched {
     struct search_request request;
     enum cli_exit code;
 };
 
-/* Appends the text, with the words of the query in bold type. */
-static void append_marked(struct buf *out, const struct search_query *q, struct slice text)
-{
-    struct slice found;
-    for (const char *from = text.p, *end = text.p + text.n; from < end; from = text.p) {
-        bool is_found = query_find(q, &text, &found) != 0;
-        buf_append(out, from, (size_t)((is_found ? found.p : end) - from));
-        if (is_found)
-            inquiry_bold(out, found);
-    }
-}
+/* ---- for pipes and files --------------------------------------------------------------------- */
 
-/*
- * Breaks a context between words, so that it keeps its margin on a terminal. is_brief: a terminal
- * gets only its first line.
- */
-static void append_context(struct buf *out, const struct search_query *q, struct slice text,
-                           bool is_brief)
+static void append_context(struct buf *out, const char *text)
 {
-    const size_t columns = inquiry_columns();
-    const size_t room = columns < COLUMNS_MIN ? text.n : columns - sizeof MARGIN;
-    while (text.n > 0) {
-        const bool is_cut = is_brief && text.n > room;
-        const char *blank =
-            text.n > room ? memrchr(text.p, ' ', is_cut ? room - 2 : room + 1) : NULL;
-        const size_t len = blank != NULL ? (size_t)(blank - text.p) : text.n;
-        buf_append_str(out, MARGIN);
-        append_marked(out, q, (struct slice){text.p, len});
-        buf_append_str(out, is_cut && blank != NULL ? "...\n" : "\n");
-        text = is_cut ? SLICE("") : slice_trim((struct slice){text.p + len, text.n - len});
-    }
+    if (text[0] != '\0')
+        buf_printf(out, MARGIN "%s\n", text);
 }
 
 /* Names the section as `read` takes it. */
-static void append_place(struct buf *out, const struct search_query *q, uint32_t rfc,
-                         const struct hit_section *s)
+static void append_place(struct buf *out, uint32_t rfc, const struct hit_section *s)
 {
     if (s->number[0] != '\0')
         buf_printf(out, "%u#%s ", rfc, s->number);
-    append_marked(out, q, slice_of(s->title));
+    buf_append_str(out, s->title);
 }
 
-static void append_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)
+static void append_hit(struct buf *out, const struct search_hit *hit)
 {
     char name[RFC_TITLE_SIZE + 32];
     (void)snprintf(name, sizeof name, "RFC %u  %s", hit->rfc, hit->title);
-    inquiry_bold(out, slice_trim(slice_of(name)));
+    const struct slice trimmed = slice_trim(slice_of(name));
+    buf_append(out, trimmed.p, trimmed.n);
     buf_append_str(out, "\n" MARGIN);
     if (hit->is_obsolete) {
-        inquiry_bold(out, SLICE("OBSOLETE"));
+        buf_append_str(out, "OBSOLETE");
         for (size_t i = 0; i < hit->current_count; i++)
             buf_printf(out, "%s%u", i == 0 ? ", see RFC " : ", ", hit->current[i]);
         buf_append_str(out, "; ");
@@ -76,16 +53,16 @@ static void append_hit(struct buf *out, const struct search_query *q, const stru
         buf_printf(out, ", %u", hit->year);
     if (hit->sections[0].number[0] != '\0' || hit->sections[0].title[0] != '\0')
         buf_append_str(out, "; ");
-    append_place(out, q, hit->rfc, &hit->sections[0]);
+    append_place(out, hit->rfc, &hit->sections[0]);
     if (hit->is_unchecked)
         buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
-    append_context(out, q, slice_of(hit->sections[0].text), false);
+    append_context(out, hit->sections[0].text);
     for (size_t i = 1; i < hit->section_count; i++) {
         buf_append_str(out, FURTHER);
-        append_place(out, q, hit->rfc, &hit->sections[i]);
+        append_place(out, hit->rfc, &hit->sections[i]);
         buf_append_char(out, '\n');
-        append_context(out, q, slice_of(hit->sections[i].text), true);
+        append_context(out, hit->sections[i].text);
     }
 }
 
@@ -101,13 +78,51 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
             event_json_end(&out);
         } else {
             buf_append_str(&out, i > 0 ? "\n" : "");
-            append_hit(&out, &r->query, &r->hits[i]);
+            append_hit(&out, &r->hits[i]);
         }
     }
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
     return code;
 }
+
+/* ---- on a terminal --------------------------------------------------------------------------- */
+
+static size_t rows_of(size_t bytes)
+{
+    return (bytes + output_columns() - 1) / output_columns();
+}
+
+/* Returns the rows that are left for hits. Without a limit from the user, the screen is the limit. */
+static size_t rows_for_hits(struct inquiry *in, const struct search_results *r)
+{
+    struct consult_gaps gaps;
+    size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
+    if (in->options.set[OPT_LIMIT].source != SOURCE_DEFAULT)
+        return SIZE_MAX;
+    consult_gaps(in->consult, &gaps);
+    for (size_t i = 0; i < gaps.count; i++)
+        taken += rows_of(strlen("p2pdi: ") + strlen(gaps.sentences[i]));
+    return output_rows() > taken ? output_rows() - taken : 0;
+}
+
+static enum cli_exit show_hits(struct inquiry *in, const struct search_results *r)
+{
+    const char *section = r->hits[0].sections[0].number;
+    char more[48] = "";
+    struct buf out;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    const size_t shown = hit_lines_format(&out, r, rows_for_hits(in, r));
+    const enum cli_exit code = events_table(in->events, &out, true);
+    buf_fini(&out);
+    if (shown < r->count)
+        (void)snprintf(more, sizeof more, "; -n %zu shows more", r->count);
+    events_say(in->events, "To read: p2pdi %u%s%s%s", r->hits[0].rfc, section[0] != '\0' ? "#" : "",
+               section, more);
+    return code;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
 
 static enum di_err find(struct inquiry *in, void *arg)
 {
@@ -117,7 +132,12 @@ static enum di_err find(struct inquiry *in, void *arg)
     enum di_err err = consult_search(in->consult, &s->request, &results);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
-        s->code = results.count > 0 ? print_hits(in->events, &results) : inquiry_nobody(in, what);
+        if (results.count == 0)
+            s->code = inquiry_nobody(in, what);
+        else if (in->events->json || output_columns() == 0)
+            s->code = print_hits(in->events, &results);
+        else
+            s->code = show_hits(in, &results);
         if (results.remark[0] != '\0')
             events_gap(in->events, results.remark);
         inquiry_tell_gaps(in);

@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -272,21 +271,4 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const char *what)
     (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, &gaps),
                    peers);
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
-}
-
-/* ---- the terminal ---------------------------------------------------------------------------- */
-
-size_t inquiry_columns(void)
-{
-    struct winsize size;
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
-}
-
-void inquiry_bold(struct buf *out, struct slice text)
-{
-    const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
-    bool is_bold = inquiry_columns() > 0 && term != NULL && strcmp(term, "dumb") != 0 &&
-                   (no_color == NULL || *no_color == '\0');
-    buf_printf(out, "%s%.*s%s", is_bold ? "\033[1m" : "", (int)text.n, text.p,
-               is_bold ? "\033[m" : "");
 }

@@ -146,7 +146,7 @@ void app_draw(struct app *a)
         size_t line = chosen_line(document);
         screen_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
     } else if (a->hits.is_open)
-        hits_draw(&a->hits, all, &a->moment, &a->briefs);
+        hits_draw(&a->hits, all, &a->moment, &a->briefs, a->cfg->kind == TUI_PEER);
     else if (a->cfg->kind == TUI_DEMO)
         demo_draw(&a->demo, all, &a->dash.curves, &a->moment);
     else

@@ -227,7 +227,8 @@ static void draw_header(const struct hits *h, struct rect r)
     parts_draw(&p, r, 2);
 }
 
-void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b)
+void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
+               bool has_peer)
 {
     const struct tui_found *f = &h->found;
     int y = all.y + 2;
@@ -249,5 +250,6 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m, const st
                   f->is_over ? "Nothing was found." : "Searching ...");
         draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
     }
-    hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w}, HINTS_HITS, NULL);
+    hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
+               HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
 }

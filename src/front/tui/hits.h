@@ -25,6 +25,8 @@ const struct search_hit *hits_chosen(const struct hits *h);
 bool hits_key(struct hits *h, enum key_action action);
 /* Chooses the hit and the section in that row of the screen. false: there is none. */
 bool hits_click(struct hits *h, int y);
-void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b);
+/* has_peer: it can download the hits. */
+void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
+               bool has_peer);
 
 #endif

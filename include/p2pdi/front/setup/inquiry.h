@@ -52,9 +52,4 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const char *what) DI_MUST_CHECK;
 /* Is there neither a text here nor a server that answers? */
 bool inquiry_has_nothing(struct inquiry *q);
 
-/* Columns of standard output; 0 if that is no terminal. */
-size_t inquiry_columns(void);
-/* Appends the text, in bold type on a terminal. */
-void inquiry_bold(struct buf *out, struct slice text);
-
 #endif

@@ -22,8 +22,9 @@ enum hints_place {
     HINTS_ERRATA = 8192,      /* the reader shows some, */
     HINTS_UNVERIFIED = 16384, /* or could show more */
     HINTS_HITS = 32768,
-    HINTS_LIBRARY = 65536,
-    HINTS_FIND = 131072 /* its texts can be searched */
+    HINTS_DOWNLOAD = 65536, /* a peer can download them */
+    HINTS_LIBRARY = 131072,
+    HINTS_FIND = 262144 /* its texts can be searched */
 };
 
 /*
