@@ -177,6 +177,8 @@ static void title_format(const struct moment *m, const void *row, char out[CELL_
     (void)m;
     if (r->format != NULL)
         snprintf(out, CELL_SIZE, "%s (%s)", shared_text_str(r->title), r->format);
+    else if (briefs->doubts_peers && r->state != SNAP_RFC_HELD) /* a peer has sent that title */
+        snprintf(out, CELL_SIZE, "? %s", shared_text_str(r->title));
     else
         snprintf(out, CELL_SIZE, "%s", shared_text_str(r->title));
 }
