@@ -187,6 +187,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     bool lacks[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
+    db_script(&f->db, "BEGIN"); /* or each statement locks the file */
     for (size_t i = 0; i < count; i++)
         lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
     find_passages(f, q, known->weights, scores, lacks, count);
@@ -204,6 +205,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
         l.weights = lacks[i] ? equal : known->weights;
         describe(&l, &scores[i], hits[i]);
     }
+    db_end(&f->db);
     buf_fini(&l.headings);
     passages_fini(&l.passages);
 }
