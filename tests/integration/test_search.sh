@@ -128,6 +128,8 @@ has page 'name="in" value="10"'
 [[ $(get "http://$a/search?in=10&q=birds+message") == 200 ]] || fail 'no search within'
 has page 'read/10#section-1' 'read/10#section-2'
 has_not page 'read/30'
+[[ $(get "http://$a/search?q=sheltr+%3Cb%3E") == 200 ]] || fail 'no page for a misspelt word'
+has page 'Searched for: shelter &lt;b&gt;' '<mark>shelter</mark>'
 [[ $(get "http://$a/info/10.json") == 200 ]] || fail 'no info'
 has page '"title":"Pigeon Post"' '"id":7'
 for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414:search.json?q=$(printf '%0300d' 1)"; do

@@ -73,9 +73,9 @@ static void put_doubts(struct buf *out, const struct page_source *from,
                       "the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
         html_put(out, "<p>No RFC was found. Try other words.</p>\n");
-    if (r->remark[0] != '\0') /* it begins with a small letter */
-        html_put(out, "<p class=\"faint\">%c%s</p>\n", toupper((unsigned char)r->remark[0]),
-                 r->remark + 1);
+    const char capital[] = {(char)toupper((unsigned char)r->remark[0]), '\0'};
+    if (r->remark[0] != '\0')
+        html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
