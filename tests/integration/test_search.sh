@@ -130,6 +130,11 @@ has page 'read/10#section-1' 'read/10#section-2'
 has_not page 'read/30'
 [[ $(get "http://$a/search?q=sheltr+%3Cb%3E") == 200 ]] || fail 'no page for a misspelt word'
 has page 'Searched for: shelter &lt;b&gt;' '<mark>shelter</mark>'
+# A peer of 59a7c775 takes no proposals, and knows no places.
+for asked in 'sheltr [[30,' 'sheltr&propose=1 "meant":"shelter"}],"scores":[]' '10%232 [[10,5000,'; do
+    [[ $(get "http://$a/scores.json?q=${asked% *}") == 200 ]] || fail "no scores for $asked"
+    has page "${asked#* }"
+done
 [[ $(get "http://$a/info/10.json") == 200 ]] || fail 'no info'
 has page '"title":"Pigeon Post"' '"id":7'
 for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414:search.json?q=$(printf '%0300d' 1)"; do

@@ -262,11 +262,16 @@ enum di_err search_scores(const struct search *s, const struct search_query *q,
 {
     const struct search alone = {.cards = s->cards, .fulltext = s->fulltext};
     struct search_query meant = *q;
-    if (takes_proposals)
+    if (takes_proposals) {
         fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
-    else
-        (void)understand(
-            &(struct searching){.from = &alone, .query = &meant, .libraries = out, .count = 1});
+        return search_status(s);
+    }
+    (void)understand(
+        &(struct searching){.from = &alone, .query = &meant, .libraries = out, .count = 1});
+    /* Such a peer does not read "9111#4.2" as a place, and shows only what has a score. */
+    for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
+        if (number_set_has(&out->held, q->rfcs[i]))
+            (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text = SCORE_TEXT_MAX});
     return search_status(s);
 }
 

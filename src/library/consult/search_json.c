@@ -13,7 +13,7 @@
 
 /* The second number of a score is on the scale of 59a7c775, whose peers know only the first four. */
 #define OLD_TEXT_MAX 5000
-#define OLD_TEXT_STEP 6 /* so much of struct score's `text` is 1 there */
+#define OLD_TEXT_STEP 10 /* so much of struct score's `text` is 1 there */
 enum score_column {
     SCORE_RFC,
     SCORE_OLD_TEXT,
