@@ -65,6 +65,7 @@ TEST(a_series_opens_at_its_first_part_and_lists_the_others)
                                          {0, NULL, SHOWS, "BCP 7 has several RFCs"},
                                          {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
                                          {0, "q", SHOWS, "RFCs (2 here)"},
+                                         {0, NULL, SHOWS, "2020 BCP"},
                                          {0}});
     program_quit(&v);
 }

@@ -13,6 +13,9 @@
 #define LABEL_COLUMNS 14
 #define COLUMNS_DEFAULT 80
 #define ITEMS_SHOWN 40 /* of a list, without --verbose */
+#define CITED_SHOWN                                                                                \
+    22 /* of references and citers on a terminal, so that the title stays in sight */
+#define CITED_LAST 4
 #define RFCS_MAX 100000
 
 struct asked {
@@ -68,9 +71,10 @@ static void add_row(struct sheet *s, const char *label, const char *text)
 }
 
 /* Of a long list it shows the end: the newest. */
-static void add_numbers(struct sheet *s, const char *label, const struct number_set *list)
+static void add_list(struct sheet *s, const char *label, const struct number_set *list, size_t most,
+                     size_t last)
 {
-    size_t first = s->is_whole || list->count <= ITEMS_SHOWN ? 0 : list->count - ITEMS_SHOWN / 2;
+    size_t first = s->is_whole || list->count <= most ? 0 : list->count - last;
     if (list->count == 0)
         return;
     begin_row(s, label);
@@ -81,6 +85,19 @@ static void add_numbers(struct sheet *s, const char *label, const struct number_
     if (first > 0)
         add_words(s, "(-v shows all)");
     buf_append_char(&s->out, '\n');
+}
+
+static void add_numbers(struct sheet *s, const char *label, const struct number_set *list)
+{
+    add_list(s, label, list, ITEMS_SHOWN, ITEMS_SHOWN / 2);
+}
+
+static void add_citations(struct sheet *s, const char *label, const struct number_set *list)
+{
+    if (output_columns() > 0)
+        add_list(s, label, list, CITED_SHOWN, CITED_LAST);
+    else
+        add_numbers(s, label, list);
 }
 
 static void add_successors(struct sheet *s, const struct rfc_info *info)
@@ -155,9 +172,9 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
     add_numbers(s, "Obsoleted by", &info->lists[INFO_OBSOLETED_BY]);
     add_numbers(s, "Updates", &info->lists[INFO_UPDATES]);
     add_numbers(s, "Updated by", &info->lists[INFO_UPDATED_BY]);
-    add_numbers(s, "Normative", &info->lists[INFO_NORMATIVE]);
-    add_numbers(s, "Informative", &info->lists[INFO_INFORMATIVE]);
-    add_numbers(s, "References", &info->lists[INFO_UNDIVIDED]);
+    add_citations(s, "Normative", &info->lists[INFO_NORMATIVE]);
+    add_citations(s, "Informative", &info->lists[INFO_INFORMATIVE]);
+    add_citations(s, "References", &info->lists[INFO_UNDIVIDED]);
     if (info->lists[INFO_UNDIVIDED].count > 0)
         add_row(s, "", "(the text does not say which of these are normative)");
     if (!info->has_text)
@@ -194,7 +211,7 @@ static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_in
         search_json_info(&s.out, info);
         event_json_end(&s.out);
     } else if (err == DI_OK) {
-        add_numbers(&s, "Cited by", &info->lists[INFO_CITED_BY]);
+        add_citations(&s, "Cited by", &info->lists[INFO_CITED_BY]);
     }
     flush(in, a, &s.out);
     buf_fini(&s.out);

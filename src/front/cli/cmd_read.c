@@ -31,6 +31,7 @@ struct reading {
     uint32_t series_number;
     char series_name[32];
     struct number_set parts; /* of that series */
+    struct briefs briefs;    /* of these, until the screen takes them */
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE];
     enum cli_exit code;
@@ -290,9 +291,27 @@ static bool add_row(void *arg, uint32_t rfc, const char *title)
     return row != NULL;
 }
 
+static bool hand_over_briefs(void *library, size_t documents, struct briefs *out)
+{
+    struct reading *r = library;
+
+    (void)documents;
+    if (r->briefs.count == 0)
+        return false;
+    briefs_fini(out);
+    *out = r->briefs;
+    r->briefs = (struct briefs){0};
+    return true;
+}
+
 static void add_parts(struct reading *r)
 {
-    for (size_t i = 0; r->parts.count > 1 && i < r->parts.count && r->code == CLI_EXIT_OK; i++) {
+    if (r->parts.count < 2)
+        return;
+    /* The list is shown also without years and statuses. */
+    (void)!consult_briefs(r->inquiry->consult, &(struct briefs_question){.rfcs = &r->parts},
+                          &r->briefs);
+    for (size_t i = 0; i < r->parts.count && r->code == CLI_EXIT_OK; i++) {
         char title[RFC_TITLE_SIZE];
 
         consult_any_title(r->inquiry->consult, r->parts.at[i], title);
@@ -307,6 +326,7 @@ static enum cli_exit show(struct events *e, struct reading *r)
                              .title = r->series_name,
                              .open = open_text,
                              .notes = find_notes,
+                             .briefs = hand_over_briefs,
                              .library = r,
                              .read_rfc = r->rfc,
                              .read_section = r->anchor};
@@ -440,6 +460,7 @@ enum cli_exit cmd_read(const struct options *o, struct events *e)
         code = inquiry_run(o, e, read_any, &r);
     top_screen_fini(&r.screen);
     number_set_fini(&r.parts);
+    briefs_fini(&r.briefs);
     buf_fini(&r.last);
     return code != CLI_EXIT_OK ? code : r.code;
 }
