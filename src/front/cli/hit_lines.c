@@ -5,6 +5,7 @@
 #include "hit_lines.h"
 
 #include "p2pdi/front/console/output.h"
+#include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/widget/cells.h"
 
 #include <stdio.h>

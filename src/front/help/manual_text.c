@@ -58,7 +58,8 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_WITH_REFERENCES] = "Also gets the RFCs that the texts cite as normative, one step deep. "
                             "With `=all` it gets all RFCs that they cite.",
     [OPT_CURRENT] = "Leaves obsolete RFCs out of the results.",
-    [OPT_LIMIT] = "Sets how many results are printed, up to 100.",
+    [OPT_LIMIT] = "Sets how many results are printed, up to 100. Without this option a terminal "
+                  "gets only those that fit its screen.",
     [OPT_CLASSIC] = "Speaks as the programs of the original experiment do. You need it if the "
                     "registration server is one of them.",
     [OPT_DISCOVER] =
