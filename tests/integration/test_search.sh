@@ -98,7 +98,7 @@ event b status
 has b.err 'q=avian%20mail'
 has_not b.err seeds # it has nothing that was lacking
 has_not off.err 'q='
-compgen -G 'off.state/library-*' && fail '--search=no keeps an index'
+compgen -G 'off.state/library-*/search.db' && fail '--search=no keeps an index'
 
 # The commands use the library and the server of the user's peer.
 settled beside search --state "$work/a.state" pigeon
