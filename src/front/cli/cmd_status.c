@@ -181,7 +181,9 @@ static void add_peer(struct sheet *s, const char *state)
         add_work(s, &count, mirror);
     if (is_of_library && s->stock.is_indexing)
         add_work(s, &count, "indexing the texts");
-    if (state_is_locked(peer.directory, PREPARED_FILE))
+    char directory[STATE_PATH_SIZE];
+    if (state_library_directory(state, peer.library, directory) == DI_OK &&
+        state_is_locked(directory, PREPARED_FILE))
         add_work(s, &count, "compressing the texts for slow links");
     if (count == 0)
         row(s, "work", "none in the background");
