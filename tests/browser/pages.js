@@ -38,8 +38,8 @@ async function arrives(page, end, heading) {
     }), heading);
 }
 
-async function search(page, words) {
-    await page.getByRole('searchbox').fill(words);
+async function search(page, words, name = 'Search the RFCs') {
+    await page.getByRole('searchbox', { name }).fill(words);
     await page.keyboard.press('Enter');
 }
 
@@ -70,6 +70,9 @@ async function visit(browser, root, width, colorScheme) {
     await page.getByRole('navigation').getByRole('link', { name: 'Introduction' }).click();
     await arrives(page, 'read/20#section-1', 'Introduction');
 
+    await search(page, 'mesages', 'Search in this RFC');
+    await arrives(page, 'search?in=20&q=mesages', 'Results');
+    assert(await page.getByText('Searched for: RFC 20 messages').isVisible(), 'a correction is told');
     await search(page, '10');
     await arrives(page, 'read/10', 'Pigeon Post');
     assert(await page.getByText('one letter').isVisible(), 'a verified erratum is shown');
