@@ -49,7 +49,8 @@ struct asking {
     struct cond changed;
     size_t failed; /* servers */
     bool has_list;
-    bool has_peer; /* a remembered one has answered */
+    bool is_refused; /* a server has turned the key down, so it is not down itself */
+    bool has_peer;   /* a remembered one has answered */
 };
 
 /* ---- what is remembered ---------------------------------------------------------------------- */
@@ -137,6 +138,7 @@ static void ask_server(struct asking *a, struct server *s)
                          peer_table_add, &s->peers);
     lock_acquire(&a->lock);
     a->has_list |= s->err == DI_OK;
+    a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
     a->failed += s->err != DI_OK;
     cond_signal(&a->changed);
     lock_release(&a->lock);
@@ -170,7 +172,7 @@ static void ask_remembered(struct asking *a)
     while (!a->has_list && a->failed < a->count &&
            cond_wait_until(&a->changed, &a->lock, a->start_us + PROMPT_US))
         continue;
-    const bool asks = !a->has_list;
+    const bool asks = !a->has_list && !a->is_refused;
     lock_release(&a->lock);
     a->peers_until_us = clock_mono_us() + a->limits->peers_ms * CLOCK_US_PER_MS;
     if (asks)
@@ -244,7 +246,7 @@ static enum peers_source do_without_server(struct asking *a, struct events *e,
         problem_set(p, "p2pdi update to fill the library, or --rs with the server of a team",
                     "no registration server is named, and none runs here",
                     "nobody else can be asked");
-    if (!a->has_peer)
+    if (!a->has_peer || a->is_refused)
         return is_alone ? PEERS_ALONE : PEERS_UNKNOWN;
     events_say(
         e, "p2pdi: the registration server does not answer; asking the peers that it last named");
