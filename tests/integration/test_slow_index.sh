@@ -34,7 +34,8 @@ expect 0 twice peer -c 'get 8601-8616; get 101-102' --rs "$rs" --listen 127.0.0.
 cmp slow.rfcs/rfc102.txt twice.rfcs/rfc102.txt
 
 # Once all documents of a range are here, a get does not ask the server again because another holder is silent.
+# It asks twice at its start: before its peer starts, and with that peer.
 kill -STOP "${pid[slow]}"
 expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share few.rfcs --state "$work/few.state"
 kill -CONT "${pid[slow]}"
-(($(grep -c ' PQUERY ' few.err) == 1)) || fail "it looked for other peers although it had everything"
+(($(grep -c ' PQUERY ' few.err) == 2)) || fail "it looked for other peers although it had everything"

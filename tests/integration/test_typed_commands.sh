@@ -67,14 +67,14 @@ has named.err "no answer from $c"
 expect 0 known get 8609 "${asked[@]}"
 
 # A word at a wrong place leads to the line that works.
-expect 2 number 8609
-has number.err '  try: p2pdi get 8609'
+expect 2 number 8609-8611
+has number.err '  try: p2pdi get 8609-8611'
 expect 2 'help' hlep
 has help.err '  try: p2pdi help'
 expect 2 option --josn
 has option.err '  try: p2pdi --help'
-expect 2 verb status
-has verb.err "  try: p2pdi peer -c 'status'"
+expect 2 verb pquery
+has verb.err "  try: p2pdi peer -c 'pquery'"
 expect 6 no_file peer 'get 8609; status'
 has no_file.err "  try: p2pdi peer -c 'get 8609; status'"
 expect 6 server peer rs.example.org
