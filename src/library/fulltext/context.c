@@ -126,13 +126,14 @@ static struct start best_start(const struct context_wish *w, struct slice text)
            bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
     for (bool is_last = false; !is_last;) {
         is_last = text.n + sentence.n == 0;
-        struct start next = is_last ? (struct start){0} : take_start(w->query, &sentence, &text);
+        struct start next = {.at = last};
+        if (!is_last)
+            next = take_start(w->query, &sentence, &text);
         double score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
         if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2)
             score += NEXT_WEIGHT * worth(w, next.terms & ~start.terms);
-        const char *end = is_last ? last : next.at;
-        if (start.terms != 0 && w->query->asks_amount && end > start.at &&
-            has_amount((struct slice){start.at, (size_t)(end - start.at)}))
+        if (start.terms != 0 && w->query->asks_amount && next.at > start.at &&
+            has_amount((struct slice){start.at, (size_t)(next.at - start.at)}))
             score += AMOUNT_WORTH;
         if (score > most) {
             most = score;

@@ -156,7 +156,7 @@ static void add_likely(struct search_query *q, size_t term)
     add_number(q, 1U << term, words);
     if (respell(words, BRITISH, other) || respell(words, AMERICAN, other))
         add_changed(q, 1U << term, other, 0, 0, "");
-    if (term > 0 && q->terms[term].gap == 0 && has_variants(q, term - 1)) {
+    if (q->terms[term].gap == 0 && term != 0 && has_variants(q, term - 1)) {
         (void)snprintf(other, sizeof other, "%.*s %.*s", WORD_MAX, query_words(q, term - 1),
                        WORD_MAX, words);
         add_joined(q, 3U << (term - 1), other);

@@ -350,7 +350,9 @@ static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT]
         const struct found *found = &j->found[i];
         if (j->passages.at[i].level > 0) {
             heading = found;
-            level = j->passages.at[i].level < LEVELS_MAX ? j->passages.at[i].level : LEVELS_MAX;
+            level = j->passages.at[i].level;
+            if (level > LEVELS_MAX)
+                level = LEVELS_MAX;
             for (unsigned deeper = level; deeper <= LEVELS_MAX; deeper++)
                 above[deeper] = above[level - 1] | found->in_heading;
         }
