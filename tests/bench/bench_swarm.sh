@@ -4,13 +4,14 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N] [--key yes] [--warm]
+#                  [--nice N] [--key yes] [--warm] [--leave first|last]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
 # --key yes gives our programs a key, so that they use TLS. The others stay as they are.
 # --warm adds the program ours-warm to task 1: P0 has compressed its library before the clock starts, as nginx-gzs has. For
 # all RFCs that takes minutes; PRECOMPRESSED may name a file that keeps the result for the next run.
+# --leave kills one of our peers in task 1: P0 once each document has left it, or the last receiver once it has half.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
 # The clock runs from the launch of the receivers (task 2: of all) to the last `complete`: registering, peer list
@@ -26,7 +27,7 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last='' key=no programs=ours
+first='' last='' key=no leave='' programs=ours
 while [[ $# -gt 0 ]]; do
     [[ $1 != --warm ]] || { programs='ours ours-warm' && shift && continue; }
     [[ $1 == --help || $# -ge 2 ]] || usage
@@ -42,6 +43,7 @@ while [[ $# -gt 0 ]]; do
     --rows) rows=$2 ;;
     --keep) keep=$2 ;;
     --key) key=$2 ;;
+    --leave) leave=$2 ;;
     --nice) precede "$2" ;;
     *) usage ;;
     esac
@@ -54,6 +56,7 @@ if [[ $key == yes ]]; then
 elif [[ $key != no ]]; then
     usage
 fi
+[[ -z $leave || ($leave =~ ^(first|last)$ && $tasks == 1 && -z $rivals) ]] || usage
 need awk diff curl
 net_need
 for r in $rivals; do rival_need "$r"; done
@@ -90,6 +93,7 @@ arrange() {
     count=$i
     bytes=$(find "$docs" -type f -printf '%s\n' | awk '{s += $1} END {printf "%d", s}')
     mapfile -t clients < <(seq $((task == 1 ? 1 : 0)) "$receivers")
+    [[ $leave != last ]] || unset 'clients[-1]'
     fluid=$(bound "$task" "$bytes")
     limit_s=$(awk -v b="$fluid" 'BEGIN {printf "%d", 60 + 25 * b}')
 }
@@ -175,6 +179,14 @@ complete_at() { # FILE T0
         END {printf "%.3f\n", wrote - t + done - t0}' "$1"
 }
 
+# For --leave: kills that peer if its time has come.
+let_leave() {
+    local h=0 enough=$count from=("${files[@]}")
+    [[ $leave == first ]] || h=$receivers enough=$((count / 2)) from=("$dir/h$receivers.out")
+    (($(grep -hsF '"event":"done"' "${from[@]}" | grep -o '"rfc":[0-9]*' | sort -u | wc -l) < enough)) ||
+        kill -KILL "${pid_of[h]}" 2>/dev/null || true
+}
+
 ours() { # NAME
     local h t0 until_s lacking rs sent0 now cpu files=() todo=() pid_of=()
     for h in "${clients[@]}"; do files+=("$dir/h$h.out"); done
@@ -205,8 +217,10 @@ ours() { # NAME
     now=$(machine)
     t0=$EPOCHREALTIME
     for h in "${clients[@]}"; do peer "$h" "$dir/got$h" "${todo[h]}"; done
+    [[ $leave != last ]] || { mkdir "$dir/got$receivers" && peer "$receivers" "$dir/got$receivers" 'get all; hold'; }
     until_s=$((SECONDS + limit_s))
     while sleep "$pause_s"; do
+        [[ -z $leave ]] || let_leave
         lacking=$(grep -LF '"event":"complete"' "${files[@]}") || true
         [[ -n $lacking ]] || break
         for h in "${clients[@]}"; do

@@ -106,7 +106,10 @@ mirror() {
 }
 has_index() { [[ -n $(find mirror.state -name 'search.db*' -size +1000) ]]; }
 mirror
-for ((i = 0; i < patience * 20; i++)); do has_index && break || sleep 0.05; done
+for ((i = 0; i < patience * 20; i++)); do
+    ! has_index || break
+    sleep 0.05
+done
 has_index || fail "the mirror makes no index"
 say mirror quit
 ended mirror 0
