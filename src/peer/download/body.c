@@ -82,6 +82,7 @@ static enum di_err add_compressed(struct body *b, const char *bytes, size_t len)
         if (clock_mono_us() - b->start_us < WHOLE_US)
             return DI_OK;
     }
+    session_on_bytes(b->session);
     return decode_rest(b);
 }
 

@@ -154,6 +154,13 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes)
     lock_release(&s->owner->lock);
 }
 
+void session_on_bytes(struct session *s)
+{
+    lock_acquire(&s->owner->lock);
+    sched_on_bytes(s->pool->sched, s->link, clock_mono_us());
+    lock_release(&s->owner->lock);
+}
+
 void session_restart(struct session *s, struct transfer *t)
 {
     lock_acquire(&s->owner->lock);

@@ -82,6 +82,8 @@ void session_begin_transfer(struct session *s, struct transfer *t);
 
 /* Bytes were stored. Updates its state, too. */
 void session_progress(struct session *s, struct transfer *t, size_t bytes);
+/* Bytes came that may not be stored for a while. */
+void session_on_bytes(struct session *s);
 /*
  * Updates its state. If check_us has come, asks whether other holders are quicker: late, and the
  * next check_us.

@@ -20,6 +20,11 @@
 #define WINDOW_AHEAD_US INT64_C(10000)
 /* If answers come faster, the link's thread may be the limit: it hashes and writes them, too. */
 #define FAST_US 2000
+/*
+ * If answers come slower while other holders serve too, many peers share this holder's link. A
+ * second request would only add to its queue, until packets are lost.
+ */
+#define CROWDED_US 400000
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
@@ -137,6 +142,14 @@ void sched_on_resumed(struct sched *s, uint32_t link, uint32_t id, uint64_t have
     r->edition->kept_from = KEPT_UNKNOWN;
 }
 
+void sched_on_bytes(struct sched *s, uint32_t link, int64_t now_us)
+{
+    struct link *l = link_find(s, link);
+
+    if (l != NULL)
+        l->useful_us = l->holder->heard_us = now_us;
+}
+
 void sched_on_progress(struct sched *s, uint32_t link, uint32_t id, uint64_t have, int64_t now_us)
 {
     struct link *l = link_find(s, link);
@@ -176,6 +189,8 @@ static void measure(const struct sched *s, struct link *l, const struct request 
 
     int64_t wanted = 1 + (2 * l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
 
+    if (l->answer_us > CROWDED_US && s->links_up > 1)
+        wanted = 1;
     l->holder->is_fast = wanted > s->cfg.window_max || l->answer_us < FAST_US;
     if (l->window < wanted && l->window < s->cfg.window_max)
         l->window++;

@@ -246,6 +246,35 @@ TEST(a_far_holder_of_short_documents_gets_the_most_requests)
     assert_int_equal(settled_flow(300000, 100).most, 64);
 }
 
+/* Requests in flight to a holder that takes a second for each answer. */
+static unsigned window_at_slow_holder(bool has_other_link)
+{
+    struct sched *s = make_with(8, 1, false, 1);
+    unsigned asked = 0;
+
+    for (uint32_t rfc = 1; rfc <= 100; rfc++) {
+        want(s, rfc);
+        offer(s, rfc, 1 + rfc % 2);
+    }
+
+    struct opened slow = up_at(s, 0);
+
+    if (has_other_link)
+        (void)up_at(s, 0);
+    for (int64_t now_us = 0; now_us < 5 * S; now_us += S)
+        (void)sched_on_done(s, slow.link, next_at(s, slow, now_us).id, now_us + S);
+    while (has_next(s, slow, 5 * S))
+        asked++;
+    sched_free(s);
+    return asked;
+}
+
+TEST(a_crowded_holder_gets_one_request_at_a_time_while_others_serve)
+{
+    assert_int_equal(window_at_slow_holder(true), 1);
+    assert_true(window_at_slow_holder(false) > 1);
+}
+
 TEST(towards_the_end_links_share_what_is_left)
 {
     struct sched *s = make_with(8, 1, false, 1);

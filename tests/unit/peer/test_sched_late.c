@@ -165,8 +165,11 @@ TEST(a_link_that_brings_nothing_is_given_to_a_holder_that_has_none)
     assert_false(is_late(s, o, 3 * S));
     sched_on_progress(s, o.link, q.id, 1, 3 * S); /* no new byte */
     assert_true(is_late(s, o, 4 * S));
-    sched_link_closed(s, o.link, SCHED_SLOW, 4 * S);
-    assert_int_equal(up_at(s, 4 * S).holder, 2);
+    sched_on_bytes(s, o.link, 4 * S); /* which cannot be decoded yet */
+    assert_false(is_late(s, o, 5 * S));
+    assert_true(is_late(s, o, 6 * S));
+    sched_link_closed(s, o.link, SCHED_SLOW, 6 * S);
+    assert_int_equal(up_at(s, 6 * S).holder, 2);
     sched_free(s);
 }
 

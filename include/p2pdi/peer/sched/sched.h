@@ -17,8 +17,8 @@
  *     sched_link_closed      sched_next has nothing more, nothing is in flight; or it broke
  *
  * Each event may give other threads something to do. Wake waiting threads after every call except
- * sched_next, sched_on_progress and a sched_on_done that returns false, or let them ask again at
- * retry_us.
+ * sched_next, sched_on_progress, sched_on_bytes and a sched_on_done that returns false, or let them
+ * ask again at retry_us.
  */
 #ifndef P2PDI_SCHED_SCHED_H
 #define P2PDI_SCHED_SCHED_H
@@ -101,7 +101,7 @@ void sched_on_holder_gone(struct sched *s, const struct addr *holder);
 void sched_forgive(struct sched *s, const struct addr *holder);
 
 /* Neighbours: other peers that may want the same. All know each other by the same numbers. */
-#define SCHED_NEIGHBOURS_MAX 16
+#define SCHED_NEIGHBOURS_MAX 64
 struct sched_neighbours {
     uint32_t self;
     uint32_t others[SCHED_NEIGHBOURS_MAX];
@@ -184,6 +184,8 @@ void sched_on_resumed(struct sched *s, uint32_t link, uint32_t id, uint64_t have
  * the download began again at the first byte, and the holder is responsible for all of it.
  */
 void sched_on_progress(struct sched *s, uint32_t link, uint32_t id, uint64_t have, int64_t now_us);
+/* Compressed bytes came. On a slow link it takes seconds until they can be decoded and stored. */
+void sched_on_bytes(struct sched *s, uint32_t link, int64_t now_us);
 /*
  * Holders may have different editions of a document. How many offer the one that this request
  * brought, and how many the next most common one? If more offer that, call sched_on_unwanted: then
