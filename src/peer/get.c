@@ -191,20 +191,31 @@ struct call {
     struct peer *peer;
     const struct peer_get *what;
     struct wait *get;
+    int64_t start_us;
+    bool needs_seeker;
 };
 
 static enum di_err on_news(void *arg, bool grows)
 {
-    const struct call *c = arg;
+    struct call *c = arg;
+    /* The index of a crowded holder takes long. Meanwhile the partners get documents to pass on. */
+    if (grows && c->get->pool == NULL && !c->needs_seeker && !c->what->has_from &&
+        clock_mono_us() - c->start_us >= PEER_PROMPT_US) {
+        c->needs_seeker = true;
+        seeker_need(c->peer->seeker, true);
+        seeker_look(c->peer->seeker);
+    }
     waits_set_growing(c->peer->waits, c->get, grows);
     return get_known(c->peer, c->what, c->get, false);
 }
 
 static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct wait *get)
 {
+    struct call call = {.peer = p, .what = what, .get = get, .start_us = clock_mono_us()};
     waits_add(p->waits, get);
-    enum di_err err =
-        holder_search_for_get(&p->queries, what, on_news, &(struct call){p, what, get});
+    enum di_err err = holder_search_for_get(&p->queries, what, on_news, &call);
+    if (call.needs_seeker)
+        seeker_need(p->seeker, false);
     waits_set_growing(p->waits, get, false);
     if (err == DI_OK && !stop_is_requested(&p->env.stop))
         err = get_known(p, what, get, true);

@@ -1,39 +1,8 @@
 /* Lists the neighbours that are asked next. Any thread. */
 #include "neighbours_impl.h"
+#include "policy.h"
 
 #include <stdlib.h>
-
-#define PARTNERS_MAX 8
-
-static bool may_be_partner(const struct neighbour *e)
-{
-    return neighbour_is_usable(e) && !neighbour_has_failed(e);
-}
-
-/* Partners stay while they answer. Draws the missing ones from the others. */
-static void choose_partners_locked(struct neighbours *n)
-{
-    size_t missing = PARTNERS_MAX, others = 0;
-    struct neighbour *e = NULL, *next = NULL;
-    lock_assert_held(&n->lock);
-    HASH_ITER (hh, n->table, e, next) {
-        e->partner = e->partner && may_be_partner(e);
-        if (e->partner)
-            missing--;
-        else if (may_be_partner(e))
-            others++;
-    }
-    HASH_ITER (hh, n->table, e, next) {
-        if (missing == 0)
-            break;
-        if (e->partner || !may_be_partner(e))
-            continue;
-        if (prng_below(&n->prng, others--) < missing) {
-            e->partner = true;
-            missing--;
-        }
-    }
-}
 
 struct askable {
     struct addr addr;
@@ -71,7 +40,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
     lock_acquire(&n->lock);
     struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     if (all != NULL)
-        choose_partners_locked(n);
+        policy_choose_partners(n->table, n->self_id);
     HASH_ITER (hh, n->table, e, next) {
         bool always = e->partner || e->named;
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))

@@ -34,6 +34,7 @@ struct neighbour {
     uint64_t seen;            /* the last whole list that named it */
 
     /* How it is asked. */
+    uint32_t lot; /* random; the lowest ones become partners */
     bool partner;
     bool polled; /* a long poll to it is open */
     enum index_state index;

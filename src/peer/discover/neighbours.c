@@ -52,6 +52,7 @@ struct neighbour *neighbours_get_locked(struct neighbours *n, const struct addr 
         return NULL;
     e->addr = *a;
     e->row.addr = *a;
+    e->lot = (uint32_t)prng_next(&n->prng);
     HASH_ADD(hh, n->table, addr, sizeof(e->addr), e);
     if (!hash_was_added(e)) {
         free(e);

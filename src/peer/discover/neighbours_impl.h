@@ -21,6 +21,7 @@ struct neighbours {
     struct lock lock;
     struct neighbour *table; /* guarded by lock, as all below */
     struct prng prng;
+    uint32_t self_id;  /* at the RS; 0: none */
     size_t active;     /* listed ones */
     uint64_t too_many; /* active peers at the RS if they are more than LIST_MAX; else 0 */
     bool want_all;     /* the next PQUERY asks for all of too many */

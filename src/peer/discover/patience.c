@@ -16,6 +16,7 @@ static void begin_locked(struct neighbour *e, struct claim *out)
 {
     out->is_silent = e->outcome == DI_TIMEOUT;
     out->connect_us = policy_connect_us(e);
+    out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
     memcpy(out->since, e->version, sizeof(out->since));
 }
@@ -64,6 +65,9 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             was_new = neighbour_is_new(e);
             has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
+        } else if (claim
+                       ->is_dropped) { /* a search that relied on this question has to ask itself */
+            e->asked_us = claim->asked_before_us;
         }
         changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
         e->index =

@@ -153,6 +153,7 @@ void neighbours_tell_ids(struct neighbours *n)
     struct neighbour *e = NULL, *next = NULL;
     neighbours.self = registrar_look(n->with.registrar).peer_id;
     lock_acquire(&n->lock);
+    n->self_id = neighbours.self;
     HASH_ITER (hh, n->table, e, next) {
         if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX) {
             neighbours.at[neighbours.count] = e->addr;

@@ -52,6 +52,12 @@ static enum policy_step decide(const struct policy_search *s, const struct polic
         return f->may_answer ? POLICY_PAUSE : finish(s, f);
     case POLICY_PAUSE:
         return POLICY_RETRY;
+    case POLICY_AWAIT: /* the other thread may have dropped its question, or got no answer */
+        if (f->neighbours.any_first_index)
+            return finish(s, f);
+        if (has_more_to_ask(s, f))
+            return POLICY_MORE;
+        return any_failed ? POLICY_LIST : finish(s, f);
     default:
         return finish(s, f);
     }
@@ -93,6 +99,37 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
 struct query policy_query_news(size_t idle, int64_t now_us)
 {
     return query_index(WHOM_NOT_POLLED, idle < ASKED_BESIDES ? idle : ASKED_BESIDES, now_us);
+}
+
+/* ---- partners -------------------------------------------------------------------------------- */
+
+#define PARTNERS_MAX 8
+/*
+ * A peer is asked only for documents that others know it has. If nobody polled it, its link would
+ * idle. So this many partners are the peers with the next ids, in a ring. The others are chosen by
+ * lot, which keeps the way between any two peers short.
+ */
+#define PARTNERS_NEXT 4
+
+/* The least one wins that place among the partners. */
+static uint32_t distance(const struct neighbour *e, uint32_t self, unsigned place)
+{
+    return place < PARTNERS_NEXT && self != 0 ? e->row.peer - self : e->lot;
+}
+
+void policy_choose_partners(struct neighbour *table, uint32_t self)
+{
+    for (struct neighbour *e = table; e != NULL; e = e->hh.next)
+        e->partner = false;
+    for (unsigned place = 0; place < PARTNERS_MAX; place++) {
+        struct neighbour *best = NULL;
+        for (struct neighbour *e = table; e != NULL; e = e->hh.next)
+            if (!e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e) &&
+                (best == NULL || distance(e, self, place) < distance(best, self, place)))
+                best = e;
+        if (best != NULL)
+            best->partner = true;
+    }
 }
 
 /* ---- one neighbour --------------------------------------------------------------------------- */

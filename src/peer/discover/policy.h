@@ -53,6 +53,14 @@ struct query policy_query(const struct policy_search *s, int64_t now_us);
 /* The question of a round in which nothing lacks a holder. idle: threads that have no work. */
 struct query policy_query_news(size_t idle, int64_t now_us);
 
+/* ---- partners -------------------------------------------------------------------------------- */
+
+/*
+ * Marks the partners in a table of neighbours. self: this peer's id; 0 if it is not registered. The
+ * result does not depend on the order in which the neighbours came.
+ */
+void policy_choose_partners(struct neighbour *table, uint32_t self);
+
 /* ---- one neighbour --------------------------------------------------------------------------- */
 
 enum index_state policy_index_after(enum index_state state, enum index_event event);

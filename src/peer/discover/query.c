@@ -111,6 +111,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     /* These are no failures of the peer. */
     bool is_declined = (err == DI_LIMIT && now.rows_max > 0) || (err != DI_OK && now.is_glance);
+    claim.is_dropped = err == DI_CANCELLED;
     neighbours_unclaim(q->neighbours, from, is_declined ? DI_CANCELLED : err, &claim);
     return err;
 }

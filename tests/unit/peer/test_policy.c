@@ -1,6 +1,8 @@
 /* The decisions of the search for holders, from tables. */
 #include "../../support/test.h"
 
+#include "p2pdi/common/base/random.h"
+
 #include "../../../src/peer/discover/policy.h"
 
 #define S CLOCK_US_PER_S
@@ -38,6 +40,12 @@ static const struct {
     struct { unsigned facts; enum policy_step step; } steps[10];
 } searches[] = {
     {"nothing is missing", GET, {THEN(FOUND, END)}},
+    {"another thread drops the question for an index", GET,
+     {THEN(0, ASK), THEN(FIRST_INDEX, LIST), THEN(FIRST_INDEX, AWAIT), THEN(UNASKED, MORE),
+      THEN(UNASKED, ASK), THEN(0, END)}},
+    {"another thread gets no index", GET,
+     {THEN(0, ASK), THEN(FIRST_INDEX, LIST), THEN(FIRST_INDEX, AWAIT), THEN(FAILED, LIST),
+      THEN(FAILED, RETRY), THEN(0, END)}},
     {"a get asks the neighbours, then the RS", GET, {THEN(UNASKED, ASK), THEN(0, LIST), THEN(0, END)}},
     {"it asks those again that it knows", GET, {THEN(0, ASK)}},
     {"it asks all of them", GET,
@@ -178,4 +186,54 @@ TEST(pauses_grow_while_nothing_happens)
     assert_true(policy_sync_is_due(&sync, 3, NOW + first_us));
     assert_int_equal(sync.pause_us, 2 * first_us);
     assert_true(policy_sync_is_due(&sync, 2, NOW + first_us)); /* one has come */
+}
+
+/* ---- partners -------------------------------------------------------------------------------- */
+
+#define CLASS 40
+
+/* Peer `self` hears of the others one by one. Adds 1 to polled[id] for each of its partners then. */
+static void choose_in_class(uint32_t self, uint32_t failed, struct prng *prng, unsigned *polled)
+{
+    struct neighbour all[CLASS + 1] = {0}, *table = NULL;
+
+    for (uint32_t id = 1; id <= CLASS; id++) {
+        all[id] = (struct neighbour){.addr = holder,
+                                     .row.peer = id,
+                                     .listed = id != self,
+                                     .lot = (uint32_t)prng_next(prng),
+                                     .outcome = id == failed ? DI_TIMEOUT : DI_OK,
+                                     .hh.next = table};
+        table = &all[id];
+        policy_choose_partners(table, self);
+    }
+    for (uint32_t id = 1; id <= CLASS; id++)
+        polled[id] += all[id].partner;
+}
+
+TEST(peers_that_come_late_are_polled_like_the_first)
+{
+    unsigned polled[CLASS + 1] = {0};
+    struct prng prng;
+
+    prng_seed(&prng, 1);
+    for (uint32_t self = 1; self <= CLASS; self++)
+        choose_in_class(self, 7, &prng, polled);
+    for (uint32_t id = 1; id <= CLASS; id++)
+        if (id == 7)
+            assert_int_equal(polled[id], 0);
+        else
+            assert_in_range(polled[id], 4, CLASS / 2);
+}
+
+TEST(peers_without_an_id_do_not_all_poll_the_same)
+{
+    unsigned polled[CLASS + 1] = {0};
+    struct prng prng;
+
+    prng_seed(&prng, 1);
+    for (unsigned i = 0; i < CLASS; i++)
+        choose_in_class(0, 0, &prng, polled);
+    for (uint32_t id = 1; id <= CLASS; id++)
+        assert_true(polled[id] <= CLASS / 2);
 }

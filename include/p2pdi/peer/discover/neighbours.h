@@ -2,11 +2,11 @@
  * The other peers that this one knows of, its neighbours: which of them may be asked and downloaded
  * from, and how that went. Any thread.
  *
- * Partners are the few neighbours that this peer stays in touch with: at most 8, drawn at random,
- * for as long as they answer. It holds a long poll open to each, so it learns at once what a
- * partner gets. The other neighbours are asked now and then, one after another. So the cost for
- * each peer does not grow with the number of peers. Because partners are drawn at random, about 8
- * others poll each peer, and news reach all peers in a few steps.
+ * Partners are the few neighbours that this peer stays in touch with: at most 8 of those that
+ * answer. It holds a long poll open to each, so it learns at once what a partner gets. The other
+ * neighbours are asked now and then, one after another. So the cost for each peer does not grow with
+ * the number of peers. About 8 others poll each peer, however late it came, and news reach all peers
+ * in a few steps.
  */
 #ifndef P2PDI_DISCOVER_NEIGHBOURS_H
 #define P2PDI_DISCOVER_NEIGHBOURS_H
@@ -131,7 +131,9 @@ struct claim {
     bool is_silent;                   /* it did not answer last time */
     int64_t connect_us;               /* so long a connection to it may take */
     int64_t asked_us;
-    bool heard; /* set by the caller: an answer began to come, though it may have broken off */
+    bool heard;      /* set by the caller: an answer began to come, though it may have broken off */
+    bool is_dropped; /* the caller ended the question itself: it counts as not asked */
+    int64_t asked_before_us;
 };
 /*
  * Claims the right to ask that neighbour, until neighbours_unclaim. DI_IN_USE: another thread is
