@@ -65,7 +65,7 @@ static bool find(const char *root, const char *shown, struct state_running *out)
     if (dir == NULL)
         return false;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        struct state_running one;
+        struct state_running one = {0};
         time_t started = read_running(dirfd(dir), entry->d_name, &one);
         if (started > latest &&
             (shown == NULL || (one.site[0] != '\0' && strcmp(one.library, shown) == 0))) {
