@@ -2,7 +2,7 @@
 #include "views.h"
 
 #include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/library/consult/briefs.h"
+#include "p2pdi/library/answer/briefs.h"
 
 #include <stdio.h>
 

@@ -139,6 +139,51 @@ enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg
     return err;
 }
 
+static bool add_card(void *arg, const struct card_brief *card)
+{
+    briefs_add(arg, (struct brief){card->rfc, card->year, card->status});
+    return true;
+}
+
+static bool is_meant(const struct briefs_question *q, uint32_t rfc)
+{
+    return q->rfcs != NULL ? number_set_has(q->rfcs, rfc) : rfc >= q->first && rfc <= q->last;
+}
+
+/* Adds the steps that lead from these RFCs to those that are in force. */
+static void add_successors(struct briefs *b, const struct lineage *all,
+                           const struct briefs_question *q)
+{
+    const struct lineage_step *steps = all->steps[LINEAGE_LATER];
+    struct number_set reached = {0};
+    for (size_t i = 0; i < all->count; i++) {
+        struct number_set chain = {0};
+        if (is_meant(q, steps[i].from) && !number_set_has(&reached, steps[i].from))
+            lineage_follow(all, steps[i].from, LINEAGE_LATER, &chain);
+        number_set_add_all(&reached, &chain);
+        number_set_fini(&chain);
+    }
+    for (size_t i = 0; i < all->count; i++)
+        if (number_set_has(&reached, steps[i].from))
+            lineage_add(&b->lineage, steps[i].from, steps[i].to);
+    number_set_fini(&reached);
+}
+
+static void add_cards(struct briefs *b, struct cards *cards, const struct briefs_question *q)
+{
+    struct number_set parts = {0};
+    const struct number_set *rfcs = q->series != RFC_SERIES_NONE ? &parts : q->rfcs;
+    if (q->series != RFC_SERIES_NONE)
+        cards_series(cards, q->series, q->series_number, &parts);
+    else
+        add_successors(b, cards_lineage(cards), q);
+    if (rfcs == NULL)
+        cards_each(cards, q->first, q->last, add_card, b);
+    for (size_t i = 0; rfcs != NULL && i < rfcs->count; i++)
+        cards_each(cards, rfcs->at[i], rfcs->at[i], add_card, b);
+    number_set_fini(&parts);
+}
+
 /* ---- briefs ---------------------------------------------------------------------------------- */
 
 struct briefing {
@@ -152,7 +197,7 @@ static enum di_err ask_briefs(struct consult *c, void *arg)
     briefs_fini(&b->own);
     if (c->from.cards == NULL)
         return DI_OK;
-    briefs_add_cards(&b->own, c->from.cards, b->question);
+    add_cards(&b->own, c->from.cards, b->question);
     /* Without the signed index, each card is checked by its text. That is too much for a long list. */
     c->is_unchecked =
         trust_is_on() && b->own.count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX);

@@ -66,11 +66,14 @@ struct others *consult_others(struct consult *c, enum consult_need need);
 /* Reads a text from the open cards, and notes for the gaps why it cannot (consult_text.c). */
 enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
 
-/* These are in consult_search.c. */
+/* These are in consult_index.c. */
 
 /* Opens the index if there may be one, and adds a few new texts to it. */
 enum di_err consult_open_index(struct consult *c) DI_MUST_CHECK;
 /* Returns how much a question to the index depends on other peers. */
 enum consult_need consult_index_need(const struct consult *c);
+/* Notes whether the answer lacks texts. Returns whether the index is to be built for them. */
+bool consult_must_build(struct consult *c, const struct others *asked, bool has_answer);
+enum di_err consult_build_index(struct consult *c) DI_MUST_CHECK;
 
 #endif

@@ -9,6 +9,8 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
+#include "search.h"
+
 #include "p2pdi/library/consult/consult.h"
 
 #define OTHERS_MAX 64

@@ -2,9 +2,9 @@
 #include "context.h"
 
 #include "fulltext_impl.h"
-#include "query_impl.h"
 
 #include "p2pdi/library/cards/words.h"
+#include "p2pdi/library/query/forms.h"
 
 #include <string.h>
 

@@ -3,9 +3,9 @@
  * away is looked up there. Run by the thread that opened it.
  */
 #include "fulltext_impl.h"
-#include "query_impl.h"
 
 #include "p2pdi/library/cards/words.h"
+#include "p2pdi/library/query/forms.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/library/fulltext/query.h"
+#include "p2pdi/library/query/query.h"
 
 #include <string.h>
 

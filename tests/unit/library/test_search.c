@@ -4,8 +4,8 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/library/answer/search_json.h"
 #include "p2pdi/library/cards/words.h"
-#include "p2pdi/library/consult/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 #include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/common/wire/rows.h"
-#include "p2pdi/library/consult/search_json.h"
+#include "p2pdi/library/answer/search_json.h"
 
 struct asker;
 struct consult;

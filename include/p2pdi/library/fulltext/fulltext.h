@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/rfc/text.h"
 #include "p2pdi/library/cards/cards.h"
-#include "p2pdi/library/fulltext/rank.h"
+#include "p2pdi/library/query/rank.h"
 
 #define FULLTEXT_TEXT_MAX ((size_t)4 << 20) /* of a longer file only the beginning is indexed */
 #define SEARCH_LIMIT_MAX 100

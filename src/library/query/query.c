@@ -139,14 +139,6 @@ bool query_is_empty(const struct search_query *q)
     return q->count == 0 && q->rfc_count == 0;
 }
 
-bool query_names(const struct search_query *q, uint32_t rfc)
-{
-    for (size_t i = 0; i < q->rfc_count; i++)
-        if (q->rfcs[i] == rfc)
-            return true;
-    return false;
-}
-
 bool query_is_place(const struct search_query *q)
 {
     return q->rfc_count > 0 && (q->count == 0 || !q->is_within);

@@ -2,7 +2,7 @@
  * The other ways to write a term: split, joined, in the plural, or in the other English. Pure. Most
  * of them are no words at all, and cost the index one look-up.
  */
-#include "query_impl.h"
+#include "p2pdi/library/query/forms.h"
 
 #include "p2pdi/library/cards/words.h"
 

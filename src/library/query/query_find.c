@@ -1,5 +1,5 @@
 /* Finds the terms of a query in a text. Pure. */
-#include "p2pdi/library/fulltext/query.h"
+#include "p2pdi/library/query/query.h"
 
 #include "p2pdi/library/cards/words.h"
 

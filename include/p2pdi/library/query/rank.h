@@ -3,11 +3,11 @@
  * scores. Totals of different libraries cannot be compared, since they depend on which citing texts
  * a library holds. Pure.
  */
-#ifndef P2PDI_FULLTEXT_RANK_H
-#define P2PDI_FULLTEXT_RANK_H
+#ifndef P2PDI_QUERY_RANK_H
+#define P2PDI_QUERY_RANK_H
 
 #include "p2pdi/library/cards/lineage.h"
-#include "p2pdi/library/fulltext/query.h"
+#include "p2pdi/library/query/query.h"
 
 #define SCORES_MAX 2000 /* of one library */
 #define SCORE_TEXT_MAX 100000

@@ -4,12 +4,12 @@
  * every string but those of errata in notes. They return false if the bytes are no such answer; what they filled in must be freed
  * in any case. Pure.
  */
-#ifndef P2PDI_CONSULT_SEARCH_JSON_H
-#define P2PDI_CONSULT_SEARCH_JSON_H
+#ifndef P2PDI_ANSWER_SEARCH_JSON_H
+#define P2PDI_ANSWER_SEARCH_JSON_H
 
 #include "p2pdi/common/rfc/notes.h"
-#include "p2pdi/library/consult/briefs.h"
-#include "p2pdi/library/consult/search.h"
+#include "p2pdi/library/answer/answer.h"
+#include "p2pdi/library/answer/briefs.h"
 
 /* What a peer can search. */
 struct holdings {

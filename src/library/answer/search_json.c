@@ -1,5 +1,5 @@
 /* Writes and reads the answers of a search. Each reader stands behind its writer. Pure. */
-#include "p2pdi/library/consult/search_json.h"
+#include "p2pdi/library/answer/search_json.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json.h"

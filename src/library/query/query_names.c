@@ -9,6 +9,14 @@
 #define STOPS "?!.,;:)]"
 #define SECTION_MAX 99 /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
 
+bool query_names(const struct search_query *q, uint32_t rfc)
+{
+    for (size_t i = 0; i < q->rfc_count; i++)
+        if (q->rfcs[i] == rfc)
+            return true;
+    return false;
+}
+
 static struct slice without_stops(struct slice text)
 {
     while (text.n > 0 && strchr(STOPS, text.p[text.n - 1]) != NULL)

@@ -5,8 +5,8 @@
  * A *form* is one way to write a term: "http3" also has the form "http 3". A set of terms is a
  * number with a bit for each.
  */
-#ifndef P2PDI_FULLTEXT_QUERY_H
-#define P2PDI_FULLTEXT_QUERY_H
+#ifndef P2PDI_QUERY_QUERY_H
+#define P2PDI_QUERY_QUERY_H
 
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/card.h"

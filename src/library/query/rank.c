@@ -1,5 +1,5 @@
 /* Adds up the scores of several libraries. Pure. */
-#include "p2pdi/library/fulltext/rank.h"
+#include "p2pdi/library/query/rank.h"
 
 #include "p2pdi/common/base/array.h"
 

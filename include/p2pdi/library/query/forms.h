@@ -1,20 +1,8 @@
-/* The steps of query_parse. */
-#ifndef P2PDI_FULLTEXT_QUERY_IMPL_H
-#define P2PDI_FULLTEXT_QUERY_IMPL_H
+/* The other ways to write the terms of a query. Pure. */
+#ifndef P2PDI_QUERY_FORMS_H
+#define P2PDI_QUERY_FORMS_H
 
-#include "p2pdi/library/fulltext/query.h"
-
-/* What stands between blanks or in quotes. */
-struct piece {
-    struct slice text;
-    bool is_quoted;
-    bool is_name; /* of an RFC or a section, so it is no term */
-};
-
-/* Finds the RFCs, the section and the series that the pieces name (query_names.c). */
-void query_read_names(struct search_query *q, struct piece *pieces, size_t count);
-
-/* These are in query_forms.c. */
+#include "p2pdi/library/query/query.h"
 
 /* Adds a form, unless there is no room. */
 void query_add_form(struct search_query *q, const char *words, unsigned terms, bool is_prefix);

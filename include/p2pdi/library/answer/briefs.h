@@ -3,8 +3,8 @@
  * cards, and from other peers (PROTOCOL.md, "Searching"). Needs no full-text index. One thread at a
  * time uses a struct briefs.
  */
-#ifndef P2PDI_CONSULT_BRIEFS_H
-#define P2PDI_CONSULT_BRIEFS_H
+#ifndef P2PDI_ANSWER_BRIEFS_H
+#define P2PDI_ANSWER_BRIEFS_H
 
 #include "p2pdi/library/cards/cards.h"
 
@@ -40,6 +40,5 @@ enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
 /* These add what b lacks. */
 void briefs_add(struct briefs *b, struct brief brief);
 void briefs_add_all(struct briefs *b, const struct briefs *more);
-void briefs_add_cards(struct briefs *b, struct cards *cards, const struct briefs_question *q);
 
 #endif
