@@ -139,6 +139,8 @@ enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg
     return err;
 }
 
+/* ---- briefs ---------------------------------------------------------------------------------- */
+
 static bool add_card(void *arg, const struct card_brief *card)
 {
     briefs_add(arg, (struct brief){card->rfc, card->year, card->status});
@@ -183,8 +185,6 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
         cards_each(cards, rfcs->at[i], rfcs->at[i], add_card, b);
     number_set_fini(&parts);
 }
-
-/* ---- briefs ---------------------------------------------------------------------------------- */
 
 struct briefing {
     const struct briefs_question *question;

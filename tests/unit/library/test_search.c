@@ -1,6 +1,8 @@
 #include "../../support/test.h"
 #include "../search_help.h"
 
+#include "../../../src/library/consult/search.h"
+
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/common/state/state.h"
