@@ -398,7 +398,7 @@ void rfc_info_fini(struct rfc_info *info)
 void search_json_briefs(struct buf *out, const struct briefs *b)
 {
     json_array_begin(out, "cards");
-    for (const struct brief *c = b->at; c < b->at + b->count; c++) {
+    for (const struct brief *c = b->at; c != NULL && c < b->at + b->count; c++) {
         json_array_begin(out, NULL);
         json_u64(out, NULL, c->rfc);
         json_u64(out, NULL, c->year);

@@ -238,7 +238,7 @@ static void add_peers_briefs(struct consult *c, const struct briefs_question *q,
             p->state = OTHER_SILENT;
     if (!is_signed(c, CARDS_INDEX))
         lineage_add_all(&to->lineage, &heard.lineage);
-    for (const struct brief *b = heard.at; b < heard.at + heard.count; b++)
+    for (const struct brief *b = heard.at; b != NULL && b < heard.at + heard.count; b++)
         if (q->rfcs == NULL || number_set_has(q->rfcs, b->rfc)) {
             briefs_add(to, *b);
             c->is_unchecked = trust_is_on();

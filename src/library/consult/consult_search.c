@@ -23,7 +23,7 @@ static void apply_list(struct consult *c, struct search_results *r, bool has_ask
     if (!trust_is_on() || cards == NULL)
         return;
     const bool peers_tell_successors = has_asked && !cards_are_signed(cards, CARDS_INDEX);
-    for (struct search_hit *hit = r->hits; hit < r->hits + r->count; hit++) {
+    for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
         const enum trust_verdict text =
             hit->is_unchecked ? TRUST_UNLISTED : cards_judge_text(cards, hit->rfc);
         hit->is_unchecked = text != TRUST_RIGHT || has_unchecked_card(cards, hit) ||

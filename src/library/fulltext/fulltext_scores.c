@@ -218,7 +218,7 @@ static double rough_text(const struct survey *s, const struct candidate *c)
 static void score_roughly(struct survey *s)
 {
     const struct lineage *lineage = cards_lineage(s->f->cards);
-    for (struct candidate *c = s->at; c < s->at + s->count; c++) {
+    for (struct candidate *c = s->at; c != NULL && c < s->at + s->count; c++) {
         const struct called called = inherited(s, c);
         c->text = (float)rough_text(s, c);
         c->by_others = (float)rank_called(s->q, s->out->weights, &called);

@@ -398,7 +398,7 @@ static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_con
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
     (void)result, (void)argc, (void)argv;
-    for (struct score *s = j->scores; s < j->scores + j->count; s++)
+    for (struct score *s = j->scores; s != NULL && s < j->scores + j->count; s++)
         if (s->rfc == rfc && begin_text(j, rfc)) {
             read_places(j, api, fts);
             if (j->title.in_heading != 0)

@@ -147,7 +147,7 @@ static void add_up(struct tally *t, const struct ranking *r)
             t->weights[k] += texts * l->weights[k] + UNTOLD_WEIGHT;
             sum_of_weights += texts * l->weights[k] + UNTOLD_WEIGHT;
         }
-        for (const struct score *s = l->at; s < l->at + l->count; s++) {
+        for (const struct score *s = l->at; s != NULL && s < l->at + l->count; s++) {
             struct sum *sum = &t->sums[number_set_place(&t->rfcs, s->rfc)];
             if (holder_of(t->libraries, i, s->rfc) == i)
                 sum->text = s->text / 1000.0;
