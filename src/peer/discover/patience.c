@@ -65,8 +65,8 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             was_new = neighbour_is_new(e);
             has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
-        } else if (claim
-                       ->is_dropped) { /* a search that relied on this question has to ask itself */
+        } else if (claim->is_dropped) {
+            /* A search that relied on this question has to ask itself. */
             e->asked_us = claim->asked_before_us;
         }
         changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
