@@ -28,6 +28,7 @@
 struct fulltext {
     struct db db;
     struct cards *cards;
+    void *match_arg; /* of the last match_define */
 };
 
 static inline uint32_t row_rfc(int64_t row)
@@ -48,9 +49,10 @@ void match_called(struct buf *out, const struct search_query *q, const bool *for
 bool match_is_heavy(const struct search_query *q);
 /* Ends the expression, and returns it. */
 const char *match_end(struct fulltext *f, struct buf *match);
-/* Gives a function of ours to FTS5's queries. */
+/* Gives a function of ours to FTS5's queries. It gets arg by match_arg, until the next such call. */
 void match_define(struct fulltext *f, const char *name, fts5_extension_function function,
                   void *arg);
+void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
 
 /* These are in sections.c. */
 

@@ -93,7 +93,7 @@ static bool count_form(const Fts5ExtensionApi *api, Fts5Context *fts, int form, 
 static void survey_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                        int argc, sqlite3_value **argv)
 {
-    struct survey *s = api->xUserData(fts);
+    struct survey *s = match_arg(api, fts);
     const struct search_query *q = s->q;
     struct candidate c = {.rfc = row_rfc(api->xRowid(fts))};
     size_t as_typed = 0;

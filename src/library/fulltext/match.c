@@ -57,14 +57,21 @@ const char *match_end(struct fulltext *f, struct buf *match)
     return buf_bytes(match);
 }
 
+/* A prepared statement keeps the user data that it was made with, so that cannot be arg itself. */
 void match_define(struct fulltext *f, const char *name, fts5_extension_function function, void *arg)
 {
     fts5_api *api = NULL;
+    f->match_arg = arg;
     sqlite3_stmt *stmt = db_ask(&f->db, "SELECT fts5(?)", "");
     if (stmt != NULL)
         (void)sqlite3_bind_pointer(stmt, 1, (void *)&api, "fts5_api_ptr", NULL);
     while (db_next(&f->db, stmt))
         continue;
-    if (api == NULL || api->xCreateFunction(api, name, arg, function, NULL) != SQLITE_OK)
+    if (api == NULL || api->xCreateFunction(api, name, f, function, NULL) != SQLITE_OK)
         db_fail(&f->db, DI_NOMEM);
+}
+
+void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts)
+{
+    return ((struct fulltext *)api->xUserData(fts))->match_arg;
 }

@@ -393,7 +393,7 @@ static bool begin_text(struct judging *j, uint32_t rfc)
 static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                       int argc, sqlite3_value **argv)
 {
-    struct judging *j = api->xUserData(fts);
+    struct judging *j = match_arg(api, fts);
     const uint32_t rfc = row_rfc(api->xRowid(fts));
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
