@@ -87,7 +87,8 @@ static ino_t inode_of(const char *path)
 
 static void delete_locked(const struct db *db)
 {
-    log_write(LOG_WARN, "%s is made anew: another version of p2pdi wrote it, or it is damaged", db->path);
+    log_write(LOG_WARN, "%s is made anew: another version of p2pdi wrote it, or it is damaged",
+              db->path);
     sqlite_delete(db->path);
 }
 

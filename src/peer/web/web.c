@@ -21,7 +21,7 @@
 #define ANSWER_WITH_OTHERS_US (10 * CLOCK_US_PER_S)
 #define PAGE_MAX ((size_t)16 << 20)
 #define UNSENT_MAX ((uint64_t)64 << 20) /* of pages that slow clients still read */
-#define TRIM_US (2 * CLOCK_US_PER_S) /* after so long without a request, memory is given back */
+#define TRIM_US (2 * CLOCK_US_PER_S)    /* after so long without a request, memory is given back */
 
 /*
  * Each address has an allowance of time, which grows back as time passes. A request takes from it the

@@ -50,7 +50,7 @@ struct shape {
 #define ERRATA(section, old) "[`" ERRATUM(section, old) ",'" ERRATUM("", "") "]"
 #define ONE_ERRATUM(section, old)                                                                  \
     "[{\"errata_id\":1,\"doc-id\":\"RFC1\",\"section\":\"" section "\",\"orig_text\":\"" old "\"}" \
-                                                                                             "]"
+    "]"
 #define INDEX "(CREATED ON: 08/21/2026.)\n\n"
 #define SUMS "# p2pdi library list 1\n# serial 1\n"
 #define HEX "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
