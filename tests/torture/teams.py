@@ -254,6 +254,8 @@ def search(lab, name, new):
         done = lab.run("search", "--json", model.subject(rfc), *lab.options(name, new))
         found = [e["rfc"] for e in map(json.loads, done.stdout.splitlines()) if e["event"] == "hit"]
         require(found in ([], [rfc] * may) and (done.returncode == 0) == bool(found), "the answer is wrong")
+        if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "differs from the signed" in done.stderr:
+            return True  # it leaves that RFC out, and says so
         if must and not found:
             require(re.search("indexing|late|busy|not answer|silent", done.stdout + done.stderr), "it is not found")
         return bool(found) or not must

@@ -128,10 +128,9 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
     const bool is_wanted = trust_allows(rfc, NULL);
 
     if (trust_serial() == 0)
-        return events_fail(
-            e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
-            "no list by a signer of --trust is here, or at a peer that holds this RFC",
-            "cannot read RFC %u", rfc);
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
+                           "no list by a signer of --trust is here, or at a peer that answers",
+                           "cannot read RFC %u", rfc);
     return events_fail(
         e, CLI_EXIT_NOBODY, is_wanted ? "p2pdi peers" : "the same command with --unlisted",
         is_wanted

@@ -43,18 +43,31 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
     *(struct wire_index_row *)arg = *row;
 }
 
+static void get_list(struct asker *asker, const struct addr *peer)
+{
+    struct buf list;
+    buf_init(&list, SUMS_MAX);
+    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + LIST_US, &list) == DI_OK)
+        (void)trust_receive((struct slice){buf_bytes(&list), list.len});
+    buf_fini(&list);
+}
+
 /* May that text be shown? If not, its holder may have a first or a newer signed list. */
 static bool is_allowed(struct asker *asker, const struct wire_index_row *offer)
 {
-    struct buf list;
-    if (trust_allows(offer->rfc, &offer->sha256))
-        return true;
-    buf_init(&list, SUMS_MAX);
-    if (asker_companion(asker, &offer->holder, SUMS_FILE, clock_mono_us() + LIST_US, &list) ==
-        DI_OK)
-        (void)trust_receive((struct slice){buf_bytes(&list), list.len});
-    buf_fini(&list);
+    if (!trust_allows(offer->rfc, &offer->sha256))
+        get_list(asker, &offer->holder);
     return trust_allows(offer->rfc, &offer->sha256);
+}
+
+/* No holder of the text has a list. Any peer that has said that it lacks the text may have one. */
+static void ask_for_list(void *arg, size_t i)
+{
+    struct looking *l = arg;
+    if (trust_serial() == 0 && (l->errs[i] == DI_OK || l->errs[i] == DI_NOT_FOUND))
+        get_list(l->offers.asker, &l->consult->peers[i].addr);
+    if (trust_serial() != 0)
+        at_once_enough(&l->asking);
 }
 
 static void ask_for_offer(void *arg, size_t i)
@@ -138,6 +151,8 @@ enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out)
         (consult_others(c, CONSULT_NEEDED) == NULL && !c->cfg.knows_holders))
         return DI_NOT_FOUND;
     enum di_err err = c->cfg.knows_holders ? DI_OK : find_offers(&l);
+    if (err == DI_OK && l.errs != NULL && trust_is_on() && trust_serial() == 0)
+        err = run_step(&l, c->peer_count, ask_for_list);
     consult_step(c, "waiting for a holder to send the text");
     if (err == DI_OK)
         err = run_step(&l, 1, download);
