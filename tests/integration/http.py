@@ -94,9 +94,11 @@ def check(address, request, wanted):
     assert status == wanted, f"status {status}, not {wanted}"
     if request.lstrip().startswith("GET"):
         whole = re.sub("(If-)?Range: .*\r\n", "", request)
-        if whole != request:
+        for _ in range(10):  # a page that shows a time changes each second
             status, fields, _ = ask(address, whole)
-        head = ask(address, request.replace("GET", "HEAD", 1))
+            head = ask(address, request.replace("GET", "HEAD", 1))
+            if head == (status, fields, b""):
+                break
         assert head == (status, fields, b""), f"HEAD gets {head}, GET {status}, {fields}"
 
 

@@ -56,6 +56,8 @@ start_peer c
 c=$at
 offer c 1
 kill -KILL "${pid[c]}"
+wait "${pid[c]}" || true # until then its port still accepts connections
+unset 'pid[c]'
 expect 1 silent get all "${asked[@]}"
 has silent.err "no answer from $c (connection refused)" 'what nobody else has is missing here'
 expect 1 told get all -v "${asked[@]}"
