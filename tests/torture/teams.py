@@ -237,9 +237,8 @@ def read(lab, name, new):
     rfc = lab.team.random.choice(lab.team.rfcs)
     versions = model.readable(lab.team, new, rfc)
     done = lab.run("read", str(rfc), *lab.options(name, new))
-    if new.trusts and not versions and done.returncode == 0:  # the user's own copy, of which no list here tells
-        require(new.library.get(rfc) in model.TEXTS and not (new.has_list and rfc in lab.team.listed), "it is shown")
-        return
+    if new.trusts and not new.has_list and done.returncode == 0 and new.library.get(rfc) in model.TEXTS:
+        require("unchecked" in done.stderr, "a copy that no list has checked is not marked")
     require((done.returncode == 0) == bool(versions) == bool(done.stdout), f"it should show one of {versions}")
     require(not versions or model.CUT in versions or f"End of {rfc}." in done.stdout, "the text is cut off")
 
