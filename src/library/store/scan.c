@@ -251,13 +251,15 @@ void library_scan(struct library *lib)
 {
     struct scan s = {.lib = lib, .arrival = lib->scans == 0 ? ARRIVED_BEFORE : ARRIVED_UNSEEN};
     const int64_t start_us = clock_mono_us();
-    lib->scans++;
+    if (!lib->gone) {
+        watch_directory(lib, HIDDEN_FOLDER); /* other processes receive companions, too */
+        (void)look_at_companions(lib);
+    }
+    lib->scans++; /* after that: a document that only got a new title has not been seen */
     lib->rescan = false;
     lib->incomplete = false;
     lib->next_scan_us = start_us + SCAN_AGAIN_US;
     if (!lib->gone) {
-        watch_directory(lib, HIDDEN_FOLDER); /* other processes receive companions, too */
-        (void)look_at_companions(lib);
         enum di_err err = read_files(&s);
         s.jobs = calloc(s.files.count < JOBS_MAX ? s.files.count + 1 : JOBS_MAX, sizeof *s.jobs);
         if (err != DI_OK || s.jobs == NULL) {
