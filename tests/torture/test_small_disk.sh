@@ -12,11 +12,10 @@ source "$(dirname "$0")/lib.sh"
 
 mkdir disk
 mount -t tmpfs -o size=1m none disk
-room() { df --output=avail -B1 disk | tail -n 1; }
-# fill PAGES: leaves that much room.
+# fill PAGES: leaves that much room. It does not ask how much there is, because the programs write meanwhile.
 fill() {
-    rm -f disk/filler
-    head -c $(($(room) - $1 * 4096)) /dev/zero >disk/filler
+    ! head -c 2M /dev/zero >disk/filler 2>/dev/null || fail "the disk cannot be filled"
+    truncate -s -$(($1 * 4096)) disk/filler
 }
 
 documents=200
