@@ -7,6 +7,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/download/borrow.h"
 
 #include <stdio.h>
@@ -271,4 +272,61 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const char *what)
     (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, &gaps),
                    peers);
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
+}
+
+/* With --trust, and no text was found. */
+static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
+{
+    const bool is_wanted = trust_allows(rfc, NULL);
+
+    if (trust_serial() == 0)
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
+                           "no list by a signer of --trust is here, or at a peer that answers",
+                           "cannot read RFC %u", rfc);
+    return events_fail(
+        e, CLI_EXIT_NOBODY, is_wanted ? "p2pdi peers" : "the same command with --unlisted",
+        is_wanted
+            ? "neither the library nor a peer that answers has a text that the signed list allows"
+            : "it is not in the signed list",
+        "cannot read RFC %u", rfc);
+}
+
+static bool has_file(const struct inquiry *q, uint32_t rfc)
+{
+    char path[STATE_PATH_SIZE];
+
+    snprintf(path, sizeof(path), "%s/rfc%u.txt", options_text(&q->options, OPT_SHARE), rfc);
+    return access(path, F_OK) == 0;
+}
+
+enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
+{
+    struct events *e = q->events;
+    char hint[64], why[256];
+
+    if (err == DI_CANCELLED)
+        return signals_exit_or(CLI_EXIT_INCOMPLETE);
+    snprintf(hint, sizeof(hint), "p2pdi get %u", rfc);
+    snprintf(why, sizeof(why), "it has more than %u MiB, so it is not read from other peers",
+             (unsigned)(BORROW_MAX >> 20));
+    if (err == DI_LIMIT && q->has_server)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", rfc);
+    if (err != DI_NOT_FOUND && err != DI_IO && q->peers.count > 0)
+        return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
+                           "p2pdi peers", di_err_text(err), "no holder has sent RFC %u", rfc);
+    if (err != DI_NOT_FOUND)
+        return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
+                           rfc);
+    if (!trust_is_on() && has_file(q, rfc))
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
+                           "the library leaves out the file of that name", "cannot read RFC %u",
+                           rfc);
+    if (inquiry_has_nothing(q))
+        return inquiry_nobody(q, "nothing to read");
+    if (trust_is_on())
+        return fail_by_list(e, rfc);
+    snprintf(hint, sizeof(hint), "p2pdi %s %u", q->has_server ? "ls" : "get", rfc);
+    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&q->options, OPT_SHARE),
+             q->has_server ? ", and no active peer that answers has it" : "");
+    return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", rfc);
 }
