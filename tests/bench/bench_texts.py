@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Measures how well the texts of real RFCs are read: sections, references, links and errata.
+"""Measures how well the texts of real RFCs are read: sections, references, links, errata and requirements.
 
     bench_texts.py [-v] TOOL LIBRARY TRUTH
 
 TOOL is the built tool_texts. LIBRARY has rfcN.txt and errata.json. TRUTH has sections.tsv (rfc, section, title,
-first words, line, source) and references.tsv (rfc, normative, informative). -v prints each fault.
-Exits with 77 if one of them is missing.
+first words, line, source), references.tsv (rfc, normative, informative) and requirements.tsv (rfc, section, key words).
+-v prints each fault. Exits with 77 if one of them is missing.
 """
 import collections
 import os
@@ -67,6 +67,12 @@ def references():
            lambda c: not c[1] and not c[2])
 
 
+def requirements():
+    wanted = {(r[0], r[1]) for r in known("requirements.tsv")[1:]}
+    ours = {(r[0], r[1]) for r in found("requirements", {w[0] for w in wanted})}
+    report("sections with a requirement, in truth and here", sorted(wanted | ours), lambda s: s in wanted and s in ours)
+
+
 def whole_library():
     rfcs = sorted(int(m[1]) for m in map(re.compile(r"rfc(\d+)\.txt$").match, os.listdir(library)) if m)
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -87,4 +93,5 @@ for path in (os.path.join(truth, "sections.tsv"), os.path.join(library, "errata.
         sys.exit(77)
 sections()
 references()
+requirements()
 whole_library()

@@ -1,11 +1,12 @@
 /*
  * Prints what the module rfc finds in texts, a row with tabs for each thing. bench_texts.py runs it.
  *
- *     tool_texts sections|references|links|blocks|head|nothing LIBRARY RFC...
+ *     tool_texts sections|references|links|blocks|head|requirements|nothing LIBRARY RFC...
  *     tool_texts errata LIBRARY ERRATA.json
  */
 #include "p2pdi/common/rfc/blocks.h"
 #include "p2pdi/common/rfc/errata_place.h"
+#include "p2pdi/common/rfc/requirements.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,6 +96,19 @@ static void print_head(const struct rfc_text *t)
     putchar('\n');
 }
 
+static void print_requirement(void *arg, const struct rfc_requirement *r)
+{
+    (void)arg;
+    printf("%u\t%s\t%s\t%s\n", r->rfc, r->section == NULL ? "" : r->section->number, r->level,
+           r->text);
+}
+
+static void print_requirements(const struct rfc_text *t)
+{
+    if (rfc_requirements_find(t, NULL, &(struct rfc_notes){0}, print_requirement, NULL) != DI_OK)
+        abort();
+}
+
 static void print_nothing(const struct rfc_text *t)
 {
     (void)t;
@@ -118,9 +132,13 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*print)(const struct rfc_text *t);
-    } modes[] = {{"sections", print_sections}, {"references", print_references},
-                 {"links", print_links},       {"blocks", print_blocks},
-                 {"head", print_head},         {"nothing", print_nothing}};
+    } modes[] = {{"sections", print_sections},
+                 {"references", print_references},
+                 {"links", print_links},
+                 {"blocks", print_blocks},
+                 {"head", print_head},
+                 {"nothing", print_nothing},
+                 {"requirements", print_requirements}};
     static char json[FILE_MAX];
 
     if (argc < 4)
