@@ -14,8 +14,6 @@
 #include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/library/companion/trust.h"
-#include "p2pdi/peer/download/borrow.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -122,63 +120,6 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
                        o->arg_count == 0 ? "an argument is missing" : why, "read");
 }
 
-/* With --trust, and no text was found. */
-static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
-{
-    const bool is_wanted = trust_allows(rfc, NULL);
-
-    if (trust_serial() == 0)
-        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
-                           "no list by a signer of --trust is here, or at a peer that answers",
-                           "cannot read RFC %u", rfc);
-    return events_fail(
-        e, CLI_EXIT_NOBODY, is_wanted ? "p2pdi peers" : "the same command with --unlisted",
-        is_wanted
-            ? "neither the library nor a peer that answers has a text that the signed list allows"
-            : "it is not in the signed list",
-        "cannot read RFC %u", rfc);
-}
-
-static bool has_file(const struct inquiry *in, uint32_t rfc)
-{
-    char path[STATE_PATH_SIZE];
-
-    snprintf(path, sizeof(path), "%s/rfc%u.txt", options_text(&in->options, OPT_SHARE), rfc);
-    return access(path, F_OK) == 0;
-}
-
-static enum cli_exit fail_to_open(struct events *e, const struct reading *r, enum di_err err)
-{
-    struct inquiry *in = r->inquiry;
-    char hint[64], why[256];
-
-    if (err == DI_CANCELLED)
-        return signals_exit_or(CLI_EXIT_INCOMPLETE);
-    snprintf(hint, sizeof(hint), "p2pdi get %u", r->rfc);
-    snprintf(why, sizeof(why), "it has more than %u MiB, so it is not read from other peers",
-             (unsigned)(BORROW_MAX >> 20));
-    if (err == DI_LIMIT && in->has_server)
-        return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", r->rfc);
-    if (err != DI_NOT_FOUND && err != DI_IO && in->peers.count > 0)
-        return events_fail(e, err == DI_MISMATCH ? CLI_EXIT_MISMATCH : CLI_EXIT_INCOMPLETE,
-                           "p2pdi peers", di_err_text(err), "no holder has sent RFC %u", r->rfc);
-    if (err != DI_NOT_FOUND)
-        return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
-                           r->rfc);
-    if (!trust_is_on() && has_file(in, r->rfc))
-        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
-                           "the library leaves out the file of that name", "cannot read RFC %u",
-                           r->rfc);
-    if (inquiry_has_nothing(in))
-        return inquiry_nobody(in, "nothing to read");
-    if (trust_is_on())
-        return fail_by_list(e, r->rfc);
-    snprintf(hint, sizeof(hint), "p2pdi %s %u", in->has_server ? "ls" : "get", r->rfc);
-    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&in->options, OPT_SHARE),
-             in->has_server ? ", and no active peer that answers has it" : "");
-    return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", r->rfc);
-}
-
 /* Names the section above it, if there is one: "4" for "4.9". */
 static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, char *number)
 {
@@ -283,7 +224,7 @@ static bool add_row(void *arg, uint32_t rfc, const char *title)
     struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
 
     if (row == NULL)
-        r->code = fail_to_open(r->inquiry->events, r, DI_NOMEM);
+        r->code = inquiry_no_text(r->inquiry, r->rfc, DI_NOMEM);
     else
         *row = (struct snap_rfc){
             .rfc = rfc, .state = SNAP_RFC_HELD, .title = shared_text_new(slice_of(title))};
@@ -397,7 +338,7 @@ static enum di_err read_rfc(struct inquiry *in, struct reading *r)
         return err; /* the whole library cannot be read */
     if (err == DI_OK)
         err = rfc_text_new(r->rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
-    r->code = err == DI_OK ? read_text(in->events, r, t) : fail_to_open(in->events, r, err);
+    r->code = err == DI_OK ? read_text(in->events, r, t) : inquiry_no_text(in, r->rfc, err);
     rfc_text_free(t);
     return DI_OK;
 }
