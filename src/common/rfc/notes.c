@@ -10,6 +10,7 @@
 
 #define WIDTH 76 /* of a line of a note; a longer one is wrapped */
 #define ERRATA_MAX 2000
+#define FINDINGS_MAX 5000
 
 void rfc_notes_fini(struct rfc_notes *n)
 {
@@ -17,6 +18,7 @@ void rfc_notes_fini(struct rfc_notes *n)
         free(n->strings[i]);
     free((void *)n->strings);
     free(n->errata);
+    free(n->findings);
     *n = (struct rfc_notes){0};
 }
 
@@ -62,6 +64,70 @@ void rfc_notes_list(struct buf *out, const struct rfc_relatives *list)
 {
     for (size_t i = 0; i < list->count; i++)
         buf_printf(out, "%sRFC %u", i > 0 ? ", " : "", list->rfcs[i]);
+}
+
+/* ---- findings -------------------------------------------------------------------------------- */
+
+struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
+                                  enum rfc_finding_kind kind, size_t from)
+{
+    struct rfc_finding f = {.from = from, .kind = kind, .rfc = later->rfc};
+
+    if (s != NULL) {
+        memcpy(f.section, s->number, sizeof(f.section));
+        memcpy(f.title, s->title, sizeof(f.title));
+    }
+    return f;
+}
+
+bool rfc_notes_add_finding(struct rfc_notes *n, const struct rfc_finding *f)
+{
+    if (n->finding_count == FINDINGS_MAX)
+        return true;
+    if (!ARRAY_ROOM(n->findings, n->finding_count, n->finding_cap))
+        return false;
+    n->findings[n->finding_count++] = *f;
+    return true;
+}
+
+const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t from, size_t *count)
+{
+    size_t first = 0;
+
+    while (first < n->finding_count && n->findings[first].from < from)
+        first++;
+    for (*count = 0; first + *count < n->finding_count && n->findings[first + *count].from == from;)
+        ++*count;
+    return *count > 0 ? &n->findings[first] : NULL;
+}
+
+const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t from)
+{
+    size_t count;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    return f != NULL && f->kind == RFC_FINDING_SUCCESSOR ? f : NULL;
+}
+
+void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
+                        const struct rfc_section *s)
+{
+    size_t count;
+    const struct rfc_finding *all = rfc_notes_findings(n, (size_t)(s - t->sections), &count);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct rfc_finding *f = &all[i];
+        const bool is_successor = f->kind == RFC_FINDING_SUCCESSOR;
+
+        if (is_successor)
+            buf_append_str(out, "In force, by p2pdi's comparison of the texts: ");
+        else if (i == 0 || f[-1].kind != f->kind)
+            buf_append_str(out, "Named by RFCs that update this one (there may be more): ");
+        buf_printf(out, "RFC %u%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section);
+        if (is_successor && f->title[0] != '\0')
+            buf_printf(out, " (%s)", f->title);
+        buf_append_str(out, is_successor || i + 1 == count ? "\n" : ", ");
+    }
 }
 
 /* ---- the lines of the notes ------------------------------------------------------------------ */

@@ -150,55 +150,74 @@ static void format_lines(struct buf *out, const struct rfc_text *t, const struct
     }
 }
 
-static void format_event(struct buf *out, struct events *e, const struct rfc_text *t,
-                         const struct rfc_section *s, const struct buf *lines, bool is_unchecked)
+static void format_event(struct buf *out, const struct reading *r, const struct rfc_text *t,
+                         const struct rfc_section *s, const struct buf *lines,
+                         const struct rfc_notes *notes)
 {
-    event_json_begin(out, "text", events_since_start_us(e));
+    const struct rfc_finding *successor =
+        s == NULL ? NULL : rfc_notes_successor(notes, (size_t)(s - t->sections));
+    struct consult_gaps gaps;
+
+    consult_gaps(r->inquiry->consult, &gaps);
+    event_json_begin(out, "text", events_since_start_us(r->inquiry->events));
     json_u64(out, "rfc", t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
     json_text(out, "title", s == NULL ? "" : s->title);
-    json_text(out, "text", buf_bytes(lines));
-    if (is_unchecked)
+    json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
+    if (successor != NULL) {
+        json_object_begin(out, "successor");
+        json_u64(out, "rfc", successor->rfc);
+        json_text(out, "section", successor->section);
+        json_object_end(out);
+    }
+    if (gaps.is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);
 }
 
-static void tell_successors(struct events *e, uint32_t rfc, const struct rfc_notes *notes)
+static void tell_successors(struct events *e, const struct rfc_text *t, const struct rfc_section *s,
+                            const struct rfc_notes *notes)
 {
-    struct buf list;
+    struct buf said;
 
-    buf_init(&list, EVENTS_RESULT_MAX);
-    rfc_notes_list(&list, &notes->current);
-    if (list.len > 0)
-        events_say(e, "RFC %u is obsolete. In force in its place: %.*s", rfc, (int)list.len,
-                   buf_bytes(&list));
-    buf_fini(&list);
+    buf_init(&said, EVENTS_RESULT_MAX);
+    if (notes->current.count > 0) {
+        buf_printf(&said, "RFC %u is obsolete. In force in its place: ", t->rfc);
+        rfc_notes_list(&said, &notes->current);
+        buf_append_char(&said, '\n');
+    }
+    if (s != NULL)
+        rfc_notes_describe(&said, notes, t, s);
+    if (said.len > 0)
+        events_say(e, "%.*s", (int)said.len - 1, buf_bytes(&said));
+    buf_fini(&said);
 }
 
 static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text *t,
                            const struct rfc_section *s)
 {
+    struct consult *c = r->inquiry->consult;
     struct rfc_notes notes = {0};
-    struct consult_gaps gaps;
+    enum cli_exit code = CLI_EXIT_OK;
     struct buf lines, event;
 
     buf_init(&lines, EVENTS_RESULT_MAX);
     buf_init(&event, EVENTS_RESULT_MAX);
-    find_notes(r, r->rfc, &notes, &gaps);
+    (void)!consult_notes(c, r->rfc, &notes); /* the text is shown in any case */
 
     bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
 
     format_lines(&lines, t, s);
+    complete = complete && buf_status(&lines) == DI_OK;
+    if (!e->json) /* at once, since the findings may have to wait for other peers */
+        code = events_table(e, &lines, complete);
+    if (s != NULL && (e->json || e->level != EVENTS_QUIET))
+        (void)!consult_findings(c, t, RFC_FINDINGS_ALL, &notes);
     if (e->json) {
-        buf_append_char(&lines, '\0');
-        if (buf_status(&lines) == DI_OK)
-            format_event(&event, e, t, s, &lines, gaps.is_unchecked);
+        format_event(&event, r, t, s, &lines, &notes);
+        code = events_table(e, &event, complete);
     }
-
-    enum cli_exit code =
-        events_table(e, e->json ? &event : &lines, complete && buf_status(&lines) == DI_OK);
-
-    tell_successors(e, r->rfc, &notes);
+    tell_successors(e, t, s, &notes);
     buf_fini(&event);
     buf_fini(&lines);
     rfc_notes_fini(&notes);

@@ -61,6 +61,7 @@ void consult_free(struct consult *c)
     number_set_fini(&c->differing);
     number_set_fini(&c->unread);
     number_set_fini(&c->cut);
+    number_set_fini(&c->uncompared);
     free(c->peers);
     free(c);
 }

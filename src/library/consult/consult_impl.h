@@ -45,6 +45,7 @@ struct consult {
     bool is_unchecked;
     uint32_t unlisted; /* the RFC of the last notes, if the signed list does not name it; or 0 */
     struct number_set differing, unread, cut; /* texts here: not as signed, unreadable, too long */
+    struct number_set uncompared;             /* RFCs in force that the last findings lack */
     size_t starting; /* peers that did not say in time whether they hold a text */
 };
 
@@ -65,6 +66,8 @@ struct others *consult_others(struct consult *c, enum consult_need need);
 
 /* Reads a text from the open cards, and notes for the gaps why it cannot (consult_text.c). */
 enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
+/* Reads a text from the first library that has it. */
+enum di_err consult_own_text(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 
 /* These are in consult_index.c. */
 

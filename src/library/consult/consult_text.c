@@ -197,10 +197,9 @@ static enum di_err read_own(struct consult *c, void *arg)
     return consult_read_own(c, r->rfc, r->text);
 }
 
-enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out)
+enum di_err consult_own_text(struct consult *c, uint32_t rfc, struct buf *out)
 {
     struct reading r = {rfc, out};
-    c->has_borrowed = false;
     consult_turn_to(c, CONSULT_FIRST);
     /* The notes are asked for next, so the errata are opened at once. */
     enum di_err own_err = consult_ask(c, CARDS_ALL, read_own, &r);
@@ -211,6 +210,13 @@ enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out)
         consult_turn_to(c, CONSULT_FIRST); /* the gaps tell of that one */
         own_err = consult_ask(c, CARDS_ALL, read_own, &r);
     }
+    return own_err;
+}
+
+enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out)
+{
+    c->has_borrowed = false;
+    const enum di_err own_err = consult_own_text(c, rfc, out);
     if (own_err != DI_NOT_FOUND && own_err != DI_IO)
         return own_err;
     buf_clear(out);

@@ -7,6 +7,19 @@
 #include "p2pdi/common/rfc/errata_json.h"
 #include "p2pdi/common/rfc/text.h"
 
+enum rfc_finding_kind {
+    RFC_FINDING_SUCCESSOR = 1, /* the section in force; it always has a number */
+    RFC_FINDING_UPDATE = 2,    /* an RFC that updates this one names the section there */
+};
+
+/* What p2pdi has found out about a section (findings.h). It leads to a place in a later RFC. */
+struct rfc_finding {
+    size_t from; /* the section's index in its text */
+    enum rfc_finding_kind kind;
+    uint32_t rfc;
+    char section[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
+};
+
 /* All zero: nothing is known. */
 struct rfc_notes {
     unsigned year;
@@ -16,6 +29,8 @@ struct rfc_notes {
     struct rfc_erratum *errata; /* without rejected ones */
     char **strings;             /* of each erratum, in one block */
     size_t errata_count, errata_cap, strings_cap;
+    struct rfc_finding *findings; /* by section, then by kind and RFC */
+    size_t finding_count, finding_cap;
 };
 
 void rfc_notes_fini(struct rfc_notes *n);
@@ -25,6 +40,19 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e);
 size_t rfc_notes_unverified(const struct rfc_notes *n);
 /* Appends "RFC 9110, RFC 9111". */
 void rfc_notes_list(struct buf *out, const struct rfc_relatives *list);
+
+/* Makes a finding that leads to a section of a later text, or with NULL to its top. */
+struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
+                                  enum rfc_finding_kind kind, size_t from);
+/* Copies a finding behind the others. false: there is no memory. */
+bool rfc_notes_add_finding(struct rfc_notes *n, const struct rfc_finding *f);
+/* Returns the findings of a section: *count of them. */
+const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t from, size_t *count);
+/* Returns the section in force for a section. NULL: none was found. */
+const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t from);
+/* Appends the findings of a section of t as sentences, each with a line break behind it. */
+void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
+                        const struct rfc_section *s);
 
 enum rfc_notes_shown {
     RFC_NOTES_VERIFIED = 1,

@@ -12,7 +12,7 @@
 #define P2PDI_CONSULT_CONSULT_H
 
 #include "p2pdi/common/client/sink.h"
-#include "p2pdi/common/rfc/notes.h"
+#include "p2pdi/common/rfc/findings.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/library/answer/search_json.h"
 
@@ -99,6 +99,14 @@ enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, s
     DI_MUST_CHECK;
 /* Fills empty notes with what a reader shows beside the text. Free them in any case. */
 enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out) DI_MUST_CHECK;
+/*
+ * Adds to those notes the findings of all sections of t. kinds: a sum of enum rfc_finding_kind.
+ * It reads the later RFCs here, or else from peers.
+ */
+enum di_err consult_findings(struct consult *c, const struct rfc_text *t, unsigned kinds,
+                             struct rfc_notes *notes) DI_MUST_CHECK;
+/* Adds the findings that the indexer has kept, and reads no text. false: it has kept none. */
+bool consult_kept_findings(struct consult *c, const struct rfc_text *t, struct rfc_notes *notes);
 
 /*
  * Fills the empty out with a text from this library, or else from a peer. DI_NOT_FOUND: nobody who
