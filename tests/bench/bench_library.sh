@@ -3,7 +3,7 @@
 #
 #   bench_library.sh [-v]
 #
-# TRUTH names the directory with the answers, LIBRARY one with the RFCs; the default is ../shared beside the checkout.
+# LIBRARY names the directory with the RFCs, TRUTH the one with the answers (docs/PERFORMANCE.md, "How to measure again").
 # EARLIER may name an earlier p2pdi, whose time for making the index is then measured, too.
 # -v prints each query that fails, and each fault in the texts.
 set -eu
@@ -11,12 +11,12 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 need python3 rg
 
-truth=${TRUTH:-$here/../../../shared/truth}
+need_library
+truth=${TRUTH:-}
 if [[ ! -f $truth/queries.tsv ]]; then
-    echo "bench_library.sh: needs $truth/queries.tsv: set TRUTH" >&2
+    echo "bench_library.sh: TRUTH must name a directory with judged answers, such as queries.tsv" >&2
     exit 77
 fi
 describe
-[[ -n ${LIBRARY:-} ]] || documents library "$docs"
-"$here/bench_search.py" "$@" "$P2PDI" "${LIBRARY:-$docs}" "$truth" "$work"
-"$here/bench_texts.py" "$@" "$here/../../build/release/tests/bench/tool_texts" "${LIBRARY:-$docs}" "$truth"
+"$here/bench_search.py" "$@" "$P2PDI" "$LIBRARY" "$truth" "$work"
+"$here/bench_texts.py" "$@" "$here/../../build/release/tests/bench/tool_texts" "$LIBRARY" "$truth"

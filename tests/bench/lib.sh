@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 P2PDI=${P2PDI:-$here/../../p2pdi}
 export P2PDI_DISCOVER=no P2PDI_KEY=none
-work=$(mktemp -d "${BENCH_DIR:-$here/../..}/bench.XXXXXX")
+work=$(realpath "$(mktemp -d "${BENCH_DIR:-$here/../..}/bench.XXXXXX")")
 pids=()
 docs=$work/docs
 mkdir "$docs"
@@ -57,12 +57,36 @@ need() {
     done
 }
 
-# documents SET DIR [COUNT]: that set of the corpus, or without it so many generated ones; prints what it is.
+# real_rfcs FIRST LAST: the names of these texts in $LIBRARY, in the order of their numbers.
+real_rfcs() {
+    find "$LIBRARY/" -maxdepth 1 -name 'rfc[0-9]*.txt' -printf '%f\n' | sort -V |
+        awk -v first="$1" -v last="$2" '/^rfc[0-9]+\.txt$/ && substr($0, 4) + 0 >= first && substr($0, 4) + 0 <= last'
+}
+
+# files_of SET: the names of its files in $LIBRARY.
+files_of() {
+    case $1 in
+    seed60) real_rfcs 8586 8650 ;; # those of the original experiment
+    set600) real_rfcs 1 8781 | tail -n 600 ;;
+    upto8781) real_rfcs 1 8781 ;;
+    all) real_rfcs 1 90000 ;;
+    library) real_rfcs 1 90000 && printf '%s\n' rfc-index.txt errata.json ;;
+    esac
+}
+
+# need_library: ends the script unless LIBRARY names a directory with RFCs.
+need_library() {
+    [[ -z ${LIBRARY:-} || -z $(real_rfcs 1 90000) ]] || return 0
+    echo "$(basename "$0"): LIBRARY must name a directory with the real RFCs, which p2pdi update fills" >&2
+    exit 77
+}
+[[ -z ${LIBRARY:-} ]] || need_library
+
+# documents SET DIR [COUNT]: copies that set from $LIBRARY, or without one generates so many; prints what it is.
 documents() {
-    local corpus=$here/../../../shared/corpus
-    if [[ -x $corpus/unpack.sh || -f $corpus/unpack.sh ]]; then
-        bash "$corpus/unpack.sh" "$1" "$2" >/dev/null
-        rm -f "$2"/refs.json
+    mkdir -p "$2"
+    if [[ -n ${LIBRARY:-} ]]; then
+        files_of "$1" | (cd "$LIBRARY" && xargs cp --preserve=timestamps -t "$2") || exit
         echo "real RFCs ($1)"
     else
         awk -v dir="$2" -v count="${3:-600}" 'BEGIN {
@@ -75,7 +99,7 @@ documents() {
                 close(file)
             }
         }'
-        echo "generated documents (no corpus beside the checkout)"
+        echo "generated documents (LIBRARY is not set)"
     fi
 }
 

@@ -254,14 +254,3 @@ enum di_err help_publish(struct library *lib, uint32_t rfc, const void *bytes, s
     library_publish(lib, p, title, help_on_published, &w);
     return help_wait_done(&w);
 }
-
-const char *help_corpus(const char *set, char out[256])
-{
-    static const char unpack[] = "../shared/corpus/unpack.sh";
-    char command[640];
-    if (access(unpack, R_OK) != 0)
-        return NULL;
-    help_make_dir(out, "corpus");
-    (void)snprintf(command, sizeof command, "bash %s %s '%s' >/dev/null", unpack, set, out);
-    return system(command) == 0 ? out : NULL;
-}

@@ -73,7 +73,4 @@ enum di_err help_wait_done(struct help_waiter *w);
 enum di_err help_publish(struct library *lib, uint32_t rfc, const void *bytes, size_t len,
                          const char *title);
 
-/* The corpus `name` of ../shared/corpus unpacked, or NULL if it is not there; reason says why. */
-const char *help_corpus(const char *set, char out[256]);
-
 #endif

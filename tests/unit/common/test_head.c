@@ -4,7 +4,6 @@
 #include "../store_help.h"
 
 #include "p2pdi/common/rfc/head.h"
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,29 +146,28 @@ static size_t read_head(const char *dir, const char *name, char *out, size_t siz
 
 TEST(the_documents_of_the_experiment_have_titles)
 {
-    char dir[256], title[RFC_TITLE_SIZE];
+    const char *dir = getenv("LIBRARY");
+    char name[32], title[RFC_TITLE_SIZE];
     static char head[TITLE_HEAD_BYTES];
-    if (help_corpus("seed60", dir) == NULL) {
-        print_message("../shared/corpus is not there\n");
+    if (dir == NULL) {
+        print_message("LIBRARY names no directory with the real RFCs\n");
         skip();
     }
     size_t count = 0;
-    DIR *d = opendir(dir);
-    assert_non_null(d);
-    for (const struct dirent *e; (e = readdir(d)) != NULL;) {
-        if (strncmp(e->d_name, "rfc", 3) != 0)
+    for (unsigned rfc = 8586; rfc <= 8650; rfc++) {
+        (void)snprintf(name, sizeof name, "rfc%u.txt", rfc);
+        if (!help_exists(dir, name))
             continue;
-        size_t n = read_head(dir, e->d_name, head, sizeof head);
+        size_t n = read_head(dir, name, head, sizeof head);
         if (!title_from_head((struct slice){head, n}, title))
-            fail_msg("%s has no title", e->d_name);
+            fail_msg("%s has no title", name);
         count++;
-        if (strcmp(e->d_name, "rfc8609.txt") == 0)
+        if (rfc == 8609)
             assert_string_equal(title, "Content-Centric Networking (CCNx) Messages in TLV Format");
-        if (strcmp(e->d_name, "rfc8650.txt") == 0)
+        if (rfc == 8650)
             assert_string_equal(title,
                                 "Dynamic Subscription to YANG Events and Datastores over RESTCONF");
     }
-    (void)closedir(d);
     assert_int_equal(count, 60);
 }
 
