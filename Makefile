@@ -8,7 +8,7 @@
 # Targets that a user types (check, demo, asan ...) first install what is missing and then call this
 # file again, because what is probed below (flags, libraries) may not exist before that.
 
-VERSION := 1.0.0
+VERSION := 1.1.0
 
 PREFIX  ?= /usr/local
 # Not every shell replaces the ~ of PREFIX=~/.local.
@@ -68,7 +68,7 @@ TEST_BIN   := $(TEST_C:%.c=$(BUILD)/%)
 TOOL_BIN   := $(TOOL_C:%.c=$(BUILD)/%)
 FUZZ_BIN   := $(FUZZ_C:%.c=$(BUILD)/%)
 BENCH_BIN  := $(BENCH_C:%.c=$(BUILD)/%)
-# The rows of docs/RELIABILITY.md, by the names that T takes.
+# The rows of docs/TESTING.md, by the names that T takes.
 ROWS       := $(sort $(patsubst tests/torture/test_%,%,$(basename $(wildcard tests/torture/test_*.c tests/torture/test_*.sh))))
 SOAK_ROWS  := $(filter soak_%,$(ROWS))
 # The other tests that make torture runs: one that takes a seed, and those with a limit for the time on the wall.
