@@ -103,7 +103,7 @@ says mirror.err 'rfc8603.txt is not offered'
 curl -s "http://$mirror/read/8603" >page.log
 has_not page.log 'of document 8603'
 get 5 c 8603
-has get.err 'only versions that differ'
+has get.err 'only editions that differ'
 [[ ! -e c.rfcs/rfc8603.txt ]] || fail "a wrong text came"
 
 # A peer names a newer list, and sends an older or a changed one.

@@ -260,7 +260,7 @@ static struct service_body page_answer(const struct service *s, const struct wir
     buf_init(head, HEAD_MAX);
     if (status == 412) {
         struct wire_fault fault;
-        wire_fault_set(&fault, status, "the page is another version than the request names");
+        wire_fault_set(&fault, status, "the page is another edition than the request names");
         service_error_format(head, r, &fault);
         return body;
     }

@@ -174,7 +174,8 @@ static void remove_one(void *arg, const struct left_behind *l)
     state_note_forget(l->directory, "precompressed");
     state_note_forget(l->directory, RECORD);
     if (rmdir(l->directory) == 0)
-        log_write(LOG_INFO, "removed %s, the index of a library that is not found", l->directory);
+        log_write(LOG_INFO, "removed %s, the search index of a library that is not found",
+                  l->directory);
 }
 
 void state_remove_left_behind(const char *root, const char *library)

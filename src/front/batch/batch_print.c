@@ -115,7 +115,7 @@ static enum cli_exit print_index(struct batch_session *s, struct slice pattern, 
         say_nothing_listed(s, t.pattern, peers.count > 0);
     if (trust_is_on() && has_title_of_peer(&t))
         events_gap(s->events, "the titles of RFCs that are not here are unchecked: peers have sent "
-                              "them; `p2pdi ls` shows those of the signed index");
+                              "them; `p2pdi ls` shows those of the signed rfc-index.txt");
     peer_table_fini(&peers);
     index_table_fini(&t);
     return code;

@@ -102,7 +102,7 @@ static enum cli_exit check_differing(const struct goal *g)
     if (g->differing.count == 0)
         return CLI_EXIT_OK;
     snprintf(why, sizeof(why),
-             "the peers that answer have only versions that differ from the signed list of %s",
+             "the peers that answer have only editions that differ from the signed list of %s",
              g->list_date);
     return events_fail(g->events, CLI_EXIT_MISMATCH, WITH_SIGNER, why, "cannot get RFC%s %s",
                        g->differing.count == 1 ? "" : "s", name_numbers(&g->differing, names));
@@ -216,11 +216,11 @@ static enum cli_exit check_copies(const struct goal *g)
 {
     if (g->result->last_flawed != 0)
         return events_fail(g->events, CLI_EXIT_INCOMPLETE, "p2pdi verify, with the same options",
-                           "the right version could not be stored here",
+                           "the right edition could not be stored here",
                            "RFC %" PRIu32 " here still has a flaw", g->result->last_flawed);
     if (g->result->last_undecided != 0)
         return events_fail(g->events, CLI_EXIT_INCOMPLETE, LATER,
-                           "another version is offered, but could not be had",
+                           "another edition is offered, but could not be had",
                            "RFC %" PRIu32 " here could not be compared", g->result->last_undecided);
     return CLI_EXIT_OK;
 }

@@ -193,7 +193,7 @@ static enum cli_exit conclude(const struct options *o, struct events *e, struct 
         return fail_unreadable(e, unreadable);
     if (v->copies.undecided > 0)
         return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
-                           "another version is offered, but could not be had",
+                           "another edition is offered, but could not be had",
                            "%zu of the RFCs could not be compared", v->copies.undecided);
     if (peer_silent(peer, &silent, 1) > 0) {
         addr_format(&silent.holder, name);

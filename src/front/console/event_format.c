@@ -287,7 +287,7 @@ static void text_differs(struct buf *out, const struct peer_event *ev)
 
 static void text_replaced(struct buf *out, const struct peer_event *ev, const char *holder)
 {
-    buf_printf(out, "RFC %" PRIu32 " replaced by the version of %s; the old file", ev->rfc, holder);
+    buf_printf(out, "RFC %" PRIu32 " replaced by the edition of %s; the old file", ev->rfc, holder);
     if (ev->flaw != FLAW_NONE)
         buf_printf(out, " %s, and", flaw_text(ev->flaw));
     buf_append_str(out, ev->what != NULL ? " is kept as " : " stays under its own name");
@@ -396,7 +396,7 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
     case PEER_EV_VOTED:
         buf_printf(out,
                    "holders of RFC %" PRIu32
-                   " differ, and only the vote speaks for the first version",
+                   " differ, and only the vote speaks for the first edition",
                    ev->rfc);
         text_candidates(out, ev);
         break;

@@ -247,13 +247,13 @@ static const struct {
     {"DESCRIPTION",
      "p2pdi keeps a library of RFCs that the computers of a team share, with or without internet. "
      "It searches the texts, and shows them in a terminal or a browser. A registration server "
-     "knows which peers are active. Each peer serves what it has, and downloads from all others at "
-     "once.\n`p2pdi 9110`, `p2pdi 9110#8.3` and `p2pdi bcp14` are short for `p2pdi read`. On a "
-     "terminal, `p2pdi` alone opens the library: a list of its RFCs, the search and the reader. It "
-     "runs no peer and opens no port. DASHBOARDS lists the keys.\n`p2pdi help COMMAND` prints the "
-     "options of a command, `p2pdi man` prints this page, "
-     "and `p2pdi completion SHELL` prints completions for bash, zsh or fish. The other commands "
-     "are:",
+     "knows which peers are active. Each peer serves what it has, and downloads from all others "
+     "at once.\n"
+     "`p2pdi 9110`, `p2pdi 9110#8.3` and `p2pdi bcp14` are short for `p2pdi read`. On a terminal, "
+     "`p2pdi` alone opens the library: a list of its RFCs, the search and the reader. It runs no "
+     "peer and opens no port. DASHBOARDS lists the keys.\n"
+     "`p2pdi help COMMAND` prints the options of a command, `p2pdi man` prints this page, and "
+     "`p2pdi completion SHELL` prints completions for bash, zsh or fish. The other commands are:",
      commands, NULL},
     {"OPTIONS", "", options, NULL},
     {"VALUES",
@@ -294,146 +294,138 @@ static const struct {
      "and has ssh-keygen(1) sign that with an Ed25519 key. It asks before it signs changed or "
      "doubtful texts, drops many texts, or uses another key than the last list. It prints the "
      "fingerprint of the key. Use one key for one library.\n"
-     "With `--trust FINGERPRINT` a program gets the newest list of that signer from its peers, and "
-     "takes only the listed bytes. Several fingerprints stand between commas, and `none` trusts "
-     "nobody. Without a list nothing is downloaded. An RFC that the list lacks is refused, unless "
-     "`--unlisted` is given. A file that differs from the list is not offered; `get`, `mirror` and "
-     "`verify --repair` replace it and keep the old file. A list that is older than one that was "
-     "seen is refused.\n"
+     "With `--trust FINGERPRINT` a program gets the newest list of that signer from its peers, "
+     "and takes only the listed bytes. Several fingerprints stand between commas, and `none` "
+     "trusts nobody. Without a list nothing is downloaded. An RFC that the list lacks is refused, "
+     "unless `--unlisted` is given. A file that differs from the list is not offered; `get`, "
+     "`mirror` and `verify --repair` replace it and keep the old file. A list that is older than "
+     "one that was seen is refused.\n"
      "`p2pdi verify --trust FINGERPRINT` needs no network. `update` takes only listed files, too, "
-     "and the source's newer list; so the signer updates with `--trust none`. `experiment` "
-     "and `demo` trust nobody.",
+     "and the source's newer list; so the signer updates with `--trust none`. `experiment` and "
+     "`demo` trust nobody.",
      NULL, NULL},
     {"BATCH LANGUAGE",
-     "Commands stand one a line, or several with `;` between them. `#` starts a comment. A command "
-     "that fails ends the script with its exit code, unless `-` stands before it. A `wait` that "
-     "times out fails with 1.\n"
-     "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and `cancel` "
-     "also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` it is a "
-     "comment, and the peer says so. `sync` takes yes and no as options do.\n"
+     "Commands stand one a line, or several with `;` between them. `#` starts a comment. A "
+     "command that fails ends the script with its exit code, unless `-` stands before it. A "
+     "`wait` that times out fails with 1.\n"
+     "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and "
+     "`cancel` also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` "
+     "it is a comment, and the peer says so. `sync` takes yes and no as options do.\n"
      "Give the commands with `-c`, or in a file: `p2pdi peer FILE` or `--batch FILE`. `--batch` "
      "alone reads standard input, and runs each line as soon as it has arrived. If you type the "
      "commands at a terminal, a failure does not end them. A file may have the encoding and the "
      "line ends of any system.\n"
-     "A peer without commands is a daemon if it has no terminal or runs in the background. It does "
-     "not read standard input. It registers, unless `--manual` is given, and serves until a signal "
-     "comes.",
+     "A peer without commands is a daemon if it has no terminal or runs in the background. It "
+     "does not read standard input. It registers, unless `--manual` is given, and serves until a "
+     "signal comes.",
      batch, NULL},
     {"DASHBOARDS",
      "On a terminal `p2pdi rs` and `p2pdi peer` without batch commands fill the screen. A peer or "
      "server that runs without a terminal, such as a system service, is shown by `p2pdi top`. The "
-     "same keys work there, and `q` ends only the screen. This is for the user who started it, and "
-     "for root: `sudo p2pdi top`. If several run, `p2pdi top` lists them, and `p2pdi top PORT` "
-     "shows one.\n"
+     "same keys work there, and `q` ends only the screen. This is for the user who started it, "
+     "and for root: `sudo p2pdi top`. If several run, `p2pdi top` lists them, and `p2pdi top "
+     "PORT` shows one.\n"
      "`p2pdi top HOST:PORT` shows what a peer or server answers anyone: the active peers, or the "
      "index. Documents can be read there, but nothing can be changed.\n"
-     "Pasted text goes into the open prompt, with blanks for its line ends. Without a prompt it is "
-     "ignored. This needs a terminal with bracketed paste.\n"
+     "Pasted text goes into the open prompt, with blanks for its line ends. Without a prompt it "
+     "is ignored. This needs a terminal with bracketed paste.\n"
      "In this list of the keys, RS is the registration server, and `^B` is Ctrl-B.",
      NULL, key_lists},
     {"THE EXPERIMENT",
      "`p2pdi experiment` times four ways to bring documents to all peers. `--task` chooses among "
      "them, with commas: `centralised` (1), `best` (2), `worst` (2worst) and `swarm` (3). The "
-     "report "
-     "compares each time with the least that the links allowed. `--repeat` gives medians and "
-     "ranges.\n"
-     "With `--machines` this computer leads. It prints a command with `--join` for the others, and "
-     "starts when all are there, or on Enter. A computer that joins works in a temporary "
-     "directory, "
-     "offers none of its own files, and ignores all other options of the experiment. If one leaves "
-     "or cannot be reached, the leader keeps what was measured and offers to repeat without it.",
+     "report compares each time with the least that the links allowed. `--repeat` gives medians "
+     "and ranges.\n"
+     "With `--machines` this computer leads. It prints a command with `--join` for the others, "
+     "and starts when all are there, or on Enter. A computer that joins works in a temporary "
+     "directory, offers none of its own files, and ignores all other options of the experiment. "
+     "If one leaves or cannot be reached, the leader keeps what was measured and offers to repeat "
+     "without it.",
      NULL, NULL},
     {"THE LIBRARY",
      "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
      "that is gone. A command that only reads takes the first of these: `--share`, the library of "
-     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. "
-     "`read` and `info` take from the remembered one what `./rfcs` lacks.\n"
+     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. `read` "
+     "and `info` take from the remembered one what `./rfcs` lacks.\n"
      "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
-     "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one library. "
-     "`p2pdi status` tells which library counts.\n"
-     "If a library is not found any more, its index is removed from the state directory after 90 "
-     "days without use. Until then `status` and `doctor` name it.",
+     "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one "
+     "library. `p2pdi status` tells which library counts.\n"
+     "If a library is not found any more, its search index is removed from the state directory "
+     "after 90 days without use. Until then `status` and `doctor` name it.",
      NULL, NULL},
     {"SEARCHING",
-     "`p2pdi search` finds the texts that have all the words. It takes phrases in double quotes, "
-     "and `prefix*`. Only letters and digits count, and no text is a syntax error. Obsolete RFCs "
-     "rank lower and are marked. `p2pdi info` tells what `rfc-index.txt`, `errata.json` and the "
-     "texts say about an RFC.\n"
+     "`p2pdi search` finds the sections that best answer a question or some words. Any word may "
+     "be missing, unless it is in double quotes. `prefix*` finds the beginning of a word. Only "
+     "letters and digits count, and nothing is a syntax error. Obsolete RFCs rank lower and are "
+     "marked. `p2pdi info` tells what `rfc-index.txt`, `errata.json` and the texts say about an "
+     "RFC.\n"
      "Both use the library and the server of your running peer, unless you name others. They make "
      "no library. They also ask the peers that have RFCs which this machine lacks. Your words go "
      "only to the peers of a server that runs here, that you named, or that you agreed to.\n"
-     "The full-text index is kept in the state directory, and takes a third of the size of the "
-     "texts. A peer keeps it up to date in the background. Without a peer these commands do, which "
-     "takes a while the first time. `--search=no` turns it off. In a peer's dashboard, `f` "
-     "searches the texts.\n"
+     "The search index is kept in the state directory, and takes a third of the size of the "
+     "texts. A peer keeps it up to date in the background. Without a peer, `update` and these "
+     "commands do that. `--search=no` turns it off. In a peer's dashboard, `f` searches the "
+     "texts.\n"
      "`p2pdi read` takes a text that is not here from the peers. It checks the text and does not "
      "store it. `p2pdi ls` shows year and status, and marks obsolete RFCs. Its words may have a "
-     "`*`, "
-     "and `>9000` lists the RFCs after that one.\n"
+     "`*`, and `>9000` lists the RFCs after that one.\n"
      "`p2pdi get` names the successors of an obsolete RFC. It takes `bcp14`, `std97` and `fyi36` "
-     "for "
-     "their parts. With `--with-references` it also gets what the texts cite as normative, one "
-     "step "
-     "deep. `--with-references=all` gets all that they cite.",
+     "for their parts. With `--with-references` it also gets what the texts cite as normative, "
+     "one step deep. `--with-references=all` gets all that they cite.",
      NULL, NULL},
     {"IN A BROWSER",
      "The address of a peer is a web site: `/` has a search box and lists, `/read/9110` is that "
-     "RFC "
-     "with its status, errata and links, and `/rfc/` lists the files. A peer also shows what only "
-     "other peers hold, without storing it.\n"
+     "RFC with its status, errata and links, and `/rfc/` lists the files. A peer also shows what "
+     "only other peers hold, without storing it.\n"
      "The address of the server shows the peers. Its `/library` leads to the peer with the most "
      "documents, and is the address to bookmark. `--web` says who gets pages.",
      NULL, NULL},
     {"SHARED FILES",
      "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
-     "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, `rfc8609 "
-     "(1).txt`. A text that is plainly no RFC, such as a web page, is not offered. The name may "
-     "end in `.txt`, "
-     "`.pdf`, `.xml` or `.html`.\n"
+     "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, "
+     "`rfc8609 (1).txt`. A text that is plainly no RFC, such as a web page, is not offered. The "
+     "name may end in `.txt`, `.pdf`, `.xml` or `.html`.\n"
      "A text whose name has only the number, or more words than that, such as `8609.txt` or "
      "`8609_CCNx_Messages.txt`, counts if its first page has the heading of an RFC with `Request "
-     "for Comments: 8609`. It also counts if `rfc-index.txt` in the same directory has a title for "
-     "that RFC, and this title is in the file's name or begins a text without such a heading.\n"
+     "for Comments: 8609`. It also counts if `rfc-index.txt` in the same directory has a title "
+     "for that RFC, and this title is in the file's name or begins a text without such a "
+     "heading.\n"
      "Directories in it are part of it, but hidden files and directories, recycle bins and "
-     "`authors` are not. A link counts "
-     "only if it leads to a text with the heading of that RFC. When the peer starts, it says how "
-     "many files it left out. `p2pdi library` lists them, each with the reason.\n"
+     "`authors` are not. A link counts only if it leads to a text with the heading of that RFC. "
+     "When the peer starts, it says how many files it left out. `p2pdi library` lists them, each "
+     "with the reason.\n"
      "`rfc-index.txt` and `errata.json` travel to every `mirror`, `sync` and `get all`. Received "
-     "ones go into the hidden folder `.p2pdi` of the library, and the newest edition counts. Any "
-     "peer can forge both, and so the titles and errata that you see. A received index never makes "
-     "a file count as an RFC.",
+     "ones go into the hidden directory `.p2pdi` of the library, and the newest edition counts. "
+     "Any peer can forge both, and so the titles and errata that you see. A received "
+     "`rfc-index.txt` never makes a file count as an RFC.",
      NULL, NULL},
     {"UPDATING",
      "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
-     "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets the "
-     "index and the missing texts from that site, through the proxy that `https_proxy` names. "
+     "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets "
+     "`rfc-index.txt` and the missing texts from that site, through the proxy in `https_proxy`. "
      "These addresses were looked up, but not tried: the tests have no way to the Internet. With "
      "`--from` it contacts only that source: a directory, an address for `rsync`, or an "
      "`https://` site that is laid out like the RFC Editor's.\n"
      "It takes the texts of RFCs, `rfc-index.txt`, `errata.json` and the signed list. At its end "
-     "it "
-     "compares the library with the source, or under `--trust` with the list. It names what is "
+     "it compares the library with the source, or under `--trust` with the list. It names what is "
      "lacking, also with `-q`, and then ends with 1.\n"
-     "A file that it replaces moves to `.p2pdi/replaced` in the library. Of the index and the "
-     "errata it keeps the first edition and the last three there. It deletes no other file. A peer "
-     "may run on the library meanwhile.",
+     "A file that it replaces moves to `.p2pdi/replaced` in the library. Of `rfc-index.txt` and "
+     "`errata.json` it keeps the first edition and the last three there. It deletes no other "
+     "file. A peer may run on the library meanwhile.",
      NULL, NULL},
-    {"MIRRORS AND VERSIONS",
+    {"MIRRORS AND EDITIONS",
      "`p2pdi mirror`, or `p2pdi sync`, gets every RFC that others have and goes on getting new "
-     "ones. "
-     "It waits for its server, and leaves out the generated samples from 90001 on. `mirror = yes` "
-     "in a "
-     "configuration file makes a peer without commands a mirror. A peer takes the port that it had "
-     "last time, if that is free.\n"
-     "Holders may have different versions of an RFC. A version is cut off if it ends within a line "
-     "and is the beginning of one that ends properly. Such a version loses, and so does a copy of "
-     "another one with CRLF line ends. Among the rest the one with "
-     "the most holders wins, with a warning. 24 real RFCs end within a line, so they lose against "
-     "a "
-     "copy to which somebody has appended lines.\n"
+     "ones. It waits for its server, and leaves out the generated samples from 90001 on. `mirror "
+     "= yes` in a configuration file makes a peer without commands a mirror. A peer takes the "
+     "port that it had last time, if that is free.\n"
+     "Holders may have different editions of an RFC. An edition is cut off if it ends within a "
+     "line and is the beginning of one that ends properly. Such an edition loses, and so does a "
+     "copy of another one with CRLF line ends. Among the rest the one with the most holders wins, "
+     "with a warning. 24 real RFCs end within a line, so they lose against a copy to which "
+     "somebody has appended lines.\n"
      "`get` and `mirror` replace a copy in the library that is cut off or has CRLF. If it merely "
      "differs, they say so. `p2pdi verify` reads all files again and lists what differs or is "
-     "missing. `--repair` takes the others' version. Replaced files are kept in `.p2pdi/replaced`.",
+     "missing. `--repair` takes the others' edition. Replaced files are kept in `.p2pdi/replaced`.",
      NULL, NULL},
     {"EVENTS",
      "With `--json` each line of standard output is an object. Its members are `v` (1), `event`, "
@@ -441,9 +433,9 @@ static const struct {
      events, NULL},
     {"ENVIRONMENT",
      "An option can also be set by `P2PDI_NAME`, such as `P2PDI_RS`, unless it is for the command "
-     "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and state "
-     "are found. If `HOME` belongs to another user, as it may after sudo, the user's own home "
-     "counts.",
+     "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
+     "state are found. If `HOME` belongs to another user, as it may after sudo, the user's own "
+     "home counts.",
      NULL, NULL},
     {"FILES",
      "The first of these that sets an option wins: command line, environment, the user's file "
@@ -452,15 +444,15 @@ static const struct {
      "starts a comment, at the beginning of a line or behind a blank. A value that contains that "
      "stands in single or double quotes.\n"
      "`$XDG_STATE_HOME/p2pdi` has cookies, hashes and the registry. The file `log` in the "
-     "directory of each peer and server keeps what its dashboard logs. The file `screen` keeps how "
-     "the user left the dashboards.",
+     "directory of each peer and server keeps what its dashboard logs. The file `screen` keeps "
+     "how the user left the dashboards.",
      NULL, NULL},
     {"EXIT STATUS", "If several apply, the first of these counts: 130 or 143, 2, 6, 3, 5, 4, 1.",
      exits, NULL},
     {"EXAMPLES", "", NULL, examples},
     {"SEE ALSO",
-     "`share/doc/p2pdi/docs/GUIDE.md` below `/usr` or `/usr/local` leads through the common tasks. "
-     "The reference pages are beside it.",
+     "`share/doc/p2pdi/docs/GUIDE.md` below `/usr` or `/usr/local` leads through the common "
+     "tasks. The reference pages are beside it.",
      NULL, NULL}};
 
 void help_man(struct buf *out)

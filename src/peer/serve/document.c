@@ -316,7 +316,7 @@ void serve_document(struct service_request *q, uint32_t rfc, enum library_format
     } else if (status == 304) {
         send_not_modified(q, doc);
     } else if (status != 200) {
-        service_send_error(q, status, "the document is another version than the request names");
+        service_send_error(q, status, "the document is another edition than the request names");
     } else {
         answer(q, doc, &range, file, c, coded);
         file = NULL;

@@ -241,8 +241,8 @@ static enum di_err consider(struct update *u, struct item *item)
         if (u->kind == FROM_RSYNC && item_is_text(item) && strstr(item->ours, item->theirs) != NULL)
             set_date(u->library_fd, item->ours, &theirs.id); /* then rsync skips it next time */
     } else if (!item->is_refused && is_folder(u->library_fd, item->name)) {
-        item_refuse(u, item, "the library has a folder of that name",
-                    "the same command, once that folder has another name");
+        item_refuse(u, item, "the library has a directory of that name",
+                    "the same command, once that directory has another name");
         item->is_unknown = true;
     } else if (!item->is_refused) {
         if (u->kind == FROM_DIRECTORY)

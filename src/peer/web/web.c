@@ -94,7 +94,7 @@ static void answer_failure(const struct job *job, enum di_err err)
     else if (err == DI_LIMIT)
         wire_fault_set(&fault, 500, "the page would be too long");
     else
-        wire_fault_set(&fault, 500, "the library or its index cannot be read: %s",
+        wire_fault_set(&fault, 500, "the library or its search index cannot be read: %s",
                        di_err_text(err));
     buf_init(&answer, WIRE_HEAD_MAX);
     service_error_format(&answer, &job->wire, &fault);
