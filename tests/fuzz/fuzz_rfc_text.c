@@ -58,6 +58,25 @@ static void check_blocks(const struct rfc_text *t)
     free(blocks);
 }
 
+static void check_anchors(const struct rfc_text *t)
+{
+    struct rfc_block *blocks = NULL;
+    struct rfc_anchors all = {0};
+    struct rfc_section found;
+    size_t count = 0;
+
+    if (rfc_blocks_find(t, &blocks, &count) == DI_OK &&
+        rfc_anchors_list(t, blocks, count, &all) == DI_OK) {
+        for (const struct rfc_anchor *a = all.at; a < all.at + all.count; a++) {
+            CHECK(a->line < t->count && a->line <= a->end && a->end <= t->count);
+            CHECK(a == all.at || a[-1].line <= a->line);
+        }
+        CHECK(all.count == 0 || rfc_anchor_lines(t, all.at[all.count - 1].id, &found));
+    }
+    free(all.at);
+    free(blocks);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char title[RFC_TITLE_SIZE], end[64] = "";
@@ -83,6 +102,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             check_clean(title);
     check_links(t);
     check_blocks(t);
+    check_anchors(t);
     rfc_text_head(t, &head);
     check_clean(head.authors);
     if (n > 0)

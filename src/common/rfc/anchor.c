@@ -1,9 +1,11 @@
 /* See anchor.h. */
 #include "p2pdi/common/rfc/anchor.h"
 
+#include "p2pdi/common/rfc/blocks.h"
 #include "parse.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NAME_CUT 24 /* the RFC Editor cuts a long title off; this much of it is enough */
@@ -37,20 +39,71 @@ static bool is_name_of(const char *name, const char *title)
     }
 }
 
-const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor)
+static const struct rfc_section *find_numbered(const struct rfc_text *t, char *number)
 {
-    char number[RFC_SECTION_SIZE];
+    const struct rfc_section *s = rfc_text_section(t, number);
 
-    if (rfc_anchor_number(anchor, number)) {
-        const struct rfc_section *s = rfc_text_section(t, number);
+    /* "A-1" is a section of some old RFCs, else the first paragraph of appendix A. */
+    number[strcspn(number, "-")] = '\0';
+    return s != NULL ? s : rfc_text_section(t, number);
+}
 
-        /* "A-1" is a section of some old RFCs, else the first paragraph of appendix A. */
-        number[strcspn(number, "-")] = '\0';
-        return s != NULL ? s : rfc_text_section(t, number);
-    }
-    anchor += scan_word(anchor, "name-|section-");
+/* Finds an anchor that the page of the text has. Without memory there is none. */
+static bool find_listed(const struct rfc_text *t, const char *id, struct rfc_anchor *out)
+{
+    struct rfc_block *blocks = NULL;
+    struct rfc_anchors all = {0};
+    size_t count = 0, i = 0;
+
+    if (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
+        rfc_anchors_list(t, blocks, count, &all) != DI_OK)
+        all.count = 0;
+    while (i < all.count && strcasecmp(all.at[i].id, id) != 0)
+        i++;
+    if (i < all.count)
+        *out = all.at[i];
+    free(all.at);
+    free(blocks);
+    return i < all.count;
+}
+
+/* People type titles, too: "freshness", "Content Type". */
+static const struct rfc_section *find_titled(const struct rfc_text *t, const char *name)
+{
+    name += scan_word(name, "name-|section-");
     for (size_t i = 0; i < t->section_count; i++)
-        if (is_name_of(anchor, t->sections[i].title))
+        if (is_name_of(name, t->sections[i].title))
             return &t->sections[i];
     return NULL;
+}
+
+bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
+{
+    char number[RFC_SECTION_SIZE];
+    struct rfc_anchor listed = {0};
+    const struct rfc_section *s =
+        rfc_anchor_number(anchor, number) ? find_numbered(t, number) : NULL;
+
+    /* A title comes before the label of a reference, but "name-..." is exact. */
+    if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
+        s = find_titled(t, anchor);
+    if (s == NULL && anchor[0] != '\0' && find_listed(t, anchor, &listed)) {
+        s = rfc_text_section_at(t, listed.line);
+        *out = s != NULL ? *s : (struct rfc_section){0};
+        out->line = listed.line;
+        out->end = listed.end;
+        return true;
+    }
+    if (s == NULL && scan_word(anchor, "name-") > 0)
+        s = find_titled(t, anchor);
+    if (s != NULL)
+        *out = *s;
+    return s != NULL;
+}
+
+const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor)
+{
+    struct rfc_section found;
+
+    return rfc_anchor_lines(t, anchor, &found) ? rfc_text_section_at(t, found.line) : NULL;
 }

@@ -10,6 +10,7 @@
 
 #define HEADER_LINES_MAX 4
 #define FOOTER_LINES_MAX 2
+#define PAGES_MAX 4096
 #define NEARBY 4 /* pages; left and right ones may differ */
 
 /* "Kempf   Standards Track   [Page 12]", or the same from right to left */
@@ -133,6 +134,26 @@ static bool goes_on(const struct rfc_line *before, const struct rfc_line *after)
                 ? after->indent > 0 || is_full
                 : after->indent > 0 && is_full && strstr(line_words(before), "   ") == NULL &&
                       words[strspn(words, "0123456789")] != '.');
+}
+
+enum di_err pages_find(struct rfc_text *t)
+{
+    size_t cap = 0;
+
+    for (size_t i = 0; i < t->count && t->page_count < PAGES_MAX; i++) {
+        if (!is_standard_footer(&t->lines[i]))
+            continue;
+        if (ROOM_UP_TO(PAGES_MAX, t->pages, t->page_count, cap) != DI_OK)
+            return DI_NOMEM;
+
+        const char *number = strrchr(t->lines[i].text, '[') + strlen("[Page ");
+        struct rfc_page *page = &t->pages[t->page_count++];
+
+        page->footer = t->lines[i].source;
+        (void)text_clean(page->number, sizeof(page->number),
+                         slice_trim((struct slice){number, strcspn(number, "]")}));
+    }
+    return DI_OK;
 }
 
 void pages_fold(struct rfc_text *t)

@@ -7,6 +7,7 @@
 
 #include "lines.h"
 
+enum di_err pages_find(struct rfc_text *t) DI_MUST_CHECK;
 /* Removes the footers and headers of pages, and more than two empty lines in a row. */
 void pages_fold(struct rfc_text *t);
 enum di_err sections_find(struct rfc_text *t) DI_MUST_CHECK;

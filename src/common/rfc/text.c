@@ -43,6 +43,8 @@ static enum di_err parse(struct rfc_text *t, struct slice bytes)
     bool lacks_lines = false, lacks_marks = false;
     enum di_err err = unless_limit(lines_read(t, bytes), &lacks_lines);
 
+    if (err == DI_OK)
+        err = pages_find(t);
     if (err == DI_OK) {
         pages_fold(t);
         err = unless_limit(sections_find(t), &lacks_marks);
@@ -91,6 +93,7 @@ void rfc_text_free(struct rfc_text *t)
         return;
     free(t->links);
     free(t->references);
+    free(t->pages);
     free(t->by_number);
     free(t->sections);
     free(t->lines);

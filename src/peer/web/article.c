@@ -16,16 +16,10 @@
 #define CONTENTS_DEPTH 3   /* deeper sections are not listed */
 #define FOLDED_HEAD_MAX 40 /* lines; a longer head has more than the top of the page says */
 
-/* Numbers are unique in a text. A name that an earlier section has is "". */
-struct anchors {
-    char number[RFC_ANCHOR_SIZE]; /* "section-8.3" */
-    char name[RFC_ANCHOR_SIZE];   /* "name-content-type" */
-};
-
 struct article {
     struct buf *out;
     const struct rfc_text *text;
-    struct anchors *anchors;          /* by section */
+    struct rfc_anchors anchors;
     bool *is_target;                  /* by line: a link leads to it as "line-N" */
     struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
@@ -40,79 +34,22 @@ const char *article_section_word(const char *number)
     return text_is_digit(number[0]) ? "Section" : "Appendix";
 }
 
-static const char *prefix_of(const char *number)
-{
-    return text_is_digit(number[0]) ? "section-" : "appendix-";
-}
-
 void article_fragment(struct buf *out, const char *number)
 {
     if (number[0] == '\0')
         return;
-    html_put(out, "#%s", prefix_of(number));
+    html_put(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
     html_url_part(out, slice_of(number));
-}
-
-void article_name(const char *title, char out[RFC_ANCHOR_SIZE])
-{
-    size_t n = (size_t)snprintf(out, RFC_ANCHOR_SIZE, "name-");
-
-    for (; *title != '\0' && n < RFC_ANCHOR_SIZE - 1; title++) {
-        char c = text_lower(*title);
-
-        if (text_is_digit(c) || (c >= 'a' && c <= 'z'))
-            out[n++] = c;
-        else if (out[n - 1] != '-')
-            out[n++] = '-';
-    }
-    n -= out[n - 1] == '-';
-    out[n > strlen("name-") ? n : 0] = '\0';
-}
-
-static int compare_names(const void *x, const void *y)
-{
-    const char *a = *(char *const *)x, *b = *(char *const *)y;
-    int order = strcmp(a, b);
-
-    return order != 0 ? order : (a > b) - (a < b);
-}
-
-static enum di_err find_anchors(struct article *a)
-{
-    size_t count = a->text->section_count;
-    char **names = (char **)calloc(count + 1, sizeof(*names));
-
-    if (names == NULL)
-        return DI_NOMEM;
-    for (size_t i = 0; i < count; i++) {
-        const struct rfc_section *s = &a->text->sections[i];
-        struct anchors *own = &a->anchors[i];
-
-        if (s->number[0] != '\0')
-            (void)snprintf(own->number, sizeof(own->number), "%s%s", prefix_of(s->number),
-                           s->number);
-        article_name(s->title, own->name);
-        names[i] = own->name;
-    }
-    qsort((void *)names, count, sizeof(*names), compare_names);
-    for (size_t i = count; i-- > 1;)
-        if (strcmp(names[i], names[i - 1]) == 0)
-            names[i][0] = '\0';
-    free((void *)names);
-    return DI_OK;
 }
 
 /* Returns the id of the section that begins at that line; "": there is none. */
 static const char *id_at(const struct article *a, size_t line)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, line);
+    size_t count = 0;
+    const struct rfc_anchor *first = rfc_anchors_at(&a->anchors, line, &count);
 
-    if (s == NULL || s->line != line)
-        return "";
-
-    const struct anchors *own = &a->anchors[s - a->text->sections];
-
-    return own->number[0] != '\0' ? own->number : own->name;
+    return s != NULL && s->line == line && count > 0 ? first->id : "";
 }
 
 static void find_targets(struct article *a)
@@ -138,8 +75,14 @@ static void begin_link_to_line(const struct article *a, size_t line)
     html_put(a->out, "\">");
 }
 
+/* Writes the anchors of a line. The first one of a heading is the id of its element. */
 static void put_target(const struct article *a, size_t line)
 {
+    size_t count = 0;
+    const struct rfc_anchor *all = rfc_anchors_at(&a->anchors, line, &count);
+
+    for (size_t i = count > 0 && id_at(a, line)[0] != '\0'; i < count; i++)
+        html_put(a->out, "<span id=\"%s\"></span>", all[i].id);
     if (a->is_target[line])
         html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source);
 }
@@ -201,7 +144,6 @@ static void put_title(const struct article *a, const struct rfc_section *s)
 static void put_heading(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, b->line);
-    const struct anchors *own = &a->anchors[s - a->text->sections];
     const char *id = id_at(a, b->line);
     int level = s->depth < 4 ? s->depth + 2 : 6;
 
@@ -209,8 +151,6 @@ static void put_heading(const struct article *a, const struct rfc_block *b)
     if (id[0] != '\0')
         html_put(a->out, " id=\"%s\"", id);
     html_put(a->out, ">");
-    if (id != own->name && own->name[0] != '\0')
-        html_put(a->out, "<span id=\"%s\"></span>", own->name);
     for (size_t i = s->line; i < s->line + s->heading_lines; i++)
         put_target(a, i);
     begin_link_to_line(a, b->line);
@@ -422,7 +362,6 @@ enum di_err article_write(struct buf *out, const struct rfc_text *t, const struc
 {
     struct article a = {.out = out,
                         .text = t,
-                        .anchors = calloc(t->section_count + 1, sizeof(*a.anchors)),
                         .is_target = calloc(t->count + 1, sizeof(*a.is_target)),
                         .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
                         .errata_count = notes->errata_count};
@@ -430,17 +369,17 @@ enum di_err article_write(struct buf *out, const struct rfc_text *t, const struc
     size_t count = 0;
     enum di_err err = DI_NOMEM;
 
-    if (a.anchors != NULL && a.is_target != NULL && a.errata != NULL)
+    if (a.is_target != NULL && a.errata != NULL)
         err = rfc_errata_place(t, notes->errata, a.errata_count, a.errata);
     if (err == DI_OK)
         err = rfc_blocks_find(t, &blocks, &count);
     if (err == DI_OK)
-        err = find_anchors(&a);
+        err = rfc_anchors_list(t, blocks, count, &a.anchors);
     if (err == DI_OK)
         err = put_article(&a, blocks, count);
     free(blocks);
     free(a.errata);
     free(a.is_target);
-    free(a.anchors);
+    free(a.anchors.at);
     return err;
 }

@@ -13,8 +13,6 @@ enum di_err article_write(struct buf *out, const struct rfc_text *t, const struc
     DI_MUST_CHECK;
 /* Writes "#section-8.3" or "#appendix-A" for the end of a link; nothing for the number "". */
 void article_fragment(struct buf *out, const char *number);
-/* Writes "name-key-usage", the id of a section with that title; "" if it has no letters. */
-void article_name(const char *title, char out[RFC_ANCHOR_SIZE]);
 /* Returns "Section" or "Appendix". */
 const char *article_section_word(const char *number);
 

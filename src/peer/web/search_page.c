@@ -28,8 +28,8 @@ static void put_section(struct buf *out, const struct search_query *q, const str
         html_put(out, "\">%s %s%s%s</a><br>\n", article_section_word(s->number), s->number,
                  s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0') {
-        char name[RFC_ANCHOR_SIZE];
-        article_name(s->title, name);
+        char name[RFC_ID_SIZE];
+        rfc_anchor_name(s->title, name);
         html_put(out, "<a href=\"read/%u#%s\">%s</a><br>\n", hit->rfc, name, s->title);
     }
     put_marked(out, q, s->text);

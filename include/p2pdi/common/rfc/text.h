@@ -63,6 +63,12 @@ struct rfc_section {
     size_t end;       /* the first line behind it and its subsections */
 };
 
+/* A page whose footer has a number. It begins behind the footer before. */
+struct rfc_page {
+    char number[8];  /* "49", "iii" */
+    uint32_t footer; /* the number of that line in the file */
+};
+
 enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
 
 /* An entry of the lists of references. One that names several RFCs is here once for each. */
@@ -108,6 +114,8 @@ struct rfc_text {
     size_t section_count;
     uint16_t *by_number; /* the indexes of the sections that have a number, sorted by it */
     size_t numbered_count;
+    struct rfc_page *pages;
+    size_t page_count;
     struct rfc_reference *references;
     size_t reference_count;
     bool divides_references; /* into normative and informative; false: all are undivided */
