@@ -9,6 +9,7 @@
 
 #define NAME_WORDS_MAX 12 /* in "Section 3 of the IPFIX Information Model [RFC5102]" */
 #define TITLE_BYTES_MAX 100
+#define ITEM_BYTES_MAX 5
 
 /* What a citation names. */
 struct cited {
@@ -184,18 +185,44 @@ static const char *skip_title(const char *s)
                                      : close + 1 + (close[1] == ','));
 }
 
+/* Skips the item behind the number of a section: the rest of "4.e" or "3.2(a)". */
+static const char *skip_item(const char *s)
+{
+    while ((*s == '.' || *s == '(') && is_alnum(s[1])) {
+        size_t n = 2;
+
+        while (is_alnum(s[n]))
+            n++;
+        if (n > ITEM_BYTES_MAX)
+            break;
+        s += n + (*s == '(' && s[n] == ')');
+    }
+    return s;
+}
+
+/* Does a name begin here, as "the Trust Legal Provisions"? */
+static bool begins_name(const char *s)
+{
+    s += scan_word(s, "the ");
+
+    const char *second = skip_blanks(s + strcspn(s, " "));
+
+    return is_upper(s[0]) && is_lower(s[1]) && is_upper(second[0]) && is_lower(second[1]);
+}
+
 enum owner { OWNER_UNSAID, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
 
 /* Finds out from the words behind a section whose it is. */
 static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
 {
-    const char *words = skip_title(s);
+    const char *words = skip_title(skip_item(s));
     size_t n = scan_word(words, "of |in |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
     s = skip_blanks(n > 0 ? words + n : s);
     if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
+    is_of = is_of || (n > 0 && begins_name(s));
     for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
         s += i > 0 && *s == '(';
         if (*s != ',' && read_citation(f, s, out)) {
@@ -275,6 +302,9 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
         }
         f->last.end = NULL; /* no later section follows it directly */
     }
+    /* The references lack the label of "[X.509], Section 4". */
+    if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
+        return end;
     if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
         return end;
     link.rfc = whose == OWNER_CITED ? owner.rfc : 0;
