@@ -77,7 +77,7 @@ static void print_blocks(const struct rfc_text *t)
         abort();
     for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++)
         for (size_t i = b->line; i < b->end; i++)
-            printf("%u\t%c%c\t%s\n", t->rfc, (i == b->line ? "SPH" : "sph")[b->kind],
+            printf("%u\t%c%c\t%s\n", t->rfc, (i == b->line ? "SPHA" : "spha")[b->kind],
                    "bhatxcr"[t->lines[i].part], t -> lines[i].text);
     free(blocks);
 }

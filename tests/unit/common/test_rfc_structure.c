@@ -198,6 +198,9 @@ TEXT_TEST(links_lead_to_documents_and_sections)
         {"[HTTP], Appendix\n   B.1", "[HTTP]>200#;B.1>200#B.1;"},
         {"[HTTP], Section 1 of this memo", "[HTTP]>200#;Section 1>0#1;"},
         {"Section 1 of [1], Section 1 of that book. RFC 5", "[1]>0#;RFC 5>5#;"},
+        {"Section 1.e of the Loft Rules, Section 1(a) of them", ""},
+        {"Section 1 in the Loft Rules; [Other], Section 1", ""},
+        {"Section 1.e; Section 1(a) of [HTTP]", "Section 1>0#1;Section 1>200#1;[HTTP]>200#1;"},
     };
     char text[1024];
 
@@ -249,7 +252,27 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
          "S2"},
         {"   rule = first second third fourth fifth sixth seventh eighth ninth\n          tenth\n",
          "S2"},
-        {"   Jane Doe\n   Example Inc.\n", "S2"},
+        {"   To: loft\n   Subject: seeds\n", "S2"},
+        {"   00C1C2B3 05419F5A 41344D7E 4359933D 734096F5 56197A9B 244342B8\n   6C2F0A11\n", "S2"},
+        {"   name = first / second ; the name of a bird that is in the loft.\n", "S1"},
+        /* Sentences with numbers and signs. */
+        {"   It amends RFCs 8001, 8002, 8003, 8004, 8005, 8006, 8007, 8008, and\n   8009.\n", "P2"},
+        {"   A loft has a table that is called its `bird-->perch map', and it\n   looks into it.\n",
+         "P2"},
+        {"   The goals are:\n   o  speed;\n   o  rest.\n", "P1P1P1"},
+        {"   A bird is sent to the loft like this:\n      fly(bird, loft);\n", "P1S1"},
+        {"   |  Note: a bird is not\n   |  in the loft.\n", "A2"},
+        {"   |  a bird is not |\n   |  in the loft   |\n", "S2"},
+        /* Definitions and labels, unless they belong to a table or a drawing. */
+        {"   Jane Doe\n   Example Inc.\n", "P1P1"},
+        {"   <perch>\n      The place of a bird.\n", "P1P1"},
+        {"   Perch      The place in the loft on which a bird sits when it has\n"
+         "              come back.\n",
+         "P2"},
+        {"   Name       Meaning\n   ----       -------\n\n   Perch      The place of a bird.\n",
+         "S4"},
+        {"   +---+\n\n   Type\n\n" PROSE, "S1P1P3"},
+        {"         Loft\n\n        +---+\n\n   Figure 1: The roof of a loft\n\n" PROSE, "S5P3"},
         {"   <CODE BEGINS>\n\n" PROSE "\n   <CODE ENDS>\n\n" PROSE, "S7P3"},
     };
     char text[1024];
@@ -263,7 +286,7 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
         assert_int_equal(rfc_blocks_find(t, &blocks, &count), DI_OK);
         assert_int_equal(blocks[1].kind, RFC_BLOCK_HEADING);
         for (size_t k = 2; k < count; k++)
-            buf_printf(&seen, "%c%zu", "SPH"[blocks[k].kind], blocks[k].end - blocks[k].line);
+            buf_printf(&seen, "%c%zu", "SPHA"[blocks[k].kind], blocks[k].end - blocks[k].line);
         free(blocks);
         assert_seen(cases[i][1]);
     }

@@ -8,9 +8,10 @@
 #include "p2pdi/common/rfc/text.h"
 
 enum rfc_block_kind {
-    RFC_BLOCK_SHAPE, /* may have empty lines within */
-    RFC_BLOCK_PARAGRAPH,
+    RFC_BLOCK_SHAPE,     /* may have empty lines within */
+    RFC_BLOCK_PARAGRAPH, /* the next one may follow without an empty line */
     RFC_BLOCK_HEADING, /* of rfc_text_section_at(line); with the paragraph that runs on in its line */
+    RFC_BLOCK_ASIDE,   /* prose with "|" before each line; a bare "|" ends a paragraph */
 };
 
 struct rfc_block {
@@ -19,6 +20,7 @@ struct rfc_block {
     uint16_t indent;  /* the least of its lines */
     uint16_t hanging; /* how much more a paragraph's other lines are indented than its first */
     uint16_t marker;  /* the bytes of "*", "1." or "[HTTP]" behind the first line's indentation */
+    bool has_term;    /* the marker is a term that the paragraph explains in a column of its own */
 };
 
 /* Every line that is not empty is in one block. The caller frees *out. DI_NOMEM, DI_CANCELLED. */
