@@ -33,7 +33,7 @@ static enum di_err read_text(const struct source *from, uint32_t rfc, struct rfc
 static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text *t,
                                   const struct source *from)
 {
-    struct moves *m = moves_new();
+    struct moves *m = moves_new(t->rfc);
     enum di_err err = m == NULL ? DI_NOMEM : moves_add(m, t);
     bool is_whole = true;
 
@@ -47,7 +47,7 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
         rfc_text_free(later);
     }
     if (err == DI_OK)
-        err = moves_find(m, t, is_whole, notes);
+        err = moves_find(m, is_whole, notes);
     moves_free(m);
     return err == DI_LIMIT ? DI_OK : err;
 }
@@ -96,7 +96,7 @@ enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, 
     const size_t updates = (kinds & RFC_FINDING_UPDATE) != 0 ? notes->updated_by.count : 0;
     enum di_err err = DI_OK;
 
-    if (t->numbered_count == 0)
+    if (t->section_count == 0)
         return DI_OK;
     if ((kinds & RFC_FINDING_SUCCESSOR) != 0 && notes->current.count > 0)
         err = add_successors(notes, t, &from);

@@ -1,5 +1,8 @@
 /*
- * See moves.h.
+ * See moves.h. Each section is a vector of its words, weighted by tf-idf. The score of an old and a
+ * new section is the cosine of their vectors, and a bonus each for like titles and like parents.
+ *
+ * Words are known only by a short hash. Two that share one add a little noise, and no work.
  */
 #include "moves.h"
 
@@ -8,43 +11,57 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#ifndef K
-#define K(name, value) (value)
-#endif
 #define WORD_BITS 16
-#define SECTIONS_MAX 4000
+#define SECTIONS_MAX 4000 /* of all texts together, as the next one */
 #define USES_MAX 2000000
+#define COMMON_SECTIONS                                                                            \
+    250 /* a word that stands in more of them is left out, which limits the work */
 
-/* How often a word stands in a section. Those of one word form a list, the latest first. */
+#define SUBSECTION_SHARE 0.3F /* so much a word counts for the section above its own */
+#define TITLE_BONUS 0.12F     /* times the cosine of the titles */
+#define SAME_TITLE_BONUS 0.18F
+#define TITLE_LIMIT 2.0F /* times the cosine of the texts: "Syntax" alone proves nothing */
+#define PARENT_BONUS 0.12F
+
+/* A section is named if it reaches one of these scores, and each rival stays below that share. */
+static const struct {
+    float score, rival_share;
+    bool needs_all_texts; /* the true successor might be in one that is missing */
+} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.22F, 0.7F, true}};
+
+/* A word in a section. */
 struct use {
-    uint32_t next;
     uint16_t word, section;
-    float weight;
+    float weight; /* until weigh: how often it stands there */
 };
 
-struct space {
-    struct use *uses; /* by section; the first one ends each list */
+struct vectors {
+    struct use *uses; /* by section */
     size_t count, cap;
-    uint32_t first[SECTIONS_MAX + 1];
-    uint32_t latest[1 << WORD_BITS];
-    uint16_t sections[1 << WORD_BITS];
+    uint32_t first[SECTIONS_MAX + 1]; /* by section: where its uses begin */
+    uint32_t last[1 << WORD_BITS];    /* by word: its last use, counted from 1 */
+    uint16_t spread[1 << WORD_BITS];  /* by word: in how many sections it stands */
+    struct use *by_word;              /* the uses of the new sections; then `last` is of these */
 };
 
+/* The sections of a text are added from its end, so a section comes behind its subsections. */
 struct moves {
-    struct space texts, titles;
-    struct rfc_finding *places;
-    int parents[SECTIONS_MAX];
-    size_t old_count, count, cap;
-    bool has_old;
+    struct vectors texts, titles;
+    struct rfc_finding *sections;
+    size_t count, cap;
+    size_t old_count; /* these come first */
+    uint32_t old_rfc;
+    uint16_t parents[SECTIONS_MAX]; /* 0: it has none */
     enum di_err err;
 };
 
-struct moves *moves_new(void)
+struct moves *moves_new(uint32_t old_rfc)
 {
     struct moves *m = calloc(1, sizeof(*m));
 
+    if (m != NULL)
+        m->old_rfc = old_rfc;
     return m;
 }
 
@@ -53,124 +70,214 @@ void moves_free(struct moves *m)
     if (m == NULL)
         return;
     free(m->texts.uses);
+    free(m->texts.by_word);
     free(m->titles.uses);
-    free(m->places);
+    free(m->titles.by_word);
+    free(m->sections);
     free(m);
 }
 
-static void add_word(struct moves *m, struct space *s, uint16_t word)
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* Counts a word for the section that is being added. */
+static void add_word(struct moves *m, struct vectors *v, uint16_t word, float times)
 {
-    if (s->latest[word] > s->first[m->count]) {
-        s->uses[s->latest[word] - 1].weight++;
-    } else if (s->count == USES_MAX || !ARRAY_ROOM(s->uses, s->count, s->cap)) {
-        m->err = s->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
+    if (v->last[word] > v->first[m->count]) {
+        v->uses[v->last[word] - 1].weight += times;
+    } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
+        m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
     } else {
-        s->uses[s->count++] = (struct use){s->latest[word], word, (uint16_t)m->count, 1};
-        s->latest[word] = (uint32_t)s->count;
-        s->sections[word]++;
+        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, times};
+        v->last[word] = (uint32_t)v->count;
+        v->spread[word]++;
     }
 }
 
-static void add_words(struct moves *m, struct space *s, const char *text)
+/* Ignores the case, and a final "s". */
+static void add_words(struct moves *m, struct vectors *v, const char *p)
 {
-    for (const char *p = text; *p != '\0';) {
-        const char *word = p;
-        uint32_t hash = 0;
+    while (*p != '\0') {
+        uint32_t hash = 0, stem = 0;
 
-        for (; is_alnum(*p); p++)
-            if ((*p | 0x20) != 's' || is_alnum(p[1]))
-                hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
-        if (p == word)
-            p++;
-        else
-            add_word(m, s, (uint16_t)(hash >> (32 - WORD_BITS)));
+        for (; is_alnum(*p); p++) {
+            stem = hash;
+            hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
+        }
+        if (hash != 0)
+            add_word(m, v, (uint16_t)(((p[-1] | 0x20) == 's' ? stem : hash) >> (32 - WORD_BITS)),
+                     1);
+        p += *p != '\0';
     }
+}
+
+static void add_section(struct moves *m, const struct rfc_text *t, const struct rfc_section *s)
+{
+    const size_t index = (size_t)(s - t->sections);
+    const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
+    struct vectors *v = &m->texts;
+
+    m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
+    add_words(m, &m->titles, s->title);
+    add_words(m, v, s->title);
+    for (size_t i = s->line + (s->text_at > 0 ? 0 : s->heading_lines); i < end; i++)
+        if (t->lines[i].note == RFC_NOTE_NONE)
+            add_words(m, v, line_words(&t->lines[i]));
+    for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
+                                t->sections[m->sections[sub].from].line < s->end;) {
+        if (m->parents[sub] != 0)
+            continue;
+        m->parents[sub] = (uint16_t)m->count;
+        for (size_t k = v->first[sub]; k < v->first[sub + 1]; k++)
+            add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
+    }
+    m->count++;
+    v->first[m->count] = (uint32_t)v->count;
+    m->titles.first[m->count] = (uint32_t)m->titles.count;
 }
 
 enum di_err moves_add(struct moves *m, const struct rfc_text *t)
 {
-    for (size_t i = 0; i < t->section_count && m->err == DI_OK; i++) {
-        const struct rfc_section *s = &t->sections[i];
-        const size_t end = i + 1 < t->section_count ? s[1].line : s->end;
+    const bool is_old = t->rfc == m->old_rfc;
 
-        if (s->number[0] == '\0' || t->lines[s->line].part != RFC_PART_HEADING)
+    for (size_t i = t->section_count; i-- > 0 && m->err == DI_OK;) {
+        const struct rfc_section *s = &t->sections[i];
+
+        /* Only a section with a number can be named. */
+        if (s->number[0] == '\0' && !(is_old && t->lines[s->line].part == RFC_PART_HEADING))
             continue;
         if (m->count == SECTIONS_MAX)
             return DI_LIMIT;
-        if (!ARRAY_ROOM(m->places, m->count, m->cap))
+        if (!ARRAY_ROOM(m->sections, m->count, m->cap))
             return DI_NOMEM;
-
-        struct rfc_finding *place = &m->places[m->count];
-        int parent = (int)m->count - 1;
-
-        while (parent >= 0 && (m->places[parent].rfc != t->rfc ||
-                               t->sections[m->places[parent].from].end <= s->line))
-            parent = m->parents[parent];
-        m->parents[m->count] = parent;
-        *place = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, i);
-        add_words(m, &m->titles, s->title);
-        add_words(m, &m->texts, s->title);
-        for (size_t line = s->line + (s->text_at > 0 ? 0 : s->heading_lines); line < end; line++)
-            if (t->lines[line].note == RFC_NOTE_NONE)
-                add_words(m, &m->texts, t->lines[line].text + t->lines[line].indent);
-        m->count++;
-        m->texts.first[m->count] = (uint32_t)m->texts.count;
-        m->titles.first[m->count] = (uint32_t)m->titles.count;
+        add_section(m, t, s);
     }
-    m->old_count = m->has_old ? m->old_count : m->count;
-    m->has_old = true;
+    if (is_old)
+        m->old_count = m->count;
     return m->err;
 }
 
-static void weigh(struct space *s, size_t sections)
+/* ---- comparing ------------------------------------------------------------------------------- */
+
+/* Turns the counts into vectors of length 1. */
+static void weigh(struct vectors *v, size_t sections)
 {
     for (size_t i = 0; i < sections; i++) {
         float squares = 0;
 
-        for (size_t k = s->first[i]; k < s->first[i + 1]; k++) {
-            struct use *u = &s->uses[k];
+        for (size_t k = v->first[i]; k < v->first[i + 1]; k++) {
+            struct use *u = &v->uses[k];
+            const float spread = v->spread[u->word];
 
-            u->weight = (1 + logf(u->weight)) * logf((float)(sections + 1) / s->sections[u->word]);
+            u->weight = spread > COMMON_SECTIONS
+                            ? 0
+                            : logf(1 + u->weight) * logf((float)(sections + 1) / spread);
             squares += u->weight * u->weight;
         }
-        for (size_t k = s->first[i]; k < s->first[i + 1]; k++)
-            s->uses[k].weight /= sqrtf(squares);
+        for (size_t k = v->first[i]; k < v->first[i + 1] && squares > 0; k++)
+            v->uses[k].weight /= sqrtf(squares);
     }
 }
 
-static void add_cosines(const struct moves *m, const struct space *s, size_t old, float share,
-                        float *scores)
+/* Sorts the uses from that one on. Returns false if there is no memory. */
+static bool sort_by_word(struct vectors *v, size_t from)
 {
-    for (size_t k = s->first[old]; k < s->first[old + 1]; k++) {
-        const struct use *own = &s->uses[k];
+    uint32_t end = 0;
 
-        for (uint32_t at = s->latest[own->word]; at > s->first[m->old_count];
-             at = s->uses[at - 1].next)
-            scores[s->uses[at - 1].section] += share * own->weight * s->uses[at - 1].weight;
+    v->by_word = calloc(v->count - from + 1, sizeof(*v->by_word));
+    if (v->by_word == NULL)
+        return false;
+    for (size_t k = 0; k < from; k++)
+        v->spread[v->uses[k].word]--;
+    for (size_t word = 0; word < 1 << WORD_BITS; end += v->spread[word++])
+        v->last[word] = end;
+    for (size_t k = from; k < v->count; k++)
+        v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
+    return true;
+}
+
+/* Writes the cosine of an old section and each new one. */
+static void find_cosines(const struct moves *m, const struct vectors *v, size_t old, float *out)
+{
+    for (size_t i = m->old_count; i < m->count; i++)
+        out[i] = 0;
+    for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
+        const struct use own = v->uses[k];
+        const struct use *end = v->by_word + v->last[own.word];
+
+        for (const struct use *u = end - v->spread[own.word]; own.weight > 0 && u < end; u++)
+            out[u->section] += own.weight * u->weight;
     }
 }
 
-enum di_err moves_find(struct moves *m, const struct rfc_text *old, bool is_whole,
-                       struct rfc_notes *notes)
+static bool is_within(const struct moves *m, size_t inner, size_t outer)
 {
+    while (inner < outer && m->parents[inner] != 0)
+        inner = m->parents[inner];
+    return inner == outer;
+}
+
+/* Returns the new section with the best score; NULL if that is in doubt. */
+static const struct rfc_finding *choose(const struct moves *m, const float *scores, bool is_whole)
+{
+    size_t best = m->old_count;
+    float rival = 0;
+
+    for (size_t i = best; i < m->count; i++)
+        best = scores[i] > scores[best] ? i : best;
+    /* A section above or below the best one is no rival: it leads the reader to the same place. */
+    for (size_t i = m->old_count; i < m->count; i++)
+        if (scores[i] > rival && !is_within(m, i, best) && !is_within(m, best, i))
+            rival = scores[i];
+    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
+        if (scores[best] >= certainties[i].score &&
+            rival < scores[best] * certainties[i].rival_share &&
+            (is_whole || !certainties[i].needs_all_texts))
+            return &m->sections[best];
+    return NULL;
+}
+
+/* cosines has a row for each old section, and a column for each section. */
+static void score(const struct moves *m, size_t old, const float *cosines, float *out)
+{
+    const float *own = cosines + old * m->count, *above = cosines + m->parents[old] * m->count;
+
+    find_cosines(m, &m->titles, old, out);
+    for (size_t i = m->old_count; i < m->count; i++) {
+        const float titles = TITLE_BONUS * out[i] + (out[i] > 0.99F ? SAME_TITLE_BONUS : 0);
+
+        out[i] = own[i] + fminf(titles, TITLE_LIMIT * own[i]);
+        if (m->parents[old] != 0 && m->parents[i] != 0)
+            out[i] += PARENT_BONUS * above[m->parents[i]];
+    }
+}
+
+enum di_err moves_find(struct moves *m, bool is_whole, struct rfc_notes *notes)
+{
+    if (m->count == m->old_count)
+        return DI_OK;
+
     weigh(&m->texts, m->count);
     weigh(&m->titles, m->count);
-    for (size_t i = 0; i < m->old_count && m->count > m->old_count; i++) {
-        float scores[SECTIONS_MAX] = {0};
-        size_t best = m->old_count;
 
-        if (rfc_text_is_cancelled(old, 0))
-            return DI_CANCELLED;
-        add_cosines(m, &m->texts, i, 0.7F, scores);
-        add_cosines(m, &m->titles, i, 0.3F, scores);
-        for (size_t k = best; k < m->count; k++)
-            best = scores[k] > scores[best] ? k : best;
+    float *cosines = calloc((m->old_count + 1) * m->count, sizeof(*cosines));
+    bool has_room = cosines != NULL && sort_by_word(&m->texts, m->texts.first[m->old_count]) &&
+                    sort_by_word(&m->titles, m->titles.first[m->old_count]);
 
-        struct rfc_finding found = m->places[best];
+    for (size_t old = m->old_count; old-- > 0 && has_room;) {
+        float *scores = cosines + m->old_count * m->count;
 
-        found.from = m->places[i].from;
-        if (scores[best] > (is_whole ? 0.35F : 0.6F) && !rfc_notes_add_finding(notes, &found))
-            return DI_NOMEM;
+        find_cosines(m, &m->texts, old, cosines + old * m->count);
+        score(m, old, cosines, scores);
+
+        const struct rfc_finding *best = choose(m, scores, is_whole);
+
+        if (best != NULL) {
+            struct rfc_finding found = *best;
+
+            found.from = m->sections[old].from;
+            has_room = rfc_notes_add_finding(notes, &found);
+        }
     }
-    return DI_OK;
+    free(cosines);
+    return has_room ? DI_OK : DI_NOMEM;
 }
