@@ -35,6 +35,7 @@ __attribute__((constructor)) static void replace_files(void)
 #ifdef __GLIBC__
     /* Other sources of names are libraries of the system, for its own C library. */
     (void)__nss_configure_lookup("hosts", "files dns");
+    (void)__nss_configure_lookup("passwd", "files");
 #endif
 
     if (term == NULL || term[0] == '\0' || is_described())

@@ -123,7 +123,7 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
     prng_seed(&prng, seed);
     /* Shuffles the array, which has no order, until enough are at its front. */
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
-        size_t j = i + prng_below(&prng, ix->active_count - i);
+        size_t j = i + (size_t)prng_below(&prng, ix->active_count - i);
         struct record *r = ix->active[j];
 
         ix->active[j] = ix->active[i];

@@ -108,8 +108,8 @@ static enum cli_exit run_rfcquery(struct batch_session *s, const struct batch_co
 static enum cli_exit run_wait(struct batch_session *s, const struct batch_command *c)
 {
     struct peer_status status;
-    enum di_err err = c->rfcs ? peer_wait_rfcs(s->peer, c->number, c->time_us)
-                              : peer_wait_peers(s->peer, c->number, c->time_us);
+    enum di_err err = c->rfcs ? peer_wait_rfcs(s->peer, (size_t)c->number, c->time_us)
+                              : peer_wait_peers(s->peer, (size_t)c->number, c->time_us);
     if (err != DI_TIMEOUT)
         return code_of(err);
     peer_status(s->peer, &status);

@@ -149,7 +149,7 @@ static enum di_err find(struct inquiry *in, void *arg)
 enum cli_exit cmd_search(const struct options *o, struct events *e)
 {
     struct searched s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
-                                     .limit = options_number(o, OPT_LIMIT)}};
+                                     .limit = (size_t)options_number(o, OPT_LIMIT)}};
     struct buf typed;
     buf_init(&typed, QUERY_BYTES_MAX);
     /* The shell has taken the quotes off a phrase that stands among other words. */

@@ -112,9 +112,10 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
         screen->choose(screen->ctx, m->number);
     } else if (m->request == VIEWER_FETCH) {
         screen->fetch(screen->ctx, m->number);
-    } else if (m->request == VIEWER_CANCEL && (bytes = malloc(m->len + 1)) != NULL) {
-        memcpy(bytes, sent, m->len); /* sent may begin at any byte */
-        n = screen->cancel(screen->ctx, (const void *)bytes, m->len / sizeof(struct rfc_range));
+    } else if (m->request == VIEWER_CANCEL && (bytes = malloc((size_t)m->len + 1)) != NULL) {
+        memcpy(bytes, sent, (size_t)m->len); /* sent may begin at any byte */
+        n = screen->cancel(screen->ctx, (const void *)bytes,
+                           (size_t)m->len / sizeof(struct rfc_range));
         answer(w, m, DI_OK, &n, sizeof(n));
         free(bytes);
     } else if (m->request == VIEWER_OPEN) {
@@ -157,7 +158,7 @@ static bool receive(struct viewers *v, struct viewer *w)
         if (w->in.len - sizeof(m) < m.len)
             break;
         on_request(v, w, &m, buf_bytes(&w->in) + sizeof(m));
-        buf_consume(&w->in, sizeof(m) + m.len);
+        buf_consume(&w->in, sizeof(m) + (size_t)m.len);
     }
     return true;
 }

@@ -41,11 +41,11 @@ struct top_daemon {
 static enum di_err take_answer_locked(struct top_daemon *d, const struct viewer_message *head,
                                       const char *bytes)
 {
-    char *copy = malloc(head->len + 1);
+    char *copy = malloc((size_t)head->len + 1);
 
     if (copy == NULL)
         return DI_NOMEM;
-    memcpy(copy, bytes, head->len);
+    memcpy(copy, bytes, (size_t)head->len);
     copy[head->len] = '\0';
     free(d->bytes);
     d->bytes = copy;
@@ -69,13 +69,13 @@ static enum di_err take_messages(struct top_daemon *d)
             return DI_OK;
         lock_acquire(&d->screen.lock);
         if (head.request == VIEWER_WATCH)
-            err = mirror_read(&d->screen.board, (struct slice){bytes, head.len});
+            err = mirror_read(&d->screen.board, (struct slice){bytes, (size_t)head.len});
         else
             err = take_answer_locked(d, &head, bytes);
         d->screen.filled = d->screen.filled || (err == DI_OK && head.request == VIEWER_WATCH);
         top_screen_tell_locked(&d->screen);
         lock_release(&d->screen.lock);
-        buf_consume(&d->in, sizeof(head) + head.len);
+        buf_consume(&d->in, sizeof(head) + (size_t)head.len);
     }
     return err;
 }
@@ -157,7 +157,7 @@ static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t 
     if (err == DI_OK) {
         err = d->answer.err <= DI_CANCELLED ? (enum di_err)d->answer.err : DI_PROTOCOL;
         *answer = d->bytes;
-        *answer_len = d->answer.len;
+        *answer_len = (size_t)d->answer.len;
         d->bytes = NULL;
     }
     lock_release(&d->screen.lock);

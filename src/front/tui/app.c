@@ -98,7 +98,7 @@ static void tell_log(struct app *a)
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* that page says what is wrong */
     for (uint64_t i = seen > log->first ? seen : log->first; i < end; i++) {
-        const struct snap_line *line = rows_at(log, i - log->first);
+        const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
 
         if (line->level <= (quiet ? SNAP_WARN : SNAP_ANSWER) &&
             (told == NULL || line->level <= told->level))

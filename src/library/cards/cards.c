@@ -287,7 +287,7 @@ static enum di_err read_file(int dir_fd, const char *name, const char *title, st
         err = linked_open(dir_fd, name, &fd, &id);
     if (err != DI_OK)
         return err;
-    size_t want = id.size_bytes < out->max - out->len ? id.size_bytes : out->max - out->len;
+    size_t want = id.size_bytes < out->max - out->len ? (size_t)id.size_bytes : out->max - out->len;
     char *bytes = buf_reserve(out, want);
     err = want == 0 ? DI_OK : bytes == NULL ? DI_NOMEM : file_read(fd, 0, bytes, want, &got);
     (void)close(fd);

@@ -172,7 +172,7 @@ static struct cards_edition read_list(struct cards *c, const struct list *l)
     const enum di_err err = companion_read(c->dir_fd, file.path, l->companion, &bytes, &file.id);
     db_fail(&c->db, err == DI_NOMEM ? err : DI_OK);
     if (err == DI_OK)
-        store_list(c, l, (struct slice){bytes, file.id.size_bytes}, &e);
+        store_list(c, l, (struct slice){bytes, (size_t)file.id.size_bytes}, &e);
     else if (err != DI_NOT_FOUND)
         e.verdict = RFC_LIST_OTHER;
     free(bytes);

@@ -179,7 +179,7 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
     f.edition = (struct companion_edition){0};
     const bool reads = err == DI_OK && !recall(all, &f);
     if (reads && (err = companion_read(all->dir_fd, f.path, c, &bytes, &f.id)) == DI_OK)
-        judge(c, (struct slice){bytes, f.id.size_bytes}, &f);
+        judge(c, (struct slice){bytes, (size_t)f.id.size_bytes}, &f);
     else if (err != DI_OK && err != DI_NOT_FOUND)
         f.why = why_unread(err);
     f.is_unread = companion_error_may_pass(c, err, &id);

@@ -293,8 +293,8 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
     else if (signature_err != DI_OK)
         why = why_no_signature(dir_fd, signature_err);
     else
-        why = check_pair((struct slice){signature, signature_id.size_bytes},
-                         (struct slice){text, text_id.size_bytes}, out);
+        why = check_pair((struct slice){signature, (size_t)signature_id.size_bytes},
+                         (struct slice){text, (size_t)text_id.size_bytes}, out);
     free(signature);
     free(text);
     return why;

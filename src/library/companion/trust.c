@@ -77,8 +77,9 @@ static void recall_locked(void)
         struct file_id id;
         sha256_format(&trust.cfg.signers[i], name);
         const enum di_err err = beneath_read(trust.memory_fd, name, SUMS_MAX, &body, &id);
-        const char *why =
-            err == DI_OK ? sums_new((struct slice){body, id.size_bytes}, &list) : di_err_text(err);
+        const char *why = err == DI_OK
+                              ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)
+                              : di_err_text(err);
         if (why != NULL && err != DI_NOT_FOUND)
             log_write(LOG_WARN, "the remembered list trust/%s is not used: %s", name, why);
         if (list != NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)

@@ -153,7 +153,8 @@ static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
     static atomic_bool lacking;
     if (!atomic_load_explicit(&lacking, memory_order_relaxed)) {
         struct open_how how = {
-            .flags = (unsigned)flags,
+            /* Unlike openat, this call does not add O_LARGEFILE on a 32-bit machine. */
+            .flags = (unsigned)((flags & O_PATH) != 0 ? flags : flags | O_LARGEFILE),
             .mode = mode,
             .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS,
         };
@@ -382,10 +383,10 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
     file_id_settle(id);
     if (id->size_bytes > max_bytes)
         err = DI_LIMIT;
-    else if ((*bytes = calloc(1, id->size_bytes + 1)) == NULL)
+    else if ((*bytes = calloc(1, (size_t)id->size_bytes + 1)) == NULL)
         err = DI_NOMEM;
     else
-        err = file_read(fd, 0, *bytes, id->size_bytes, &len);
+        err = file_read(fd, 0, *bytes, (size_t)id->size_bytes, &len);
     (void)close(fd);
     return err;
 }

@@ -209,12 +209,13 @@ enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
 /* Reads the file into memory, where it stays as long as the file is open. */
 static void keep_bytes(struct doc_table *t, struct library_file *f)
 {
-    char *bytes = malloc(f->id.size_bytes);
-    if (bytes != NULL && library_file_read(f, 0, bytes, f->id.size_bytes)) {
+    const size_t size = (size_t)f->id.size_bytes;
+    char *bytes = malloc(size);
+    if (bytes != NULL && library_file_read(f, 0, bytes, size)) {
         lock_acquire(&t->lock);
         if (file_cache_wants_bytes_locked(&t->files, f)) {
             f->bytes = bytes;
-            t->files.bytes += f->id.size_bytes;
+            t->files.bytes += size;
             bytes = NULL;
         }
         lock_release(&t->lock);

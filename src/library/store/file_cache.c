@@ -20,7 +20,7 @@ size_t file_quarter(size_t least, size_t most)
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur / 4 < least)
         return least;
-    return limit.rlim_cur / 4 < most ? limit.rlim_cur / 4 : most;
+    return limit.rlim_cur / 4 < most ? (size_t)(limit.rlim_cur / 4) : most;
 }
 
 void file_cache_init(struct file_cache *fc)
@@ -71,7 +71,7 @@ struct library_file *file_cache_drop_locked(struct file_cache *fc, struct doc *d
     DL_DELETE(fc->list, f);
     fc->count--;
     if (f->bytes != NULL)
-        fc->bytes -= f->id.size_bytes;
+        fc->bytes -= (size_t)f->id.size_bytes;
     f->doc = NULL;
     d->file = NULL;
     return f;
@@ -93,7 +93,7 @@ struct library_file *file_cache_put_locked(struct file_cache *fc, struct doc *d,
 
 bool file_cache_wants_bytes_locked(const struct file_cache *fc, const struct library_file *f)
 {
-    size_t size = f->id.size_bytes;
+    uint64_t size = f->id.size_bytes;
     return f->doc != NULL && f->hits == HITS_MIN && f->bytes == NULL && size > 0 &&
            size <= SMALL_BYTES && fc->bytes + size <= BYTES_MAX;
 }
@@ -176,10 +176,10 @@ enum di_err library_file_text(struct library_file *f, const void **text, void **
     *text = library_file_bytes(f);
     if (*text != NULL)
         return DI_OK;
-    char *bytes = malloc(f->id.size_bytes);
+    char *bytes = malloc((size_t)f->id.size_bytes);
     if (bytes == NULL)
         return DI_NOMEM;
-    if (!library_file_read(f, 0, bytes, f->id.size_bytes)) {
+    if (!library_file_read(f, 0, bytes, (size_t)f->id.size_bytes)) {
         free(bytes);
         return DI_IN_USE;
     }

@@ -526,7 +526,7 @@ enum di_err listing_read_titles(int dir_fd, const char *path, struct rfc_titles 
     char *text = NULL;
     enum di_err err = companion_read(dir_fd, path, COMPANION_INDEX, &text, &id);
     if (err == DI_OK)
-        err = rfc_titles_parse((struct slice){text, id.size_bytes}, out);
+        err = rfc_titles_parse((struct slice){text, (size_t)id.size_bytes}, out);
     free(text);
     if (err == DI_LIMIT)
         (void)snprintf(why, LISTING_WHY_SIZE, "it is not read: it is larger than %u MiB",

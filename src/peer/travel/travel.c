@@ -123,7 +123,7 @@ static enum di_err bring(struct peer_env *env, const struct addr *holder, enum c
     struct buf bytes;
     const char *why = NULL;
     addr_format(holder, from);
-    buf_init(&bytes, companion_max_bytes(c));
+    buf_init(&bytes, (size_t)companion_max_bytes(c));
     enum di_err err = download(env, holder, companion_name(c), env->stop.waker, &bytes);
     if (err == DI_OK)
         err = companions_receive(all, c, (struct slice){buf_bytes(&bytes), bytes.len}, &why);

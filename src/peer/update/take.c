@@ -38,9 +38,9 @@ static enum di_err load(int dir_fd, const char *path, struct content *out)
         return err;
     if (out->id.size_bytes > BENEATH_FILE_MAX)
         err = DI_LIMIT;
-    else if ((out->owned = malloc(out->id.size_bytes + 1)) == NULL)
+    else if ((out->owned = malloc((size_t)out->id.size_bytes + 1)) == NULL)
         err = DI_NOMEM;
-    else if ((err = file_read(fd, 0, out->owned, out->id.size_bytes, &len)) == DI_OK)
+    else if ((err = file_read(fd, 0, out->owned, (size_t)out->id.size_bytes, &len)) == DI_OK)
         out->bytes = (struct slice){out->owned, len};
     (void)close(fd);
     return err;
@@ -197,7 +197,7 @@ static void judge(struct update *u, struct item *item, struct slice theirs,
 static void set_date(int dir_fd, const char *name, const struct file_id *of)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
-                                      {of->mtime_ns / NS_PER_S, of->mtime_ns % NS_PER_S}};
+                                      {of->mtime_ns / NS_PER_S, (long)(of->mtime_ns % NS_PER_S)}};
     (void)utimensat(dir_fd, name, times, AT_SYMLINK_NOFOLLOW);
 }
 

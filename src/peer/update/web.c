@@ -235,7 +235,7 @@ static enum di_err ask_for_texts(struct update *u, const char *address)
     char *bytes = NULL;
     const enum di_err err = companion_read(u->incoming_fd, companion_name(COMPANION_INDEX),
                                            COMPANION_INDEX, &bytes, &id);
-    const struct slice index = {bytes, err == DI_OK ? id.size_bytes : 0};
+    const struct slice index = {bytes, err == DI_OK ? (size_t)id.size_bytes : 0};
     const char *why = err == DI_OK ? companion_judge(COMPANION_INDEX, index, ANY_TIME_S, &edition)
                                    : di_err_text(err);
     if (why == NULL)
