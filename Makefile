@@ -19,6 +19,8 @@ BASHDIR ?= $(PREFIX)/share/bash-completion/completions
 ZSHDIR  ?= $(PREFIX)/share/zsh/site-functions
 FISHDIR ?= $(PREFIX)/share/fish/vendor_completions.d
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+# systemd looks here below /usr, /usr/local and ~/.local alike.
+USERUNITDIR ?= $(PREFIX)/share/systemd/user
 DOCDIR  ?= $(PREFIX)/share/doc/p2pdi
 
 VARIANT   ?= release
@@ -82,7 +84,7 @@ obj = $(patsubst %.c,$(BUILD)/%.o,$(1))
 # What compiler and libraries offer is asked once and kept; `make distclean` asks again. The targets
 # listed here do not compile, or call make again when everything is installed.
 NO_CONFIG := help deps clean distclean format dist uninstall demo check asan ubsan tsan cover bench \
-             fuzz lint bench-% screenshot torture soak mutate deb bundle
+             fuzz lint bench-% screenshot torture soak mutate deb bundle cross
 CONFIG := build/config-$(subst /,_,$(subst $() ,_,$(CC))).mk
 CONFIG_FROM := Makefile contrib/probe contrib/deps
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(NO_CONFIG),$(MAKECMDGOALS)),all),)
@@ -130,7 +132,7 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 
 # --- what a user types ----------------------------------------------------------------------------
 
-.PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle clean \
+.PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
         distclean deps help screenshot
 
 all: program ## build ./p2pdi (the default)
@@ -231,17 +233,20 @@ screenshot: ## docs/screenshot.svg, taken from the real program
 deps: ## install compiler, libraries and tools that are missing
 	$(Q)contrib/deps build test
 
+# Runs a command for each systemd unit $u, with the place $to where it is installed.
+each_unit = for u in contrib/systemd/p2pdi-* contrib/systemd/user/*; do \
+	    case $$u in */user/*) to='$(DESTDIR)$(USERUNITDIR)';; *) to='$(DESTDIR)$(UNITDIR)';; esac; \
+	    to=$$to/$${u\#\#*/}; $(1) || exit 1; \
+	done
+
 # The documents lie as they do in the checkout, so that their links work.
 install: all ## into $(DESTDIR)$(PREFIX)
 	$(Q)test -x p2pdi || { echo 'make install: ./p2pdi was not built' >&2; exit 1; }
-	install -d '$(DESTDIR)$(BINDIR)' '$(DESTDIR)$(DOCDIR)/docs' '$(DESTDIR)$(UNITDIR)'
+	install -d '$(DESTDIR)$(BINDIR)' '$(DESTDIR)$(DOCDIR)/docs' '$(DESTDIR)$(UNITDIR)' '$(DESTDIR)$(USERUNITDIR)'
 	install -m 755 p2pdi '$(DESTDIR)$(BINDIR)/p2pdi'
 	install -m 644 LICENSE README.md CHANGELOG.md CONTRIBUTING.md '$(DESTDIR)$(DOCDIR)'
 	install -m 644 docs/*.md docs/*.png docs/*.svg '$(DESTDIR)$(DOCDIR)/docs'
-	for u in contrib/systemd/*.service; do \
-	    sed 's|@BINDIR@|$(BINDIR)|g' "$$u" >'$(DESTDIR)$(UNITDIR)'/"$${u##*/}" || exit 1; \
-	    chmod 644 '$(DESTDIR)$(UNITDIR)'/"$${u##*/}"; \
-	done
+	$(call each_unit,sed 's|@BINDIR@|$(BINDIR)|g' "$$u" >"$$to" && chmod 644 "$$to")
 	install -d '$(DESTDIR)$(MANDIR)/man1' '$(DESTDIR)$(BASHDIR)' '$(DESTDIR)$(ZSHDIR)' '$(DESTDIR)$(FISHDIR)'
 	./p2pdi man >'$(DESTDIR)$(MANDIR)/man1/p2pdi.1'
 	./p2pdi completion bash >'$(DESTDIR)$(BASHDIR)/p2pdi'
@@ -251,7 +256,7 @@ install: all ## into $(DESTDIR)$(PREFIX)
 uninstall: ## take away what install put there
 	rm -f '$(DESTDIR)$(BINDIR)/p2pdi'
 	rm -rf '$(DESTDIR)$(DOCDIR)'
-	for u in contrib/systemd/*.service; do rm -f '$(DESTDIR)$(UNITDIR)'/"$${u##*/}"; done
+	$(call each_unit,rm -f "$$to")
 	rm -f '$(DESTDIR)$(MANDIR)/man1/p2pdi.1' '$(DESTDIR)$(BASHDIR)/p2pdi' \
 	    '$(DESTDIR)$(ZSHDIR)/_p2pdi' '$(DESTDIR)$(FISHDIR)/p2pdi.fish'
 
@@ -266,7 +271,7 @@ deb: ## build/p2pdi_$(VERSION)-1_*.deb, a package for this release of Debian or 
 	$(Q)contrib/deps build deb
 	$(Q)rm -rf $(DEB) build/p2pdi_*; mkdir -p $(DEB); cp -R contrib/debian $(DEB)/debian
 	$(Q)$(MAKE) $(AGAIN) -s install DESTDIR='$(CURDIR)/$(DEB)/files' PREFIX=/usr UNITDIR=/units \
-	    ZSHDIR=/usr/share/zsh/vendor-completions
+	    USERUNITDIR=/usr/lib/systemd/user ZSHDIR=/usr/share/zsh/vendor-completions
 	$(Q)cd $(DEB); rm files/usr/share/doc/p2pdi/LICENSE; \
 	for unit in files/units/*; do mv "$$unit" "debian/p2pdi.$${unit##*/}"; done
 	$(Q)printf 'p2pdi ($(VERSION)-1) unstable; urgency=medium\n\n  * Release $(VERSION).\n\n -- %s  %s\n' \
@@ -279,6 +284,12 @@ deb: ## build/p2pdi_$(VERSION)-1_*.deb, a package for this release of Debian or 
 bundle: ## build/p2pdi-$(VERSION)-*, one file that runs on any Linux with this processor
 	$(Q)contrib/deps build bundle
 	$(Q)$(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-$$(uname -m)
+
+cross: ## the bundles for 64-bit and 32-bit ARM, tried under qemu-user; needs Debian
+	$(Q)contrib/deps build bundle cross
+	$(Q)contrib/cross arm64 aarch64-linux-gnu $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-aarch64
+	$(Q)contrib/cross armhf arm-linux-gnueabihf $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-armv7l
+	$(Q)tests/cross build/p2pdi-$(VERSION)-aarch64 build/p2pdi-$(VERSION)-armv7l
 
 clean: ## remove objects and programs
 	rm -rf $(filter-out build/config-%,$(wildcard build/*)) p2pdi
@@ -438,14 +449,14 @@ $(BUILD)/p2pdi: $(call obj,$(MAIN_C)) $(LIB)
 	$(Q)$(LINK) -o $@ $(filter %.o %.a,$^) $(CONF_LIBS) $(LDLIBS)
 
 # Some terminals are described in it, for systems that describe none. The linker warns about the lookup of names
-# in a static program; contrib/bundle.c sees to that.
+# in a static program; contrib/bundle.c sees to that. Some machines with ARM have memory pages of up to 64 KiB.
 build/p2pdi-$(VERSION)-%: contrib/bundle.c $(call obj,$(MAIN_C)) $(LIB)
 	$(call say,LINK,$@)
 	$(Q)for t in LINUX=linux XTERM=xterm-256color; do \
 	    printf '#define TERMINAL_%s "%s"\n' "$${t%=*}" "$$(infocmp -Q2 -q "$${t#*=}" | grep -v '^#' | tr -d '\n')"; \
 	done >build/terminals.h
-	$(Q)$(COMPILE) $(OUR_LDFLAGS) -Ibuild -static-pie -s -o $@ $^ $(CONF_STATIC_LIBS) $(LDLIBS) 2>build/bundle.log \
-	    || { cat build/bundle.log; exit 1; }
+	$(Q)$(COMPILE) $(OUR_LDFLAGS) -Ibuild $(CONF_STATIC) -Wl,-z,max-page-size=65536 -s -o $@ $^ \
+	    $(CONF_STATIC_LIBS) $(LDLIBS) 2>build/bundle.log || { cat build/bundle.log; exit 1; }
 	@echo $@
 
 p2pdi: $(BUILD)/p2pdi

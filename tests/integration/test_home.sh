@@ -70,6 +70,12 @@ within third 0 third update --from "$work/stick"
 [[ ! -e third/rfcs ]] || fail "the line of configuration does not prevent a second library"
 rm config/p2pdi/config
 
+echo "so does the variable that a user's systemd units set, unless a library is named"
+P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/stick"
+has unit.err "the library is $home,"
+P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/few" --share named --search=no
+[[ $(ls third) == named ]] || fail "update has made $(ls third)"
+
 echo "./rfcs goes first, and read and info take from the remembered one what it lacks"
 within second 0 near read 8609
 has_not near.log 'Line 8 of'

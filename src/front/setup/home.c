@@ -143,6 +143,10 @@ static bool choose(struct options *o, const char *state, const char *user_file, 
     }
     if (is_named || !state_home_load(state, home) || is_same(home, options_text(o, OPT_SHARE)))
         return true;
+    /* A user's systemd units ask for this: nobody has chosen the directory in which they run. */
+    const char *wish = getenv("P2PDI_REMEMBERED");
+    if (writes && wish != NULL && strcmp(wish, "yes") == 0)
+        return set(o, OPT_SHARE, home, SOURCE_FOUND);
     if ((command & ON_FILL) != 0)
         warn_of_second(o, home, user_file, e);
     return writes || add_home(o, home, e);
