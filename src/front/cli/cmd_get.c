@@ -202,8 +202,9 @@ static enum cli_exit open_peer(const struct options *o, struct get *g, const str
     enum cli_exit code = CLI_EXIT_OK;
 
     if (c->from.n == 0 && !options_flag(o, OPT_CLASSIC))
-        source = active_peers(o, g->events, &(struct peers_question){n, PEERS_FOR_DOWNLOAD}, &peers,
-                              &g->server);
+        source = active_peers(o, g->events,
+                              &(struct peers_question){.nearby = n, .purpose = PEERS_FOR_DOWNLOAD},
+                              &peers, &g->server);
     if (source == PEERS_ALONE)
         hint_at_home(o, &g->server);
     if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {

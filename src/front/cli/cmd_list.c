@@ -45,8 +45,9 @@ struct listing {
 static enum cli_exit ask_peers(const struct options *o, struct events *e, struct listing *l,
                                struct peer_table *out)
 {
-    const enum peers_source source =
-        active_peers(o, e, &(struct peers_question){&l->nearby, PEERS_FOR_LIST}, out, &l->server);
+    const enum peers_source source = active_peers(
+        o, e, &(struct peers_question){.nearby = &l->nearby, .purpose = PEERS_FOR_LIST}, out,
+        &l->server);
 
     signals_notify(cancel, l->asker);
     l->is_alone = source == PEERS_ALONE;

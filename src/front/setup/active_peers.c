@@ -189,7 +189,7 @@ static void ask(void *arg, size_t i)
         ask_remembered(a);
 }
 
-static void ask_all(struct asking *a)
+static void ask_all(struct asking *a, const struct peers_question *q)
 {
     asker_set_classic(a->asker, options_flag(a->options, OPT_CLASSIC));
     asker_limit_peers(a->asker, a->limits->sample);
@@ -197,7 +197,9 @@ static void ask_all(struct asking *a)
                               .ask = ask,
                               .cancel = cancel,
                               .late_us = MOMENT_US,
-                              .arg = a};
+                              .arg = a,
+                              .is_cancelled = q->is_cancelled,
+                              .cancelled_arg = q->cancelled_arg};
     a->start_us = clock_mono_us();
     lock_init(&a->lock);
     cond_init(&a->changed);
@@ -266,7 +268,7 @@ enum peers_source active_peers(const struct options *o, struct events *e,
     const enum di_err err =
         asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &a.asker);
     if (err == DI_OK)
-        ask_all(&a);
+        ask_all(&a, q);
     if (a.count > 0 && !a.has_list)
         explain(&a.servers[a.count - 1], err == DI_OK ? a.servers[a.count - 1].err : err, p);
     if (a.has_list) {

@@ -31,7 +31,7 @@ static void on_waiting(void *arg, const char *sentence)
     q->is_waiting = q->screen != NULL;
     if (q->screen != NULL)
         q->screen->tell_wait(sentence);
-    else
+    else if (q->is_cancelled == NULL)
         events_say(q->events, "%s; Ctrl-C stops", sentence);
 }
 
@@ -39,14 +39,15 @@ static bool is_cancelled(void *arg)
 {
     struct inquiry *q = arg;
     q->is_given_up = q->is_given_up || (q->is_waiting && q->screen->ends_wait());
-    return q->is_given_up || is_interrupted(NULL);
+    return q->is_given_up || is_interrupted(NULL) ||
+           (q->is_cancelled != NULL && q->is_cancelled(q->cancelled_arg));
 }
 
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct inquiry *q = arg;
     const int64_t now_us = clock_mono_us();
-    if (total < MANY_TEXTS)
+    if (total < MANY_TEXTS || q->is_cancelled != NULL)
         return;
     if (q->start_us == 0) {
         q->start_us = now_us;
@@ -88,8 +89,9 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     /* Looking through the network would delay every answer of a library that is used alone. */
     if (!has_texts(q) || options_flag(o, OPT_DISCOVER))
         o = nearby_server(o, q->events, &q->nearby);
-    const struct peers_question question = {&q->nearby, need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
-                                                                               : PEERS_FOR_EXTRAS};
+    const struct peers_question question = {
+        &q->nearby, need == CONSULT_NEEDED ? PEERS_FOR_ANSWER : PEERS_FOR_EXTRAS, q->is_cancelled,
+        q->cancelled_arg};
     const enum peers_source source = active_peers(o, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     if (q->has_server)

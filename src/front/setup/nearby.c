@@ -59,10 +59,10 @@ static bool agrees(void)
     return yes;
 }
 
-/* Does a person sit at the terminal who can answer? */
+/* Does a person sit at the terminal who sees a question, and can answer? */
 static bool can_ask_user(const struct events *e)
 {
-    return !e->json && e->level != EVENTS_QUIET && isatty(STDIN_FILENO) == 1 &&
+    return !e->json && e->line == NULL && e->level != EVENTS_QUIET && isatty(STDIN_FILENO) == 1 &&
            isatty(STDERR_FILENO) == 1 && !signals_in_background(STDIN_FILENO);
 }
 

@@ -28,6 +28,13 @@ static void look_for_list(const char *library)
     }
 }
 
+void vouched_look(const struct options *o)
+{
+    look_for_list(o->second_library);
+    if (option_applies(OPT_SHARE, o->command)) /* `top` learns of its library later */
+        look_for_list(options_text(o, OPT_SHARE));
+}
+
 enum cli_exit vouched_begin(const struct options *o, struct events *e)
 {
     if (!option_applies(OPT_TRUST, o->command))
@@ -42,9 +49,7 @@ enum cli_exit vouched_begin(const struct options *o, struct events *e)
     if (options_text(o, OPT_TRUST) != NULL)
         (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
     trust_begin(&cfg);
-    look_for_list(o->second_library);
-    if (option_applies(OPT_SHARE, o->command)) /* `top` learns of its library later */
-        look_for_list(options_text(o, OPT_SHARE));
+    vouched_look(o);
     if (trust_is_on() && trust_serial() == 0 && options_run_peer(o))
         events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
     return CLI_EXIT_OK;

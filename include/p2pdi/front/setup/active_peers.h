@@ -19,6 +19,8 @@ enum peers_purpose {
 struct peers_question {
     const struct nearby *nearby; /* what nearby_server has filled in; zeros if it was not called */
     enum peers_purpose purpose;
+    bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
+    void *cancelled_arg;
 };
 
 enum peers_source {

@@ -22,6 +22,9 @@ struct inquiry {
     struct events *events;
     struct consult *consult;
     const struct inquiry_screen *screen; /* the command sets it: nothing may be printed */
+    /* The command sets these if a program asks, which may give up. Long waits are not named then. */
+    bool (*is_cancelled)(void *arg);
+    void *cancelled_arg;
     bool has_looked; /* for peers; a command that knows them sets both this and the next */
     struct peer_table peers;
     bool has_server;       /* it has told the peers, perhaps earlier */

@@ -10,6 +10,8 @@
  * without these options trust nobody.
  */
 enum cli_exit vouched_begin(const struct options *o, struct events *e) DI_MUST_CHECK;
+/* Takes the list of the library if that has changed since vouched_begin. */
+void vouched_look(const struct options *o);
 /* Opens the directory of --share, or reports why not. */
 enum cli_exit vouched_open_library(const struct options *o, struct events *e, int *out_fd)
     DI_MUST_CHECK;
