@@ -161,7 +161,7 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
         code = membership_begin(&o, e);
-        if (code == CLI_EXIT_OK)
+        if (code == CLI_EXIT_OK && c != COMMAND_MCP) /* that one chooses anew for each call */
             code = home_choose(&o, user_file, e);
         if (code == CLI_EXIT_OK)
             code = vouched_begin(&o, e);

@@ -23,9 +23,10 @@ static const struct task {
     const char *summary; /* for all its commands, so that the help fits a screen; may be NULL */
 } tasks[] = {
     {COMMAND_SEARCH, "Look up", NULL},
+    {COMMAND_MCP, "Implement", NULL},
     {COMMAND_UPDATE, "Get RFCs", NULL},
     {COMMAND_RS, "Run a network", NULL},
-    {COMMAND_STATUS, "Check", NULL},
+    {COMMAND_STATUS, "Diagnose", "Find out how things stand."},
     {COMMAND_KEY, "Protect it", "Keep strangers and false texts out."},
     {COMMAND_DEMO, "Teach", "Watch peers at work, and time them."},
 };

@@ -114,6 +114,10 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
     [COMMAND_LS] =
         {"See which of these RFCs the peers have. Without any server, see which the library has.",
          "List the titles with these words. Behind `title` a number is a word, too."},
+    [COMMAND_MCP] = {"Speak the Model Context Protocol on standard input and output. Name this "
+                     "command in the configuration of an assistant, which then has the tools "
+                     "`search`, `read`, `info` and `requirements`.",
+                     "Do the same, and ask the peers of a server for what the library lacks."},
     [COMMAND_RS] = {"Run a registration server on port 65423.",
                     "Run a server for a test, on any free port that only this machine reaches."},
     [COMMAND_PEER] = {"Share a library, and send at most 2 MB a second.",

@@ -41,6 +41,8 @@
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
+    X(MCP, mcp, "", 0, 0, "Serves the library to a coding assistant.", "p2pdi mcp",                \
+      "p2pdi mcp --rs rs.example.org --share ~/rfcs")                                              \
     X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
       "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
     X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
@@ -112,7 +114,7 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO))
+#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO) | ON(MCP))
 #define ON_ASK (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))

@@ -1,0 +1,15 @@
+/* Answers the call of a tool with a text for an assistant. Main thread. */
+#ifndef P2PDI_MCP_ANSWERS_H
+#define P2PDI_MCP_ANSWERS_H
+
+#include "p2pdi/front/mcp/tools.h"
+#include "p2pdi/front/setup/inquiry.h"
+
+/*
+ * Appends the answer, and says through the inquiry's events what it lacks. If there is none, it
+ * reports why as a command does, and sets *code. Its errors are for inquiry_run.
+ */
+enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
+                       enum cli_exit *code) DI_MUST_CHECK;
+
+#endif

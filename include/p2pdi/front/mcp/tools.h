@@ -1,0 +1,27 @@
+/* The tools that `p2pdi mcp` offers: how they are described, and what they take. Pure. */
+#ifndef P2PDI_MCP_TOOLS_H
+#define P2PDI_MCP_TOOLS_H
+
+#include "p2pdi/library/answer/answer.h"
+
+struct json_t;
+
+enum mcp_tool { MCP_SEARCH, MCP_READ, MCP_INFO, MCP_REQUIREMENTS, MCP_TOOL_COUNT };
+
+struct mcp_call {
+    enum mcp_tool tool;
+    struct search_request search;
+    uint32_t rfc;
+    char anchor[RFC_ANCHOR_SIZE]; /* clean; "": the whole RFC */
+    uint32_t page;                /* from 1 */
+};
+
+/* Appends the member "tools" of the answer to tools/list. */
+void mcp_tools_list(struct buf *out);
+/* Returns MCP_TOOL_COUNT if there is no tool of that name. */
+enum mcp_tool mcp_tool_find(struct slice name);
+/* Reads the arguments, which are an object or NULL. If they are wrong, it appends why. */
+void mcp_call_read(enum mcp_tool tool, struct json_t *arguments, struct mcp_call *out,
+                   struct buf *why);
+
+#endif

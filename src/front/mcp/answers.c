@@ -1,0 +1,327 @@
+/* See answers.h. Whatever quotes an RFC stands below a head that says whether it still holds. */
+#include "p2pdi/front/mcp/answers.h"
+
+#include "p2pdi/common/rfc/errata_place.h"
+#include "p2pdi/common/rfc/requirements.h"
+
+#include <stdlib.h>
+
+#define PAGE_BYTES 8000 /* about 2,000 tokens */
+
+struct answer {
+    struct inquiry *in;
+    const struct mcp_call *call;
+    struct buf *out;
+    enum cli_exit code;
+
+    /* The RFC that it is about; a search takes one after another. */
+    struct rfc_info info;
+    struct rfc_notes notes;
+    struct rfc_text *text;            /* NULL: nobody has it */
+    const struct rfc_section **homes; /* of each erratum of the notes; NULL: not known */
+    size_t verified;                  /* errata */
+    bool is_unchecked;
+
+    uint32_t page; /* which is being filled; only that of the call is written */
+    size_t page_bytes;
+    const struct rfc_section *named; /* the last section that this answer has named */
+};
+
+/* ---- one RFC --------------------------------------------------------------------------------- */
+
+static void close_rfc(struct answer *a)
+{
+    free((void *)a->homes);
+    rfc_text_free(a->text);
+    rfc_notes_fini(&a->notes);
+    rfc_info_fini(&a->info);
+    *a = (struct answer){.in = a->in, .call = a->call, .out = a->out, .code = a->code};
+}
+
+static enum di_err read_text(struct answer *a, uint32_t rfc)
+{
+    struct buf file;
+    buf_init(&file, SIZE_MAX / 2); /* the library and the download have their limits */
+    enum di_err err = consult_text(a->in->consult, rfc, &file);
+    if (err == DI_OK)
+        err = rfc_text_new_cancellable(
+            rfc, (struct slice){buf_bytes(&file), file.len},
+            (struct rfc_cancel){a->in->is_cancelled, a->in->cancelled_arg}, &a->text);
+    buf_fini(&file);
+    return err;
+}
+
+static enum di_err read_facts(struct answer *a, uint32_t rfc)
+{
+    struct consult *c = a->in->consult;
+    struct consult_gaps gaps;
+    enum di_err err = consult_info(c, rfc, false, &a->info);
+    if (err == DI_OK || (err == DI_NOT_FOUND && (a->text != NULL || a->call->tool == MCP_SEARCH)))
+        err = consult_notes(c, rfc, &a->notes);
+    consult_gaps(c, &gaps);
+    a->is_unchecked |= gaps.is_unchecked || a->info.is_unchecked;
+    for (size_t i = 0; i < a->notes.errata_count; i++)
+        a->verified += a->notes.errata[i].state == RFC_ERRATUM_VERIFIED;
+    return err;
+}
+
+/* Ties the errata and the later RFCs to the sections, if there is a text. */
+static enum di_err tie_to_sections(struct answer *a, unsigned findings)
+{
+    const size_t count = a->notes.errata_count;
+    struct rfc_erratum_place *places = calloc(count + 1, sizeof *places);
+    a->homes = (const struct rfc_section **)calloc(count + 1, sizeof *a->homes);
+    enum di_err err = places == NULL || a->homes == NULL ? DI_NOMEM : DI_OK;
+    if (err == DI_OK && a->text != NULL)
+        err = rfc_errata_place(a->text, a->notes.errata, count, places);
+    for (size_t i = 0; i < count && err == DI_OK; i++)
+        if (places[i].how != RFC_PLACED_AT_TOP)
+            a->homes[places[i].erratum - a->notes.errata] =
+                rfc_text_section_at(a->text, places[i].line);
+    free(places);
+    if (err == DI_OK && a->text != NULL)
+        err = consult_findings(a->in->consult, a->text, findings, &a->notes);
+    return err;
+}
+
+static void write_rfcs(struct answer *a, const char *label, enum info_list which)
+{
+    const struct number_set *list = &a->info.lists[which];
+    for (size_t i = 0; i < list->count; i++)
+        buf_printf(a->out, "%s%u%s", i == 0 ? label : ", ", list->at[i],
+                   i + 1 == list->count ? "\n" : "");
+}
+
+/* Lists the verified errata that lie in a section, or with NULL those without a known section. */
+static void write_errata(struct answer *a, const char *label, const struct rfc_section *s)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->notes.errata_count; i++) {
+        const struct rfc_erratum *e = &a->notes.errata[i];
+        const struct rfc_section *home = a->homes[i];
+        const bool is_meant =
+            s == NULL || home == NULL ? home == s : home->line >= s->line && home->line < s->end;
+        if (e->state != RFC_ERRATUM_VERIFIED || !is_meant)
+            continue;
+        buf_printf(a->out, "%s%u (%s", count++ == 0 ? label : ", ", e->id,
+                   e->technical ? "technical" : "editorial");
+        if (home != s)
+            buf_printf(a->out, ", in %s", home->number[0] != '\0' ? home->number : home->title);
+        buf_append_char(a->out, ')');
+    }
+    buf_append_str(a->out, count > 0 ? "\n" : "");
+}
+
+static void write_head(struct answer *a)
+{
+    const struct rfc_card *card = &a->info.card;
+    buf_printf(a->out, "# RFC %u: %s\nStatus: %s", card->rfc, card->title,
+               rfc_status_text(card->status));
+    if (card->year != 0)
+        buf_printf(a->out, ", %u", card->year);
+    buf_append_str(a->out, a->info.lists[INFO_OBSOLETED_BY].count > 0
+                               ? ". OBSOLETE.\n"
+                               : ". No RFC is known to replace it.\n");
+    write_rfcs(a, "In force in its place: RFC ", INFO_CURRENT);
+    write_rfcs(a, "Updated by: RFC ", INFO_UPDATED_BY);
+    if (a->is_unchecked)
+        buf_append_str(a->out, "UNCHECKED: the signed list does not vouch for all of this.\n");
+    if (a->verified > 0 || a->info.has_errata)
+        buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", a->verified);
+    else
+        buf_append_str(a->out, "Verified errata: not known, since no errata.json could be read.\n");
+    write_errata(a, "Of these, in no known section (read without a section shows them): ", NULL);
+}
+
+/* Names a section as `read` takes it. */
+static void write_name(struct answer *a, const char *number, const char *title)
+{
+    buf_printf(a->out, "## %u#%s%s%s\n", a->info.card.rfc, number, number[0] != '\0' ? " " : "",
+               title);
+}
+
+/* Names a section with its successor and its errata, unless it was the last to be named. */
+static void write_section(struct answer *a, const struct rfc_section *s)
+{
+    if (s == NULL || s == a->named)
+        return;
+    a->named = s;
+    write_name(a, s->number, s->title);
+    rfc_notes_describe(a->out, &a->notes, a->text, s);
+    if (a->notes.current.count > 0 &&
+        rfc_notes_successor(&a->notes, (size_t)(s - a->text->sections)) == NULL)
+        buf_append_str(a->out, "No section in force was found for it; search with current=true.\n");
+    write_errata(a, "Verified errata in this section: ", s);
+}
+
+/* ---- pages ----------------------------------------------------------------------------------- */
+
+/* Counts a line, and returns whether it is on the page of the call. Pages avoid tearing paragraphs. */
+static bool is_on_page(struct answer *a, size_t bytes, bool begins_paragraph)
+{
+    if (a->page_bytes >= (begins_paragraph ? PAGE_BYTES : 2 * PAGE_BYTES)) {
+        a->page++;
+        a->page_bytes = 0;
+    }
+    a->page_bytes += bytes + 1;
+    return a->page == a->call->page;
+}
+
+static void end_pages(struct answer *a)
+{
+    const uint32_t page = a->call->page;
+    if (page > a->page)
+        a->code = events_fail(a->in->events, CLI_EXIT_USAGE, "", "",
+                              "there is no page %u; the last is %u", page, a->page);
+    else if (page < a->page)
+        buf_printf(a->out, "\n[Page %u of %u. To go on, repeat the call with page=%u.]\n", page,
+                   a->page, page + 1);
+    else if (page > 1)
+        buf_printf(a->out, "\n[Page %u of %u, the last.]\n", page, page);
+}
+
+/* ---- the tools ------------------------------------------------------------------------------- */
+
+static enum di_err write_lines(struct answer *a, const struct rfc_section *within)
+{
+    const struct rfc_text *t = a->text;
+    const enum di_err err = rfc_notes_insert(a->text, &a->notes, RFC_NOTES_VERIFIED);
+    for (size_t i = within != NULL ? within->line : 0;
+         i < (within != NULL ? within->end : t->count); i++) {
+        const struct rfc_line *line = &t->lines[i];
+        /* An erratum stays with the paragraph that it corrects. */
+        if (!is_on_page(a, line->len, i > 0 && line[-1].len == 0 && line->note == RFC_NOTE_NONE))
+            continue;
+        write_section(a, rfc_text_section_at(t, i));
+        buf_printf(a->out, "%s\n", line->text);
+    }
+    return err;
+}
+
+static void write_requirement(void *arg, const struct rfc_requirement *r)
+{
+    struct answer *a = arg;
+    if (!is_on_page(a, strlen(r->text), true))
+        return;
+    write_section(a, r->section);
+    rfc_requirement_markdown(a->out, r);
+}
+
+static void write_info(struct answer *a)
+{
+    const struct rfc_card *card = &a->info.card;
+    if (card->series != RFC_SERIES_NONE)
+        buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
+    write_rfcs(a, "Obsoletes: RFC ", INFO_OBSOLETES);
+    write_rfcs(a, "Updates: RFC ", INFO_UPDATES);
+    write_errata(a, "Verified errata: ", &(struct rfc_section){.end = SIZE_MAX});
+    buf_printf(a->out, "Authors: %s\n\nContents:%s\n", card->authors,
+               a->text == NULL ? " not known without the text" : "");
+    if (a->notes.current.count > 0)
+        buf_append_str(a->out,
+                       "(-> leads to the section in force, by p2pdi's comparison of the texts)\n");
+    for (size_t i = 0; a->text != NULL && i < a->text->section_count; i++) {
+        const struct rfc_section *s = &a->text->sections[i];
+        const struct rfc_finding *later = rfc_notes_successor(&a->notes, i);
+        if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
+            continue;
+        buf_printf(a->out, "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
+        if (later != NULL)
+            buf_printf(a->out, " -> %u#%s", later->rfc, later->section);
+        buf_append_char(a->out, '\n');
+    }
+}
+
+static enum di_err answer_about_rfc(struct answer *a)
+{
+    const struct mcp_call *call = a->call;
+    enum di_err err = read_text(a, call->rfc);
+    const enum di_err text_err = err;
+    if (err == DI_OK || call->tool == MCP_INFO)
+        err = read_facts(a, call->rfc);
+    if (err == DI_OK)
+        err = tie_to_sections(a, call->tool == MCP_INFO ? RFC_FINDING_SUCCESSOR : RFC_FINDINGS_ALL);
+    if (err != DI_OK) {
+        a->code = inquiry_no_text(a->in, call->rfc, text_err != DI_OK ? text_err : err);
+        return DI_OK;
+    }
+    const struct rfc_section *s = a->text != NULL ? rfc_anchor_find(a->text, call->anchor) : NULL;
+    if (s == NULL && call->anchor[0] != '\0' && call->tool != MCP_INFO) {
+        a->code =
+            events_fail(a->in->events, CLI_EXIT_USAGE, "the tool info, which lists the sections",
+                        "", "RFC %u has no section %s", call->rfc, call->anchor);
+        return DI_OK;
+    }
+    a->page = 1;
+    write_head(a);
+    buf_append_char(a->out, '\n');
+    if (call->tool == MCP_INFO) {
+        write_info(a);
+    } else if (call->tool == MCP_READ) {
+        err = write_lines(a, s);
+    } else {
+        write_section(a, s);
+        err = rfc_requirements_find(a->text, s, &a->notes, write_requirement, a);
+        if (a->page_bytes == 0)
+            buf_append_str(a->out, "\nNo sentence here has a key word of BCP 14 in capitals. The "
+                                   "text may state its rules in other words: call read.\n");
+    }
+    end_pages(a);
+    return err;
+}
+
+/* Only the best RFC has an excerpt for each of its sections. */
+static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
+{
+    a->is_unchecked = hit->is_unchecked;
+    enum di_err err = read_facts(a, hit->rfc);
+    /* The text may have to be downloaded. Without it, errata and successors have no section. */
+    if (err == DI_OK && (a->verified > 0 || a->notes.current.count > 0))
+        (void)read_text(a, hit->rfc);
+    if (err == DI_OK)
+        err = tie_to_sections(a, RFC_FINDING_SUCCESSOR);
+    if (err != DI_OK)
+        return err;
+    write_head(a);
+    for (const struct hit_section *h = hit->sections; h < hit->sections + hit->section_count; h++) {
+        const char *anchor = h->number[0] != '\0' ? h->number : h->title;
+        const struct rfc_section *s = a->text != NULL ? rfc_anchor_find(a->text, anchor) : NULL;
+        if (s != NULL)
+            write_section(a, s);
+        else
+            write_name(a, h->number, h->title);
+        if (is_best || h == hit->sections)
+            buf_printf(a->out, "> %s\n", h->text);
+    }
+    return DI_OK;
+}
+
+static enum di_err answer_search(struct answer *a)
+{
+    struct search_results results = {0};
+    enum di_err err = consult_search(a->in->consult, &a->call->search, &results);
+    /* Finding nothing is an error only if there was nothing to search. */
+    if (err == DI_OK && results.count == 0)
+        a->code = inquiry_nobody(a->in, "nothing found");
+    a->code = results.has_searched ? CLI_EXIT_OK : a->code;
+    for (size_t i = 0; i < results.count && err == DI_OK; i++) {
+        buf_append_str(a->out, i > 0 ? "\n" : "");
+        err = write_hit(a, &results.hits[i], i == 0);
+        close_rfc(a);
+    }
+    if (results.remark[0] != '\0')
+        events_gap(a->in->events, results.remark);
+    free(results.hits);
+    return err;
+}
+
+enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
+                       enum cli_exit *code)
+{
+    struct answer a = {.in = in, .call = call, .out = out};
+    const enum di_err err = call->tool == MCP_SEARCH ? answer_search(&a) : answer_about_rfc(&a);
+    inquiry_tell_gaps(in);
+    close_rfc(&a);
+    *code = a.code;
+    return err;
+}

@@ -1,0 +1,121 @@
+#!/bin/bash
+# `p2pdi mcp` line by line: bad messages, cancelling, the ways to end, and a library that changes under it.
+# shellcheck source=tests/integration/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/integration/lib_mcp.sh
+. "$(dirname "$0")/lib_mcp.sh"
+
+pigeons lib
+start_rs rs
+here=(--rs "$rs" --share lib)
+ping='{"jsonrpc":"2.0","id":"still","method":"ping"}'
+pong='{"jsonrpc":"2.0","id":"still","result":{}}'
+pings() {
+    say "$1" "$ping"
+    reply "$1"
+    [[ $line == "$pong" ]] || fail "$1 answers a ping with: $line"
+}
+cancel() { say "$1" '{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":'"$2"'}}'; }
+
+# Each bad message gets one error, and the server goes on. Neither --json nor --trace disturbs standard output.
+start m mcp "${here[@]}" --state "$work/state" --json --trace
+meta='"_meta":{"io.modelcontextprotocol/clientCapabilities":{},"io.modelcontextprotocol/protocolVersion"'
+while IFS='|' read -r want message; do
+    say m "$message"
+    reply m
+    has reply.log "{\"jsonrpc\":\"2.0\",$want"
+    pings m
+done <<END
+"error":{"code":-32700|hello
+"error":{"code":-32700|{"jsonrpc":"2.0","id":1,"method":"ping"
+"error":{"code":-32700|{"jsonrpc":"2.0","id":1,"method":"$(printf '\xff')"}
+"error":{"code":-32700|$(printf '[%.0s' {1..5000})
+"error":{"code":-32600|7
+"error":{"code":-32600|[$ping]
+"error":{"code":-32600|{"jsonrpc":"2.0","id":null,"method":"ping"}
+"error":{"code":-32600|{"jsonrpc":"2.0","id":1.5,"method":"ping"}
+"id":1,"error":{"code":-32600|{"id":1,"method":"ping"}
+"id":-2,"error":{"code":-32600|{"jsonrpc":"2.0","id":-2,"method":7}
+"id":"\"","error":{"code":-32601|{"jsonrpc":"2.0","id":"\"","method":"ping\u0000"}
+"id":1,"error":{"code":-32601|{"jsonrpc":"2.0","id":1,"method":"ping","params":{$meta:"2026-07-28"}}}
+"id":1,"error":{"code":-32602|{"jsonrpc":"2.0","id":1,"method":"server/discover"}
+"id":1,"error":{"code":-32602|{"jsonrpc":"2.0","id":1,"method":"tools/list","params":[]}
+"id":1,"error":{"code":-32602|{"jsonrpc":"2.0","id":1,"method":"tools/call"}
+"id":1,"error":{"code":-32602|$(request 1 read '[20]')
+"id":1,"error":{"code":-32022|{"jsonrpc":"2.0","id":1,"method":"tools/list","params":{$meta:"1900-01-01"}}}
+END
+say m "$(request 1 search "{\"query\":\"$(head -c 3000000 /dev/zero | tr '\0' x)\"}")"
+reply m
+has reply.log '"code":-32600' 'too large'
+say m '' $'\r' '{"jsonrpc":"2.0","method":"notifications/unknown"}' '{"jsonrpc":"2.0","method":"notifications/cancelled"}'
+pings m
+
+# An assistant learns what is wrong with its call. No argument is a path.
+while IFS='|' read -r tool arguments want; do
+    call m "$tool" "$arguments" '"isError":true' "$want"
+done <<END
+search|{}|query is missing
+search|{"query":"?!"}|query is wrong
+search|{"query":"$(printf 'bird %.0s' {1..60})"}|at most 256 bytes
+search|{"query":"bird","limit":21}|limit is wrong
+read|{"rfc":"lib/rfc-index.txt"}|rfc is wrong
+read|{"rfc":"10-20"}|rfc is wrong
+read|{"rfc":-20}|rfc is wrong
+read|{"rfc":20,"share":"."}|only these arguments: rfc section page
+read|{"rfc":20,"section":3.10}|section is wrong
+read|{"rfc":20,"section":"../\u001b"}|RFC 20 has no section ../;
+read|{"rfc":20,"page":0}|page is wrong
+read|{"rfc":20,"section":"3","page":2}|the last is 1
+requirements|{"rfc":30}|cannot read RFC 30
+END
+call m read '{"rfc":"RFC 20#3","page":null}' '"isError":false' '20#3 Capsules' 'Erratum 7'
+has_not reply.log '\u001b' 'Routes'
+call m search '{"query":"albatross"}' '"isError":false' 'nothing found'
+call m requirements '{"rfc":20,"section":"Lofts"}' '20#2 Lofts' 'No sentence here has a key word'
+
+# It notices new texts, and errata that go.
+memo 30 'Seeds' '1.  Food' '' '   An albatross MUST NOT eat them.' >lib/rfc30.txt
+call m search '{"query":"albatross"}' '30#1 Food'
+rm lib/errata.json
+call m read '{"rfc":20,"section":"3"}' 'Verified errata: not known'
+has_not reply.log 'Erratum'
+ended m 0
+[[ ! -s m.log ]] || fail 'the server has said more than its answers'
+has m.err PQUERY
+
+# It finds a library that is filled after its start.
+start late mcp --rs "$rs" --state "$work/late.state"
+call late read '{"rfc":30}' '"isError":true'
+expect 0 update update --from lib --share filled --state "$work/late.state"
+call late read '{"rfc":30}' 'An albatross'
+ended late 0
+
+# It answers all that came before the end of the input, also more than its queue holds, and a last line without its end.
+{
+    for id in {1..200}; do request "$id" info '{"rfc":0}' && printf '%400s\n' ''; done
+    request 201 read '{"rfc":30}'
+} >many
+timeout "$patience" "$P2PDI" mcp "${here[@]}" --state "$work/state" <many >many.log
+[[ $(grep -o '"id":[0-9]*' many.log | cut -d: -f2) == "$(seq 201)" ]] || fail 'not each call has one answer, in order'
+has many.log 'An albatross'
+
+# A cancelled call gets no answer, whether it runs or waits. Other requests are answered meanwhile.
+stall_searches --share lib
+start s mcp "${here[@]}" --state "$work/stalled"
+say s "$(request 5 search '{"query":"capsule"}')" "$(request '"5"' read '{"rfc":10}')" "$(request 6 read '{"rfc":20}')"
+pings s
+cancel s 6
+cancel s 5
+reply s
+has reply.log '"id":"5"' 'OBSOLETE'
+pings s
+
+# A signal ends a call. So does a client that has gone.
+say s "$(request 7 search '{"query":"capsule"}')"
+pings s
+kill -TERM "${pid[s]}"
+ended s 143
+[[ ! -s s.log ]] || fail 'a call that did not finish has an answer'
+printf '%s\n' "$(request 8 search '{"query":"capsule"}')" "$ping" |
+    timeout "$patience" "$P2PDI" mcp "${here[@]}" --state "$work/stalled" | head -n 1 >gone.log
+has gone.log "$pong"
