@@ -45,7 +45,7 @@ has metrics.log 'p2pdi_peers_known{role="rs"} 1' 'p2pdi_register_total{role="rs"
 
 # Each problem is reported beside the checks that succeed.
 expect 0 doctor doctor --rs "$rs" "${here[@]}" --share none --json
-check library note 'mkdir -p'
+check library note 'p2pdi update'
 has doctor.log '"name":"disk"'
 [[ ! -e none ]] || fail "the doctor made a library"
 touch plain

@@ -142,7 +142,7 @@ void doctor_check_library(struct doctor *d)
         check_writing(d, path, fd);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
-        problem_hint(&p, "mkdir -p '%.200s'", path);
+        problem_hint(&p, "p2pdi update --share '%.200s', or p2pdi mirror in a team", path);
         doctor_report(d, NOTE, "library", p.hint, "%.200s is not there: nothing to serve yet",
                       path);
     } else {
