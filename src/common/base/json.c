@@ -113,3 +113,11 @@ void json_seconds(struct buf *b, const char *key, int64_t us)
     buf_append_u64(b, magnitude / 1000000);
     buf_printf(b, ".%06u", (unsigned)(magnitude % 1000000));
 }
+
+void json_numbers(struct buf *b, const char *key, const uint32_t *numbers, size_t count)
+{
+    json_array_begin(b, key);
+    for (size_t i = 0; i < count; i++)
+        json_u64(b, NULL, numbers[i]);
+    json_array_end(b);
+}

@@ -233,10 +233,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
     if (e->json) {
         event_json_begin(&out, "obsolete", events_since_start_us(e));
         json_u64(&out, "rfc", rfc);
-        json_array_begin(&out, "current");
-        for (size_t i = 0; i < current->count; i++)
-            json_u64(&out, NULL, current->at[i]);
-        json_array_end(&out);
+        json_numbers(&out, "current", current->at, current->count);
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);

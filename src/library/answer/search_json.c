@@ -51,20 +51,12 @@ static struct slice text_at(const json_t *object, const char *key)
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
-static void write_numbers(struct buf *out, const char *key, const uint32_t *numbers, size_t count)
-{
-    json_array_begin(out, key);
-    for (size_t i = 0; i < count; i++)
-        json_u64(out, NULL, numbers[i]);
-    json_array_end(out);
-}
-
 static void write_successors(struct buf *out, const struct lineage *lineage)
 {
     json_array_begin(out, "successors");
     for (size_t i = 0; i < lineage->count; i++) {
         const struct lineage_step *step = &lineage->steps[LINEAGE_LATER][i];
-        write_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
+        json_numbers(out, NULL, (uint32_t[]){step->from, step->to}, 2);
     }
     json_array_end(out);
 }
@@ -120,7 +112,7 @@ static void write_score(struct buf *out, const struct score *s)
         if (s->called.by_term[i] > 0)
             count = SCORE_BY_TERM + i + 1;
     }
-    write_numbers(out, NULL, row, count);
+    json_numbers(out, NULL, row, count);
 }
 
 void search_json_scores(struct buf *out, const struct scores *s)
@@ -204,7 +196,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_text(out, "status", rfc_status_text(hit->status));
     json_u64(out, "year", hit->year);
     json_bool(out, "obsolete", hit->is_obsolete);
-    write_numbers(out, "current", hit->current, hit->current_count);
+    json_numbers(out, "current", hit->current, hit->current_count);
     json_array_begin(out, "sections");
     for (const struct hit_section *s = hit->sections; s < hit->sections + hit->section_count; s++) {
         json_object_begin(out, NULL);
@@ -304,7 +296,7 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
 {
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        write_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
+        json_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
     if (info->is_unchecked)
         json_bool(out, "unchecked", true);
     json_bool(out, "text_known", info->has_text);
@@ -434,8 +426,10 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
 {
     json_u64(out, "year", n->year);
     json_text(out, "status", rfc_status_text(n->status));
-    write_numbers(out, "current", n->current.rfcs, n->current.count);
-    write_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_bool(out, "index_known", n->has_index);
+    json_bool(out, "errata_known", n->has_errata);
     json_array_begin(out, "errata");
     for (const struct rfc_erratum *e = n->errata; e < n->errata + n->errata_count; e++) {
         json_object_begin(out, NULL);
@@ -471,6 +465,10 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
     to->year = to->year != 0 ? to->year : READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
+    /* A peer that tells neither is taken to have both files, if it knows the RFC. */
+    const bool knows = READ_NUMBER(root, "year", 9999) != 0;
+    to->has_index |= knows && !json_is_false(json_object_get(root, "index_known"));
+    to->has_errata |= knows && !json_is_false(json_object_get(root, "errata_known"));
     read_relatives(json_object_get(root, "current"), &to->current);
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
     for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && takes_errata; i++) {

@@ -278,7 +278,6 @@ enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, s
 struct noting {
     uint32_t rfc;
     struct rfc_notes *notes;
-    bool is_whole; /* there is a card, and an errata.json */
 };
 
 static enum di_err ask_notes(struct consult *c, void *arg)
@@ -304,7 +303,10 @@ static enum di_err ask_notes(struct consult *c, void *arg)
         c->is_unchecked |= cards_is_unchecked(cards, current.at[i]);
     }
     number_set_fini(&current);
-    n->is_whole = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) && out->year != 0;
+    out->has_index = out->year != 0 && cards_have_index(cards_place(cards)->library) &&
+                     cards_trouble(cards, CARDS_INDEX) == NULL;
+    out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&
+                      cards_trouble(cards, CARDS_ERRATA) == NULL;
     c->is_unchecked |= trust_is_on() && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
     return DI_OK;
 }
@@ -314,6 +316,8 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
                         const struct rfc_notes *heard)
 {
     const struct rfc_notes before = *own;
+    own->has_index |= heard->has_index;
+    own->has_errata |= heard->has_errata;
     if (own->year == 0 || !is_signed(c, CARDS_INDEX)) {
         own->year = own->year != 0 ? own->year : heard->year;
         own->status = briefs_better_status(own->status, heard->status);
@@ -340,8 +344,9 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
     c->unlisted = trust_judge(rfc, NULL) == TRUST_RIGHT ? 0 : rfc;
     consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
-    struct others *o =
-        n.is_whole || err == DI_CANCELLED ? NULL : consult_others(c, CONSULT_MAY_ADD);
+    struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
+                           ? NULL
+                           : consult_others(c, CONSULT_MAY_ADD);
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);

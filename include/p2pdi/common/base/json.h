@@ -18,6 +18,7 @@ void json_slice(struct buf *b, const char *key, struct slice value);
 void json_u64(struct buf *b, const char *key, uint64_t value);
 void json_i64(struct buf *b, const char *key, int64_t value);
 void json_bool(struct buf *b, const char *key, bool value);
+void json_numbers(struct buf *b, const char *key, const uint32_t *numbers, size_t count);
 /* us microseconds as seconds with six decimals. */
 void json_seconds(struct buf *b, const char *key, int64_t us);
 
