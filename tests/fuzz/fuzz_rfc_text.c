@@ -5,7 +5,7 @@
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/blocks.h"
 #include "p2pdi/common/rfc/errata_place.h"
-#include "p2pdi/common/rfc/notes.h"
+#include "p2pdi/common/rfc/requirements.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -77,6 +77,15 @@ static void check_anchors(const struct rfc_text *t)
     free(blocks);
 }
 
+static void check_requirement(void *arg, const struct rfc_requirement *r)
+{
+    char clean[4 * RFC_LINE_SIZE];
+
+    (void)arg;
+    text_clean(clean, sizeof(clean), slice_of(r->text));
+    CHECK(strcmp(clean, r->text) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char title[RFC_TITLE_SIZE], end[64] = "";
@@ -110,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
         CHECK(place.line <= place.end && place.end <= place.before && place.before <= t->count);
     (void)rfc_anchor_find(t, end);
+    (void)!rfc_requirements_find(t, NULL, &notes, check_requirement, NULL);
     if (rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK) {
         check_lines(t);
         check_links(t);

@@ -1,0 +1,39 @@
+/* Reads arbitrary bytes as source code. Citations come in the order of its lines, with clean anchors. */
+#include "p2pdi/common/rfc/citations.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+#define CHECK(good) ((good) ? (void)0 : abort())
+
+struct seen {
+    size_t line, lines;
+};
+
+static void check_citation(void *arg, const struct rfc_citation *c)
+{
+    struct seen *seen = arg;
+    char clean[RFC_ANCHOR_SIZE], number[RFC_SECTION_SIZE];
+
+    CHECK(c->rfc > 0 && c->line >= seen->line && c->line <= seen->lines);
+    seen->line = c->line;
+    text_clean(clean, sizeof(clean), slice_of(c->anchor));
+    CHECK(strcmp(clean, c->anchor) == 0);
+    CHECK(!c->is_sure || rfc_anchor_number(c->anchor, number));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = strndup(size > 0 ? (const char *)data : "", size);
+    struct seen seen = {1, 1};
+
+    if (text == NULL)
+        return 0;
+    for (const char *s = text; *s != '\0'; s++)
+        seen.lines += *s == '\n';
+    rfc_citations_find(text, check_citation, &seen);
+    free(text);
+    return 0;
+}
