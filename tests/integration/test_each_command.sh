@@ -41,6 +41,15 @@ expect 0 search search document 8610 "${mine[@]}"
 has search.log 'RFC 8610'
 expect 0 info info 8610 "${mine[@]}"
 has info.log 'The Test Document Number 8610'
+start mcp mcp "${mine[@]}"
+say mcp '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read","arguments":{"rfc":8610}}}'
+ended mcp 0
+has mcp.log 'Line 200 of document 8610'
+expect 0 bibtex info 8610 --bibtex "${mine[@]}"
+has bibtex.log '@misc{rfc8610,'
+echo 'See RFC 8609, section 3.' >cites.c
+expect 7 check check cites.c --rs "$rs" --state "$work/far.state"
+has check.log 'cites.c:1: RFC 8609 section 3 does not exist'
 start open open 8610 --json --share a.rfcs --state "$work/a.state"
 event open page
 curl -s -o page.log "$(field url)"

@@ -5,7 +5,9 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
 
+#include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/rfc/bibtex.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 
 #include <stdio.h>
@@ -218,13 +220,38 @@ static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_in
     return err;
 }
 
+static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_info *info)
+{
+    struct buf entry, event;
+    buf_init(&entry, EVENTS_RESULT_MAX);
+    buf_init(&event, EVENTS_RESULT_MAX);
+    buf_append_str(&entry, a->printed++ > 0 && !in->events->json ? "\n" : "");
+    if (info->is_unchecked)
+        buf_append_str(&entry, "% unchecked: the signed list does not vouch for this entry\n");
+    rfc_bibtex(&entry, &info->card);
+    event_json_begin(&event, "bibtex", events_since_start_us(in->events));
+    json_u64(&event, "rfc", info->card.rfc);
+    json_slice(&event, "entry", (struct slice){buf_bytes(&entry), entry.len});
+    if (info->is_unchecked)
+        json_bool(&event, "unchecked", true);
+    event_json_end(&event);
+    flush(in, a, in->events->json && buf_status(&entry) == DI_OK ? &event : &entry);
+    buf_fini(&event);
+    buf_fini(&entry);
+}
+
 static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
 {
     struct rfc_info info;
     char what[48];
-    enum di_err err = consult_info(in->consult, rfc, true, &info);
+    const bool is_cited = options_flag(&in->options, OPT_BIBTEX);
+    enum di_err err = consult_info(in->consult, rfc, !is_cited, &info);
+    if (err == DI_OK && is_cited && info.card.title[0] == '\0')
+        err = DI_NOT_FOUND;
     if (signals_exit_code() != 0) {
         err = DI_CANCELLED;
+    } else if (err == DI_OK && is_cited) {
+        print_entry(in, a, &info);
     } else if (err == DI_OK) {
         err = print_info(in, a, &info);
     } else if (err == DI_NOT_FOUND) {

@@ -2,6 +2,7 @@
  * `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Without arguments it
  * opens the list of the library. Main thread.
  */
+#include "checklist.h"
 #include "commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/dashboard/librarian.h"
@@ -106,6 +107,11 @@ bool cmd_read_takes(int argc, char *const *argv)
     return argv[0][0] != '-' && (parse_words(argv[0], &r, &word) || parse_words(two, &r, &word));
 }
 
+static bool opens_screen(const struct options *o, const struct events *e)
+{
+    return !options_flag(o, OPT_REQUIREMENTS) && cmd_read_has_terminal(e);
+}
+
 static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
 {
     char all[ARGUMENTS_SIZE] = "", why[160];
@@ -113,7 +119,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
 
     for (int i = 0; i < o->arg_count; i++)
         snprintf(all + strlen(all), sizeof(all) - strlen(all), " %s", o->args[i]);
-    if (o->arg_count == 0 ? cmd_read_has_terminal(e) : parse_words(all, r, &word))
+    if (o->arg_count == 0 ? opens_screen(o, e) : parse_words(all, r, &word))
         return CLI_EXIT_OK;
     snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(word), word.p);
     return events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2",
@@ -220,6 +226,22 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
     tell_successors(e, t, s, &notes);
     buf_fini(&event);
     buf_fini(&lines);
+    rfc_notes_fini(&notes);
+    return code;
+}
+
+static enum cli_exit print_checklist(struct inquiry *in, const struct rfc_text *t,
+                                     const struct rfc_section *s)
+{
+    struct rfc_notes notes = {0};
+
+    (void)!consult_notes(in->consult, t->rfc, &notes); /* the checklist says what it lacks */
+
+    const enum cli_exit code = checklist_print(in, t, s, &notes);
+
+    if (s != NULL && in->events->level != EVENTS_QUIET)
+        (void)!consult_findings(in->consult, t, RFC_FINDINGS_ALL, &notes);
+    tell_successors(in->events, t, s, &notes);
     rfc_notes_fini(&notes);
     return code;
 }
@@ -332,15 +354,17 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 
 static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_text *t)
 {
+    const struct options *o = &r->inquiry->options;
     const struct rfc_section *s = rfc_anchor_find(t, r->anchor);
     char number[RFC_SECTION_SIZE];
 
     if (s == NULL && rfc_anchor_number(r->anchor, number))
         return fail_to_find(e, t, number);
-    if (cmd_read_has_terminal(e))
+    if (opens_screen(o, e))
         return show(e, r);
 
-    enum cli_exit code = print(e, r, t, s);
+    enum cli_exit code =
+        options_flag(o, OPT_REQUIREMENTS) ? print_checklist(r->inquiry, t, s) : print(e, r, t, s);
 
     if (s == NULL && r->anchor[0] != '\0')
         events_say(e, "#%s names no section, so this is the whole RFC", r->anchor);

@@ -23,7 +23,7 @@ static const struct task {
     const char *summary; /* for all its commands, so that the help fits a screen; may be NULL */
 } tasks[] = {
     {COMMAND_SEARCH, "Look up", NULL},
-    {COMMAND_MCP, "Implement", NULL},
+    {COMMAND_CHECK, "Implement", NULL},
     {COMMAND_UPDATE, "Get RFCs", NULL},
     {COMMAND_RS, "Run a network", NULL},
     {COMMAND_STATUS, "Diagnose", "Find out how things stand."},

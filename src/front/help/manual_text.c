@@ -60,6 +60,9 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_CURRENT] = "Leaves obsolete RFCs out of the results.",
     [OPT_LIMIT] = "Sets how many results are printed, up to 100. Without this option a terminal "
                   "gets only those that fit its screen.",
+    [OPT_REQUIREMENTS] = "Prints only the sentences with a key word of BCP 14 in capitals, such as "
+                         "MUST, as a checklist in Markdown.",
+    [OPT_BIBTEX] = "Prints an entry for BibTeX in place of the facts.",
     [OPT_CLASSIC] = "Speaks as the programs of the original experiment do. You need it if the "
                     "registration server is one of them.",
     [OPT_DISCOVER] =
@@ -114,6 +117,10 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
     [COMMAND_LS] =
         {"See which of these RFCs the peers have. Without any server, see which the library has.",
          "List the titles with these words. Behind `title` a number is a word, too."},
+    [COMMAND_CHECK] =
+        {"Print the lines that cite an obsolete RFC, a section that does not exist, or one with a "
+         "verified technical erratum. If there are any, the status is 7.",
+         "Do the same in a CI job that has no library."},
     [COMMAND_MCP] = {"Speak the Model Context Protocol on standard input and output. Name this "
                      "command in the configuration of an assistant, which then has the tools "
                      "`search`, `read`, `info` and `requirements`.",

@@ -106,7 +106,7 @@
       "obsolete one. `sections` has up to three, the best first, each with `section`, `title` "    \
       "and `text`. If a spelling was corrected, a further member `corrected` has the words that "  \
       "were searched. With `--trust`, a further member `unchecked` marks what the signed list "    \
-      "does not vouch for, here and in the next three events.",                                    \
+      "does not vouch for, here and in the next six events.",                                      \
       "rfc, title, status, year, obsolete, current, sections, section, section_title, text")       \
     X("obsolete",                                                                                  \
       "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
@@ -120,6 +120,18 @@
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
       "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
       "errata_known, errata")                                                                      \
+    X("requirement",                                                                               \
+      "`read --requirements` has found this sentence. `level` is its strongest key word. "         \
+      "`errata` "                                                                                  \
+      "lists the verified errata that quote it.",                                                  \
+      "rfc, section, level, text, errata")                                                         \
+    X("bibtex", "`info --bibtex` prints this entry.", "rfc, entry")                                \
+    X("finding",                                                                                   \
+      "`check` has found a citation that needs attention. `kind` is obsolete, no_section or "      \
+      "erratum. "                                                                                  \
+      "If the section in force is known, a further member `successor` has its rfc, section and "   \
+      "title.",                                                                                    \
+      "file, line, rfc, section, kind, current, errata")                                           \
     X("change", "`update` says that a file is new, replaced, refused, or absent from the source.", \
       "change, file, rfc, title, kept, why, lacking")                                              \
     X("updated", "These are the totals of `update`.",                                              \

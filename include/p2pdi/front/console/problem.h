@@ -19,6 +19,7 @@
     X(NOBODY, 4, "Nothing was found. For example, no peer has the documents.")                     \
     X(MISMATCH, 5, "A document did not match its SHA-256, or `verify` found a difference.")        \
     X(OPEN, 6, "A port, file or directory could not be opened.")                                   \
+    X(FINDINGS, 7, "`check` has found citations that need attention.")                             \
     X(INTERRUPTED, 130,                                                                            \
       "SIGINT has ended the program, which left its server and closed its files first.")           \
     X(TERMINATED, 143, "SIGTERM or SIGHUP has ended the program in the same way.")

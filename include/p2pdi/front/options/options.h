@@ -41,6 +41,8 @@
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
+    X(CHECK, check, "PATH...", 1, INT_MAX, "Finds citations of RFCs that need attention.",         \
+      "p2pdi check src docs", "p2pdi check . --json --rs rs.example.org")                          \
     X(MCP, mcp, "", 0, 0, "Serves the library to a coding assistant.", "p2pdi mcp",                \
       "p2pdi mcp --rs rs.example.org --share ~/rfcs")                                              \
     X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
@@ -114,7 +116,7 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO) | ON(MCP))
+#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO) | ON(CHECK) | ON(MCP))
 #define ON_ASK (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))
@@ -181,6 +183,9 @@ enum option_kind {
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
     X(LIMIT, 'n', "limit", RESULTS, "N", "10", ANYWHERE, ON(SEARCH),                               \
       "how many results, up to 100")                                                               \
+    X(REQUIREMENTS, 0, "requirements", FLAG, NULL, "no", LINE, ON(READ),                           \
+      "list its MUST, SHOULD and MAY")                                                             \
+    X(BIBTEX, 0, "bibtex", FLAG, NULL, "no", LINE, ON(INFO), "print an entry for BibTeX")          \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
       "find a server, or be found")                                                                \
@@ -225,6 +230,7 @@ enum option_kind {
     X("m", MANUAL, ON(PEER))                                                                       \
     X("j", JSON, ON(EXPERIMENT))                                                                   \
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
+    X("r", RS, ON(READ))                                                                           \
     X("w", WORKERS, ON_RUN)                                                                        \
     X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                              \
     X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                             \

@@ -1,0 +1,12 @@
+/* Prints the requirements of an RFC for `p2pdi read --requirements`. Main thread. */
+#ifndef P2PDI_CLI_CHECKLIST_H
+#define P2PDI_CLI_CHECKLIST_H
+
+#include "p2pdi/front/setup/inquiry.h"
+
+/* Prints those of a section, or all if it is NULL. The text has no notes between its lines. */
+enum cli_exit checklist_print(struct inquiry *in, const struct rfc_text *t,
+                              const struct rfc_section *s, const struct rfc_notes *notes)
+    DI_MUST_CHECK;
+
+#endif
