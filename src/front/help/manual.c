@@ -435,7 +435,8 @@ static const struct {
      "An option can also be set by `P2PDI_NAME`, such as `P2PDI_RS`, unless it is for the command "
      "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
      "state are found. If `HOME` belongs to another user, as it may after sudo, the user's own "
-     "home counts.",
+     "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
+     "in place of `./rfcs`.",
      NULL, NULL},
     {"FILES",
      "The first of these that sets an option wins: command line, environment, the user's file "
