@@ -39,6 +39,7 @@ with open(sys.argv[1], "w") as file:
     fcntl.lockf(file, fcntl.LOCK_EX, 1, 1)
     print("held", flush=True)
     signal.pause()' stalled/library-*/search.db.lock >lock.log &
+    # shellcheck disable=SC2034 # lib.sh ends it
     pid["lock"]=$!
     says lock.log held
 }

@@ -50,6 +50,13 @@ has reply.log '"code":-32600' 'too large'
 say m '' $'\r' '{"jsonrpc":"2.0","method":"notifications/unknown"}' '{"jsonrpc":"2.0","method":"notifications/cancelled"}'
 pings m
 
+# A client gets the revision that it asks for, or else the latest one that has `initialize`.
+for pair in 2025-06-18:2025-06-18 2024-11-05:2025-11-25; do
+    say m '{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"'"${pair%:*}"'"}}'
+    reply m
+    has reply.log "\"protocolVersion\":\"${pair#*:}\""
+done
+
 # An assistant learns what is wrong with its call. No argument is a path.
 while IFS='|' read -r tool arguments want; do
     call m "$tool" "$arguments" '"isError":true' "$want"
@@ -68,14 +75,14 @@ read|{"rfc":20,"page":0}|page is wrong
 read|{"rfc":20,"section":"3","page":2}|the last is 1
 requirements|{"rfc":30}|cannot read RFC 30
 END
-call m read '{"rfc":"RFC 20#3","page":null}' '"isError":false' '20#3 Capsules' 'Erratum 7'
+call m read '{"rfc":"RFC 20#3","page":null}' '"isError":false' 'Not obsolete' '20#3 Capsules' 'Erratum 7'
 has_not reply.log '\u001b' 'Routes'
 call m search '{"query":"albatross"}' '"isError":false' 'nothing found'
 call m requirements '{"rfc":20,"section":"Lofts"}' '20#2 Lofts' 'No sentence here has a key word'
 
 # It notices new texts, and errata that go.
 memo 30 'Seeds' '1.  Food' '' '   An albatross MUST NOT eat them.' >lib/rfc30.txt
-call m search '{"query":"albatross"}' '30#1 Food'
+call m search '{"query":"albatross"}' '30#1 Food' 'It may be obsolete'
 rm lib/errata.json
 call m read '{"rfc":20,"section":"3"}' 'Verified errata: not known'
 has_not reply.log 'Erratum'

@@ -115,7 +115,7 @@ static void answer_call(struct server *s, const struct options *o)
     if (code != CLI_EXIT_OK)
         buf_clear(&s->text);
     if (s->text.len > 0 && s->remarks.len > 0)
-        buf_append_char(&s->text, '\n');
+        buf_append_str(&s->text, "\nNotes on this answer:\n");
     buf_append(&s->text, buf_bytes(&s->remarks), s->remarks.len);
     exchange(s, false); /* a late cancellation counts, too */
     if (!s->is_gone)

@@ -15,7 +15,7 @@ struct answer {
     enum cli_exit code;
 
     /* The RFC that it is about; a search takes one after another. */
-    struct rfc_info info;
+    uint32_t rfc;
     struct rfc_notes notes;
     struct rfc_text *text;            /* NULL: nobody has it */
     const struct rfc_section **homes; /* of each erratum of the notes; NULL: not known */
@@ -34,32 +34,28 @@ static void close_rfc(struct answer *a)
     free((void *)a->homes);
     rfc_text_free(a->text);
     rfc_notes_fini(&a->notes);
-    rfc_info_fini(&a->info);
     *a = (struct answer){.in = a->in, .call = a->call, .out = a->out, .code = a->code};
 }
 
-static enum di_err read_text(struct answer *a, uint32_t rfc)
+static enum di_err read_text(struct answer *a)
 {
     struct buf file;
     buf_init(&file, SIZE_MAX / 2); /* the library and the download have their limits */
-    enum di_err err = consult_text(a->in->consult, rfc, &file);
+    enum di_err err = consult_text(a->in->consult, a->rfc, &file);
     if (err == DI_OK)
         err = rfc_text_new_cancellable(
-            rfc, (struct slice){buf_bytes(&file), file.len},
+            a->rfc, (struct slice){buf_bytes(&file), file.len},
             (struct rfc_cancel){a->in->is_cancelled, a->in->cancelled_arg}, &a->text);
     buf_fini(&file);
     return err;
 }
 
-static enum di_err read_facts(struct answer *a, uint32_t rfc)
+static enum di_err read_notes(struct answer *a)
 {
-    struct consult *c = a->in->consult;
     struct consult_gaps gaps;
-    enum di_err err = consult_info(c, rfc, false, &a->info);
-    if (err == DI_OK || (err == DI_NOT_FOUND && (a->text != NULL || a->call->tool == MCP_SEARCH)))
-        err = consult_notes(c, rfc, &a->notes);
-    consult_gaps(c, &gaps);
-    a->is_unchecked |= gaps.is_unchecked || a->info.is_unchecked;
+    const enum di_err err = consult_notes(a->in->consult, a->rfc, &a->notes);
+    consult_gaps(a->in->consult, &gaps);
+    a->is_unchecked |= gaps.is_unchecked;
     for (size_t i = 0; i < a->notes.errata_count; i++)
         a->verified += a->notes.errata[i].state == RFC_ERRATUM_VERIFIED;
     return err;
@@ -84,12 +80,10 @@ static enum di_err tie_to_sections(struct answer *a, unsigned findings)
     return err;
 }
 
-static void write_rfcs(struct answer *a, const char *label, enum info_list which)
+static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs, size_t count)
 {
-    const struct number_set *list = &a->info.lists[which];
-    for (size_t i = 0; i < list->count; i++)
-        buf_printf(a->out, "%s%u%s", i == 0 ? label : ", ", list->at[i],
-                   i + 1 == list->count ? "\n" : "");
+    for (size_t i = 0; i < count; i++)
+        buf_printf(a->out, "%s%u%s", i == 0 ? label : ", ", rfcs[i], i + 1 == count ? "\n" : "");
 }
 
 /* Lists the verified errata that lie in a section, or with NULL those without a known section. */
@@ -112,21 +106,22 @@ static void write_errata(struct answer *a, const char *label, const struct rfc_s
     buf_append_str(a->out, count > 0 ? "\n" : "");
 }
 
-static void write_head(struct answer *a)
+static void write_head(struct answer *a, const char *title)
 {
-    const struct rfc_card *card = &a->info.card;
-    buf_printf(a->out, "# RFC %u: %s\nStatus: %s", card->rfc, card->title,
-               rfc_status_text(card->status));
-    if (card->year != 0)
-        buf_printf(a->out, ", %u", card->year);
-    buf_append_str(a->out, a->info.lists[INFO_OBSOLETED_BY].count > 0
-                               ? ". OBSOLETE.\n"
-                               : ". No RFC is known to replace it.\n");
-    write_rfcs(a, "In force in its place: RFC ", INFO_CURRENT);
-    write_rfcs(a, "Updated by: RFC ", INFO_UPDATED_BY);
+    const struct rfc_notes *n = &a->notes;
+    buf_printf(a->out, "# RFC %u: %s\nStatus: %s", a->rfc, title, rfc_status_text(n->status));
+    if (n->year != 0)
+        buf_printf(a->out, ", %u", n->year);
+    if (n->current.count > 0)
+        write_rfcs(a, ". OBSOLETE. In force in its place: RFC ", n->current.rfcs, n->current.count);
+    else if (n->has_index)
+        buf_append_str(a->out, ". Not obsolete.\n");
+    else
+        buf_append_str(a->out, ". It may be obsolete: no rfc-index.txt that lists it was found.\n");
+    write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
     if (a->is_unchecked)
         buf_append_str(a->out, "UNCHECKED: the signed list does not vouch for all of this.\n");
-    if (a->verified > 0 || a->info.has_errata)
+    if (a->verified > 0 || n->has_errata)
         buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", a->verified);
     else
         buf_append_str(a->out, "Verified errata: not known, since no errata.json could be read.\n");
@@ -136,8 +131,7 @@ static void write_head(struct answer *a)
 /* Names a section as `read` takes it. */
 static void write_name(struct answer *a, const char *number, const char *title)
 {
-    buf_printf(a->out, "## %u#%s%s%s\n", a->info.card.rfc, number, number[0] != '\0' ? " " : "",
-               title);
+    buf_printf(a->out, "## %u#%s%s%s\n", a->rfc, number, number[0] != '\0' ? " " : "", title);
 }
 
 /* Names a section with its successor and its errata, unless it was the last to be named. */
@@ -207,13 +201,24 @@ static void write_requirement(void *arg, const struct rfc_requirement *r)
     rfc_requirement_markdown(a->out, r);
 }
 
-static void write_info(struct answer *a)
+static enum di_err write_requirements(struct answer *a, const struct rfc_section *within)
 {
-    const struct rfc_card *card = &a->info.card;
+    write_section(a, within);
+    const enum di_err err = rfc_requirements_find(a->text, within, &a->notes, write_requirement, a);
+    if (a->page_bytes == 0)
+        buf_append_str(a->out, "No sentence here has a key word of BCP 14 in capitals. The text "
+                               "may state its rules in other words: call read.\n");
+    return err;
+}
+
+static void write_info(struct answer *a, const struct rfc_info *info)
+{
+    const struct rfc_card *card = &info->card;
+    const struct number_set *lists = info->lists;
     if (card->series != RFC_SERIES_NONE)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
-    write_rfcs(a, "Obsoletes: RFC ", INFO_OBSOLETES);
-    write_rfcs(a, "Updates: RFC ", INFO_UPDATES);
+    write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].at, lists[INFO_OBSOLETES].count);
+    write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].at, lists[INFO_UPDATES].count);
     write_errata(a, "Verified errata: ", &(struct rfc_section){.end = SIZE_MAX});
     buf_printf(a->out, "Authors: %s\n\nContents:%s\n", card->authors,
                a->text == NULL ? " not known without the text" : "");
@@ -232,40 +237,50 @@ static void write_info(struct answer *a)
     }
 }
 
-static enum di_err answer_about_rfc(struct answer *a)
+static enum di_err answer_info(struct answer *a)
 {
-    const struct mcp_call *call = a->call;
-    enum di_err err = read_text(a, call->rfc);
-    const enum di_err text_err = err;
-    if (err == DI_OK || call->tool == MCP_INFO)
-        err = read_facts(a, call->rfc);
+    struct rfc_info info;
+    const enum di_err text_err = read_text(a); /* without it only the contents are missing */
+    enum di_err err = consult_info(a->in->consult, a->rfc, false, &info);
+    a->is_unchecked = info.is_unchecked;
+    if (err == DI_OK || (err == DI_NOT_FOUND && text_err == DI_OK))
+        err = read_notes(a);
     if (err == DI_OK)
-        err = tie_to_sections(a, call->tool == MCP_INFO ? RFC_FINDING_SUCCESSOR : RFC_FINDINGS_ALL);
+        err = tie_to_sections(a, RFC_FINDING_SUCCESSOR);
+    if (err == DI_OK) {
+        write_head(a, info.card.title);
+        write_info(a, &info);
+        end_pages(a);
+    } else {
+        a->code = inquiry_no_text(a->in, a->rfc, err);
+    }
+    rfc_info_fini(&info);
+    return DI_OK;
+}
+
+/* For the tools read and requirements. */
+static enum di_err answer_section(struct answer *a)
+{
+    const char *anchor = a->call->anchor;
+    char title[RFC_TITLE_SIZE];
+    enum di_err err = read_text(a);
     if (err != DI_OK) {
-        a->code = inquiry_no_text(a->in, call->rfc, text_err != DI_OK ? text_err : err);
+        a->code = inquiry_no_text(a->in, a->rfc, err);
         return DI_OK;
     }
-    const struct rfc_section *s = a->text != NULL ? rfc_anchor_find(a->text, call->anchor) : NULL;
-    if (s == NULL && call->anchor[0] != '\0' && call->tool != MCP_INFO) {
+    const struct rfc_section *s = rfc_anchor_find(a->text, anchor);
+    if (s == NULL && anchor[0] != '\0') {
         a->code =
             events_fail(a->in->events, CLI_EXIT_USAGE, "the tool info, which lists the sections",
-                        "", "RFC %u has no section %s", call->rfc, call->anchor);
+                        "", "RFC %u has no section %s", a->rfc, anchor);
         return DI_OK;
     }
-    a->page = 1;
-    write_head(a);
+    consult_any_title(a->in->consult, a->rfc, title);
+    if ((err = read_notes(a)) != DI_OK || (err = tie_to_sections(a, RFC_FINDINGS_ALL)) != DI_OK)
+        return err;
+    write_head(a, title);
     buf_append_char(a->out, '\n');
-    if (call->tool == MCP_INFO) {
-        write_info(a);
-    } else if (call->tool == MCP_READ) {
-        err = write_lines(a, s);
-    } else {
-        write_section(a, s);
-        err = rfc_requirements_find(a->text, s, &a->notes, write_requirement, a);
-        if (a->page_bytes == 0)
-            buf_append_str(a->out, "\nNo sentence here has a key word of BCP 14 in capitals. The "
-                                   "text may state its rules in other words: call read.\n");
-    }
+    err = a->call->tool == MCP_READ ? write_lines(a, s) : write_requirements(a, s);
     end_pages(a);
     return err;
 }
@@ -274,15 +289,21 @@ static enum di_err answer_about_rfc(struct answer *a)
 static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
 {
     a->is_unchecked = hit->is_unchecked;
-    enum di_err err = read_facts(a, hit->rfc);
+    a->rfc = hit->rfc;
+    enum di_err err = read_notes(a);
+    if (a->notes.current.count ==
+        0) { /* a peer that has told of the hit may be late with the notes */
+        a->notes.current.count = hit->current_count;
+        memcpy(a->notes.current.rfcs, hit->current, sizeof hit->current);
+    }
     /* The text may have to be downloaded. Without it, errata and successors have no section. */
     if (err == DI_OK && (a->verified > 0 || a->notes.current.count > 0))
-        (void)read_text(a, hit->rfc);
+        (void)read_text(a);
     if (err == DI_OK)
         err = tie_to_sections(a, RFC_FINDING_SUCCESSOR);
     if (err != DI_OK)
         return err;
-    write_head(a);
+    write_head(a, hit->title);
     for (const struct hit_section *h = hit->sections; h < hit->sections + hit->section_count; h++) {
         const char *anchor = h->number[0] != '\0' ? h->number : h->title;
         const struct rfc_section *s = a->text != NULL ? rfc_anchor_find(a->text, anchor) : NULL;
@@ -318,8 +339,12 @@ static enum di_err answer_search(struct answer *a)
 enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
                        enum cli_exit *code)
 {
-    struct answer a = {.in = in, .call = call, .out = out};
-    const enum di_err err = call->tool == MCP_SEARCH ? answer_search(&a) : answer_about_rfc(&a);
+    static enum di_err (*const answer[])(struct answer * a) = {[MCP_SEARCH] = answer_search,
+                                                               [MCP_READ] = answer_section,
+                                                               [MCP_INFO] = answer_info,
+                                                               [MCP_REQUIREMENTS] = answer_section};
+    struct answer a = {.in = in, .call = call, .out = out, .rfc = call->rfc, .page = 1};
+    const enum di_err err = answer[call->tool](&a);
     inquiry_tell_gaps(in);
     close_rfc(&a);
     *code = a.code;

@@ -11,6 +11,7 @@
 
 #define MODERN "2026-07-28"
 #define LEGACY "2025-11-25"
+#define EARLIER "2025-06-18" /* it differs from LEGACY in nothing that this server uses */
 #define META "io.modelcontextprotocol/"
 #define WAITING_MAX 64
 #define CACHE_MS 3600000 /* the tools change only with the program */
@@ -161,7 +162,8 @@ static void answer(struct mcp_session *s, json_t *request, const json_t *method)
         write_offer(out);
     } else if (!is_modern && says(method, "initialize")) {
         begin(out, request, "result");
-        json_text(out, "protocolVersion", LEGACY);
+        json_text(out, "protocolVersion",
+                  says(param(request, "protocolVersion"), EARLIER) ? EARLIER : LEGACY);
         write_identity(out, "serverInfo");
         write_offer(out);
     } else if (!is_modern && says(method, "ping")) {

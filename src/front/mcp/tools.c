@@ -28,7 +28,7 @@ static const struct {
         {"requirements", "Requirements of an RFC",
          "Lists the sentences with MUST, SHOULD, MAY and the like as a checklist. "
          "Use it to implement, review or test a section. Grammars, tables and rules "
-         "without these words are left out: read gives those."},
+         "without these words are left out, and an erratum is only named: read gives those."},
 };
 
 enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, PAGE, ARGUMENT_COUNT };
