@@ -160,6 +160,12 @@ answers yes y register
 has rs.err 'peer 4 at 10.9.0.2:'
 has yes.screen 'permanent' 'rs = '
 
+# The server for assistants asks nobody, even on a terminal, and sends no words there.
+call='{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"search","arguments":{"query":"document"}}}'
+printf '%s\n\4' "$call" | timeout "$patience" script -qec "./beta mcp --state '$work/mcp.state'" /dev/null >mcp.screen
+has mcp.screen '--discover sends the words' '"isError":true'
+has_not mcp.screen '[y/N]'
+
 # The server moves to another machine. A peer that may use any finds it there.
 kill -TERM "${pid[rs]}"
 ended rs 143
