@@ -36,16 +36,27 @@ bool missing_is_first_failure(struct downloads *d, uint32_t rfc)
     if (m != NULL) {
         m->failed = true;
         m->start_us = 0;
+        m->wire_bytes = 0;
     }
     lock_release(&d->lock);
     return first;
 }
 
-void missing_note_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us)
+void missing_note_request_locked(struct downloads *d, uint32_t rfc, int64_t start_us,
+                                 uint64_t wire_bytes)
 {
     struct missing *m = find_or_add_locked(d, rfc);
-    if (m != NULL && m->start_us == 0)
+    if (m == NULL)
+        return;
+    if (m->start_us == 0)
         m->start_us = start_us;
+    m->wire_bytes += wire_bytes;
+}
+
+uint64_t missing_wire_bytes_locked(struct downloads *d, uint32_t rfc)
+{
+    const struct missing *m = find_locked(d, rfc);
+    return m != NULL ? m->wire_bytes : 0;
 }
 
 int64_t missing_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us)

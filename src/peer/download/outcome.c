@@ -117,7 +117,6 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
         .rfc = t->request.rfc,
         .holder = t->holder,
         .bytes = t->request.size_bytes,
-        .wire_bytes = t->wire_bytes,
         .sha256 = t->request.edition,
     };
     lock_acquire(&d->lock);
@@ -129,6 +128,7 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
     DL_DELETE(pool->transfers, t);
     struct peer_transfer finished = transfer_snapshot_locked(d, t, now_us, true);
     p->us = finished.us;
+    p->wire_bytes = missing_wire_bytes_locked(d, p->rfc) + t->wire_bytes;
     d->finished[d->finished_count++ % TRANSFERS_KEPT] = finished;
     lock_release(&d->lock);
     catalog_title(d->with.catalog, p->rfc, title);

@@ -56,9 +56,10 @@ struct pool {
 
 /* A document that a holder did not deliver, and that has not come since. */
 struct missing {
-    uint32_t rfc;     /* key */
-    bool failed;      /* nobody delivered it, and that was reported */
-    int64_t start_us; /* of the first request; 0: the next one is the first */
+    uint32_t rfc;        /* key */
+    bool failed;         /* nobody delivered it, and that was reported */
+    int64_t start_us;    /* of the first request; 0: the next one is the first */
+    uint64_t wire_bytes; /* that the failed requests since then have brought */
     UT_hash_handle hh;
 };
 
@@ -118,7 +119,10 @@ void pools_offer(struct downloads *d, struct holding *offers, size_t count);
 /* They are here, or wanted: forgets that they failed, or that the user did not want them. */
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs);
 /* A request has failed that began at that time. The next one goes on with the document. */
-void missing_note_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us);
+void missing_note_request_locked(struct downloads *d, uint32_t rfc, int64_t start_us,
+                                 uint64_t wire_bytes);
+/* Returns how many bytes of the document came by requests that failed. */
+uint64_t missing_wire_bytes_locked(struct downloads *d, uint32_t rfc);
 /* When was the document requested first, if its last request began at that time? */
 int64_t missing_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us);
 /* The user does not want them. */

@@ -66,7 +66,7 @@ void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer 
     size_t count = 0;
     DL_DELETE(pool->transfers, t);
     if (sched_is_wanted(pool->sched, t->request.rfc))
-        missing_note_start_locked(pool->owner, t->request.rfc, t->start_us);
+        missing_note_request_locked(pool->owner, t->request.rfc, t->start_us, t->wire_bytes);
     if (has_useful_ranges_locked(pool, t)) {
         DL_COUNT(pool->failed, kept, count);
         if (count >= FAILED_MAX) {

@@ -215,7 +215,8 @@ static void lose_a_holder(size_t size)
     assert_true(honest.range_first > 0);
     assert_int_equal(honest.zstd_asked, 0);
     assert_int_equal(node_seen(&b, PEER_EV_DONE, 77, &done), 1);
-    assert_int_equal(done.ev.wire_bytes, honest.size - honest.range_first);
+    /* The bytes of both holders count. */
+    assert_int_equal(done.ev.wire_bytes, dying.bytes + honest.size - honest.range_first);
     node_fini(&b);
     fake_stop(&dying);
     fake_stop(&honest);
