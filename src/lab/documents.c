@@ -92,7 +92,7 @@ static void choose(struct documents *d, size_t available, uint64_t seed)
 
     prng_seed(&p, seed);
     for (size_t i = 0; i < d->count; i++) {
-        size_t k = i + prng_below(&p, available - i);
+        size_t k = i + (size_t)prng_below(&p, available - i);
         struct lab_document swap = d->list[i];
 
         d->list[i] = d->list[k];

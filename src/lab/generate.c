@@ -175,7 +175,7 @@ static void put_paragraph(struct draft *d)
         bool begins = left == 0;
 
         if (begins)
-            left = 5 + prng_below(&d->p, 15);
+            left = 5 + (size_t)prng_below(&d->p, 15);
         left = count == 1 ? 0 : left - 1;
         if (used + strlen(word) + 2 > TEXT_WIDTH) {
             put_line(d, line);

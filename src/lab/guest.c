@@ -31,6 +31,7 @@ struct visit {
     struct station station;
     size_t started;  /* peers in this run */
     bool is_cut_off; /* it could not reach a peer, and waits for the end of this run */
+    bool is_waiting; /* it has joined, and the experiment has not begun */
     bool is_over;
     struct experiment_progress progress;
     int64_t start_us, shown_us;
@@ -190,6 +191,7 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
     char clean[512];
     enum di_err err;
 
+    v->is_waiting = v->is_waiting && (m->kind == LAB_DOCUMENT || m->kind == LAB_OVER);
     switch (m->kind) {
     case LAB_DOCUMENT:
         return list_document(v, m);
@@ -247,6 +249,7 @@ static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
     /* Each peer may end with all documents, and so may the source. */
     uint64_t library = v->bytes + v->documents * BLOCK_BYTES;
 
+    v->is_waiting = true;
     v->cfg->on_joined(v->cfg->arg, v->dir, library + peers_most(v) * (library + STATE_BYTES));
     return DI_OK;
 }
@@ -306,12 +309,13 @@ static const char *why_of(enum di_err err)
     }
 }
 
-enum di_err lab_join(const struct lab_join_config *cfg, char why[512])
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char why[512])
 {
     struct visit *v = calloc(1, sizeof(*v));
     struct lab_message welcome;
 
     why[0] = '\0';
+    *was_dropped = false;
     if (v == NULL)
         return DI_NOMEM;
     v->cfg = cfg;
@@ -331,6 +335,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, char why[512])
         err = hear_last_words(v);
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, 512, "%s", why_of(err));
+    *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
     tie_close(&v->tie, v->is_over || err == DI_TIMEOUT ? NULL : why);
     station_reset(&v->station);
     documents_close(&v->docs);

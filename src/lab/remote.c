@@ -69,6 +69,9 @@ static void lose_locked(struct remote *r, struct guest *g, const char *how)
 {
     if (is_there(g))
         text_clean(g->gone, sizeof(g->gone), slice_of(how));
+    /* If it wakes up, its next request ends the connection. Then it joins again. */
+    if (!r->has_begun)
+        g->token = 0;
     (void)eventfd_write(r->news, 1);
 }
 
@@ -212,7 +215,8 @@ static bool answer(struct remote *r, struct net_conn *c, const struct lab_messag
     else if (is_good && m->kind == LAB_PULL && m->n[1] > 0 && m->n[1] <= LAB_PROBE_MAX)
         net_conn_send_read(c, read_zeros, 0, m->n[1], keep, NULL);
     else if (is_good && m->kind == LAB_FETCH)
-        is_good = m->n[1] < r->docs->count && documents_read(r->docs, m->n[1], &out) == DI_OK;
+        is_good =
+            m->n[1] < r->docs->count && documents_read(r->docs, (size_t)m->n[1], &out) == DI_OK;
     if (is_good && out.len > 0)
         net_conn_send_buf(c, &out);
     buf_fini(&out);
@@ -409,8 +413,8 @@ size_t remote_guests(struct remote *r, struct experiment_computer *out)
 size_t remote_begin(struct remote *r, struct experiment_computer *out, struct addr *own)
 {
     lock_acquire(&r->lock);
-    r->has_begun = true;
     size_t guests = number_guests_locked(r, out);
+    r->has_begun = true;
     for (size_t i = 1; i <= guests && addr_is_loopback(own); i++)
         *own = r->computer[i]->leader;
     lock_release(&r->lock);

@@ -92,9 +92,11 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
 /*
  * Runs peers for the leader until it ends the experiment. No process and no temporary file is left
  * on any path. DI_ACCESS: the leader refused; DI_REMOTE: its experiment failed; DI_CANCELLED; errors
- * of the network and the system.
+ * of the network and the system. *was_dropped: the connection ended before the experiment began,
+ * as when this computer sleeps. It may join again, with a new cfg->cancel.
  */
-enum di_err lab_join(const struct lab_join_config *cfg, char why[512]) DI_MUST_CHECK;
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char why[512])
+    DI_MUST_CHECK;
 
 /* ---- generated documents --------------------------------------------------------------------- */
 

@@ -315,33 +315,49 @@ static void on_signal(void *arg)
     net_waker_wake(arg);
 }
 
-static enum cli_exit join(struct session *s)
+static enum di_err take_part(struct session *s, bool *was_dropped)
 {
     struct lab_join_config cfg = {.invitation = options_text(s->o, OPT_JOIN),
                                   .on_joined = on_joined,
                                   .on_progress = show_progress,
                                   .on_result = on_result,
                                   .arg = s};
+    enum di_err err = net_waker_new(&cfg.cancel);
+
+    s->has_joined = *was_dropped = false;
+    if (err != DI_OK)
+        return err;
+    signals_notify(on_signal, cfg.cancel);
+    err = lab_join(&cfg, was_dropped, s->why);
+    signals_notify(NULL, NULL);
+    net_waker_free(cfg.cancel);
+    return err;
+}
+
+static enum cli_exit join(struct session *s)
+{
     struct slice host, code;
     uint16_t port;
+    bool was_dropped;
 
-    if (!lab_split_invitation(cfg.invitation, &host, &port, &code) ||
+    if (!lab_split_invitation(options_text(s->o, OPT_JOIN), &host, &port, &code) ||
         s->o->set[OPT_MACHINES].source == SOURCE_LINE)
         return events_fail(s->e, CLI_EXIT_USAGE, "p2pdi experiment --join 192.0.2.7:40001/k7m2x9",
                            "the leader, which has --machines, prints the whole command",
                            "--join needs HOST:PORT/CODE, and no --machines");
 
-    enum di_err err = net_waker_new(&cfg.cancel);
+    enum di_err err = take_part(s, &was_dropped);
+    bool joins_again = was_dropped;
 
-    if (err != DI_OK)
-        return fail(s, err);
-    signals_notify(on_signal, cfg.cancel);
-    err = lab_join(&cfg, s->why);
-    signals_notify(NULL, NULL);
-    net_waker_free(cfg.cancel);
+    while (was_dropped) {
+        events_say(s->e, "This computer has slept, or has lost the leader. Trying to join again.");
+        err = take_part(s, &was_dropped);
+    }
     events_bar(s->e, SLICE(""));
     if (err == DI_OK || signals_exit_code() != 0)
         return signals_exit_or(CLI_EXIT_OK);
+    if (!s->has_joined && joins_again)
+        return events_fail(s->e, CLI_EXIT_INCOMPLETE, "", s->why, "this computer is out");
     if (!s->has_joined && strstr(s->why, "TMPDIR") == NULL)
         return events_fail(s->e, err == DI_ACCESS ? CLI_EXIT_USAGE : CLI_EXIT_INCOMPLETE,
                            err == DI_ACCESS ? "ask the leader for the command"
@@ -369,6 +385,9 @@ enum cli_exit cmd_experiment(const struct options *o, struct events *e)
 
     enum cli_exit code = open_lab(&s, &cfg);
 
+    if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
+        events_say(e, "No link is limited, so this compares little: only processors and the disk.\n"
+                      "--up 1m gives each peer a slow link; --machines 6 uses six computers.");
     if (code == CLI_EXIT_OK)
         code = lead(&s, cfg.machines);
     lab_close(s.lab, s.why);

@@ -1,0 +1,27 @@
+#!/bin/bash
+# Two computers sleep while the class gathers. One wakes in time and joins again. The other says that it is out.
+# shellcheck source=tests/integration/classroom.sh
+source "$(dirname "$0")/classroom.sh"
+
+lead --machines 4 --task 1 --up 10k
+come 3 4
+says guest3.err 'Waiting for the start'
+says guest4.err 'Waiting for the start'
+kill -STOP "${pid[guest3]}" "${pid[guest4]}"
+says leader.err 'pc3 (10.9.0.3) has left'
+says leader.err 'pc4 (10.9.0.4) has left'
+
+: >leader.err
+kill -CONT "${pid[guest3]}"
+says leader.err 'pc3 (10.9.0.3) has joined: 2 of 4'
+has guest3.err 'Trying to join again'
+say leader ''
+says guest3.err downloading
+
+kill -CONT "${pid[guest4]}"
+gone 1 4
+has guest4.err 'this computer is out' 'the experiment has begun'
+kill -INT "${pid[leader]}"
+ended leader 130
+gone 1 3
+clean 1 3 4
