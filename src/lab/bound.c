@@ -7,31 +7,43 @@
 #include "tasks.h"
 
 #include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
 
-/* Bytes that cross each limit. */
+/* How many bytes each peer sends, and how many leave and enter each computer. */
 struct load {
     double peer_up[EXPERIMENT_PEERS_MAX];
     double up[EXPERIMENT_COMPUTERS_MAX], down[EXPERIMENT_COMPUTERS_MAX];
 };
 
-/* 0 if the rate is unknown or unlimited. */
-static double seconds(double bytes, uint64_t bps)
+/* Makes this link the busiest if it needs longer. With bps 0 it is unknown or unlimited. */
+DI_PRINTF(4, 5)
+static void compare(struct experiment_link *busiest, double bytes, uint64_t bps, const char *name,
+                    ...)
 {
-    return bps == 0 ? 0 : bytes / (double)bps;
+    int64_t us = bps == 0 ? 0 : llround(1e6 * bytes / (double)bps);
+    va_list ap;
+
+    if (us <= busiest->us)
+        return;
+    *busiest = (struct experiment_link){.bytes = (uint64_t)llround(bytes), .bps = bps, .us = us};
+    va_start(ap, name);
+    vsnprintf(busiest->name, sizeof(busiest->name), name, ap);
+    va_end(ap);
 }
 
-/* The time of the link that has most to do. */
-static double load_seconds(const struct experiment *e, const struct load *l)
+static struct experiment_link busiest_of(const struct experiment *e, const struct load *l)
 {
-    double most = 0;
+    struct experiment_link busiest = {.name = "none"};
 
     for (size_t i = 0; i < e->peers; i++)
-        most = fmax(most, seconds(l->peer_up[i], e->up_bps));
+        compare(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
+    /* The first peer of a computer has the computer's number. */
     for (size_t c = 0; c < e->computers; c++) {
-        most = fmax(most, seconds(l->up[c], e->computer[c].up_bps));
-        most = fmax(most, seconds(l->down[c], e->computer[c].down_bps));
+        compare(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
+        compare(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
     }
-    return most;
+    return busiest;
 }
 
 /* Bytes on the wire that a peer got from a holder, or from PLAN_ANYONE. */
@@ -47,8 +59,8 @@ static double received(const struct experiment_peer *p, size_t holder)
 }
 
 /* For a task that says who sends what to whom. */
-static double round_seconds(const struct experiment *e, const struct experiment_run *run,
-                            size_t round)
+static struct experiment_link busiest_in_round(const struct experiment *e,
+                                               const struct experiment_run *run, size_t round)
 {
     struct load l = {0};
     struct plan_get get;
@@ -64,7 +76,7 @@ static double round_seconds(const struct experiment *e, const struct experiment_
         l.up[from] += from == to ? 0 : bytes;
         l.down[to] += from == to ? 0 : bytes;
     }
-    return load_seconds(e, &l);
+    return busiest_of(e, &l);
 }
 
 /* What several peers need, each document counted once. Each lacks all but a share of its own. */
@@ -82,8 +94,8 @@ static void add_need(struct need *n, double peer_bytes, double all_bytes)
  * Any peer may pass on what it has. P0 has to send each document once, each computer has to receive
  * it once, and all uplinks together have to carry all copies.
  */
-static double swarm_seconds(const struct experiment *e, const struct experiment_run *run,
-                            uint64_t all_bytes)
+static struct experiment_link busiest_in_swarm(const struct experiment *e,
+                                               const struct experiment_run *run, uint64_t all_bytes)
 {
     struct need all = {0}, elsewhere = {0}, here[EXPERIMENT_COMPUTERS_MAX] = {0};
     struct load l = {0};
@@ -115,17 +127,21 @@ static double swarm_seconds(const struct experiment *e, const struct experiment_
         crossing += here[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
     }
-    return fmax(load_seconds(e, &l),
-                fmax(seconds(wire, e->up_bps * e->peers), seconds(crossing, uplinks_bps)));
+
+    struct experiment_link busiest = busiest_of(e, &l);
+
+    compare(&busiest, wire, e->up_bps * e->peers, "from all peers");
+    compare(&busiest, crossing, uplinks_bps, "from all computers");
+    return busiest;
 }
 
-int64_t bound_us(const struct experiment *e, const struct experiment_run *run, uint64_t all_bytes)
+void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
 {
-    double sum = 0;
-
-    if (run->task == EXPERIMENT_SWARM)
-        return llround(1e6 * swarm_seconds(e, run, all_bytes));
-    for (size_t round = 0; round < plan_rounds(run->task, e->peers); round++)
-        sum += round_seconds(e, run, round);
-    return llround(1e6 * sum);
+    run->rounds = plan_rounds(run->task, e->peers);
+    run->bound_us = 0;
+    for (size_t round = 0; round < run->rounds; round++) {
+        run->busiest[round] = run->task == EXPERIMENT_SWARM ? busiest_in_swarm(e, run, all_bytes)
+                                                            : busiest_in_round(e, run, round);
+        run->bound_us += run->busiest[round].us;
+    }
 }

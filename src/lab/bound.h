@@ -5,9 +5,10 @@
 #include "p2pdi/common/stats/experiment.h"
 
 /*
- * Returns the bound of a finished run by e->up_bps and the links of e->computer; 0 if nothing is
- * known to limit it. all_bytes is the size of all documents.
+ * Sets the bound and the busiest links of a finished run, by e->up_bps and the links of
+ * e->computer. The bound is 0 if nothing is known to limit it. all_bytes is the size of all
+ * documents.
  */
-int64_t bound_us(const struct experiment *e, const struct experiment_run *run, uint64_t all_bytes);
+void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);
 
 #endif

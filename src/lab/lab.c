@@ -147,7 +147,7 @@ static enum di_err run_once(struct lab *lab, enum experiment_task t, struct expe
     enum di_err err = run_task(lab, t, run, why);
 
     if (err == DI_OK) {
-        run->bound_us = bound_us(e, run, lab->docs.bytes);
+        bound_set(e, run, lab->docs.bytes);
         e->repeat_us[t][e->repeats[t]] = experiment_run_us(run);
         runs[e->repeats[t]++] = run;
     } else if (run->interrupted_us > 0) {

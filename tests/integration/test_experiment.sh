@@ -22,6 +22,7 @@ clean 'an experiment'
 has text.log 'Task 1, centralised' 'Task 2, distributed, best case' 'Task 2, distributed, worst case' \
     'Task 3, swarm' ' was faster than '
 has text.err plots '[4/4] Task 3, swarm: checking every file'
+[[ $(head -n 1 text.err) == *'this compares little'* ]] || fail "no note at the start: $(<text.err)"
 has_not text.log 'Cumulative'
 for svg in task1-centralised task2-best task2-worst task3-swarm totals; do
     has "plots/$svg.svg" '<svg' '</svg>'
@@ -77,6 +78,10 @@ least=$(($(number wire_bytes limited.log) * 10 * 8 / 10)) # microseconds, less a
 P2PDI_UP=2m expect 0 said experiment --task 1,2 --peers 3 --files 4
 has said.log 'Links      each peer sends at most 2.0 MB/s'
 has_not said.log 'No link was limited'
+has_not said.err 'compares little'
+# The rows of the bounds end with MB, MB/s and seconds.
+awk '/ from P[0-9] +[0-9]/ { rows++; if (($(NF - 2) / $(NF - 1) / $NF - 1) ^ 2 > 0.015 ^ 2) bad = 1 }
+    END { exit bad || rows != 1 + 2 }' said.log || fail "the bounds cannot be checked: $(<said.log)"
 has text.log 'Links      no link was limited' '--up 1m'
 expect 2 rate experiment --up fast
 has rate.err 'is not a rate'

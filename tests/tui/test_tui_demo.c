@@ -108,7 +108,7 @@ TEST(control_c_leaves_what_was_measured)
         vt_send(&v, "\003");
         vt_wait_end(&v);
         assert_true(vt_find(&v, "Task 1, centralised: interrupted after ") >= 0);
-        assert_true(vt_find(&v, "Time  Elapsed  Files") >= 0);
+        assert_true(vt_find(&v, "Time  Documents") >= 0);
         end(0);
     }
 }

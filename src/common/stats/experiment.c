@@ -87,13 +87,13 @@ const char *experiment_task_line(enum experiment_task task)
 {
     switch (task) {
     case EXPERIMENT_CENTRALISED:
-        return "P0 holds everything; all others take it from P0 at the same time, file by file.";
+        return "P0 holds everything. All others ask P0 at once, for one document after another.";
     case EXPERIMENT_BEST:
-        return "Each holds a share; at any time every peer serves exactly one other.";
+        return "Each peer holds a share. In each round, every peer serves exactly one other.";
     case EXPERIMENT_WORST:
-        return "Each holds a share; all ask the same holder at the same time, one after another.";
+        return "Each peer holds a share. In each round, all ask the same peer.";
     case EXPERIMENT_SWARM:
-        return "P0 holds everything; peers also take from each other what they already have.";
+        return "P0 holds everything. The others pass on to each other what they have got.";
     case EXPERIMENT_TASKS:
         break;
     }

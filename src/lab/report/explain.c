@@ -14,46 +14,38 @@ static bool is_compared(const struct experiment *e, enum experiment_task task)
            e->runs[EXPERIMENT_CENTRALISED] != NULL;
 }
 
-static void say_verdict(struct page *p, const struct experiment *e, enum experiment_task task)
+/* Was every run of a faster than every run of b, and can one see that in three digits? */
+static bool is_faster(const struct experiment *e, enum experiment_task a, enum experiment_task b)
 {
-    struct run_totals central = run_totals(e, EXPERIMENT_CENTRALISED), other = run_totals(e, task);
-    bool other_wins = other.slowest_us < central.slowest_us;
-    const struct run_totals *fast = other_wins ? &other : &central;
-    const struct run_totals *slow = other_wins ? &central : &other;
-    const char *loser = system_name(other_wins ? EXPERIMENT_CENTRALISED : task);
-    struct value_text fast_s = seconds_digits(fast->slowest_us);
-    struct value_text slow_s = seconds_digits(slow->slowest_us);
+    struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
 
-    if (strcmp(fast_s.s, slow_s.s) == 0)
-        page_say(p, "%s and centralised were equally fast: %s s. ", system_name(task), fast_s.s);
-    else if (fast->most_us >= slow->least_us)
-        page_say(p,
-                 "%s and centralised showed no difference: %s s against %s s, but their ranges "
-                 "overlap. ",
-                 system_name(task), seconds_digits(other.slowest_us).s,
-                 seconds_digits(central.slowest_us).s);
-    else
-        page_say(p, "%s was faster than %c%s: %s s against %s s, %s times as fast. ",
-                 system_name(other_wins ? task : EXPERIMENT_CENTRALISED), text_lower(loser[0]),
-                 loser + 1, fast_s.s, slow_s.s, digits_text(slow->slowest_us, fast->slowest_us).s);
+    return fast.most_us < slow.least_us &&
+           strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
 }
 
-/* In the distributed tasks P0 downloads, too. */
-static void say_work(struct page *p, const struct experiment *e, enum experiment_task task)
+/* Whoever wins, the ratio is the task's time divided by the centralised time. */
+static void say_verdict(struct page *p, const struct experiment *e, enum experiment_task task)
 {
-    struct run_totals central = run_totals(e, EXPERIMENT_CENTRALISED), other = run_totals(e, task);
+    int64_t us = run_totals(e, task).slowest_us;
+    int64_t central_us = run_totals(e, EXPERIMENT_CENTRALISED).slowest_us;
+    struct value_text it = seconds_digits(us), central = seconds_digits(central_us);
+    struct value_text ratio = digits_text(us, central_us);
+    const char *name = system_name(task);
 
-    if (other.files == central.files || other.bytes == 0)
-        return;
-
-    double share = (double)central.bytes / (double)other.bytes;
-
-    page_say(p,
-             "The %s case had %s times as many bytes to deliver, in %zu files against %zu, because "
-             "P0 downloads too. At its pace, the centralised work would take %s s. ",
-             task == EXPERIMENT_BEST ? "best" : "worst",
-             digits_text((int64_t)other.bytes, (int64_t)central.bytes).s, other.files,
-             central.files, seconds_digits((int64_t)((double)other.slowest_us * share)).s);
+    if (is_faster(e, task, EXPERIMENT_CENTRALISED))
+        page_say(p, "%s was faster than centralised: it took %s s against %s s, %s times as long.",
+                 name, it.s, central.s, ratio.s);
+    else if (is_faster(e, EXPERIMENT_CENTRALISED, task))
+        page_say(
+            p, "Centralised was faster than %c%s, which took %s s against %s s, %s times as long.",
+            text_lower(name[0]), name + 1, it.s, central.s, ratio.s);
+    else if (strcmp(it.s, central.s) == 0)
+        page_say(p, "%s and centralised were equally fast: %s s.", name, it.s);
+    else
+        page_say(p,
+                 "%s and centralised showed no difference: %s s against %s s, but their ranges "
+                 "overlap.",
+                 name, it.s, central.s);
 }
 
 /* Says who had to send how much. */
@@ -66,7 +58,7 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
     for (size_t i = 1; i < e->peers; i++)
         busiest = it.sent[i] > it.sent[busiest] ? i : busiest;
     if (task == EXPERIMENT_CENTRALISED)
-        page_say(p, "Centralised, P0 sent all %s, and the other peers sent nothing. ", all.s);
+        page_say(p, "With one server, P0 sent all %s, and the other peers sent nothing. ", all.s);
     else if (task == EXPERIMENT_BEST)
         page_say(p, "In the best case all peers sent at once: the busiest, P%zu, sent %s of %s. ",
                  busiest, bytes_text(it.sent[busiest]).s, all.s);
@@ -74,8 +66,8 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
         page_say(p, "In the worst case one peer sent at a time, as a server does, %s in all. ",
                  all.s);
     else
-        page_say(p, "In the swarm P0 sent %s of %s, and the other peers passed on %s. ",
-                 bytes_text(it.sent[0]).s, all.s, bytes_text(it.wire_bytes - it.sent[0]).s);
+        page_say(p, "In the swarm P0 sent about %s of %s, and the other peers passed on the rest. ",
+                 bytes_text(it.sent[0]).s, all.s);
 }
 
 /* Says whether the links explain the time. */
@@ -97,18 +89,46 @@ static void say_bound(struct page *p, const struct experiment_run *run)
                     "links that were shared. ");
 }
 
-static void put_caveats(struct page *p, const struct experiment *e)
+void put_question(struct page *p, const struct experiment *e)
 {
-    if (e->runs[EXPERIMENT_CENTRALISED] == NULL || experiment_runs(e) < 2)
-        return;
-    if (e->up_bps == 0 && e->computers == 0) {
+    page_say(p,
+             "A peer is a program that can both download and serve documents. There are %zu peers, "
+             "and each downloader needs %zu documents. Do they get them sooner from one server, "
+             "or from each "
+             "other? In this experiment %s.",
+             e->peers, e->files, links_text(e).s);
+    page_paragraph(p);
+    if (e->lost != 0) {
+        page_say(p, "The experiment is incomplete: %s.", e->failure);
+        page_paragraph(p);
+    }
+}
+
+void put_answer(struct page *p, const struct experiment *e)
+{
+    size_t compared = 0, wins = 0, losses = 0;
+
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (!is_compared(e, t))
+            continue;
+        compared++;
+        wins += is_faster(e, t, EXPERIMENT_CENTRALISED);
+        losses += is_faster(e, EXPERIMENT_CENTRALISED, t);
+    }
+    if (compared == 0)
+        page_say(p, "An answer needs the times of centralised and of another arrangement.");
+    else if (wins > 0)
+        page_say(p, "Answer: from each other%s.",
+                 wins < compared ? ", but not in every arrangement" : "");
+    else if (losses == compared)
+        page_say(p, "Answer: from one server.");
+    else
+        page_say(p, "Answer: neither way was clearly faster.");
+    page_paragraph(p);
+    if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
         page_say(p, "No link was limited: on one machine this compares processors, disk and "
                     "waiting, not networks. --up 1m gives each peer an uplink, and --machines 6 "
                     "uses real ones.");
-        page_paragraph(p);
-    }
-    if (e->repeats[EXPERIMENT_CENTRALISED] <= 1) {
-        page_say(p, "Each task ran once. --repeat 5 shows whether a small difference is chance.");
         page_paragraph(p);
     }
 }
@@ -128,13 +148,13 @@ void put_explanation(struct page *p, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
-        if (is_compared(e, t))
-            say_verdict(p, e, t);
         say_senders(p, e, t);
         say_bound(p, e->runs[t]);
-        if (is_compared(e, t))
-            say_work(p, e, t);
         page_paragraph(p);
     }
-    put_caveats(p, e);
+    if (experiment_runs(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
+        page_say(
+            p, "Each arrangement ran once. --repeat 5 shows whether a small difference is chance.");
+        page_paragraph(p);
+    }
 }

@@ -107,7 +107,8 @@ struct value_text links_text(const struct experiment *e)
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
     else if (e->computers > 0)
-        snprintf(out.s, sizeof(out.s), "the network between %u computers", (unsigned)e->computers);
+        snprintf(out.s, sizeof(out.s), "documents cross a network of %u computers",
+                 (unsigned)e->computers);
     return out;
 }
 

@@ -39,11 +39,20 @@ void put_task(struct page *p, const struct experiment *e, enum experiment_task t
 void put_interrupted(struct page *p, const struct experiment *e);
 /* A row for each finished task. There is one at least. */
 void put_summary(struct page *p, const struct experiment *e);
+/* Shows how each bound comes about, if there are any. */
+void put_bounds(struct page *p, const struct experiment *e);
+/* Introduces the original experiment, and compares its measure with ours. */
+void put_original(struct page *p, const struct experiment *e);
 
 /* explain.c */
+#define PAGE_TITLE "From one server, or from each other?"
+/* Says what the experiment asks, and whether it is incomplete. */
+void put_question(struct page *p, const struct experiment *e);
+/* Answers in one sentence, and warns if no link was limited. */
+void put_answer(struct page *p, const struct experiment *e);
 /* Compares each task with the centralised one, if that has run. */
 void put_verdicts(struct page *p, const struct experiment *e);
-/* The same, and says why. */
+/* Says for each task who sent how much, and whether the links explain its time. */
 void put_explanation(struct page *p, const struct experiment *e);
 
 #endif

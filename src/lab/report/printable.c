@@ -1,5 +1,6 @@
 /* report.html: the whole report as one file, for a browser and for A4 paper. Pure. */
 #include "page.h"
+#include "svg.h"
 
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/lab/report/report.h"
@@ -11,16 +12,18 @@ static const char style[] =
     "h1{font-size:1.7em;line-height:1.2;margin:0 0 .6em}\n"
     "h2{font-size:1.25em;margin:1.6em 0 .4em;break-after:avoid}\n"
     "p{margin:.6em 0}\n"
+    ".answer{border-left:3px solid #0072b2;padding-left:.8em}.answer p{margin:.3em 0}\n"
+    ".answer p:first-child{font-size:1.2em;font-weight:600}\n"
     "dl{display:flex;margin:0}dt{flex:0 0 7em;opacity:.75}dd{margin:0;min-width:0}\n"
     ".table{overflow-x:auto;margin-top:.6em;break-after:avoid}\n"
     "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
     "th,td{padding:.15em .5em;border-bottom:1px solid #8884;vertical-align:top}\n"
     "th{border-color:#888}tr{break-inside:avoid}\n"
-    ".word{text-align:left;overflow-wrap:anywhere;min-width:3em}\n"
+    ".word{text-align:left;overflow-wrap:anywhere;min-width:3em}th.word{overflow-wrap:normal}\n"
     ".number{text-align:right;white-space:nowrap}\n"
     ".legend{font-size:.87em;opacity:.75}\n"
     "svg{display:block;width:100%;height:auto;margin:.8em 0}\n"
-    "section{break-inside:avoid}\n"
+    "section{break-inside:avoid}section .title{display:none}\n"
     "@media (prefers-color-scheme:dark){body{color:#e4e4e4;background:#16181c}}\n"
     "@page{size:A4;margin:16mm 18mm}\n"
     "@media print{body{font-size:9.5pt;line-height:1.35;max-width:none;margin:0;padding:0}"
@@ -39,6 +42,22 @@ static void embed(struct buf *out, struct buf *svg)
     buf_clear(svg);
 }
 
+static void put_why(struct page *p, const struct experiment *e)
+{
+    page_heading(p, "Why");
+    put_summary(p, e);
+    put_explanation(p, e);
+}
+
+/* A printer keeps a section on one sheet, if it can. */
+static void put_section(struct page *p, const struct experiment *e,
+                        void (*put)(struct page *p, const struct experiment *e))
+{
+    html_put(p->out, "<section>\n");
+    put(p, e);
+    html_put(p->out, "</section>\n");
+}
+
 void report_html(struct buf *out, const struct experiment *e)
 {
     struct page p;
@@ -46,22 +65,25 @@ void report_html(struct buf *out, const struct experiment *e)
 
     page_init(&p, out, PAGE_HTML);
     buf_init(&svg, out->max);
-    html_page_begin(out, &(struct html_page){.title = "P2P-DI experiment", .style = style});
+    html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .style = style});
     html_page_body(out);
-    html_put(out, "<main>\n<h1>P2P-DI experiment: %zu peers, %zu files each</h1>\n", e->peers,
-             e->files);
-    put_setup(&p, e);
+    html_put(out, "<main>\n<h1>%s</h1>\n", PAGE_TITLE);
+    put_question(&p, e);
+    svg_arrangements(&svg, e);
+    embed(out, &svg);
+    html_put(out, "<div class=\"answer\">\n");
+    put_answer(&p, e);
+    put_verdicts(&p, e);
+    html_put(out, "</div>\n");
     if (experiment_runs(e) > 0) {
-        page_heading(&p, "Result");
-        put_summary(&p, e);
         report_svg_totals(&svg, e);
         embed(out, &svg);
-        page_heading(&p, "Why");
-        put_explanation(&p, e);
+        put_section(&p, e, put_why);
+        put_section(&p, e, put_bounds);
     }
-    html_put(out, "<section>\n");
-    put_computers(&p, e);
-    html_put(out, "</section>\n");
+    put_section(&p, e, put_computers);
+    put_section(&p, e, put_setup);
+    put_section(&p, e, put_original);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;

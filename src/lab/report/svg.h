@@ -29,4 +29,7 @@ void svg_line(struct buf *out, int64_t x1, int64_t y1, int64_t x2, int64_t y2,
 void svg_rect(struct buf *out, int64_t x, int64_t y, int64_t width, int64_t height,
               const char *css_class);
 
+/* Draws who sends to whom in each of the four tasks (svg_arrangements.c). */
+void svg_arrangements(struct buf *out, const struct experiment *e);
+
 #endif

@@ -98,7 +98,7 @@ static void put_axes(struct buf *out, const struct plot *p)
     }
     svg_text(out, 24 * PX, TOP - 18 * PX, SVG_START, "unit", "seconds");
     svg_text(out, LEFT + p->width / 2, ground + 44 * PX, SVG_MIDDLE, "unit",
-             "RFCs received and verified");
+             "documents received and verified");
 }
 
 static void put_point(struct buf *out, const struct plot *p, size_t files, int64_t us)
@@ -236,7 +236,7 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     svg_text(out, 24 * PX, 36 * PX, SVG_START, "title", experiment_task_title(task));
     svg_text(
         out, 24 * PX, 58 * PX, SVG_START, "sub",
-        "Time until a peer had received so many RFCs; the last rise: until all were safe on disk.");
+        "Seconds until a peer had so many documents. In the last rise it saves them to its disk.");
     snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peers, links_text(e).s, e->documents);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
     put_axes(out, &p);

@@ -22,14 +22,13 @@ void put_setup(struct page *p, const struct experiment *e)
     text_format_rfc3339(e->started_s, when);
     snprintf(program, sizeof(program), "p2pdi %s, seed %llu, %s", e->version,
              (unsigned long long)e->seed, when);
+    page_heading(p, "Setup");
+    if (p->format == PAGE_TEXT)
+        buf_append_char(p->out, '\n');
     put_fact(p, "Documents", e->documents);
     put_fact(p, e->computers == 0 ? "Machine" : "Leader", e->machine);
     put_fact(p, "Links", links_text(e).s);
     put_fact(p, "Program", program);
-    if (e->lost != 0) {
-        page_say(p, "The experiment is incomplete: %s.", e->failure);
-        page_paragraph(p);
-    }
 }
 
 static int64_t largest_skew_us(const struct experiment *e)
@@ -41,12 +40,12 @@ static int64_t largest_skew_us(const struct experiment *e)
     return most;
 }
 
-/* "-" if the experiment failed before that link was measured. */
-static struct value_text speed_text(uint64_t bps)
+/* Returns MB or MB/s. "-" if the experiment failed before that link was measured. */
+static struct value_text mega_text(uint64_t bytes)
 {
-    if (bps == 0)
+    if (bytes == 0)
         return (struct value_text){"-"};
-    return digits_text((int64_t)bps, 1000000);
+    return digits_text((int64_t)bytes, 1000000);
 }
 
 void put_computers(struct page *p, const struct experiment *e)
@@ -65,14 +64,12 @@ void put_computers(struct page *p, const struct experiment *e)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
             page_say(p, "%sP%zu", i == c ? "" : " ", i);
-        page_say(p, "\t%s\t%s\n", speed_text(it->up_bps).s, speed_text(it->down_bps).s);
+        page_say(p, "\t%s\t%s\n", mega_text(it->up_bps).s, mega_text(it->down_bps).s);
     }
     page_table(p, is_wide ? 3 : 2);
     page_say(p,
              "Up, Down: MB a second (1 MB/s is 8 Mbit/s), measured to and from the leader before "
              "the start. No link can seem faster than the leader's. ");
-    if (e->computers < e->peers)
-        page_say(p, "Peers of one computer share its link, but do not need it for each other. ");
     if (largest_skew_us(e) > 0)
         page_say(p,
                  "Each computer measures by its own clock, from its start signal. These signals "
@@ -84,7 +81,7 @@ void put_computers(struct page *p, const struct experiment *e)
 static void files_table(struct page *p, const struct experiment *e,
                         const struct experiment_run *run)
 {
-    page_say(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tTime\tCumulative\tClock\n");
+    page_say(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tWait\tCumulative\tClock\n");
     for (size_t i = 0; i < e->peers; i++) {
         int64_t cumulative = 0;
 
@@ -99,21 +96,24 @@ static void files_table(struct page *p, const struct experiment *e,
         }
     }
     page_table(p, 1);
-    page_say(p, "On wire: bytes after any compression. Time: seconds from the request until the "
-                "file was there. Cumulative: the sum of these. Clock: seconds since the start.");
+    page_say(p,
+             "On wire: bytes after any compression. Wait: seconds from the request until the "
+             "document was there. Cumulative: the sum of these. Clock: seconds since the start.");
     page_legend(p);
 }
 
-#define ELAPSED_LEGEND "Elapsed: seconds from the start until it had them all on its disk."
+#define PEER_LEGEND                                                                                \
+    "Sum: the seconds that the peer waited for each document, added up. Time: seconds from the "   \
+    "start until it had everything."
 
 /* As the original's table of the distributed system. */
 static void matrix_table(struct page *p, const struct experiment *e,
                          const struct experiment_run *run)
 {
-    page_say(p, "Time");
+    page_say(p, "Peer");
     for (size_t i = 0; i < e->peers; i++)
         page_say(p, "\tP%zu", i);
-    page_say(p, "\tTotal\tElapsed\n");
+    page_say(p, "\tSum\tTime\n");
     for (size_t i = 0; i < e->peers; i++) {
         const struct experiment_peer *peer = &run->peer[i];
 
@@ -126,8 +126,8 @@ static void matrix_table(struct page *p, const struct experiment *e,
                  seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Seconds that the peer of the row waited for files from the peer of the column. "
-                "Total: their sum; files that came at the same time all count. " ELAPSED_LEGEND);
+    page_say(p, PEER_LEGEND " The columns P0 to P%zu split the Sum by the peer that sent.",
+             e->peers - 1);
     page_legend(p);
 }
 
@@ -135,7 +135,7 @@ static void matrix_table(struct page *p, const struct experiment *e,
 static void peers_table(struct page *p, const struct experiment *e,
                         const struct experiment_run *run)
 {
-    page_say(p, "Peer\tTime\tElapsed\tFiles\tBytes\n");
+    page_say(p, "Peer\tSum\tTime\tDocuments\tBytes\n");
     for (size_t i = 0; i < e->peers; i++) {
         const struct experiment_peer *peer = &run->peer[i];
         uint64_t bytes = 0;
@@ -147,7 +147,7 @@ static void peers_table(struct page *p, const struct experiment *e,
                      seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds that the peer waited for its files, added up. " ELAPSED_LEGEND);
+    page_say(p, PEER_LEGEND);
     page_legend(p);
 }
 
@@ -183,16 +183,24 @@ void put_interrupted(struct page *p, const struct experiment *e)
         peers_table(p, e, run);
 }
 
+static bool has_bounds(const struct experiment *e)
+{
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL && e->runs[t]->bound_us > 0)
+            return true;
+    }
+    return false;
+}
+
 void put_summary(struct page *p, const struct experiment *e)
 {
-    bool has_range = false, has_two_medians = false, has_bound = false;
+    bool has_range = false, has_two_medians = false, has_bound = has_bounds(e);
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         has_range = has_range || e->repeats[t] > 1;
         has_two_medians = has_two_medians || (e->repeats[t] > 0 && e->repeats[t] % 2 == 0);
-        has_bound = has_bound || (e->runs[t] != NULL && e->runs[t]->bound_us > 0);
     }
-    page_say(p, "Arrangement\tTime%s%s\tMoved\tSum\n", has_range ? "\tRange" : "",
+    page_say(p, "Arrangement\tTime%s%s\tMoved\n", has_range ? "\tRange" : "",
              has_bound ? "\tBound\tRatio" : "");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
@@ -207,19 +215,74 @@ void put_summary(struct page *p, const struct experiment *e)
         if (has_bound)
             page_say(p, "\t%s\t%s", seconds_digits(bound_us).s,
                      digits_text(it.slowest_us, bound_us).s);
-        page_say(p, "\t%s\t%s\n", bytes_text(it.wire_bytes).s, seconds_digits(it.sum_us).s);
+        page_say(p, "\t%s\n", bytes_text(it.wire_bytes).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds until the slowest peer had everything%s%s. ",
+    page_say(p, "Time: seconds from the start until the slowest peer had everything%s%s. ",
              has_range ? ", the median of the runs" : "",
              has_two_medians ? " (the faster of the two in the middle)" : "");
     if (has_range)
         page_say(p, "Range: the fastest and the slowest run. ");
     if (has_bound)
-        page_say(p, "Bound: the least time that the links allowed (the fluid bound). Ratio: Time "
+        page_say(p, "Bound: the least time that the links allowed. Ratio: Time "
                     "divided by Bound. ");
+    page_say(p, "Moved: bytes that all peers received. The distributed cases move more, because "
+                "there P0 downloads too.");
+    page_legend(p);
+}
+
+void put_bounds(struct page *p, const struct experiment *e)
+{
+    if (!has_bounds(e))
+        return;
+    page_heading(p, "Check the bounds");
     page_say(p,
-             "Moved: bytes that all peers received. Sum: the seconds of all files added up, as the "
-             "original report did.");
+             "A round lasts at least as long as its busiest link needs. Divide that link's MB by "
+             "its MB/s, and add up the rounds.");
+    page_paragraph(p);
+    page_say(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        const struct experiment_run *run = e->runs[t];
+
+        for (size_t i = 0; run != NULL && i < run->rounds; i++) {
+            const struct experiment_link *link = &run->busiest[i];
+
+            page_say(p, "%s\t%zu\t%s\t%s\t%s\t%s\n", i == 0 ? system_name(t) : "", i + 1,
+                     link->name, mega_text(link->bytes).s, mega_text(link->bps).s,
+                     seconds_digits(link->us).s);
+        }
+        if (run != NULL && run->rounds > 1)
+            page_say(p, "\tall\t\t\t\t%s\n", seconds_digits(run->bound_us).s);
+    }
+    page_table(p, 3);
+    page_say(p, "MB: what has to cross that link. ");
+    if (e->computers > 0 && e->computers < e->peers)
+        page_say(p, "A computer's link carries the bytes of all its peers, but not what they send "
+                    "to each other. ");
+    if (e->runs[EXPERIMENT_SWARM] != NULL)
+        page_say(p, "In the swarm, P0 has to send each document only once. ");
+    page_say(p, "Bound is in seconds. All numbers are rounded to three digits.");
+    page_legend(p);
+}
+
+void put_original(struct page *p, const struct experiment *e)
+{
+    if (experiment_runs(e) == 0)
+        return;
+    page_heading(p, "The original experiment");
+    page_say(p, "Students made this experiment with laptops in 2019. Their task 1 was centralised, "
+                "and their task 2 the two distributed cases; the swarm is new. They added up how "
+                "long the peers waited for each document. Downloads that run at once all count in "
+                "that Sum. So it can be largest where the Time is shortest.");
+    page_paragraph(p);
+    page_say(p, "Arrangement\tTime\tSum\n");
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL)
+            page_say(p, "%s\t%s\t%s\n", system_name(t),
+                     seconds_digits(run_totals(e, t).slowest_us).s,
+                     seconds_digits(run_totals(e, t).sum_us).s);
+    }
+    page_table(p, 1);
+    page_say(p, "Both are in seconds.");
     page_legend(p);
 }

@@ -3,13 +3,17 @@
 
 #include "p2pdi/lab/report/report.h"
 
+/* This comes last, because the end is what stays on a terminal. */
 static void put_result(struct page *p, const struct experiment *e)
 {
+    put_computers(p, e);
     if (experiment_runs(e) == 0)
         return;
+    put_bounds(p, e);
     page_heading(p, "Result");
     put_summary(p, e);
     put_explanation(p, e);
+    put_verdicts(p, e);
 }
 
 void report_result(struct buf *out, const struct experiment *e)
@@ -17,7 +21,6 @@ void report_result(struct buf *out, const struct experiment *e)
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
-    put_computers(&p, e);
     put_result(&p, e);
     page_fini(&p);
 }
@@ -27,14 +30,16 @@ void report_text(struct buf *out, const struct experiment *e, bool files)
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
-    buf_printf(out, "P2P-DI experiment: %zu peers, %zu files each\n", e->peers, e->files);
-    put_setup(&p, e);
-    put_computers(&p, e);
+    page_heading(&p, PAGE_TITLE);
+    put_question(&p, e);
+    put_answer(&p, e);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             put_task(&p, e, t, files);
     }
     put_interrupted(&p, e);
+    put_original(&p, e);
+    put_setup(&p, e);
     put_result(&p, e);
     page_fini(&p);
 }

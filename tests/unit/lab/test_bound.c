@@ -22,7 +22,17 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
                     .holder = is_distributed ? share : 0, .bytes = MB, .wire_bytes = MB};
         }
     }
-    return bound_us(e, &run, PEERS * MB) / 1000;
+    bound_set(e, &run, PEERS * MB);
+
+    /* The numbers that the report shows beside the bound give the same. */
+    uint64_t us = 0;
+
+    for (size_t i = 0; i < run.rounds; i++) {
+        if (run.busiest[i].bytes > 0)
+            us += run.busiest[i].bytes * 1000000 / run.busiest[i].bps;
+    }
+    assert_in_range(run.bound_us, us, us + run.rounds);
+    return run.bound_us / 1000;
 }
 
 TEST(each_task_is_bound_by_its_busiest_links)

@@ -197,7 +197,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     sample.runs[EXPERIMENT_BEST] = NULL;
     report_text(&out, &sample, false);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
-    assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420      2  100 kB\n"));
+    assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420          2  100 kB\n"));
     assert_null(strstr(buf_bytes(&out), "faster"));
     buf_clear(&out);
     report_demo(&out, &sample, "./p2pdi");
@@ -216,15 +216,13 @@ static void assert_result_says(const char *words)
         fail_msg("no '%s' in: %s", words, buf_bytes(&out));
 }
 
-TEST_HERE(the_faster_system_is_named_with_its_work)
+TEST_HERE(the_ratio_is_to_centralised_also_if_that_wins)
 {
     make_small();
     sample.repeats[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
-    assert_result_says("Centralised was faster than distributed (best case): 0.00400 s against "
-                       "0.00420 s, 1.05 times as fast.");
-    assert_result_says("had 2.00 times as many bytes to deliver, in 4 files against 2");
-    assert_result_says("the centralised work would take 0.00210 s.");
+    assert_result_says("Centralised was faster than distributed (best case), which took 0.00420 s "
+                       "against 0.00400 s, 1.05 times as long.");
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
     assert_result_says("Distributed (best case) and centralised were equally fast: 0.00420 s.");
 }
@@ -239,6 +237,64 @@ TEST_HERE(a_difference_within_the_range_is_none)
     assert_result_says("(best case) was faster than centralised");
     sample.repeat_us[EXPERIMENT_BEST][1] = 7100;
     assert_result_says("(best case) and centralised showed no difference");
+}
+
+TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
+{
+    static const char *const parts[] = {"or from each other?",
+                                        "The four arrangements",
+                                        "Answer: from each other.",
+                                        "0.420 times as long",
+                                        "Time until the slowest peer",
+                                        "0.420 times as long",
+                                        "<table>",
+                                        "in 2019",
+                                        ">Sum<"};
+    const char *before = NULL;
+
+    make_small();
+    report_html(&out, &sample);
+    before = text();
+    assert_true(strstr(before, ">Sum<") > strstr(before, "in 2019"));
+    assert_true(strstr(before, sample.version) > strstr(before, "<table>"));
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        before = strstr(before, parts[i]);
+        if (before == NULL)
+            fail_msg("'%s' is missing, or comes too early", parts[i]);
+    }
+}
+
+TEST_HERE(the_answer_follows_the_times)
+{
+    static const struct {
+        int64_t central_us, best_us, worst_us; /* 0: it did not run */
+        const char *words;
+    } cases[] = {
+        {5000, 2000, 4000, "Answer: from each other."},
+        {5000, 2000, 6000, "Answer: from each other, but not in every arrangement."},
+        {5000, 7000, 6000, "Answer: from one server."},
+        {5000, 5001, 6000, "Answer: neither way was clearly faster."},
+        {0, 2000, 4000, "An answer needs the times of centralised"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const int64_t us[EXPERIMENT_TASKS] = {cases[i].central_us, cases[i].best_us,
+                                              cases[i].worst_us};
+
+        experiment_fini(&sample);
+        experiment_sample(&sample, 1, 2, 1);
+        for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+            sample.runs[t]->peer[0].elapsed_us = sample.runs[t]->peer[1].elapsed_us = us[t];
+            if (us[t] == 0) {
+                experiment_run_free(sample.runs[t]);
+                sample.runs[t] = NULL;
+            }
+        }
+        buf_clear(&out);
+        report_text(&out, &sample, false);
+        if (strstr(text(), cases[i].words) == NULL)
+            fail_msg("no '%s' in: %s", cases[i].words, buf_bytes(&out));
+    }
 }
 
 TEST_HERE(the_legend_says_what_the_median_of_an_even_number_is)
@@ -281,7 +337,7 @@ TEST_HERE(times_have_three_significant_digits)
         int64_t us;
         const char *words;
     } cases[] = {
-        {7, "against 0.00420 s"},    {99949, "against 0.0999 s"},  {99951, "against 0.100 s"},
+        {7, "against 0.00000700 s"}, {99949, "against 0.0999 s"},  {99951, "against 0.100 s"},
         {9996000, "against 10.0 s"}, {15249999, "against 15.2 s"}, {1234000000, "against 1230 s"},
     };
 

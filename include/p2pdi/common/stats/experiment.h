@@ -58,12 +58,21 @@ struct experiment_peer {
     int64_t elapsed_us; /* the run's start (one for all peers) to its last document; 0 if none */
 };
 
+/* The link that has most to do in a round. The round takes at least bytes / bps. */
+struct experiment_link {
+    char name[40]; /* "from P0", "to P1's computer" */
+    uint64_t bytes, bps;
+    int64_t us;
+};
+
 struct experiment_run {
     enum experiment_task task;
     struct experiment_peer peer[EXPERIMENT_PEERS_MAX]; /* the first experiment.peers are used */
     int64_t interrupted_us; /* when it was cut short, since its start; 0: it ran to its end */
     int64_t bound_us;       /* the least time that the links allowed; 0: none is known */
-    int64_t skew_us;        /* the computers got their start signals at most so far apart */
+    struct experiment_link busiest[EXPERIMENT_PEERS_MAX]; /* by round; their times make the bound */
+    size_t rounds;
+    int64_t skew_us; /* the computers got their start signals at most so far apart */
 };
 
 struct experiment_computer {

@@ -11,7 +11,7 @@
 
 /* ---- text ------------------------------------------------------------------------------------ */
 
-/* The whole report for a terminal: heading, tables of each run, closing sentences; files: also a
+/* The whole report for a terminal: question and answer, tables of each run, result; files: also a
  * line for each document. */
 void report_text(struct buf *out, const struct experiment *e, bool files);
 
@@ -39,7 +39,7 @@ void report_json(struct buf *out, const struct experiment *e);
 void report_json_members(struct buf *out, const struct experiment *e);
 /* Cumulative seconds against number of RFCs, a curve for each peer. */
 void report_svg_run(struct buf *out, const struct experiment *e, enum experiment_task task);
-/* Bars: the slowest peer's elapsed time and the sum of all times, run by run. */
+/* A bar for the time of each task, with a mark at its bound. */
 void report_svg_totals(struct buf *out, const struct experiment *e);
 
 /*

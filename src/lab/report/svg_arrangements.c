@@ -1,0 +1,74 @@
+/* The picture of the four tasks: who holds what at the start, and who sends to whom. Pure. */
+#include "svg.h"
+
+#include <math.h>
+
+/* Lengths are pixels. */
+#define PANEL 190
+#define RING 44
+#define DOT 8
+#define DOTS_MAX 6
+
+struct point {
+    double x, y;
+};
+
+/* The peers stand in a ring, with P0 at the top. */
+static struct point place_of(enum experiment_task task, size_t peer, size_t peers)
+{
+    double angle = 2 * M_PI * (double)peer / (double)peers;
+
+    return (struct point){PANEL * ((double)task + 0.5) + RING * sin(angle), 84 - RING * cos(angle)};
+}
+
+static void put_arrow(struct buf *out, struct point from, struct point to)
+{
+    double gap = (DOT + 3) / hypot(to.x - from.x, to.y - from.y);
+    double dx = (to.x - from.x) * gap, dy = (to.y - from.y) * gap;
+
+    buf_printf(out, "<path class=\"arrow\" marker-end=\"url(#tip)\" d=\"M%ld %ldL%ld %ld\"/>\n",
+               lround(from.x + dx), lround(from.y + dy), lround(to.x - dx), lround(to.y - dy));
+}
+
+static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
+{
+    bool has_shares = task == EXPERIMENT_BEST || task == EXPERIMENT_WORST;
+
+    for (size_t i = 0; i < peers; i++) {
+        struct point at = place_of(task, i, peers);
+        const char *ink = i == 0 ? "1" : "0";
+
+        buf_printf(out,
+                   "<circle class=\"peer\" cx=\"%ld\" cy=\"%ld\" r=\"%d\" fill-opacity=\"%s\"/>\n",
+                   lround(at.x), lround(at.y), DOT, has_shares ? ".35" : ink);
+        if (task == EXPERIMENT_BEST || (task == EXPERIMENT_SWARM && i > 0 && i + 1 < peers))
+            put_arrow(out, at, place_of(task, i + 1, peers));
+        if (task != EXPERIMENT_BEST && i > 0 && (task != EXPERIMENT_SWARM || i % 2 == 1))
+            put_arrow(out, place_of(task, 0, peers), at);
+    }
+}
+
+void svg_arrangements(struct buf *out, const struct experiment *e)
+{
+    static const char *const captions[EXPERIMENT_TASKS][2] = {
+        [EXPERIMENT_CENTRALISED] = {"P0 has everything,", "and serves all others."},
+        [EXPERIMENT_BEST] = {"Each has a share.", "All serve at once."},
+        [EXPERIMENT_WORST] = {"Each has a share.", "One serves at a time."},
+        [EXPERIMENT_SWARM] = {"P0 has everything,", "and the others pass it on."},
+    };
+
+    svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 180 * PX, "The four arrangements",
+              "Circles are peers, and arrows show who sends to whom");
+    buf_append_str(out,
+                   "<marker id=\"tip\" orient=\"auto\" refX=\"3\" refY=\"2\" markerWidth=\"4\" "
+                   "markerHeight=\"4\"><path d=\"M0 0L4 2L0 4z\" fill=\"#888\"/></marker>\n");
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        int64_t x = PX * PANEL * t + PX * PANEL / 2;
+
+        svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", system_name(t));
+        put_peers(out, t, e->peers < DOTS_MAX ? e->peers : DOTS_MAX);
+        svg_text(out, x, 156 * PX, SVG_MIDDLE, "tick", captions[t][0]);
+        svg_text(out, x, 172 * PX, SVG_MIDDLE, "tick", captions[t][1]);
+    }
+    svg_end(out);
+}
