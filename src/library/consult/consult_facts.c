@@ -106,6 +106,28 @@ void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]
     rfc_info_fini(&info);
 }
 
+struct carding {
+    const struct number_set *rfcs;
+    consult_card_fn *visit;
+    void *arg;
+};
+
+static enum di_err ask_cards(struct consult *c, void *arg)
+{
+    const struct carding *q = arg;
+    if (c->from.cards != NULL)
+        cards_each_of(c->from.cards, q->rfcs, q->visit, q->arg);
+    return DI_OK;
+}
+
+enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
+                          void *arg)
+{
+    consult_turn_to_facts(c, 0);
+    return consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
+                       &(struct carding){rfcs, visit, arg});
+}
+
 struct titles {
     consult_title_fn *visit;
     void *arg;
@@ -181,8 +203,8 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
         add_successors(b, cards_lineage(cards), q);
     if (rfcs == NULL)
         cards_each(cards, q->first, q->last, add_card, b);
-    for (size_t i = 0; rfcs != NULL && i < rfcs->count; i++)
-        cards_each(cards, rfcs->at[i], rfcs->at[i], add_card, b);
+    else
+        cards_each_of(cards, rfcs, add_card, b);
     number_set_fini(&parts);
 }
 

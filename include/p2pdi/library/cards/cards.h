@@ -69,6 +69,9 @@ struct card_brief {
 /* Visits the cards from first to last in ascending order, until visit returns false. */
 void cards_each(struct cards *c, uint32_t first, uint32_t last,
                 bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
+/* Visits all cards of these RFCs, whatever visit returns. */
+void cards_each_of(struct cards *c, const struct number_set *rfcs,
+                   bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
 /* Adds the RFCs that make up "BCP 14" or "STD 97". */
 void cards_series(struct cards *c, enum rfc_series series, uint32_t number, struct number_set *out);
 /* Valid until cards_close. */

@@ -94,6 +94,10 @@ void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]
 /* Visits the RFCs whose texts are in this library, in ascending order, until visit returns false. */
 typedef bool consult_title_fn(void *arg, uint32_t rfc, const char *title);
 enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg) DI_MUST_CHECK;
+/* Visits what this library knows of these RFCs, perhaps twice. It asks no peers. */
+typedef bool consult_card_fn(void *arg, const struct card_brief *card);
+enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
+                          void *arg) DI_MUST_CHECK;
 /* Adds years, statuses and successors. Other peers are not asked about a range. */
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
     DI_MUST_CHECK;
