@@ -36,7 +36,7 @@
 #define QUEUE_MAX 1024
 /* The gap between offers is a tenth of how long documents have been coming, within limits. */
 #define GAP_MIN_US (10 * CLOCK_US_PER_MS)
-#define GAP_MAX_US (200 * CLOCK_US_PER_MS)
+#define GAP_MAX_US (300 * CLOCK_US_PER_MS)
 #define QUIET_US CLOCK_US_PER_S           /* after such a pause that time begins anew */
 #define LAST_GAP_US (4 * CLOCK_US_PER_MS) /* of offers, while no more is coming */
 #define COMMIT_GAP_US (300 * CLOCK_US_PER_MS)

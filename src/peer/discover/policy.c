@@ -103,32 +103,59 @@ struct query policy_query_news(size_t idle, int64_t now_us)
 
 /* ---- partners -------------------------------------------------------------------------------- */
 
-#define PARTNERS_MAX 8
 /*
- * A peer is asked only for documents that others know it has. If nobody polled it, its link would
- * idle. So this many partners are the peers with the next ids, in a ring. The others are chosen by
- * lot, which keeps the way between any two peers short.
+ * A peer is asked only for documents that others know it has. If many polled it, its own requests
+ * would wait behind its answers; if few did, its link would idle. So the peers of a class form a ring
+ * by their ids, and all choose the same places ahead of them. Then each is polled by equally many. The
+ * places lie further and further apart, which keeps the way between any two peers short.
  */
-#define PARTNERS_NEXT 4
+#define PARTNERS_MAX 6
+/*
+ * Among more peers than this, places would change with each one that comes. There only PARTNERS_NEXT
+ * partners are the next in the ring, and the others are chosen by lot.
+ */
+#define CLASS_MAX 64
+#define PARTNERS_NEXT 3
 
-/* The least one wins that place among the partners. */
-static uint32_t distance(const struct neighbour *e, uint32_t self, unsigned place)
+static bool may_become_partner(const struct neighbour *e)
 {
-    return place < PARTNERS_NEXT && self != 0 ? e->row.peer - self : e->lot;
+    return !e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e);
+}
+
+/* With self 0, the lot alone decides. */
+static uint64_t distance(const struct neighbour *e, uint32_t self)
+{
+    return (uint64_t)(self != 0 ? e->row.peer - self : 0) << 32 | e->lot;
+}
+
+/* The nearest one that is further away than `beyond`, which may be NULL. */
+static struct neighbour *nearest(struct neighbour *table, uint32_t self,
+                                 const struct neighbour *beyond)
+{
+    struct neighbour *best = NULL;
+    for (struct neighbour *e = table; e != NULL; e = e->hh.next)
+        if (may_become_partner(e) &&
+            (beyond == NULL || distance(e, self) > distance(beyond, self)) &&
+            (best == NULL || distance(e, self) < distance(best, self)))
+            best = e;
+    return best;
 }
 
 void policy_choose_partners(struct neighbour *table, uint32_t self)
 {
-    for (struct neighbour *e = table; e != NULL; e = e->hh.next)
+    size_t count = 0;
+    for (struct neighbour *e = table; e != NULL; e = e->hh.next) {
         e->partner = false;
-    for (unsigned place = 0; place < PARTNERS_MAX; place++) {
-        struct neighbour *best = NULL;
-        for (struct neighbour *e = table; e != NULL; e = e->hh.next)
-            if (!e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e) &&
-                (best == NULL || distance(e, self, place) < distance(best, self, place)))
-                best = e;
-        if (best != NULL)
-            best->partner = true;
+        count += may_become_partner(e);
+    }
+    const bool is_class = count <= CLASS_MAX;
+    const size_t spare = is_class && count > PARTNERS_MAX ? count - PARTNERS_MAX : 0;
+    for (size_t i = 0; i < PARTNERS_MAX; i++) {
+        struct neighbour *e = nearest(table, is_class || i < PARTNERS_NEXT ? self : 0, NULL);
+        for (size_t passed = spare * i * i / PARTNERS_MAX / PARTNERS_MAX; passed > 0; passed--)
+            e = nearest(table, self, e);
+        if (e != NULL)
+            e->partner = true;
     }
 }
 

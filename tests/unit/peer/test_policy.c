@@ -211,19 +211,17 @@ static void choose_in_class(uint32_t self, uint32_t failed, struct prng *prng, u
         polled[id] += all[id].partner;
 }
 
-TEST(peers_that_come_late_are_polled_like_the_first)
+TEST(all_peers_of_a_class_are_polled_by_equally_many)
 {
     unsigned polled[CLASS + 1] = {0};
     struct prng prng;
 
     prng_seed(&prng, 1);
     for (uint32_t self = 1; self <= CLASS; self++)
-        choose_in_class(self, 7, &prng, polled);
+        if (self != 7)
+            choose_in_class(self, 7, &prng, polled);
     for (uint32_t id = 1; id <= CLASS; id++)
-        if (id == 7)
-            assert_int_equal(polled[id], 0);
-        else
-            assert_in_range(polled[id], 4, CLASS / 2);
+        assert_int_equal(polled[id], id == 7 ? 0 : 6);
 }
 
 TEST(peers_without_an_id_do_not_all_poll_the_same)
