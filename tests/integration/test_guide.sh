@@ -13,6 +13,7 @@ source "$(dirname "$0")/lib.sh"
 
 document stick 7234
 document stick 9111
+printf '\n4.  Caches\n\n   A cache MUST be quick.\n' >>stick/rfc9111.txt
 printf '\n4.2.1.  Calculating Freshness Lifetime\n\n   Some words on a cache and its freshness lifetime.\n' >>stick/rfc9111.txt
 cat >stick/rfc-index.txt <<'END'
 (CREATED ON: 01/02/2023.)
