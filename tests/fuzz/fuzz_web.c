@@ -42,8 +42,8 @@ static void write_article(struct slice bytes)
     if (rfc_text_new(1, bytes, &t) != DI_OK)
         return;
     buf_init(&page, SIZE_MAX);
-    if (article_write(&page, t, &(struct rfc_notes){.errata = &erratum, .errata_count = 1}) ==
-        DI_OK)
+    if (article_write(&page, t, &(struct rfc_notes){.errata = &erratum, .errata_count = 1},
+                      &(struct article_extras){0}) == DI_OK)
         CHECK(memmem(buf_bytes(&page), page.len, "<x", 2) == NULL &&
               memmem(buf_bytes(&page), page.len, "\"x", 2) == NULL);
     buf_fini(&page);

@@ -25,7 +25,7 @@ answers 200 "$a/read/10"
 has page 'This RFC is obsolete' '<a href="20">RFC 20: Pigeon Post, Revised</a>' 'June 2001' 'id="section-2"' \
     '1 verified, 1 reported' 'href="../rfc/rfc10.txt"' 'id="erratum-8" class="erratum">'
 has_not page '[Page 1]' 'href="/'
-[[ $(<page) == *'one message.'*'class="erratum verified" open>'*'one letter.'*'id="section-3"'* ]] ||
+[[ $(<page) == *'one message.'*'class="erratum verified" open>'*'one <ins>letter'*'id="section-3"'* ]] ||
     fail 'the erratum is not at its place'
 has head "Content-Security-Policy: default-src 'none'"
 answers 304 "$a/read/10" -H "If-None-Match: $(sed -n 's/^ETag: \(.*\)\r/\1/p' head)"
@@ -83,7 +83,7 @@ has page 'from another peer' 'content="noindex, nofollow"' 'href="40.txt"'
 shows "$a/read/40.txt?section=2" 'Millet is best.'
 shows "$a/search.json?q=millet" '"rfc":40'
 shows "$a/info/40.json" '"title":"Seeds"'
-shows "$b/read/10" 'A pigeon carries one letter.'
+shows "$b/read/10" 'A pigeon carries one <ins>letter'
 has page 'This RFC is obsolete'
 answers 404 "$a/rfc/40.txt"
 grep -rq Millet a.rfcs && fail 'a visitor has filled the disk'

@@ -44,6 +44,7 @@ struct finder {
     size_t count, cap;
     enum di_err err; /* the first one sticks */
     size_t settled; /* the blocks from this one on are labels and shapes, and may still be joined */
+    size_t section; /* the next one that begins */
     bool in_module, in_table;
 };
 
@@ -286,19 +287,17 @@ static enum grade grade_paragraph(const struct rfc_text *t, const struct rfc_blo
 /* ---- runs ------------------------------------------------------------------------------------ */
 
 /* A heading ends a run, and so does the next entry of the references. */
-static struct run read_run(const struct rfc_text *t, size_t line)
+static struct run read_run(const struct rfc_text *t, size_t line, size_t next_heading)
 {
     const struct rfc_line *first = &t->lines[line];
     struct run r = {.line = line};
     size_t longest = 0;
     bool is_entry = is_reference(first);
 
-    for (line++; line < t->count && t->lines[line].len > 0; line++) {
+    for (line++; line < next_heading && t->lines[line].len > 0; line++) {
         const struct rfc_line *l = &t->lines[line];
-        const struct rfc_section *s = rfc_text_section_at(t, line);
 
-        if ((s != NULL && s->line == line) ||
-            (is_entry && l->indent == first->indent && is_reference(l)))
+        if (is_entry && l->indent == first->indent && is_reference(l))
             break;
         longest = l[-1].len > longest ? l[-1].len : longest;
     }
@@ -429,6 +428,11 @@ static enum grade grade_run(const struct finder *f, const struct run *r)
 
 /* ---- the whole ------------------------------------------------------------------------------- */
 
+static size_t heading_line(const struct finder *f, size_t section)
+{
+    return section < f->t->section_count ? f->t->sections[section].line : f->t->count;
+}
+
 static void add(struct finder *f, struct rfc_block b)
 {
     if (f->err == DI_OK && ARRAY_ROOM(f->all, f->count, f->cap))
@@ -488,8 +492,9 @@ static void add_settled(struct finder *f, struct rfc_block b)
 
 /* Each of these three returns the line behind what it has added. */
 
-static size_t add_heading(struct finder *f, const struct rfc_section *s)
+static size_t add_heading(struct finder *f)
 {
+    const struct rfc_section *s = &f->t->sections[f->section];
     const struct rfc_line *first = &f->t->lines[s->line];
     struct rfc_block b = {.kind = RFC_BLOCK_HEADING,
                           .line = s->line,
@@ -497,7 +502,7 @@ static size_t add_heading(struct finder *f, const struct rfc_section *s)
                           .indent = first->indent};
 
     if (s->text_at > 0) {
-        struct run r = read_run(f->t, s->line);
+        struct run r = read_run(f->t, s->line, heading_line(f, f->section + 1));
         struct rfc_block text = read_paragraph(f->t, &r, s->line);
 
         text.marker = (uint16_t)(s->text_at - first->indent);
@@ -528,7 +533,7 @@ static size_t add_lead_in(struct finder *f, const struct run *r)
 static size_t add_run(struct finder *f, size_t line)
 {
     const struct rfc_line *first = &f->t->lines[line];
-    const struct run r = read_run(f->t, line);
+    const struct run r = read_run(f->t, line, heading_line(f, f->section));
     struct rfc_block b = shape_of(f->t, line, r.end);
 
     if (is_reference(first)) {
@@ -567,14 +572,14 @@ enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, si
     struct finder f = {.t = t};
 
     for (size_t line = 0, step = 0; line < t->count && f.err == DI_OK;) {
-        const struct rfc_section *s = rfc_text_section_at(t, line);
-
+        while (f.section < t->section_count && t->sections[f.section].line < line)
+            f.section++;
         if (rfc_text_is_cancelled(t, step++))
             f.err = DI_CANCELLED;
         else if (t->lines[line].len == 0)
             line++;
         else
-            line = s != NULL && s->line == line ? add_heading(&f, s) : add_run(&f, line);
+            line = line == heading_line(&f, f.section) ? add_heading(&f) : add_run(&f, line);
     }
     if (f.err != DI_OK) {
         free(f.all);

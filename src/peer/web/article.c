@@ -1,46 +1,43 @@
 /* Turns the blocks, links and errata of a text into HTML. Pure. */
 #include "article.h"
 
-#include "p2pdi/common/html/html.h"
+#include "markup.h"
+#include "remarks.h"
+
 #include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/common/rfc/blocks.h"
 #include "p2pdi/common/rfc/errata_place.h"
+#include "p2pdi/common/rfc/requirements.h"
+#include "p2pdi/common/rfc/url.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define STEP 3             /* columns of one step of indentation */
 #define STEPS_MAX 6        /* style.css has a class for each */
-#define NARROW 34          /* columns that fit every screen */
+#define SHEET_LINES 60     /* of a box that fits a printed sheet */
+#define LABEL_MAX 40       /* bytes */
 #define CONTENTS_DEPTH 3   /* deeper sections are not listed */
 #define FOLDED_HEAD_MAX 40 /* lines; a longer head has more than the top of the page says */
 
 struct article {
     struct buf *out;
     const struct rfc_text *text;
+    const struct rfc_notes *notes;
+    const struct article_extras *extras;
+    const struct rfc_block *blocks_end;
+    struct rfc_url address; /* the last one that was written */
     struct rfc_anchors anchors;
+    size_t anchors_written;
+    const char *heading_id;           /* of the last heading; it points into the anchors */
     bool *is_target;                  /* by line: a link leads to it as "line-N" */
     struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
+    bool is_prose;   /* the block that is being written */
     unsigned margin; /* the indentation of ordinary paragraphs */
 };
 
 /* ---- anchors --------------------------------------------------------------------------------- */
-
-/* The number alone decides, because a link from another RFC knows no more. */
-const char *article_section_word(const char *number)
-{
-    return text_is_digit(number[0]) ? "Section" : "Appendix";
-}
-
-void article_fragment(struct buf *out, const char *number)
-{
-    if (number[0] == '\0')
-        return;
-    html_put(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
-    html_url_part(out, slice_of(number));
-}
 
 /* Returns the id of the section that begins at that line; "": there is none. */
 static const char *id_at(const struct article *a, size_t line)
@@ -75,22 +72,51 @@ static void begin_link_to_line(const struct article *a, size_t line)
     html_put(a->out, "\">");
 }
 
-/* Writes the anchors of a line. The first one of a heading is the id of its element. */
-static void put_target(const struct article *a, size_t line)
+/*
+ * Writes the anchors of a line. The lines must come in their order. The first anchor of a heading is
+ * the id of its element.
+ */
+static void put_target(struct article *a, size_t line)
 {
-    size_t count = 0;
-    const struct rfc_anchor *all = rfc_anchors_at(&a->anchors, line, &count);
+    const struct rfc_anchors *all = &a->anchors;
 
-    for (size_t i = count > 0 && id_at(a, line)[0] != '\0'; i < count; i++)
-        html_put(a->out, "<span id=\"%s\"></span>", all[i].id);
+    for (; a->anchors_written < all->count && all->at[a->anchors_written].line <= line;
+         a->anchors_written++)
+        if (all->at[a->anchors_written].id != a->heading_id)
+            html_put(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
     if (a->is_target[line])
         html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source);
 }
 
-/* ---- blocks ---------------------------------------------------------------------------------- */
+/* ---- words ----------------------------------------------------------------------------------- */
 
-/* Writes the bytes from..to of a line, with the links that lie within them. */
-static void put_words(const struct article *a, size_t line, size_t from, size_t to)
+/* Are there two capitals in a row? Most lines have none, and so no key word. */
+static bool has_capitals(const char *s, size_t n)
+{
+    for (size_t i = 2; i < n; i += 2)
+        if ((uint8_t)(s[i] - 'A') < 26 &&
+            ((uint8_t)(s[i - 1] - 'A') < 26 || (uint8_t)(s[i + 1] - 'A') < 26))
+            return true;
+    return false;
+}
+
+/* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
+static void put_plain(const struct article *a, const char *line, size_t from, size_t to)
+{
+    const char *at = line + from, *end = line + to;
+    const bool may_have_key = a->is_prose && has_capitals(at, to - from);
+
+    for (struct slice key;
+         may_have_key && (key = rfc_key_word_next(line, at)).n > 0 && key.p + key.n <= end;
+         at = key.p + key.n) {
+        html_text(a->out, (struct slice){at, (size_t)(key.p - at)});
+        html_put(a->out, "<b class=\"bcp14\">%.*s</b>", (int)key.n, key.p);
+    }
+    html_text(a->out, (struct slice){at, (size_t)(end - at)});
+}
+
+/* Does the same, with the links to RFCs and sections that lie within these bytes. */
+static void put_linked(const struct article *a, size_t line, size_t from, size_t to)
 {
     const char *text = a->text->lines[line].text;
     size_t count = 0;
@@ -99,32 +125,59 @@ static void put_words(const struct article *a, size_t line, size_t from, size_t 
     for (; count > 0; count--, l++) {
         if (l->from < from || l->to > to)
             continue;
-        html_text(a->out, (struct slice){text + from, l->from - from});
-        if (l->rfc == 0) {
+        put_plain(a, text, from, l->from);
+        if (l->rfc == 0)
             begin_link_to_line(a, l->target_line);
-        } else {
-            html_put(a->out, "<a href=\"%u", l->rfc);
-            article_fragment(a->out, l->section);
-            html_put(a->out, "\">");
-        }
+        else
+            markup_begin_link(a->out, l->rfc, l->section, &a->extras->cited);
         html_put(a->out, "%.*s</a>", l->to - l->from, text + l->from);
         from = l->to;
     }
     if (from < to)
-        html_text(a->out, (struct slice){text + from, to - from});
+        put_plain(a, text, from, to);
 }
 
+/* Writes a line from that byte on. Each line of a web address is a link to the whole address. */
+static void put_words(struct article *a, size_t line, size_t from)
+{
+    const struct rfc_line *l = &a->text->lines[line];
+    struct rfc_url *w = &a->address;
+
+    while (from < l->len && ((w->line < line && line <= w->last_line && from <= l->indent) ||
+                             rfc_url_find(a->text, line, from, w))) {
+        const size_t first = w->line == line ? w->from : l->indent;
+        const size_t to = w->last_line == line ? w->to : l->len;
+
+        put_linked(a, line, from, first);
+        html_put(a->out, "<a href=\"%s\" rel=\"noreferrer\">%.*s</a>", w->text, (int)(to - first),
+                 l->text + first);
+        from = to;
+    }
+    put_linked(a, line, from, l->len);
+}
+
+/* Writes what stands between a line of prose and the next one. */
+static void put_line_end(const struct article *a, size_t line)
+{
+    const struct rfc_line *l = &a->text->lines[line];
+    const struct rfc_url *w = &a->address;
+
+    if (w->last_line <= line &&
+        (!rfc_line_joins_next(l) || (w->last_line == line && w->to == l->len)))
+        html_put(a->out, "\n");
+}
+
+/* ---- blocks ---------------------------------------------------------------------------------- */
+
 /* Writes the lines of a block so that they flow, from that byte of the first one on. */
-static void put_flowing(const struct article *a, const struct rfc_block *b, size_t from)
+static void put_flowing(struct article *a, const struct rfc_block *b, size_t from)
 {
     for (size_t i = b->line; i < b->end; i++) {
-        const struct rfc_line *l = &a->text->lines[i];
-
         if (i > b->line || b->kind != RFC_BLOCK_HEADING)
             put_target(a, i);
-        put_words(a, i, i == b->line ? from : l->indent, l->len);
-        if (i + 1 < b->end && !rfc_line_joins_next(l))
-            html_put(a->out, "\n");
+        put_words(a, i, i == b->line ? from : a->text->lines[i].indent);
+        if (i + 1 < b->end)
+            put_line_end(a, i);
     }
 }
 
@@ -141,12 +194,32 @@ static void put_title(const struct article *a, const struct rfc_section *s)
             html_put(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
 }
 
-static void put_heading(const struct article *a, const struct rfc_block *b)
+static void put_findings(const struct article *a, const struct rfc_section *s)
+{
+    const size_t index = (size_t)(s - a->text->sections);
+    const bool is_lacking = s->number[0] != '\0' &&
+                            a->text->lines[s->line].part == RFC_PART_HEADING &&
+                            rfc_notes_successor(a->notes, index) == NULL;
+
+    if (is_lacking && a->extras->lack == ARTICLE_NOT_FOUND)
+        html_put(
+            a->out,
+            "<p class=\"finding faint\">p2pdi has found no section in force for this one.</p>\n");
+    if (is_lacking && a->extras->lack == ARTICLE_NOT_COMPARED) {
+        html_put(a->out, "<p class=\"finding successor\"><a href=\"%u-compared", a->text->rfc);
+        markup_fragment(a->out, s->number);
+        html_put(a->out, "\">Look for the section in force</a></p>\n");
+    }
+    remarks_put_findings(a->out, a->notes, index, &a->extras->cited);
+}
+
+static void put_heading(struct article *a, const struct rfc_block *b)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, b->line);
     const char *id = id_at(a, b->line);
     int level = s->depth < 4 ? s->depth + 2 : 6;
 
+    a->heading_id = id;
     html_put(a->out, "<h%d", level);
     if (id[0] != '\0')
         html_put(a->out, " id=\"%s\"", id);
@@ -156,6 +229,7 @@ static void put_heading(const struct article *a, const struct rfc_block *b)
     begin_link_to_line(a, b->line);
     put_title(a, s);
     html_put(a->out, "</a></h%d>\n", level);
+    put_findings(a, s);
     if (s->text_at > 0) {
         html_put(a->out, "<p class=\"i0\">");
         put_flowing(a, b, s->text_at);
@@ -163,39 +237,81 @@ static void put_heading(const struct article *a, const struct rfc_block *b)
     }
 }
 
-static const char *class_of(const struct rfc_line *first, const struct rfc_block *b)
+/* Is it a short line above the paragraph that explains it, as "Version:  4 bits"? */
+static bool is_label(const struct article *a, const struct rfc_block *b)
 {
+    const struct rfc_line *l = &a->text->lines[b->line];
+
+    return b->end == b->line + 1 && l->len - l->indent <= LABEL_MAX && l->part == RFC_PART_BODY &&
+           strchr(".,;", l->text[l->len - 1]) == NULL && b + 1 < a->blocks_end &&
+           b[1].kind == RFC_BLOCK_PARAGRAPH && b[1].marker == 0 && b[1].indent > b->indent;
+}
+
+static const char *class_of(const struct article *a, const struct rfc_block *b)
+{
+    const struct rfc_line *first = &a->text->lines[b->line];
+
+    if (b->marker == 0 && is_label(a, b))
+        return " label";
     if (b->marker == 0)
         return b->hanging > 0 ? " hanging" : "";
-    if (first->part == RFC_PART_REFERENCES && first->text[first->indent] == '[')
-        return " item reference";
+    if (b->has_term || (first->part == RFC_PART_REFERENCES && first->text[first->indent] == '['))
+        return " item term";
     return " item";
 }
 
-static void put_paragraph(const struct article *a, const struct rfc_block *b)
+static unsigned steps_of(const struct article *a, const struct rfc_block *b)
 {
-    const struct rfc_line *first = &a->text->lines[b->line];
-    unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / STEP : 0;
-    size_t from = first->indent + (size_t)b->marker;
+    const unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / STEP : 0;
 
-    html_put(a->out, "<p class=\"i%u%s\">", steps < STEPS_MAX ? steps : STEPS_MAX,
-             class_of(first, b));
+    return steps < STEPS_MAX ? steps : STEPS_MAX;
+}
+
+static void put_paragraph(struct article *a, const struct rfc_block *b)
+{
+    const struct rfc_line *lines = a->text->lines, *first = &lines[b->line];
+    const size_t from = first->indent + (size_t)b->marker;
+
+    html_put(a->out, "<p class=\"i%u%s%s\">", steps_of(a, b), class_of(a, b),
+             b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
     if (b->marker > 0) {
         html_put(a->out, "<span>");
-        put_words(a, b->line, first->indent, from);
+        put_linked(a, b->line, first->indent, from);
         html_put(a->out, "</span> <span>");
     }
     put_flowing(a, b, from);
     html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
 }
 
-/* What may have to scroll takes the focus, so that the keyboard can scroll it. */
-static void begin_pre(struct buf *out, size_t width)
+/* The style sheet draws the bar. */
+static void put_aside(struct article *a, const struct rfc_block *b)
 {
-    html_put(out, width > NARROW ? "<pre tabindex=\"0\">" : "<pre>");
+    html_put(a->out, "<blockquote class=\"i%u\"><p>", steps_of(a, b));
+    for (size_t i = b->line; i < b->end; i++) {
+        const struct rfc_line *l = &a->text->lines[i];
+        const size_t from = l->indent + strspn(l->text + l->indent, "| ");
+
+        put_target(a, i);
+        put_words(a, i, from);
+        if (from == l->len)
+            html_put(a->out, "</p>\n<p>");
+        else
+            put_line_end(a, i);
+    }
+    html_put(a->out, "</p></blockquote>\n");
 }
 
-static void put_shape(const struct article *a, size_t line, size_t end, size_t indent)
+/* May a printed sheet end before this line? Not within a drawing, or before its caption. */
+static bool begins_part(const struct rfc_line *l, const struct rfc_line *first)
+{
+    const char *words = l->text + l->indent;
+
+    return l - first >= 2 && l->len > 0 && l[-1].len == 0 && strncmp(words, "Figure ", 7) != 0 &&
+           strncmp(words, "Table ", 6) != 0 &&
+           (strchr(words, '|') == NULL || strpbrk(l[-2].text, "|0123456789") == NULL);
+}
+
+static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
 {
     const struct rfc_line *lines = a->text->lines;
     size_t width = indent;
@@ -204,56 +320,24 @@ static void put_shape(const struct article *a, size_t line, size_t end, size_t i
         line++;
     if (line == end)
         return;
+
+    const bool is_tall = end - line > SHEET_LINES;
+
     for (size_t i = line; i < end; i++)
         width = lines[i].len > width ? lines[i].len : width;
-    begin_pre(a->out, width - indent);
+    markup_begin_pre(a->out, width - indent, is_tall ? " tall" : "");
+    html_put(a->out, is_tall ? "<span>" : "");
     for (size_t i = line; i < end; i++) {
+        if (is_tall && begins_part(&lines[i], &lines[line]))
+            html_put(a->out, "</span><span>");
         put_target(a, i);
-        put_words(a, i, indent, lines[i].len);
-        html_put(a->out, i + 1 < end ? "\n" : "</pre>\n");
+        put_words(a, i, indent);
+        html_put(a->out, i + 1 < end ? "\n" : "");
     }
+    html_put(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
 }
 
 /* ---- errata ---------------------------------------------------------------------------------- */
-
-/* Leaves out empty lines at both ends. */
-static struct slice trimmed(const char *text)
-{
-    const char *first = text + strspn(text, " \r\n"), *end = first + strlen(first);
-
-    while (end > first && strchr(" \r\n", end[-1]) != NULL)
-        end--;
-    while (first < end && first > text && first[-1] == ' ')
-        first--;
-    return (struct slice){first, (size_t)(end - first)};
-}
-
-static void put_quote(struct buf *out, const char *caption, const char *text)
-{
-    struct slice quote = trimmed(text);
-
-    if (quote.n == 0)
-        return;
-    html_put(out, "<p>%s</p>", caption);
-    begin_pre(out, quote.n);
-    html_put(out, "%.*s</pre>", (int)quote.n, quote.p);
-}
-
-static void put_erratum(struct buf *out, const struct rfc_erratum *e)
-{
-    struct slice notes = trimmed(e->notes);
-
-    html_put(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
-    html_put(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
-    html_put(out, "<summary>Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
-             e->technical ? "technical" : "editorial");
-    put_quote(out, "The RFC says:", e->original);
-    put_quote(out, "It should say:", e->corrected);
-    if (notes.n > 0)
-        html_put(out, "<p>%.*s</p>", (int)notes.n, notes.p);
-    html_put(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
-             e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
-}
 
 /* Returns the line before which the next erratum stands. */
 static size_t next_erratum(const struct article *a)
@@ -264,7 +348,7 @@ static size_t next_erratum(const struct article *a)
 static void put_errata_before(struct article *a, size_t line)
 {
     while (next_erratum(a) <= line)
-        put_erratum(a->out, a->errata[a->errata_written++].erratum);
+        remarks_put_erratum(a->out, a->errata[a->errata_written++].erratum);
 }
 
 /* ---- the whole ------------------------------------------------------------------------------- */
@@ -287,10 +371,13 @@ static void put_block(struct article *a, const struct rfc_block *b)
     size_t line = b->line;
 
     put_errata_before(a, line);
+    a->is_prose = b->kind != RFC_BLOCK_SHAPE;
     if (b->kind == RFC_BLOCK_HEADING) {
         put_heading(a, b);
     } else if (b->kind == RFC_BLOCK_PARAGRAPH) {
         put_paragraph(a, b);
+    } else if (b->kind == RFC_BLOCK_ASIDE) {
+        put_aside(a, b);
     } else if (fold != NULL) {
         html_put(a->out, "<details class=\"printed\"><summary>%s</summary>", fold);
         put_shape(a, line, b->end, b->indent);
@@ -324,6 +411,7 @@ static void put_contents(const struct article *a)
 
     html_put(a->out,
              "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
+             "<a class=\"close\" href=\"#stay\">Close</a>"
              "<a href=\"#main\">RFC %u: to the top</a><ol>\n",
              t->rfc);
     for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
@@ -335,7 +423,7 @@ static void put_contents(const struct article *a)
         html_put(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
                  s->title);
     }
-    html_put(a->out, "</ol></nav>\n");
+    html_put(a->out, "</ol></nav><span id=\"stay\"></span>\n");
 }
 
 static enum di_err put_article(struct article *a, const struct rfc_block *blocks, size_t count)
@@ -343,9 +431,8 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
     const struct rfc_text *t = a->text;
 
     find_targets(a);
+    a->blocks_end = count > 0 ? blocks + count : NULL;
     a->margin = commonest_indent(blocks, count);
-    if (t->section_count > 0)
-        html_put(a->out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>\n");
     for (size_t i = 0; i < count && buf_status(a->out) == DI_OK; i++) {
         if (rfc_text_is_cancelled(t, i))
             return DI_CANCELLED;
@@ -358,10 +445,13 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
     return DI_OK;
 }
 
-enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes)
+enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes,
+                          const struct article_extras *extras)
 {
     struct article a = {.out = out,
                         .text = t,
+                        .notes = notes,
+                        .extras = extras,
                         .is_target = calloc(t->count + 1, sizeof(*a.is_target)),
                         .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
                         .errata_count = notes->errata_count};

@@ -2,18 +2,26 @@
 #ifndef P2PDI_WEB_ARTICLE_H
 #define P2PDI_WEB_ARTICLE_H
 
-#include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/common/rfc/notes.h"
+#include "cited.h"
+
+/* What a section of an obsolete RFC says if the notes name no section in force. */
+enum article_lack {
+    ARTICLE_SILENT,
+    ARTICLE_NOT_COMPARED, /* it links to the page that compares the texts */
+    ARTICLE_NOT_FOUND,    /* this is that page, so the visitor expects an answer */
+};
+
+/* All zero: there are none. */
+struct article_extras {
+    struct cited cited;
+    enum article_lack lack;
+};
 
 /*
- * Writes the text with the errata at their places, and ends the <article> that the caller has begun.
- * Then writes the contents. The page must be read/N. DI_NOMEM, DI_CANCELLED.
+ * Writes the text with the errata and findings at their places, and ends the <article> that the
+ * caller has begun. Then writes the contents. The page must be in read/. DI_NOMEM, DI_CANCELLED.
  */
-enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes)
-    DI_MUST_CHECK;
-/* Writes "#section-8.3" or "#appendix-A" for the end of a link; nothing for the number "". */
-void article_fragment(struct buf *out, const char *number);
-/* Returns "Section" or "Appendix". */
-const char *article_section_word(const char *number);
+enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes,
+                          const struct article_extras *extras) DI_MUST_CHECK;
 
 #endif

@@ -12,6 +12,8 @@ void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete);
 
 /* read_page.c */
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out);
+/* The same page, but it waits until the sections have been compared with the later RFCs. */
+enum di_err read_compared(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out);
 
 /* search_page.c */

@@ -1,8 +1,10 @@
 /* An RFC as a page, with what is known about it at the top; and as text. The threads of web.c. */
 #include "article.h"
+#include "markup.h"
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/common/rfc/bibtex.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
@@ -10,15 +12,32 @@
 #include <string.h>
 
 #define LISTED_MAX 16 /* a longer list of RFCs is folded */
+#define CITATION_MAX 8192
 
 struct reading {
     const struct page_source *from;
     struct rfc_info info;
     struct rfc_notes notes;
     struct rfc_text *text; /* NULL: there is none */
+    struct article_extras extras;
 };
 
-static void put_rfcs(struct buf *out, const char *term, const struct number_set *rfcs)
+static bool is_obsolete(const struct reading *r)
+{
+    return r->info.lists[INFO_OBSOLETED_BY].count > 0;
+}
+
+static void put_numbers(struct buf *out, const struct reading *r, const struct number_set *rfcs)
+{
+    for (size_t i = 0; i < rfcs->count; i++) {
+        html_put(out, i > 0 ? ", " : "RFC ");
+        markup_begin_link(out, rfcs->at[i], "", &r->extras.cited);
+        html_put(out, "%u</a>", rfcs->at[i]);
+    }
+}
+
+static void put_rfcs(struct buf *out, const struct reading *r, const char *term,
+                     const struct number_set *rfcs)
 {
     bool is_long = rfcs->count > LISTED_MAX;
     if (rfcs->count == 0)
@@ -29,15 +48,14 @@ static void put_rfcs(struct buf *out, const char *term, const struct number_set 
         site_count(out, rfcs->count, "RFC");
         html_put(out, "</summary>");
     }
-    for (size_t i = 0; i < rfcs->count; i++)
-        html_put(out, "%s<a href=\"%u\">%u</a>", i > 0 ? ", " : "RFC ", rfcs->at[i], rfcs->at[i]);
+    put_numbers(out, r, rfcs);
     html_put(out, is_long ? "</details></dd>\n" : "</dd>\n");
 }
 
 static void put_successors(struct buf *out, const struct reading *r)
 {
     const struct number_set *current = &r->info.lists[INFO_CURRENT];
-    if (r->info.lists[INFO_OBSOLETED_BY].count == 0)
+    if (!is_obsolete(r))
         return;
     html_put(out, "<div class=\"notice obsolete\"><strong>This RFC is obsolete.</strong>");
     if (current->count > 0)
@@ -101,32 +119,61 @@ static bool put_formats(struct buf *out, const struct reading *r)
     return is_here;
 }
 
+/* This line stays in sight. */
+static void put_standing(struct buf *out, const struct reading *r)
+{
+    const struct number_set *current = &r->info.lists[INFO_CURRENT];
+    html_put(out, "<div class=\"standing\"><a class=\"top\" href=\"#main\">RFC %u</a> ",
+             r->info.card.rfc);
+    put_tags(out, r->info.card.status, is_obsolete(r));
+    if (is_obsolete(r) && current->count > 0) {
+        html_put(out, "<span class=\"instead\">in force: ");
+        put_numbers(out, r, current);
+        html_put(out, "</span> ");
+    }
+    if (r->text != NULL && r->text->section_count > 0)
+        html_put(out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>");
+    html_put(out, "</div>\n");
+}
+
 static void put_title(struct buf *out, const struct reading *r)
 {
     const struct rfc_card *card = &r->info.card;
-    html_put(out, "<header><p class=\"kicker\"><b>RFC %u</b> ", card->rfc);
+    html_put(out, "<header><h1>%s</h1>\n<p class=\"faint\">", card->title);
     if (card->series != RFC_SERIES_NONE)
         html_put(out, "<span class=\"tag\">%s %u</span> ", rfc_series_text(card->series),
                  card->series_number);
-    put_tags(out, card->status, r->info.lists[INFO_OBSOLETED_BY].count > 0);
-    html_put(out, "</p>\n<h1>%s</h1>\n<p class=\"faint\">%s", card->title, card->authors);
+    html_put(out, "%s", card->authors);
     if (card->year != 0)
         html_put(out, "%s%s %u", card->authors[0] != '\0' ? " · " : "", rfc_month_text(card->month),
                  card->year);
     html_put(out, "</p>\n");
 }
 
+static void put_citation(struct buf *out, const struct rfc_card *card)
+{
+    struct buf entry;
+    buf_init(&entry, CITATION_MAX);
+    rfc_bibtex(&entry, card);
+    html_put(out,
+             "<dt>Cite</dt><dd><details><summary>BibTeX</summary><pre>%.*s</pre></details></dd>\n",
+             (int)entry.len, buf_bytes(&entry));
+    buf_fini(&entry);
+}
+
 static void put_facts(struct buf *out, const struct reading *r)
 {
     const struct number_set *lists = r->info.lists;
     html_put(out, "<dl class=\"facts\">\n");
-    put_rfcs(out, "Obsoleted by", &lists[INFO_OBSOLETED_BY]);
-    put_rfcs(out, "Updated by", &lists[INFO_UPDATED_BY]);
-    put_rfcs(out, "Obsoletes", &lists[INFO_OBSOLETES]);
-    put_rfcs(out, "Updates", &lists[INFO_UPDATES]);
+    put_rfcs(out, r, "Obsoleted by", &lists[INFO_OBSOLETED_BY]);
+    put_rfcs(out, r, "Updated by", &lists[INFO_UPDATED_BY]);
+    put_rfcs(out, r, "Obsoletes", &lists[INFO_OBSOLETES]);
+    put_rfcs(out, r, "Updates", &lists[INFO_UPDATES]);
     put_errata(out, r);
-    put_rfcs(out, "Cited by", &lists[INFO_CITED_BY]);
+    put_rfcs(out, r, "Cited by", &lists[INFO_CITED_BY]);
     bool is_here = put_formats(out, r);
+    if (r->info.card.year != 0)
+        put_citation(out, &r->info.card);
     if (r->from->is_borrowed)
         html_put(out, "<dt>Text</dt><dd>from another peer, checked by its SHA-256</dd>\n");
     if (r->info.is_unchecked)
@@ -174,18 +221,18 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
     char title[RFC_TITLE_SIZE + 32];
     enum di_err err = DI_OK;
     (void)snprintf(title, sizeof title, "RFC %u%s: %s", r->info.card.rfc,
-                   r->info.lists[INFO_OBSOLETED_BY].count > 0 ? " (obsolete)" : "",
-                   r->info.card.title);
+                   is_obsolete(r) ? " (obsolete)" : "", r->info.card.title);
     const struct site_page page = {.title = title, .root = "../"};
     /* A buffer that grows step by step would need twice the memory. */
     (void)buf_reserve(out, r->from->text.n < out->max / 2 ? r->from->text.n * 3 / 2 + 1 : 1);
     site_begin(out, &page);
     html_put(out, "<main id=\"main\" class=\"reader\"><article>\n");
+    put_standing(out, r);
     put_title(out, r);
     put_successors(out, r);
     put_facts(out, r);
     if (r->text != NULL)
-        err = article_write(out, r->text, &r->notes);
+        err = article_write(out, r->text, &r->notes, &r->extras);
     else
         html_put(out, "</article>\n");
     html_put(out, "</main>\n");
@@ -202,7 +249,26 @@ static bool is_held(struct library *library, uint32_t rfc)
     return doc != NULL;
 }
 
-enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out)
+/* Only a visitor who asks for the comparison waits for it. */
+static enum di_err read_notes(struct reading *r, bool compares)
+{
+    struct consult *c = r->from->consult;
+    enum di_err err = DI_OK;
+    if (r->info.erratum_count > 0 || compares)
+        err = consult_notes(c, r->text->rfc, &r->notes);
+    if (err != DI_OK || (!is_obsolete(r) && r->info.lists[INFO_UPDATED_BY].count == 0))
+        return err;
+    if (compares)
+        err = consult_findings(c, r->text, RFC_FINDINGS_ALL, &r->notes);
+    else if (consult_kept_findings(c, r->text, &r->notes))
+        return DI_OK;
+    if (is_obsolete(r))
+        r->extras.lack = compares ? ARTICLE_NOT_FOUND : ARTICLE_NOT_COMPARED;
+    return err;
+}
+
+static enum di_err write_page(const struct visit *v, const struct page_source *from, bool compares,
+                              struct buf *out)
 {
     struct reading r = {.from = from};
     enum di_err err = consult_info(from->consult, v->rfc, false, &r.info);
@@ -210,18 +276,30 @@ enum di_err read_page(const struct visit *v, const struct page_source *from, str
         err = DI_OK;
     if (err == DI_OK && from->text.p != NULL)
         err = rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &r.text);
-    if (err == DI_OK && r.text != NULL && r.info.erratum_count > 0)
-        err = consult_notes(from->consult, v->rfc, &r.notes);
+    if (err == DI_OK && r.text != NULL)
+        err = read_notes(&r, compares);
     if (err == DI_OK) {
         complete_card(&r);
+        cited_init(&r.extras.cited, from, &r.info, r.text);
         err = put_page(out, &r);
     }
     if (err == DI_OK && r.text == NULL && !is_held(from->library, v->rfc))
         err = DI_NOT_FOUND;
+    cited_fini(&r.extras.cited);
     rfc_text_free(r.text);
     rfc_notes_fini(&r.notes);
     rfc_info_fini(&r.info);
     return err;
+}
+
+enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    return write_page(v, from, false, out);
+}
+
+enum di_err read_compared(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    return write_page(v, from, true, out);
 }
 
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out)
@@ -232,13 +310,12 @@ enum di_err read_as_text(const struct visit *v, const struct page_source *from, 
                           : rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &t);
     if (err != DI_OK)
         return err;
-    const struct rfc_section whole = {.end = t->count};
-    const struct rfc_section *s = v->section[0] == '\0' ? &whole : rfc_anchor_find(t, v->section);
-    if (s == NULL) {
+    struct rfc_section s = {.end = t->count};
+    if (v->section[0] != '\0' && !rfc_anchor_lines(t, v->section, &s)) {
         buf_printf(out, "RFC %u has no such section: info/%u.json lists them\n", v->rfc, v->rfc);
         err = DI_NOT_FOUND;
     } else {
-        for (size_t i = s->line; i < s->end; i++)
+        for (size_t i = s.line; i < s.end; i++)
             buf_printf(out, "%s\n", t->lines[i].text);
     }
     rfc_text_free(t);

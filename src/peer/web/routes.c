@@ -1,7 +1,7 @@
 /* The pages: their paths and parameters, and what they say. Workers, and the threads of web.c. */
 #include "routes.h"
 
-#include "article.h"
+#include "markup.h"
 #include "pages.h"
 
 #include "p2pdi/common/base/json.h"
@@ -141,6 +141,7 @@ static const struct route routes[] = {
     {"/list", NULL, SITE_TYPE, NEEDS_OTHERS, list_page},
     {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, search_page},
     {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
+    {"/read/", "-compared", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, read_compared},
     {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
     {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
     {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},
@@ -247,7 +248,7 @@ static void lead_to_place(const struct search_query *q, struct wire_fault *fault
     struct buf fragment;
     buf_init(&fragment, sizeof fault->text - sizeof "read/99999999");
     if (rfc_anchor_number(q->anchor, number)) {
-        article_fragment(&fragment, number);
+        markup_fragment(&fragment, number);
     } else if (q->anchor[0] != '\0') {
         buf_append_char(&fragment, '#');
         html_url_part(&fragment, slice_of(q->anchor));

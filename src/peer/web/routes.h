@@ -12,6 +12,7 @@ enum route_need {
     NEEDS_TEXT = 4,   /* of its RFC */
     NEEDS_OTHERS = 8, /* other peers are asked; for the page of one RFC only if that is not here */
     NEEDS_ORIGIN = 16,
+    NEEDS_LATER = 64, /* later RFCs, so other peers are asked even if its own is here */
     NEEDS_ONLY_CARDS =
         32 /* it says nothing of the full-text index, so it needs the cards of all texts */
 };

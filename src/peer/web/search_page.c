@@ -1,5 +1,5 @@
 /* The page with the results of a search, and the description for browsers. The threads of web.c. */
-#include "article.h"
+#include "markup.h"
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
@@ -24,8 +24,8 @@ static void put_section(struct buf *out, const struct search_query *q, const str
     html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
         html_put(out, "<a href=\"read/%u", hit->rfc);
-        article_fragment(out, s->number);
-        html_put(out, "\">%s %s%s%s</a><br>\n", article_section_word(s->number), s->number,
+        markup_fragment(out, s->number);
+        html_put(out, "\">%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
                  s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0') {
         char name[RFC_ID_SIZE];

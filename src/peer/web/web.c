@@ -222,7 +222,8 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
                                     ? kept_get(&w->kept, v->rfc, &doc->sha256)
                                     : NULL;
     /* A peer that may only download has no leave to send typed words to others. */
-    bool asks_others = (v->route->needs & NEEDS_OTHERS) && doc == NULL && !v->is_of_peer &&
+    bool asks_others = (v->route->needs & NEEDS_OTHERS) &&
+                       (doc == NULL || (v->route->needs & NEEDS_LATER)) && !v->is_of_peer &&
                        !w->with.env->cfg.only_downloads;
     library_doc_unref(doc);
     if (page == NULL) {

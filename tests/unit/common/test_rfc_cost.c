@@ -202,7 +202,7 @@ static void read_text(struct slice text, struct slice errata)
     (void)rfc_anchor_find(d->text, "name-none");
     (void)rfc_text_reference_title(d->text, 2, title);
     buf_init(&page, SIZE_MAX / 2);
-    assert_int_equal(article_write(&page, d->text, &notes), DI_OK);
+    assert_int_equal(article_write(&page, d->text, &notes, &(struct article_extras){0}), DI_OK);
     assert_int_equal(document_annotate(d, &notes, true), DI_OK);
     buf_fini(&page);
     document_free(d);
@@ -393,7 +393,7 @@ TEST(parsing_and_writing_end_wherever_they_are_cancelled)
         held_bytes = 0;
         err = rfc_text_new_cancellable(1, text, (struct rfc_cancel){count_down, &left}, &t);
         if (err == DI_OK)
-            err = article_write(&page, t, &notes);
+            err = article_write(&page, t, &notes, &(struct article_extras){0});
         if (err == DI_OK)
             err = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED);
         rfc_text_free(t);

@@ -72,7 +72,7 @@ static void check_example(const char *stem)
     assert_int_equal(document_new(RFC, text, text == NULL ? 0 : strlen(text), &d), DI_OK);
     put_sections(&out, d->text);
     expect(stem, "sections", &out);
-    assert_int_equal(article_write(&out, d->text, &notes), DI_OK);
+    assert_int_equal(article_write(&out, d->text, &notes, &(struct article_extras){0}), DI_OK);
     expect(stem, "html", &out);
     assert_int_equal(document_annotate(d, &notes, true), DI_OK);
     for (size_t i = 0; i < d->text->count; i++)

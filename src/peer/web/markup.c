@@ -1,0 +1,45 @@
+/* See markup.h. */
+#include "markup.h"
+
+#define COLUMNS_MIN 36 /* fit every screen */
+#define COLUMNS_MAX 72 /* the type of a wider box gets no smaller; it scrolls */
+#define COLUMNS_STEP 6 /* style.css has a class for each step */
+
+/* The number alone decides, because a link from another RFC knows no more. */
+const char *markup_section_word(const char *number)
+{
+    return text_is_digit(number[0]) ? "Section" : "Appendix";
+}
+
+void markup_fragment(struct buf *out, const char *number)
+{
+    if (number[0] == '\0')
+        return;
+    html_put(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
+    html_url_part(out, slice_of(number));
+}
+
+void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
+                       const struct cited *cited)
+{
+    const char *tip = cited_tip(cited, rfc);
+
+    html_put(out, "<a href=\"%u", rfc);
+    markup_fragment(out, section);
+    /* A text that consists of links would outgrow the page with its tips. */
+    if (tip != NULL && out->len < out->max / 4)
+        html_put(out, "\" title=\"%s", tip);
+    html_put(out, "\">");
+}
+
+/* What may have to scroll takes the focus, so that the keyboard can scroll it. */
+void markup_begin_pre(struct buf *out, size_t columns, const char *classes)
+{
+    const size_t rounded = (columns + COLUMNS_STEP - 1) / COLUMNS_STEP * COLUMNS_STEP;
+
+    if (columns <= COLUMNS_MIN)
+        html_put(out, "<pre class=\"c%d%s\">", COLUMNS_MIN, classes);
+    else
+        html_put(out, "<pre class=\"c%zu%s\" tabindex=\"0\">",
+                 rounded < COLUMNS_MAX ? rounded : COLUMNS_MAX, classes);
+}

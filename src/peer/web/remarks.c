@@ -1,0 +1,120 @@
+/* See remarks.h. */
+#include "remarks.h"
+
+#include "markup.h"
+
+#include "p2pdi/common/rfc/changes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FILLED_MIN 48 /* bytes of a line of prose that goes on in the next one */
+
+/* ---- errata ---------------------------------------------------------------------------------- */
+
+/* Leaves out empty lines at both ends. */
+static struct slice trimmed(const char *text)
+{
+    const char *first = text + strspn(text, " \r\n"), *end = first + strlen(first);
+
+    while (end > first && strchr(" \r\n", end[-1]) != NULL)
+        end--;
+    while (first < end && first > text && first[-1] == ' ')
+        first--;
+    return (struct slice){first, (size_t)(end - first)};
+}
+
+/* A quotation of plain sentences may flow on a phone. */
+static void begin_quote(struct buf *out, struct slice quote)
+{
+    size_t width = 0;
+    bool is_prose = true;
+
+    for (bool is_first = true; quote.p != NULL; is_first = false) {
+        const struct slice line = slice_split(quote, '\n', &quote), words = slice_trim(line);
+
+        width = line.n > width ? line.n : width;
+        is_prose = is_prose && (is_first || quote.p == NULL || words.n >= FILLED_MIN) &&
+                   memchr(words.p, '|', words.n) == NULL && memchr(words.p, '=', words.n) == NULL &&
+                   memmem(words.p, words.n, "   ", 3) == NULL &&
+                   memmem(words.p, words.n, "+-", 2) == NULL;
+    }
+    markup_begin_pre(out, width, is_prose ? " prose" : "");
+}
+
+/* marks: as from rfc_changes_mark, or NULL. tag: the element around what they mark. */
+static void put_quote(struct buf *out, const char *caption, struct slice quote, const char *marks,
+                      const char *tag)
+{
+    if (quote.n == 0)
+        return;
+    html_put(out, "<p>%s</p>", caption);
+    begin_quote(out, quote);
+    for (size_t from = 0, to = 0; from < quote.n; from = to) {
+        const bool is_changed = marks != NULL && marks[from] == RFC_CHANGED;
+
+        while (to < quote.n && (marks == NULL || marks[to] == marks[from]))
+            to++;
+        if (is_changed)
+            html_put(out, "<%s>%.*s</%s>", tag, (int)(to - from), quote.p + from, tag);
+        else
+            html_text(out, (struct slice){quote.p + from, to - from});
+    }
+    html_put(out, "</pre>");
+}
+
+void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
+{
+    const struct slice before = trimmed(e->original), after = trimmed(e->corrected);
+    const struct slice notes = trimmed(e->notes);
+    char *marks = malloc(before.n + after.n + 1);
+    char *after_marks = marks != NULL ? marks + before.n : NULL;
+
+    if (marks != NULL)
+        rfc_changes_mark(before, after, marks, after_marks);
+    html_put(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
+    html_put(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
+    html_put(out, e->technical ? "<summary>" : "<summary class=\"editorial\">");
+    html_put(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
+             e->technical ? "technical" : "editorial");
+    put_quote(out, "The RFC says:", before, marks, "del");
+    put_quote(out, "It should say:", after, after_marks, "ins");
+    if (notes.n > 0)
+        html_put(out, "<p>%.*s</p>", (int)notes.n, notes.p);
+    html_put(out, "<p class=\"faint\">Reported by %s, %s%s%s</p></details>\n", e->submitter,
+             e->submitted, e->section[0] != '\0' ? ". Section: " : "", e->section);
+    free(marks);
+}
+
+/* ---- findings -------------------------------------------------------------------------------- */
+
+static void put_place(struct buf *out, const struct rfc_finding *f, const struct cited *cited)
+{
+    markup_begin_link(out, f->rfc, f->section, cited);
+    html_put(out, "RFC %u", f->rfc);
+    if (f->section[0] != '\0')
+        html_put(out, ", %s %s", markup_section_word(f->section), f->section);
+    if (f->kind == RFC_FINDING_SUCCESSOR && f->title[0] != '\0')
+        html_put(out, ": %s", f->title);
+    html_put(out, "</a>");
+}
+
+void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, size_t section,
+                          const struct cited *cited)
+{
+    size_t count = 0, i = 0;
+    const struct rfc_finding *all = rfc_notes_findings(notes, section, &count);
+
+    for (; i < count && all[i].kind == RFC_FINDING_SUCCESSOR; i++) {
+        html_put(out, "<p class=\"finding successor\">In force: ");
+        put_place(out, &all[i], cited);
+        html_put(out, " <small>by p2pdi’s comparison of the texts</small></p>\n");
+    }
+    for (const size_t first = i; i < count; i++) {
+        html_put(out,
+                 i > first ? "; " : "<p class=\"finding\">Named by RFCs that update this one: ");
+        put_place(out, &all[i], cited);
+        if (i + 1 == count)
+            html_put(out, " <small>found by p2pdi; there may be more</small></p>\n");
+    }
+}

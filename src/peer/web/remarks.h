@@ -1,0 +1,13 @@
+/* What a page says between the lines of an RFC: errata, and what p2pdi has found out. Pure. */
+#ifndef P2PDI_WEB_REMARKS_H
+#define P2PDI_WEB_REMARKS_H
+
+#include "cited.h"
+
+/* Without memory the words that change are not marked. */
+void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e);
+/* Writes the findings of the section with that index, if it has any. */
+void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, size_t section,
+                          const struct cited *cited);
+
+#endif
