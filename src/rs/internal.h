@@ -211,7 +211,9 @@ void rs_page_place(struct peer_record *r, const struct addr *local);
 /* Writes the page with about->count records. */
 void rs_page_write(struct buf *out, struct page_about *about, const struct rs *rs,
                    const struct addr *local, const struct peer_record *peers);
-/* Answers /library. */
+/* Is it /library, or an address of the public sites? */
+bool rs_is_forwarded(const struct wire_request *r);
+/* Answers such a request. */
 void rs_lead_to_library(struct service_request *q);
 
 /* ---- peer_list_text.c --------------------------------------------------------------------------------- */

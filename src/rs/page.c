@@ -1,8 +1,9 @@
-/* The RS's page, and the link from it to the team's library. Worker threads. */
+/* The RS's page, and the links that it forwards to a peer. Worker threads. */
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/rfc/address.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -155,6 +156,31 @@ static void append_origin(struct buf *out, const struct service_request *q,
     buf_printf(out, "http://%s/", at);
 }
 
+bool rs_is_forwarded(const struct wire_request *r)
+{
+    struct rfc_address address;
+    return slice_equal(r->target, SLICE("/library")) || rfc_address_list(r->target) != NULL ||
+           rfc_address_parse(r->target, r->query, &address);
+}
+
+/* Only the words of a search are the visitor's. The parser has let only printable ASCII pass. */
+static void append_path(struct buf *out, struct service_request *q, bool has_library)
+{
+    const char *list = rfc_address_list(q->wire->target);
+    struct rfc_address a;
+    if (list != NULL) {
+        buf_append_str(out, list);
+    } else if (!rfc_address_parse(q->wire->target, q->wire->query, &a)) {
+        if (q->wire->query.n > 0 && has_library)
+            buf_printf(out, "search?%.*s", (int)q->wire->query.n, q->wire->query.p);
+    } else if (a.series == RFC_SERIES_NONE &&
+               (a.format != NULL || !has_library || !service_is_browser(q))) {
+        buf_printf(out, "rfc/rfc%u.%s", a.number, a.format != NULL ? a.format : "txt");
+    } else if (has_library) {
+        rfc_address_page(out, &a);
+    }
+}
+
 void rs_lead_to_library(struct service_request *q)
 {
     const bool is_local = gate_is_local(q->conn, q->wire);
@@ -171,9 +197,7 @@ void rs_lead_to_library(struct service_request *q)
     }
     buf_init(&location, LOCATION_MAX);
     append_origin(&location, q, best, is_local);
-    if (q->wire->query.n > 0 &&
-        best->has_library) /* the parser has let only printable ASCII pass */
-        buf_printf(&location, "search?%.*s", (int)q->wire->query.n, q->wire->query.p);
+    append_path(&location, q, best->has_library);
     buf_append_char(&location, '\0');
     if (buf_status(&location) == DI_OK)
         service_send_redirect(q, buf_bytes(&location));

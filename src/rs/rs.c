@@ -15,8 +15,8 @@ static void on_http(struct service_request *q)
         {"/peers.tsv", RS_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/peers.json", RS_LIST_JSON, "application/json"},
     };
-    const bool is_bookmark = slice_equal(q->wire->target, SLICE("/library"));
-    if ((is_bookmark || slice_equal(q->wire->target, SLICE("/"))) &&
+    const bool is_forwarded = rs_is_forwarded(q->wire);
+    if ((is_forwarded || slice_equal(q->wire->target, SLICE("/"))) &&
         census_makes_wait(rs_of(q)->census, q))
         return;
     const struct addr local = rs_list_local(q->conn);
@@ -26,7 +26,7 @@ static void on_http(struct service_request *q)
     tethers_count(&g->tethers, g->stats);
     lock_release(&g->lock);
     STATS_ADD(q->service->stats, http_total, 1);
-    if (is_bookmark)
+    if (is_forwarded)
         rs_lead_to_library(q);
     else
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);

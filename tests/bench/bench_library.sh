@@ -20,3 +20,4 @@ fi
 describe
 "$here/bench_search.py" "$@" "$P2PDI" "$LIBRARY" "$truth" "$work"
 "$here/bench_texts.py" "$@" "$here/../../build/release/tests/bench/tool_texts" "$LIBRARY" "$truth"
+"$here/bench_links.py" "$@" "$P2PDI" "${LIBRARY:-$docs}" "$truth" "$work"

@@ -107,9 +107,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(whole.fault.status == pieces.fault.status);
     must(strcmp(whole.fault.text, pieces.fault.text) == 0);
     must((v == WIRE_BAD) == (whole.fault.status != 0));
-    must(v != WIRE_MORE || size < WIRE_HEAD_MAX);
+    const size_t head_max = whole.form == WIRE_HTTP ? WIRE_HTTP_HEAD_MAX : WIRE_HEAD_MAX;
+    must(v != WIRE_MORE || size < head_max);
     if (v == WIRE_WHOLE) {
-        must(whole.head_len <= size && whole.head_len <= WIRE_HEAD_MAX);
+        must(whole.head_len <= size && whole.head_len <= head_max);
         must(whole.body_len <= WIRE_REQUEST_BODY_MAX);
         parse(bytes, whole.head_len);
     }

@@ -44,7 +44,10 @@ GET {path} HTTP/1.1|H|Content-Length: 4|Transfer-Encoding: chunked| 400
 GET {path} HTTP/1.1|H|Transfer-Encoding: chunked, gzip|           400
 GET {path} HTTP/1.1|H|Transfer-Encoding: gzip, chunked|           501
 GET {path}LONG HTTP/1.1|H|                                        414
-GET {path} HTTP/1.1|H|X: LONG|                                    431
+GET {path} HTTP/1.1|H|Cookie: LONGLONGLONG|                       200
+GET {path} HTTP/1.1|H|X: LONGLONGLONGLONG|                        431
+GET {path} HTTP/1.1|H|Accept: text/plain|Accept: */*|             200
+GET /nothing HTTP/1.1|H|Accept: text/html|                        404
 GET {path} HTTP/2.0|H|                                            505
 """
 

@@ -23,6 +23,20 @@ memo() {
 # get URL [ARGUMENT...]: prints the status. The body is in the file page, the head in the file head.
 get() { curl -sS --noproxy '*' --retry 20 -o page -D head -w '%{http_code}' "$@" 2>/dev/null; }
 
+answers() { # STATUS URL ARGUMENT...
+    local want=$1 got
+    shift
+    got=$(get "$@")
+    [[ $got == "$want" ]] || fail "$1: $got, not $want"
+}
+leads() { # LOCATION URL ARGUMENT...; LOCATION is the field's value, or the whole address that it means
+    local want=$1 got
+    shift
+    got=$(get "$@" -w '%{http_code} %{redirect_url}')
+    [[ $got == "302 $want" ]] || { [[ $got == 302* ]] && grep -qxF "Location: $want"$'\r' head; } ||
+        fail "$1: $got, not 302 $want"
+}
+
 # shows URL TEXT: waits until that page has the text, and nothing is being indexed.
 shows() {
     local until=$((SECONDS + patience))

@@ -41,7 +41,7 @@ void site_search_box(struct buf *out, const struct site_page *page)
 
 void site_begin(struct buf *out, const struct site_page *page)
 {
-    char style[32];
+    char style[256];
 
     (void)snprintf(style, sizeof(style), "%sstyle.css", page->root);
     html_page_begin(out, &(struct html_page){.title = page->title,
@@ -70,7 +70,8 @@ void site_end(struct buf *out, const struct site_page *page)
     html_put(out, "<footer><span>Served by p2pdi</span>\n");
     if (page->is_of_rs)
         html_put(out,
-                 "<a href=\"peers.tsv\">peers.tsv</a> <a href=\"peers.json\">peers.json</a>\n");
+                 "<a href=\"%speers.tsv\">peers.tsv</a> <a href=\"%speers.json\">peers.json</a>\n",
+                 page->root, page->root);
     else
         html_put(out,
                  "<a href=\"%srfc/\">All files</a> <a href=\"%sindex.tsv\">index.tsv</a> "
@@ -78,6 +79,30 @@ void site_end(struct buf *out, const struct site_page *page)
                  page->root, page->root, page->root);
     html_put(out, "<a href=\"%smetrics\">metrics</a></footer>\n", page->root);
     html_page_end(out);
+}
+
+void site_root(struct buf *out, struct slice path)
+{
+    const size_t before = out->len;
+
+    for (size_t i = 1; i < path.n; i++)
+        if (path.p[i] == '/')
+            buf_append_str(out, "../");
+    if (out->len == before)
+        buf_append_str(out, "./");
+}
+
+void site_unknown(struct buf *out, const char *root, bool is_of_rs)
+{
+    const struct site_page page = {
+        .title = "No such page", .root = root, .is_front = true, .is_of_rs = is_of_rs};
+
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>No such page</h1>\n<p>This library has RFCs, and nothing "
+                  "at this address. Search for words, or type the number of an RFC.</p>\n");
+    site_search_box(out, &page);
+    html_put(out, "</main>\n");
+    site_end(out, &page);
 }
 
 void site_count(struct buf *out, size_t n, const char *noun)

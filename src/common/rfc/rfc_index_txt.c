@@ -141,6 +141,21 @@ static void walk(struct slice text, bool (*each)(void *ctx, uint32_t rfc, struct
         (void)each(ctx, rfc, (struct slice){entry, len});
 }
 
+/* Sets the number to 0 once it is found. */
+static bool find_not_issued(void *ctx, uint32_t rfc, struct slice entry)
+{
+    uint32_t *wanted = ctx;
+    if (rfc == *wanted && slice_equal(entry, SLICE("Not Issued.")))
+        *wanted = 0;
+    return *wanted != 0;
+}
+
+bool rfc_index_txt_is_not_issued(struct slice text, uint32_t rfc)
+{
+    walk(text, find_not_issued, &rfc);
+    return rfc == 0;
+}
+
 /* Takes the prefix, if s begins with it. */
 static bool take(struct slice *s, const char *prefix)
 {

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define HEAD_MAX ((size_t)4096)
-#define METRICS_MAX ((size_t)1 << 20)
+#define PAGE_MAX ((size_t)1 << 20)
 
 /* ---- traces ---------------------------------------------------------------------------------- */
 
@@ -78,6 +78,14 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
+    if (r->varies) /* in one field, since some clients read no second one */
+        wire_head_field(head, "Vary", "Accept, Accept-Encoding");
+}
+
+bool service_is_browser(struct service_request *q)
+{
+    q->wire->varies = true;
+    return q->wire->accepts_html;
 }
 
 void service_head_end(struct buf *head, bool close)
@@ -104,7 +112,7 @@ void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 {
     if (c != CODING_IDENTITY)
         wire_head_field(head, "Content-Encoding", coding_name(c));
-    if (form == WIRE_HTTP)
+    if (form == WIRE_HTTP && memmem(buf_bytes(head), head->len, "\nVary:", 6) == NULL)
         wire_head_field(head, "Vary", "Accept-Encoding");
 }
 
@@ -218,7 +226,7 @@ void service_send_failure(struct service_request *q, enum di_err err)
 static enum di_err write_metrics(const struct service *s, struct service_page **out)
 {
     struct buf text;
-    buf_init(&text, METRICS_MAX);
+    buf_init(&text, PAGE_MAX);
     stats_format_prometheus(&text, s->stats, s->role->name);
     net_keys_format_prometheus(&text, s->role->name);
     gate_format_prometheus(&text, s->role->name, net_server_addr(s->server));
@@ -237,6 +245,26 @@ static enum di_err copy_file(struct slice bytes, struct service_page **out)
     if (*out == NULL)
         return DI_NOMEM;
     service_page_describe(service_page_about(*out), service_page_text(*out), NULL);
+    return DI_OK;
+}
+
+static enum di_err write_unknown(const struct service_request *q, struct service_page **out)
+{
+    const bool is_of_rs = strcmp(q->service->role->name, "rs") == 0;
+    struct buf root, text;
+    buf_init(&root, PAGE_MAX);
+    buf_init(&text, PAGE_MAX);
+    site_root(&root, q->wire->target);
+    buf_append_char(&root, '\0');
+    if (buf_status(&root) == DI_OK)
+        site_unknown(&text, buf_bytes(&root), is_of_rs);
+    *out = text.len > 0 && buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
+    buf_fini(&text);
+    buf_fini(&root);
+    if (*out == NULL)
+        return DI_NOMEM;
+    service_page_about(*out)->policy = is_of_rs ? HTML_POLICY_FORMS : HTML_POLICY;
+    service_page_about(*out)->is_not_found = true;
     return DI_OK;
 }
 
@@ -322,6 +350,11 @@ void service_send_path(struct service_request *q, const struct service_path *pat
             type = paths[i].type;
             err = list_cache_get(q->service->lists, &key, q->now_us, &page);
         }
+    }
+    if (type == NULL && service_is_browser(q)) {
+        type = SITE_TYPE;
+        q->status = 404;
+        err = write_unknown(q, &page);
     }
     if (type == NULL)
         service_send_error(q, 404, "no such page here: see /");

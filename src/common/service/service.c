@@ -132,7 +132,7 @@ enum di_err service_start(struct service *s, struct net_server_config cfg, char 
         .dropped = on_dropped,
         .tick = on_tick,
     };
-    cfg.message_max = WIRE_HEAD_MAX;
+    cfg.message_max = WIRE_HTTP_HEAD_MAX;
     cfg.name = s->role->name;
     return net_server_start(&cfg, &callbacks, s, s->stats, &s->server, why);
 }

@@ -47,9 +47,24 @@ static bool check_first(struct wire_frame *f, struct slice line, bool is_request
                       : head_parse_status(line, &status, &f->fault);
 }
 
+/* A request may have a longer head if a whole first line within the usual limit says HTTP. */
+static size_t head_max(const char *data, size_t len, bool is_request)
+{
+    struct head_first first;
+    struct wire_fault fault;
+
+    if (!is_request || len < WIRE_HEAD_MAX)
+        return WIRE_HEAD_MAX;
+
+    struct slice rest = head_skip_empty_lines((struct slice){data, WIRE_HEAD_MAX});
+
+    (void)head_parse_first(head_take_line(&rest), &first, &fault);
+    return first.form == WIRE_HTTP && rest.p[-1] == '\n' ? WIRE_HTTP_HEAD_MAX : WIRE_HEAD_MAX;
+}
+
 static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len, bool is_request)
 {
-    size_t end = len < WIRE_HEAD_MAX ? len : WIRE_HEAD_MAX;
+    const size_t max = head_max(data, len, is_request), end = len < max ? len : max;
 
     while (f->scanned < end) {
         size_t at = f->scanned++;
@@ -75,9 +90,9 @@ static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len
                 f->scanned++;
         }
     }
-    if (end < WIRE_HEAD_MAX)
+    if (end < max)
         return WIRE_MORE;
-    wire_fault_set(&f->fault, 431, "the head is longer than %d bytes", WIRE_HEAD_MAX);
+    wire_fault_set(&f->fault, 431, "the head is longer than %zu bytes", max);
     return WIRE_BAD;
 }
 

@@ -161,9 +161,10 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
 {
     /* What these say may be spread over several fields. */
     static const uint64_t lists = HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION);
-    static const uint64_t http_lists =
-        HEAD_BIT(HEAD_EXPECT) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
-        HEAD_BIT(HEAD_IF_MODIFIED_SINCE) | HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE);
+    static const uint64_t http_lists = HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_EXPECT) |
+                                       HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
+                                       HEAD_BIT(HEAD_IF_MODIFIED_SINCE) |
+                                       HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE);
     const bool is_http = w->form == WIRE_HTTP;
     const unsigned max = is_http ? WIRE_HTTP_FIELDS_MAX : WIRE_FIELDS_MAX;
     struct slice line = head_take_line(&w->rest);
@@ -210,6 +211,17 @@ static unsigned weight_of(struct slice parameters)
     return text_next_decimal(&q, &whole, &millionths) && q.n == 0 && whole == 0
                ? (unsigned)(millionths + 999) / 1000
                : 1000;
+}
+
+bool head_accepts_html(struct slice list)
+{
+    while (list.p != NULL) {
+        struct slice parameters;
+        struct slice type = slice_split(slice_split(list, ',', &list), ';', &parameters);
+        if (slice_equal_nocase(slice_trim(type), SLICE("text/html")))
+            return weight_of(parameters) > 0;
+    }
+    return false;
 }
 
 unsigned head_parse_accept(struct slice list, enum wire_form form)

@@ -9,6 +9,7 @@
 
 /* Every field that we understand: X(enumerator, name on the wire). */
 #define HEAD_FIELD_MAP(X)                                                                          \
+    X(ACCEPT, "Accept")                                                                            \
     X(ACCEPT_ENCODING, "Accept-Encoding")                                                          \
     X(ACTIVE_PEERS, "Active-Peers")                                                                \
     X(COMPANIONS, "Companions")                                                                    \
@@ -109,6 +110,8 @@ bool head_list_has(struct slice list, const char *token);
 /* Accept-Encoding as WIRE_ZSTD | WIRE_GZIP, without those that have q=0. Over HTTP only
  * those with the highest weight count (RFC 9110, 12.5.3). */
 unsigned head_parse_accept(struct slice list, enum wire_form form);
+/* Does the value of Accept name text/html, and not with q=0? */
+bool head_accepts_html(struct slice list);
 /* An HTTP date, in any of its three forms. now_s tells the century of a year with two digits. */
 bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s);
 /* false: no valid single range. Only HTTP has open ranges and suffixes. */

@@ -15,10 +15,10 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
-    HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_EXPECT) |
-    HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_MODIFIED_SINCE) |
-    HEAD_BIT(HEAD_IF_NONE_MATCH) | HEAD_BIT(HEAD_IF_RANGE) | HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE) |
-    HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_TRANSFER_ENCODING);
+    HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
+    HEAD_BIT(HEAD_EXPECT) | HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) |
+    HEAD_BIT(HEAD_IF_MODIFIED_SINCE) | HEAD_BIT(HEAD_IF_NONE_MATCH) | HEAD_BIT(HEAD_IF_RANGE) |
+    HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE) | HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_TRANSFER_ENCODING);
 
 static int fail(struct wire_fault *fault, int status, const char *what)
 {
@@ -209,6 +209,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
     int status = 0;
 
     switch (line.id) {
+    case HEAD_ACCEPT:
+        r->accepts_html |= head_accepts_html(line.value);
+        break;
     case HEAD_ACCEPT_ENCODING:
         r->accept |= head_parse_accept(line.value, r->form);
         break;

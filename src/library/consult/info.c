@@ -62,7 +62,8 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
 
 static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info *info)
 {
-    (void)cards_get(s->cards, rfc, &info->card);
+    if (!cards_get(s->cards, rfc, &info->card))
+        info->is_not_issued = cards_is_not_issued(s->cards, rfc);
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < info->card.relatives[r].count; i++) {
             (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
@@ -86,6 +87,7 @@ static void merge(struct rfc_info *info, struct rfc_info *theirs, bool is_index_
     struct rfc_info own = *info;
     if (own.card.title[0] == '\0')
         info->card = theirs->card;
+    info->is_not_issued |= theirs->is_not_issued && !trust_is_on();
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
         bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
@@ -179,5 +181,7 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
         is_known |= out->lists[l].count > 0;
         err = out->lists[l].failed ? DI_NOMEM : err;
     }
-    return err == DI_OK && !is_known ? DI_NOT_FOUND : err;
+    /* Other RFCs may cite such a number, and a team may have given it to a text of its own. */
+    out->is_not_issued &= !out->has_text && out->card.title[0] == '\0';
+    return err == DI_OK && (!is_known || out->is_not_issued) ? DI_NOT_FOUND : err;
 }

@@ -1,6 +1,10 @@
-/* GET Companion, and the field that tells which companions are here. Worker threads and the listener. */
+/*
+ * GET Companion, the same files over HTTP, and the field that tells which companions are here. Worker
+ * threads and the listener.
+ */
 #include "internal.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <stdlib.h>
@@ -32,6 +36,21 @@ static void close_file(void *arg)
     struct sending *s = arg;
     (void)close(s->fd);
     free(s);
+}
+
+/* NULL: the client has got an error. */
+static struct sending *open_file(struct service_request *q, const struct companion_file *f)
+{
+    struct library *lib = serve_of(q)->env->library;
+    struct sending *s = calloc(1, sizeof *s);
+    if (s != NULL && companions_open(library_companions(lib), f, &s->fd) == DI_OK) {
+        s->id = f->id;
+        return s;
+    }
+    free(s);
+    library_look_at_companions(lib);
+    service_send_error(q, 503, "the file cannot be read just now: try again in a second");
+    return NULL;
 }
 
 /* Compresses the whole file. That is rare, so the result is not kept. */
@@ -124,16 +143,9 @@ void serve_companion(struct service_request *q)
         service_send_error(q, 404, "that companion is not held here");
         return;
     }
-    struct sending *s = calloc(1, sizeof *s);
-    const enum di_err err =
-        s == NULL ? DI_NOMEM : companions_open(library_companions(lib), &f, &s->fd);
-    if (err != DI_OK) {
-        free(s);
-        library_look_at_companions(lib);
-        service_send_error(q, 503, "the file cannot be read just now: try again in a second");
+    struct sending *s = open_file(q, &f);
+    if (s == NULL)
         return;
-    }
-    s->id = f.id;
     buf_init(&coded, (size_t)f.id.size_bytes);
     enum coding coding = coded_list(q);
     if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
@@ -146,6 +158,65 @@ void serve_companion(struct service_request *q)
         close_file(s);
     }
     buf_fini(&coded);
+    service_close_if_asked(q->conn, q->wire);
+}
+
+/*
+ * In a copy of /rfc/ a received index would be the user's own, and would confirm the numbers of
+ * private files. So a received edition is sent only if it is signed.
+ */
+bool serve_find_public(struct library *lib, enum companion c, struct companion_file *out)
+{
+    if (companions_newest(library_companions(lib), c, out) && out->is_received &&
+        !(trust_is_on() && trust_judge(SUMS_COMPANION(c), &out->sha256) == TRUST_RIGHT))
+        companions_own(library_companions(lib), c, out);
+    return out->edition.count > 0 && trust_judge(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
+}
+
+void serve_public_companion(struct service_request *q, const char *name)
+{
+    struct library *lib = serve_of(q)->env->library;
+    enum companion c = COMPANION_INDEX;
+    struct companion_file f;
+    char hex[SHA256_HEX_SIZE], date[TEXT_HTTP_DATE_SIZE];
+    struct buf head;
+    if (lib == NULL || !companion_find(slice_of(name), &c) || !serve_find_public(lib, c, &f)) {
+        if (catalog_is_scanned(serve_of(q)->catalog))
+            service_send_error(q, 404,
+                               "this library has no such file of its own, nor a signed one");
+        else
+            service_send_error(q, 503, "the library is being read: try again in a second");
+        return;
+    }
+    const int64_t now_s = clock_wall_s(), mtime_s = f.id.mtime_ns / 1000000000;
+    const struct wire_validators now = {&f.sha256, mtime_s < now_s ? mtime_s : now_s, now_s};
+    const int status = wire_check_conditions(q->wire, &now);
+    if (status == 412) {
+        service_send_error(q, status, "the file is another edition than the request names");
+        return;
+    }
+    struct sending *s = open_file(q, &f);
+    if (s == NULL)
+        return;
+    sha256_format(&f.sha256, hex);
+    text_format_http_date(now.modified_s, date);
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, status);
+    buf_printf(&head, "ETag: \"%s\"\r\nLast-Modified: %s\r\nCache-Control: no-cache\r\n", hex,
+               date);
+    if (status == 200)
+        buf_printf(&head, "Content-Type: %s\r\nContent-Length: %ju\r\n",
+                   c == COMPANION_ERRATA ? "application/json" : "text/plain; charset=utf-8",
+                   (uintmax_t)f.id.size_bytes);
+    wire_head_field(&head, "X-Content-Type-Options", "nosniff");
+    wire_head_end(&head);
+    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
+                  NULL, 0);
+    net_conn_send_buf(q->conn, &head);
+    if (status == 200 && q->wire->method == WIRE_HTTP_GET)
+        net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+    else
+        close_file(s);
     service_close_if_asked(q->conn, q->wire);
 }
 

@@ -41,6 +41,8 @@ static void head_begin(struct buf *head, const struct service_request *q, int st
         wire_head_field(head, "SHA-256", hex);
     }
     wire_head_field(head, "Last-Modified", date);
+    if (q->wire->form == WIRE_HTTP) /* else a browser keeps an old file for months, unasked */
+        wire_head_field(head, "Cache-Control", "no-cache");
 }
 
 static void send_not_modified(struct service_request *q, const struct library_doc *doc)
@@ -230,7 +232,7 @@ struct document_query {
     struct addr remote;
     struct wire_request form; /* only what an error answer depends on */
     size_t len;
-    char message[WIRE_HEAD_MAX];
+    char message[WIRE_HTTP_HEAD_MAX];
 };
 
 /* false: the request cannot wait. */

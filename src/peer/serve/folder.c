@@ -30,6 +30,19 @@ static void put_files(struct buf *out, struct library *lib, uint32_t rfc)
     }
 }
 
+static void put_companions(struct buf *out, struct library *lib)
+{
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        struct companion_file f;
+        char size[TEXT_HUMAN_SIZE];
+        if (!serve_find_public(lib, c, &f))
+            continue;
+        text_human_bytes(f.id.size_bytes, size);
+        html_put(out, "<tr><td><a href=\"%s\">%s</a></td><td>%s</td><td></td></tr>\n",
+                 companion_name(c), companion_name(c), size);
+    }
+}
+
 enum di_err folder_write(const struct serve *s, struct buf *out, struct page_about *about)
 {
     const struct site_page page = {.title = "All files", .root = "../", .admits_crawlers = true};
@@ -43,6 +56,7 @@ enum di_err folder_write(const struct serve *s, struct buf *out, struct page_abo
     site_count(out, own.count, "RFC");
     html_put(out, ".</p>\n<table class=\"files\">\n"
                   "<tr><th>File</th><th>Size</th><th>Title</th></tr>\n");
+    put_companions(out, lib);
     for (size_t i = 0; i < own.count; i++)
         put_files(out, lib, own.n[i]);
     html_put(out, "</table></main>\n");

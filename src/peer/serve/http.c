@@ -1,12 +1,15 @@
 /* What a browser or a script gets from a peer (PROTOCOL.md "HTTP"). Worker threads. */
 #include "internal.h"
 
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/common/rfc/address.h"
 #include "p2pdi/common/rfc/rfc_set.h"
 
 #include <ctype.h>
 #include <string.h>
 
 #define PATH_SIZE 128
+#define LOCATION_MAX ((size_t)256)
 
 /*
  * "/rfc/8609.txt", "/rfc8609.txt" and other formats. The number may be written as for a command:
@@ -38,31 +41,52 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     return false;
 }
 
-/* "/rfc/rfc8609.html" may lead to the RFC's page, unless the library has such a file. */
-static bool lacks_html(const struct serve *s, uint32_t rfc, enum library_format format)
+static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format format)
 {
     struct library *lib = s->env->library;
-    if (format != LIBRARY_HTML || lib == NULL || !catalog_is_scanned(s->catalog))
+    if (lib == NULL || !catalog_is_scanned(s->catalog))
         return false;
     const struct library_doc *doc = library_get(lib, rfc, format);
     library_doc_unref(doc);
     return doc == NULL;
 }
 
-/*
- * Does a browser ask for a path of another site, such as "/doc/html/rfc8609"? That may lead to the
- * RFC's page, too. Scripts rely on getting the document there.
- */
-static bool is_foreign_link(const struct service_request *q, struct slice path)
+static bool begins_with(struct slice path, const char *start)
 {
-    if (path.n < 4 || memcmp(path.p, "/rfc", 4) == 0)
-        return false;
-    for (struct slice value, rest = q->message; rest.p != NULL;)
-        if (slice_equal_nocase(slice_split(slice_split(rest, '\n', &rest), ':', &value),
-                               SLICE("Accept")) &&
-            value.n > 0 && memmem(value.p, value.n, "text/html", strlen("text/html")) != NULL)
-            return true;
-    return false;
+    return path.n >= strlen(start) && memcmp(path.p, start, strlen(start)) == 0;
+}
+
+/*
+ * Does the address lead this client to a page? A browser gets one unless it names a file that is
+ * here. Scripts rely on getting the document, so only a few addresses lead them.
+ * format: of the document that the path names; LIBRARY_FORMATS: none.
+ */
+static bool leads_to_page(struct service_request *q, const struct rfc_address *a,
+                          enum library_format format)
+{
+    const struct slice path = q->wire->target;
+    if (format == LIBRARY_FORMATS)
+        return (a->series != RFC_SERIES_NONE && begins_with(path, "/info/")) ||
+               service_is_browser(q);
+    const bool is_lacking = lacks_file(serve_of(q), a->number, format);
+    if (is_lacking && format == LIBRARY_HTML &&
+        (begins_with(path, "/rfc/rfc") || begins_with(path, "/doc/html/rfc")))
+        return true;
+    return (a->format == NULL || is_lacking) && service_is_browser(q);
+}
+
+static void lead_to_page(struct service_request *q, const struct rfc_address *a)
+{
+    struct buf location;
+    buf_init(&location, LOCATION_MAX);
+    site_root(&location, q->wire->target);
+    rfc_address_page(&location, a);
+    buf_append_char(&location, '\0');
+    if (buf_status(&location) == DI_OK)
+        service_send_redirect(q, buf_bytes(&location));
+    else
+        service_send_failure(q, DI_NOMEM);
+    buf_fini(&location);
 }
 
 static bool serve_page(struct service_request *q)
@@ -81,15 +105,24 @@ void serve_http(struct service_request *q)
     char room[PATH_SIZE]; /* what does not fit is no name of a document */
     struct slice path;
     uint32_t rfc = 0;
-    enum library_format format;
+    enum library_format format = LIBRARY_FORMATS;
+    struct rfc_address address;
 
     STATS_ADD(q->service->stats, http_total, 1);
-    if (wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
-        parse_document(path, &rfc, &format)) {
-        bool may_lead = lacks_html(serve_of(q), rfc, format) || is_foreign_link(q, path);
-        if (!may_lead || !serve_page(q))
-            serve_document(q, rfc, format);
-    } else if (!serve_page(q)) {
+    const bool is_document =
+        wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
+        parse_document(path, &rfc, &format);
+    if (!is_document && serve_page(q))
+        return;
+    const char *companion = rfc_address_list(q->wire->target);
+    if (rfc_address_parse(q->wire->target, q->wire->query, &address) &&
+        leads_to_page(q, &address, format)) {
+        lead_to_page(q, &address);
+    } else if (is_document) {
+        serve_document(q, rfc, format);
+    } else if (companion != NULL) {
+        serve_public_companion(q, companion);
+    } else {
         const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }

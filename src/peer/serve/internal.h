@@ -135,6 +135,10 @@ bool serve_answer_document(struct service *s, struct net_token token, const void
 
 void serve_document(struct service_request *q, uint32_t rfc, enum library_format format);
 void serve_companion(struct service_request *q);
+/* Answers an HTTP request for the companion of that name. */
+void serve_public_companion(struct service_request *q, const char *name);
+/* Tells the edition that HTTP clients get. false: there is none. */
+bool serve_find_public(struct library *lib, enum companion c, struct companion_file *out);
 void serve_index(struct service_request *q);
 void serve_http(struct service_request *q);
 

@@ -163,37 +163,28 @@ TEST(requests_end_where_they_should)
 
 /* ---- limits ---------------------------------------------------------------------------------- */
 
-/* "LEAVE P2P-DI/1.0", one field that fills it up to size bytes in all. */
-static char *head_of_size(size_t size)
+/* That first line, and one field that fills the head up to size bytes. */
+static void check_head(const char *first, size_t size, enum wire_verdict wanted, size_t scanned)
 {
-    static const char front[] = "LEAVE " F "X: ";
-    char *head = malloc(size);
-
-    assert_non_null(head);
-    memset(head, 'x', size);
-    memcpy(head, front, sizeof(front) - 1);
-    memcpy(head + size - 4, "\r\n\r\n", 4);
-    return head;
-}
-
-TEST(heads_end_within_8192_bytes)
-{
+    static char head[WIRE_HTTP_HEAD_MAX + 1];
     struct wire_frame f;
     enum wire_verdict v;
-    char *head = head_of_size(WIRE_HEAD_MAX);
+    const int front = snprintf(head, sizeof(head), "%sX: ", first);
 
-    assert_true(wire_feed_all_ways(wire_request_frame, &f, head, WIRE_HEAD_MAX, &v));
-    assert_int_equal(v, WIRE_WHOLE);
-    assert_int_equal(f.head_len, WIRE_HEAD_MAX);
-    free(head);
+    memset(head + front, 'x', size - (size_t)front);
+    memcpy(head + size - 4, "\r\n\r\n", 4);
+    assert_true(wire_feed_all_ways(wire_request_frame, &f, head, size, &v));
+    assert_int_equal(v, wanted);
+    assert_int_equal(f.fault.status, v == WIRE_BAD ? 431 : 0);
+    assert_int_equal(f.scanned, scanned);
+}
 
-    head = head_of_size(WIRE_HEAD_MAX + 1);
-    assert_true(wire_feed_all_ways(wire_request_frame, &f, head, WIRE_HEAD_MAX + 1, &v));
-    assert_int_equal(v, WIRE_BAD);
-    assert_int_equal(f.fault.status, 431);
-    assert_int_equal(f.form, WIRE_FRAMED);
-    assert_int_equal(f.scanned, WIRE_HEAD_MAX);
-    free(head);
+TEST(only_an_http_head_may_be_longer_than_8192_bytes)
+{
+    check_head("LEAVE " F, WIRE_HEAD_MAX, WIRE_WHOLE, WIRE_HEAD_MAX);
+    check_head("LEAVE " F, WIRE_HEAD_MAX + 1, WIRE_BAD, WIRE_HEAD_MAX);
+    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX, WIRE_WHOLE, WIRE_HTTP_HEAD_MAX);
+    check_head("GET / HTTP/1.1\r\n", WIRE_HTTP_HEAD_MAX + 1, WIRE_BAD, WIRE_HTTP_HEAD_MAX);
 }
 
 TEST(endless_first_lines_are_refused_in_the_likely_form)

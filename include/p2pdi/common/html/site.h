@@ -23,6 +23,10 @@ void site_begin(struct buf *out, const struct site_page *page);
 void site_search_box(struct buf *out, const struct site_page *page);
 /* Writes all that stands behind the page's <main>. */
 void site_end(struct buf *out, const struct site_page *page);
+/* Appends the way from a page with that path to "/": "./", "../", "../../" and so on. */
+void site_root(struct buf *out, struct slice path);
+/* Writes the whole page for an address that leads nowhere. */
+void site_unknown(struct buf *out, const char *root, bool is_of_rs);
 /* Writes "9,823 RFCs" or "1 RFC" for the noun "RFC". */
 void site_count(struct buf *out, size_t n, const char *noun);
 

@@ -18,7 +18,7 @@ struct service;
 struct service_request {
     struct service *service;
     struct net_conn *conn;
-    const struct wire_request *wire;
+    struct wire_request *wire;
     struct slice message; /* as it came */
     int64_t now_us;
     /* For the RS's screen: which peer sent it (0: unknown), how it was answered. */
@@ -138,6 +138,8 @@ void service_head_end(struct buf *head, bool close);
 
 /* Answers an HTTP request with a page, as its conditions and codings ask. */
 void service_send_page(struct service_request *q, const char *type, struct service_page *page);
+/* Is the client a browser? From this call on, the Vary of the answer names Accept. */
+bool service_is_browser(struct service_request *q);
 /* Answers an HTTP request with 302. The location has no control character. */
 void service_send_redirect(struct service_request *q, const char *location);
 

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #define WIRE_HEAD_MAX 8192
+#define WIRE_HTTP_HEAD_MAX 32768 /* a browser sends the cookies of all programs on a host */
 #define WIRE_FIELDS_MAX 32
 #define WIRE_HTTP_FIELDS_MAX 100 /* browsers and proxies send many that we ignore */
 #define WIRE_REQUEST_BODY_MAX (UINT64_C(1) << 20)
@@ -154,6 +155,8 @@ struct wire_request {
     uint64_t limit;     /* 0: not sent */
     bool scope_own;
     unsigned accept;     /* bits of enum wire_encoding */
+    bool accepts_html;   /* WIRE_HTTP: Accept names text/html */
+    bool varies;         /* not from the wire: the answer depends on that, and says so */
     bool has_dictionary; /* the client has that one */
     struct sha256 dictionary;
     struct wire_range range;

@@ -46,10 +46,11 @@ enum info_list {
 struct rfc_info {
     struct rfc_card card; /* for its relatives, see lists */
     struct number_set lists[INFO_LIST_COUNT];
-    bool has_text;     /* false: sections and references are not known */
-    bool has_errata;   /* false: nobody has errata.json */
-    bool is_cut;       /* the text is too long: later sections and references are missing */
-    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
+    bool has_text;      /* false: sections and references are not known */
+    bool has_errata;    /* false: nobody has errata.json */
+    bool is_cut;        /* the text is too long: later sections and references are missing */
+    bool is_unchecked;  /* with --trust: the signed list does not vouch for all of this */
+    bool is_not_issued; /* rfc-index.txt says that there is no RFC with this number */
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
     } * sections;

@@ -81,6 +81,8 @@ bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *ar
 
 /* These are for --trust. Without it they return false or TRUST_RIGHT. */
 
+/* Does rfc-index.txt say that this number was never issued? Such a number has no card. */
+bool cards_is_not_issued(struct cards *c, uint32_t rfc);
 /* Was that part read from the file that the signed list names? */
 bool cards_are_signed(struct cards *c, enum cards_part part);
 /* Has the RFC a card that comes neither from the signed index nor from a signed text? */
