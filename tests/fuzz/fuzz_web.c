@@ -5,12 +5,34 @@
 #include "../../src/peer/web/article.h"
 #include "../../src/peer/web/routes.h"
 
+#include "p2pdi/common/html/site.h"
+#include "p2pdi/common/rfc/address.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #define CHECK(good) ((good) ? (void)0 : abort())
+
+/* The page that an address leads to has the same number. */
+static void read_address(const struct wire_request *request)
+{
+    struct rfc_address asked, led;
+    struct buf page;
+
+    buf_init(&page, SIZE_MAX);
+    buf_append_char(&page, '/');
+    if (rfc_address_parse(request->target, request->query, &asked) &&
+        asked.series == RFC_SERIES_NONE) {
+        rfc_address_page(&page, &asked);
+        CHECK(buf_status(&page) != DI_OK ||
+              (rfc_address_parse((struct slice){buf_bytes(&page), page.len}, SLICE(""), &led) &&
+               led.number == asked.number));
+    }
+    site_root(&page, request->target);
+    buf_fini(&page);
+}
 
 static void read_request(struct slice head)
 {
@@ -25,6 +47,7 @@ static void read_request(struct slice head)
         return;
     if (route_find(request.target, request.query, &visit, &fault))
         CHECK(fault.status == 0 || strpbrk(fault.text, "\r\n") == NULL);
+    read_address(&request);
     route_read_origin((struct slice){head.p, frame.head_len}, &visit);
     number_set_fini(&visit.rfcs);
 }

@@ -6,18 +6,6 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/integration/lib_web.sh
 . "$here/lib_web.sh"
 
-answers() { # STATUS URL ARGUMENT...
-    local want=$1 got
-    shift
-    got=$(get "$@")
-    [[ $got == "$want" ]] || fail "$1: $got, not $want"
-}
-leads() { # LOCATION URL ARGUMENT...
-    local want=$1
-    shift
-    answers 302 "$@"
-    has head "Location: $want"$'\r'
-}
 two_libraries
 
 # The page of an RFC.

@@ -84,6 +84,8 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
     consult_gaps(from->consult, &gaps);
     write_gaps(out, &gaps);
     end_object(out);
+    if (err == DI_NOT_FOUND && info.is_not_issued && v->is_of_peer)
+        err = DI_OK;
     rfc_info_fini(&info);
     return err;
 }
@@ -153,20 +155,6 @@ static const struct route routes[] = {
     {"/robots.txt", NULL, TEXT, 0, write_robots},
     {"/opensearch.xml", NULL, "application/opensearchdescription+xml", NEEDS_ORIGIN,
      search_description},
-    /* The paths of the RFC Editor and of the IETF. */
-    {"/rfc/rfc", ".html", NULL, 0, NULL},
-    {"/info/rfc", "", NULL, 0, NULL},
-    {"/info/rfc", "/", NULL, 0, NULL},
-    {"/info/std", "", NULL, 0, NULL},
-    {"/info/std", "/", NULL, 0, NULL},
-    {"/info/bcp", "", NULL, 0, NULL},
-    {"/info/bcp", "/", NULL, 0, NULL},
-    {"/info/fyi", "", NULL, 0, NULL},
-    {"/info/fyi", "/", NULL, 0, NULL},
-    {"/doc/html/rfc", "", NULL, 0, NULL},
-    {"/doc/html/rfc", ".html", NULL, 0, NULL},
-    {"/doc/rfc", "/", NULL, 0, NULL},
-    {"/html/rfc", "", NULL, 0, NULL},
 };
 
 static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
@@ -227,20 +215,6 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
     return NULL;
 }
 
-/* Leads from a path of the RFC Editor to the page of that RFC, or to the search for that series. */
-static void lead(const struct route *r, struct slice path, uint32_t number,
-                 struct wire_fault *fault)
-{
-    const char *name = strrchr(r->before, '/') + 1;
-    int depth = 0;
-    for (size_t i = 1; i < path.n; i++)
-        depth += path.p[i] == '/';
-    if (strcmp(name, "rfc") == 0)
-        wire_fault_set(fault, 302, "%.*sread/%u", depth * 3, "../../", number);
-    else
-        wire_fault_set(fault, 302, "%.*ssearch?q=%s%u", depth * 3, "../../", name, number);
-}
-
 /* Leads from a search that names only a place to that place. */
 static void lead_to_place(const struct search_query *q, struct wire_fault *fault)
 {
@@ -274,8 +248,6 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
             v->route = &routes[i];
     if (v->route == NULL)
         return false;
-    if (v->route->write == NULL)
-        lead(v->route, path, v->rfc, fault);
     if (v->route->write == front_page) /* it has always ignored a query */
         return true;
     while (query.p != NULL && fault->status == 0) {

@@ -21,10 +21,7 @@ struct route {
     const char *before, *after; /* its path; a number stands between them unless after is NULL */
     const char *type;
     unsigned needs; /* a sum of enum route_need */
-    /*
-     * The threads of web.c. DI_NOT_FOUND is answered with 404, and with what it wrote, if anything.
-     * NULL: the path leads to read/N.
-     */
+    /* The threads of web.c. DI_NOT_FOUND is answered with 404, and with what it wrote, if any. */
     enum di_err (*write)(const struct visit *v, const struct page_source *from, struct buf *out);
 };
 
