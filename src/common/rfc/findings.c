@@ -7,31 +7,25 @@
 
 #define TEXT_MAX ((size_t)16 << 20)
 
-struct source {
-    rfc_read_fn *read;
-    void *arg;
-    struct rfc_cancel cancel;
-};
-
-/* Sets *out to NULL if the text cannot be had. */
-static enum di_err read_text(const struct source *from, uint32_t rfc, struct rfc_text **out)
+enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
+                              struct rfc_text **out)
 {
     struct buf bytes;
 
     *out = NULL;
     buf_init(&bytes, TEXT_MAX);
 
-    enum di_err err = from->read(from->arg, rfc, &bytes);
+    enum di_err err = read(arg, rfc, &bytes);
 
     if (err == DI_OK)
-        err = rfc_text_new_cancellable(rfc, (struct slice){buf_bytes(&bytes), bytes.len},
-                                       from->cancel, out);
+        err = rfc_text_new_cancellable(rfc, (struct slice){buf_bytes(&bytes), bytes.len}, cancel,
+                                       out);
     buf_fini(&bytes);
     return err == DI_CANCELLED || err == DI_NOMEM ? err : DI_OK;
 }
 
 static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text *t,
-                                  const struct source *from)
+                                  rfc_read_fn *read, void *arg)
 {
     struct moves *m = moves_new(t->rfc);
     enum di_err err = m == NULL ? DI_NOMEM : moves_add(m, t);
@@ -40,7 +34,7 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
     for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
-        err = read_text(from, notes->current.rfcs[i], &later);
+        err = rfc_findings_read(notes->current.rfcs[i], read, arg, t->cancel, &later);
         is_whole = is_whole && later != NULL;
         if (later != NULL)
             err = moves_add(m, later);
@@ -92,18 +86,17 @@ static int compare_findings(const void *x, const void *y)
 enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, unsigned kinds,
                              rfc_read_fn *read, void *arg)
 {
-    const struct source from = {read, arg, t->cancel};
     const size_t updates = (kinds & RFC_FINDING_UPDATE) != 0 ? notes->updated_by.count : 0;
     enum di_err err = DI_OK;
 
     if (t->section_count == 0)
         return DI_OK;
     if ((kinds & RFC_FINDING_SUCCESSOR) != 0 && notes->current.count > 0)
-        err = add_successors(notes, t, &from);
+        err = add_successors(notes, t, read, arg);
     for (size_t i = 0; i < updates && err == DI_OK; i++) {
         struct rfc_text *later = NULL;
 
-        err = read_text(&from, notes->updated_by.rfcs[i], &later);
+        err = rfc_findings_read(notes->updated_by.rfcs[i], read, arg, t->cancel, &later);
         if (later != NULL)
             err = add_update(notes, t, later);
         rfc_text_free(later);

@@ -98,3 +98,12 @@ void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *o
     out->failed |= later.failed;
     number_set_fini(&later);
 }
+
+void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out)
+{
+    struct number_set current = {0};
+    lineage_current(l, rfc, &current);
+    for (out->count = 0; out->count < current.count && out->count < RFC_RELATIVES_MAX; out->count++)
+        out->rfcs[out->count] = current.at[out->count];
+    number_set_fini(&current);
+}

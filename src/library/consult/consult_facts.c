@@ -307,7 +307,6 @@ static enum di_err ask_notes(struct consult *c, void *arg)
     struct noting *n = arg;
     struct rfc_notes *out = n->notes;
     struct cards *cards = c->from.cards;
-    struct number_set current = {0};
     struct rfc_card card;
     rfc_notes_fini(out);
     *out = (struct rfc_notes){0};
@@ -319,12 +318,9 @@ static enum di_err ask_notes(struct consult *c, void *arg)
         out->updated_by = card.relatives[RFC_UPDATED_BY];
     }
     c->is_unchecked = cards_is_unchecked(cards, n->rfc);
-    lineage_current(cards_lineage(cards), n->rfc, &current);
-    for (size_t i = 0; i < current.count && i < RFC_RELATIVES_MAX; i++) {
-        out->current.rfcs[out->current.count++] = current.at[i];
-        c->is_unchecked |= cards_is_unchecked(cards, current.at[i]);
-    }
-    number_set_fini(&current);
+    lineage_list_current(cards_lineage(cards), n->rfc, &out->current);
+    for (size_t i = 0; i < out->current.count; i++)
+        c->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
     out->has_index = out->year != 0 && cards_have_index(cards_place(cards)->library) &&
                      cards_trouble(cards, CARDS_INDEX) == NULL;
     out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&

@@ -47,8 +47,5 @@ enum di_err consult_findings(struct consult *c, const struct rfc_text *t, unsign
 
 bool consult_kept_findings(struct consult *c, const struct rfc_text *t, struct rfc_notes *notes)
 {
-    (void)c;
-    (void)t;
-    (void)notes;
-    return false;
+    return c->from.fulltext != NULL && fulltext_findings(c->from.fulltext, t, notes);
 }

@@ -105,9 +105,8 @@ void consult_gaps(struct consult *c, struct consult_gaps *out)
     say_rfcs(out, "", &c->differing, "here differs from the signed list, and is not shown",
              "here differ from the signed list, and are not shown");
     say_rfcs(out, "", &c->unread, "here cannot be read", "here cannot be read");
-    say_rfcs(out, MISSING, &c->uncompared,
-             "could not be read, so sections were not compared with it",
-             "could not be read, so sections were not compared with them");
+    say_rfcs(out, MISSING, &c->uncompared, "is not at hand, so no section was compared with it",
+             "are not at hand, so no section was compared with them");
     if (c->lacks_index)
         say(out, MISSING "the texts are still being indexed");
     if (c->from.others != NULL)

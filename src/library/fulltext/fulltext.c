@@ -15,10 +15,10 @@
 #define MERGE_PAGES 500                  /* of the index in one transaction */
 #define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
 
-/* Give it a new version when rfc_text finds other sections or parts, too. */
+/* Give it a new version when rfc_text finds other sections or parts, or findings change. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
-    .version = 5,
+    .version = 6,
     .is_cache = true,
     .is_shared = true,
     .create = DB_NOTES
@@ -34,7 +34,10 @@ static const struct sqlite_schema schema = {
     "CREATE TABLE cite (cited, section, row, PRIMARY KEY (cited, section, row))"
     " WITHOUT ROWID;"
     "CREATE TABLE cited (rfc, section, count, PRIMARY KEY (rfc, section)) WITHOUT ROWID;"
-    "CREATE TABLE dead (row INTEGER PRIMARY KEY);",
+    "CREATE TABLE dead (row INTEGER PRIMARY KEY);"
+    "CREATE TABLE compared (rfc INTEGER PRIMARY KEY, stamp, size);"
+    "CREATE TABLE finding (rfc, own, kind, later, section, title,"
+    " PRIMARY KEY (rfc, own, kind, later)) WITHOUT ROWID;",
 };
 
 enum di_err fulltext_open(struct cards *cards, struct fulltext **out)

@@ -7,6 +7,8 @@
  *   called    FTS5 without content: for each text and RFC that it cites, the words around the citations
  *   cite      the same pairs with section 0, and once more for each cited section; `cited` counts them
  *   dead      rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
+ *   compared  for each obsolete or updated RFC: what its findings were made from
+ *   finding   these findings; `own` is the index of the RFC's section
  */
 #ifndef P2PDI_FULLTEXT_FULLTEXT_IMPL_H
 #define P2PDI_FULLTEXT_FULLTEXT_IMPL_H

@@ -1,4 +1,4 @@
-/* The thread "indexer". */
+/* The threads "indexer" and "findings". */
 #include "p2pdi/library/fulltext/indexer.h"
 
 #include "p2pdi/common/base/chore.h"
@@ -13,7 +13,8 @@
 struct indexer {
     struct search_place place;
     struct chore chore;
-    /* Only for the thread. */
+    struct chore findings; /* a thread of its own, since no search lacks anything meanwhile */
+    /* Only for the thread "indexer". */
     enum di_err told; /* the last failure that was logged */
     unsigned retries;
 };
@@ -44,6 +45,8 @@ static bool update(void *arg)
     const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
     fulltext_close(index);
     cards_close(cards);
+    if (err == DI_OK)
+        chore_hurry(&x->findings);
     bool is_new = err != x->told;
     x->told = err;
     x->retries = has_unread ? x->retries + 1 : 0;
@@ -57,6 +60,25 @@ static bool update(void *arg)
     return false;
 }
 
+/* The other thread logs failures, and makes a damaged file anew. */
+static bool keep_findings(void *arg)
+{
+    struct indexer *x = arg;
+    struct cards *cards = NULL;
+    struct fulltext *index = NULL;
+    enum di_err err = cards_open(&x->place, CARDS_INDEX, &cards);
+    if (err == DI_OK)
+        err = fulltext_open(cards, &index);
+    if (err == DI_OK && fulltext_is_complete(index))
+        err = fulltext_keep_findings(
+            index, &(struct fulltext_work){.gives_way = gives_way, .arg = &x->findings});
+    fulltext_close(index);
+    cards_close(cards);
+    if (err == DI_CORRUPT)
+        chore_on_change(&x->chore);
+    return false;
+}
+
 enum di_err indexer_new(const char *state, const char *library, struct indexer **out)
 {
     struct indexer *x = calloc(1, sizeof *x);
@@ -64,27 +86,34 @@ enum di_err indexer_new(const char *state, const char *library, struct indexer *
         return DI_NOMEM;
     x->place = (struct search_place){state, library, is_stopped, &x->chore};
     chore_init(&x->chore, update, x);
+    chore_init(&x->findings, keep_findings, x);
     *out = x;
     return DI_OK;
 }
 
 void indexer_start(struct indexer *x)
 {
-    if (x != NULL && chore_start(&x->chore, "indexer") != DI_OK)
+    if (x != NULL && (chore_start(&x->chore, "indexer") != DI_OK ||
+                      chore_start(&x->findings, "findings") != DI_OK))
         log_write(LOG_WARN, "the texts are not indexed: no thread could be started");
 }
 
 void indexer_free(struct indexer *x)
 {
-    if (x != NULL)
-        chore_fini(&x->chore);
+    if (x == NULL)
+        return;
+    chore_stop(&x->chore); /* each thread wakes the other */
+    chore_fini(&x->findings);
+    chore_fini(&x->chore);
     free(x);
 }
 
 void indexer_on_change(struct indexer *x)
 {
-    if (x != NULL)
-        chore_on_change(&x->chore);
+    if (x == NULL)
+        return;
+    chore_on_change(&x->chore);
+    chore_on_change(&x->findings);
 }
 
 void indexer_hurry(struct indexer *x)

@@ -12,6 +12,9 @@
 /* Fills the empty out with a text. Only DI_CANCELLED and DI_NOMEM end the search. */
 typedef enum di_err rfc_read_fn(void *arg, uint32_t rfc, struct buf *out);
 
+/* Reads and parses a text. Sets *out to NULL if it cannot be had, which is no failure. */
+enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
+                              struct rfc_text **out) DI_MUST_CHECK;
 /*
  * Reads the RFCs that the notes name, and adds the findings of these kinds for all sections. It
  * names no successor that is in doubt. If it cannot read an RFC in force, it doubts more.

@@ -2,6 +2,7 @@
 #ifndef P2PDI_CARDS_LINEAGE_H
 #define P2PDI_CARDS_LINEAGE_H
 
+#include "p2pdi/common/rfc/card.h"
 #include "p2pdi/library/cards/number_set.h"
 
 /* All zero is an empty one. */
@@ -27,5 +28,7 @@ void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_way way,
                     struct number_set *out);
 /* Adds the RFCs that are in force in its place: none if it is not obsolete. */
 void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out);
+/* Writes as many of these as fit. */
+void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out);
 
 #endif

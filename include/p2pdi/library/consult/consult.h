@@ -109,7 +109,10 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
  */
 enum di_err consult_findings(struct consult *c, const struct rfc_text *t, unsigned kinds,
                              struct rfc_notes *notes) DI_MUST_CHECK;
-/* Adds the findings that the indexer has kept, and reads no text. false: it has kept none. */
+/*
+ * Adds the findings that the peer keeps, and reads no text. Call it behind consult_info, which opens
+ * their file, and consult_notes. false: consult_findings may find more.
+ */
 bool consult_kept_findings(struct consult *c, const struct rfc_text *t, struct rfc_notes *notes);
 
 /*

@@ -6,7 +6,7 @@
 #ifndef P2PDI_FULLTEXT_FULLTEXT_H
 #define P2PDI_FULLTEXT_FULLTEXT_H
 
-#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/library/cards/cards.h"
 #include "p2pdi/library/query/rank.h"
 
@@ -71,6 +71,12 @@ bool fulltext_take_over(struct fulltext *f, int64_t wait_us);
  * seconds of the work.
  */
 enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work) DI_MUST_CHECK;
+
+/* Makes and keeps the findings of each RFC whose text or whose later RFCs have changed. */
+enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
+    DI_MUST_CHECK;
+/* Adds the kept findings of a text. false: they are not up to date, or lack an RFC in force. */
+bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes);
 
 /* Adds the RFCs that it has. */
 void fulltext_held(struct fulltext *f, struct number_set *out);
