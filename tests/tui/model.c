@@ -163,7 +163,7 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
     return DI_OK;
 }
 
-static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out,
+static void child_notes(void *library, const struct rfc_text *t, struct rfc_notes *out,
                         struct consult_gaps *gaps)
 {
     (void)gaps;
@@ -173,7 +173,7 @@ static void child_notes(void *library, uint32_t rfc, struct rfc_notes *out,
     };
 
     (void)library;
-    if (rfc != WITH_NOTES)
+    if (t->rfc != WITH_NOTES)
         return;
     *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
     (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));

@@ -15,31 +15,36 @@ struct side {
     size_t count, cap;
 };
 
-static bool is_blank(char c)
+/* Adds a word, unless it only points to the line above. Returns false if there is no memory. */
+static bool add_word(struct side *s, struct slice word)
 {
-    return (uint8_t)c <= ' ';
+    size_t carets = 0;
+
+    while (carets < word.n && word.p[carets] == '^')
+        carets++;
+    if (carets == word.n)
+        return true;
+    if (!ARRAY_ROOM(s->words, s->count, s->cap))
+        return false;
+    s->words[s->count++] = word;
+    return true;
 }
 
 static bool split(struct side *s)
 {
-    const char *start = s->text.p, *end = start + s->text.n;
+    bool is_margin = true, has_room = true;
 
-    for (const char *p = start; p < end; p++) {
-        const char *word = p;
-        bool are_carets = true;
+    for (size_t at = 0, from = 0; at <= s->text.n && has_room; at++) {
+        const char c = at < s->text.n ? s->text.p[at] : '\0';
 
-        if (*p == '|' && (p == start || p[-1] == '\n'))
-            continue;
-        for (; p < end && !is_blank(*p); p++)
-            are_carets = are_carets && *p == '^';
-        if (!are_carets && !ARRAY_ROOM(s->words, s->count, s->cap))
-            return false;
-        if (!are_carets)
-            s->words[s->count++] = (struct slice){word, (size_t)(p - word)};
-        if (p == end)
-            break;
+        is_margin = is_margin && (c == ' ' || c == '|' || c == '!');
+        if (is_margin || (uint8_t)c <= ' ') {
+            has_room = add_word(s, (struct slice){s->text.p + from, at - from});
+            from = at + 1;
+        }
+        is_margin = is_margin || c == '\n' || c == '\0';
     }
-    return true;
+    return has_room;
 }
 
 /* Marks a word, and a single blank between it and a marked word before it. */

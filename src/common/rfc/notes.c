@@ -2,6 +2,7 @@
 #include "p2pdi/common/rfc/notes.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/rfc/changes.h"
 #include "p2pdi/common/rfc/errata_place.h"
 #include "parse.h"
 
@@ -134,7 +135,7 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
 
 /* The new lines, in the order of the text. A line's text is set when all bytes are there. */
 struct writer {
-    struct buf bytes;
+    struct buf bytes, marks; /* of the same length */
     struct added {
         size_t before; /* that line of the RFC */
         struct rfc_line line;
@@ -152,7 +153,9 @@ static void add_line(struct writer *w, const char *margin, struct slice words)
     while (words.n == 0 && margin_len > 0 && margin[margin_len - 1] == ' ')
         margin_len--;
     buf_printf(&w->bytes, "%.*s%.*s%c", (int)margin_len, margin, (int)words.n, words.p, '\0');
-    w->failed |= buf_status(&w->bytes) != DI_OK || !ARRAY_ROOM(w->lines, w->count, w->cap);
+    buf_printf(&w->marks, "%*s", (int)(w->bytes.len - start), "");
+    w->failed |= buf_status(&w->bytes) != DI_OK || buf_status(&w->marks) != DI_OK ||
+                 !ARRAY_ROOM(w->lines, w->count, w->cap);
     if (!w->failed)
         w->lines[w->count++] = (struct added){
             w->before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
@@ -193,12 +196,27 @@ static void add_text(struct writer *w, const char *margin, struct slice text)
     }
 }
 
-static void add_quoted(struct writer *w, const char *title, const char *text)
+/* Returns the byte at which the text begins. */
+static size_t add_quoted(struct writer *w, const char *title, const char *text)
 {
-    if (text[strspn(text, " \r\n")] == '\0')
-        return;
-    add_line(w, RFC_NOTE_MARK, slice_of(title));
+    if (text[strspn(text, " \r\n")] != '\0')
+        add_line(w, RFC_NOTE_MARK, slice_of(title));
+
+    const size_t start = w->bytes.len;
+
     add_text(w, RFC_NOTE_MARK " ", slice_of(text));
+    return start;
+}
+
+static void add_change(struct writer *w, const struct rfc_erratum *e)
+{
+    const size_t old = add_quoted(w, "The RFC says:", e->original), old_end = w->bytes.len;
+    const size_t corrected = add_quoted(w, "It should say:", e->corrected);
+
+    if (!w->failed)
+        rfc_changes_mark((struct slice){w->bytes.data + old, old_end - old},
+                         (struct slice){w->bytes.data + corrected, w->bytes.len - corrected},
+                         w->marks.data + old, w->marks.data + corrected);
 }
 
 static void add_built(struct writer *w, struct buf *text)
@@ -225,7 +243,9 @@ static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
     const struct rfc_erratum *e = place->erratum;
     struct buf text;
 
-    w->note = e->state == RFC_ERRATUM_VERIFIED ? RFC_NOTE_VERIFIED : RFC_NOTE_UNVERIFIED;
+    w->note = RFC_NOTE_UNVERIFIED;
+    if (e->state == RFC_ERRATUM_VERIFIED)
+        w->note = e->technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
     w->before = place->before;
     if (w->before > 0)
         add_line(w, "", SLICE(""));
@@ -235,11 +255,29 @@ static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
     if (place->how == RFC_PLACED_AT_TOP && *e->section != '\0')
         buf_printf(&text, ". Section: %s", e->section);
     add_built(w, &text);
-    add_quoted(w, "The RFC says:", e->original);
-    add_quoted(w, "It should say:", e->corrected);
-    add_quoted(w, "Notes:", e->notes);
+    add_change(w, e);
+    (void)add_quoted(w, "Notes:", e->notes);
     if (w->before == 0)
         add_line(w, "", SLICE(""));
+}
+
+/* Adds the findings of the sections from *next on, as far as they stand before that line. */
+static void add_findings(struct writer *w, const struct rfc_text *t, const struct rfc_notes *n,
+                         size_t *next, size_t line)
+{
+    for (; *next < t->section_count; ++*next) {
+        const struct rfc_section *s = &t->sections[*next];
+        const size_t before = s->line + s->heading_lines;
+        struct buf text;
+
+        if (before > line)
+            return;
+        w->note = RFC_NOTE_SUCCESSORS;
+        w->before = before;
+        buf_init(&text, SIZE_MAX / 2);
+        rfc_notes_describe(&text, n, t, s);
+        add_built(w, &text);
+    }
 }
 
 static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
@@ -248,6 +286,7 @@ static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
     struct rfc_erratum_place *places = calloc(n->errata_count + 1, sizeof(*places));
     enum di_err err =
         places == NULL ? DI_NOMEM : rfc_errata_place(t, n->errata, n->errata_count, places);
+    size_t section = (shown & RFC_NOTES_SUCCESSORS) != 0 ? 0 : t->section_count;
 
     if ((shown & RFC_NOTES_SUCCESSORS) != 0) {
         add_list(w, "Obsolete. In force in its place: ", &n->current);
@@ -258,9 +297,11 @@ static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
     for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
         bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
 
+        add_findings(w, t, n, &section, places[i].before);
         if ((shown & (is_verified ? RFC_NOTES_VERIFIED : RFC_NOTES_UNVERIFIED)) != 0)
             add_erratum(w, &places[i]);
     }
+    add_findings(w, t, n, &section, t->count);
     free(places);
     return w->failed ? DI_NOMEM : err;
 }
@@ -277,11 +318,18 @@ static size_t link_note(const struct rfc_text *t, const char *text, size_t line,
     for (const char *s = text; (s = strstr(s, "RFC")) != NULL; s++) {
         if ((n = scan_rfc(s, &rfc)) == 0 || rfc == t->rfc)
             continue;
+
+        struct rfc_link link = {.line = line, .from = (uint16_t)(s - text), .rfc = rfc};
+
+        if (s[n] == '#') {
+            const size_t len = strcspn(s + n + 1, ", ");
+
+            (void)text_clean(link.section, sizeof(link.section), (struct slice){s + n + 1, len});
+            n += 1 + len;
+        }
+        link.to = (uint16_t)(link.from + n);
         if (out != NULL)
-            out[count] = (struct rfc_link){.line = line,
-                                           .from = (uint16_t)(s - text),
-                                           .to = (uint16_t)(s + n - text),
-                                           .rfc = rfc};
+            out[count] = link;
         count++;
     }
     return count;
@@ -334,6 +382,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
     char *at;
 
     buf_init(&w.bytes, SIZE_MAX / 2);
+    buf_init(&w.marks, SIZE_MAX / 2);
 
     enum di_err err = write_notes(&w, t, n, shown);
     char *bytes = buf_detach(&w.bytes, &at, &size);
@@ -350,6 +399,7 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
     if (err == DI_OK && lines != NULL && links != NULL && moved != NULL) {
         merge(t, &w, lines, links, moved);
         t->note_bytes = bytes;
+        t->note_marks = buf_detach(&w.marks, &at, &size);
     } else {
         err = err != DI_OK ? err : DI_NOMEM;
         free(links);
@@ -358,5 +408,31 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
     }
     free(moved);
     free(w.lines);
+    buf_fini(&w.marks);
     return err;
+}
+
+const char *rfc_notes_marks(const struct rfc_text *t, size_t line)
+{
+    const struct rfc_line *l = &t->lines[line];
+
+    if (l->note != RFC_NOTE_VERIFIED && l->note != RFC_NOTE_EDITORIAL &&
+        l->note != RFC_NOTE_UNVERIFIED)
+        return NULL;
+    return t->note_marks + (l->text - t->note_bytes);
+}
+
+void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
+{
+    const struct rfc_line *l = &t->lines[line];
+    const char *marks = rfc_notes_marks(t, line), sign = l->note == RFC_NOTE_EDITORIAL ? '~' : '^';
+    const char *last = marks == NULL ? NULL : memrchr(marks, RFC_CHANGED, l->len);
+
+    if (last == NULL)
+        return;
+    buf_append_str(out, RFC_NOTE_MARK);
+    for (size_t i = strlen(RFC_NOTE_MARK); marks + i <= last; i++)
+        if (((uint8_t)l->text[i] & 0xC0) != 0x80) /* one for each character */
+            buf_append_char(out, marks[i] == RFC_CHANGED ? sign : ' ');
+    buf_append_char(out, '\n');
 }

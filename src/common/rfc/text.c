@@ -99,5 +99,6 @@ void rfc_text_free(struct rfc_text *t)
     free(t->lines);
     free(t->bytes);
     free(t->note_bytes);
+    free(t->note_marks);
     free(t);
 }

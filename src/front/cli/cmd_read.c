@@ -67,11 +67,13 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
     return DI_OK;
 }
 
-static void find_notes(void *ctx, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps)
+static void find_notes(void *ctx, const struct rfc_text *t, struct rfc_notes *out,
+                       struct consult_gaps *gaps)
 {
     const struct reading *r = ctx;
 
-    (void)!consult_notes(r->inquiry->consult, rfc, out); /* the text is shown in any case */
+    (void)!consult_notes(r->inquiry->consult, t->rfc, out); /* the text is shown in any case */
+    (void)!consult_findings(r->inquiry->consult, t, RFC_FINDINGS_ALL, out);
     consult_gaps(r->inquiry->consult, gaps);
     inquiry_end_wait(r->inquiry);
 }
@@ -144,15 +146,23 @@ static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, ch
 
 /* ---- printing -------------------------------------------------------------------------------- */
 
-static void format_lines(struct buf *out, const struct rfc_text *t, const struct rfc_section *s)
+static void format_lines(struct buf *out, const struct rfc_text *t, const char *anchor,
+                         bool underlines)
 {
-    size_t end = s == NULL ? t->count : s->end;
+    struct rfc_section place;
+
+    if (!rfc_anchor_lines(t, anchor, &place))
+        place = (struct rfc_section){.end = t->count};
+
+    size_t end = place.end;
 
     while (end > 0 && t->lines[end - 1].len == 0)
         end--;
-    for (size_t i = s == NULL ? 0 : s->line; i < end; i++) {
+    for (size_t i = place.line; i < end; i++) {
         buf_append(out, t->lines[i].text, t->lines[i].len);
         buf_append_char(out, '\n');
+        if (underlines)
+            rfc_notes_underline(out, t, i);
     }
 }
 
@@ -213,7 +223,7 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
 
     bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
 
-    format_lines(&lines, t, s);
+    format_lines(&lines, t, r->anchor, !e->json);
     complete = complete && buf_status(&lines) == DI_OK;
     if (!e->json) /* at once, since the findings may have to wait for other peers */
         code = events_table(e, &lines, complete);
@@ -366,7 +376,7 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
     enum cli_exit code =
         options_flag(o, OPT_REQUIREMENTS) ? print_checklist(r->inquiry, t, s) : print(e, r, t, s);
 
-    if (s == NULL && r->anchor[0] != '\0')
+    if (r->anchor[0] != '\0' && !rfc_anchor_lines(t, r->anchor, &(struct rfc_section){0}))
         events_say(e, "#%s names no section, so this is the whole RFC", r->anchor);
     return code;
 }

@@ -256,7 +256,8 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
 }
 
 /* The screen waits for this, so the earlier errata will do while new ones are read. */
-static void on_notes(void *arg, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps)
+static void on_notes(void *arg, const struct rfc_text *t, struct rfc_notes *out,
+                     struct consult_gaps *gaps)
 {
     struct consult_config cfg = config_of(arg);
     struct consult *c = NULL;
@@ -264,7 +265,8 @@ static void on_notes(void *arg, uint32_t rfc, struct rfc_notes *out, struct cons
     cfg.late_us = NOTES_US;
     if (consult_new(&cfg, &c) != DI_OK)
         return;
-    (void)!consult_notes(c, rfc, out); /* the text is shown in any case */
+    (void)!consult_notes(c, t->rfc, out); /* the text is shown in any case */
+    (void)!consult_findings(c, t, RFC_FINDINGS_ALL, out);
     consult_gaps(c, gaps);
     consult_free(c);
 }

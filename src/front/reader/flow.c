@@ -4,8 +4,10 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/rfc/blocks.h"
+#include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/front/widget/cells.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +23,7 @@ struct writer {
     struct flow *to;
     int cells;
     struct buf bytes; /* of the rows, each with its NUL */
+    struct buf marks; /* for these bytes, up to the last one that belongs to an erratum */
     size_t lines_cap, spots_cap;
     size_t start; /* of the last row in bytes */
     int used;     /* cells of that row */
@@ -59,12 +62,18 @@ static void begin_row(struct writer *w, size_t line, size_t byte, bool has_mark,
     w->used = (int)(w->bytes.len - w->start);
 }
 
-/* Appends bytes of a line to the last row, and moves the links that begin there. */
+static void pad_marks(struct writer *w)
+{
+    buf_printf(&w->marks, "%*s", (int)(w->bytes.len - w->marks.len), "");
+}
+
+/* Appends bytes of a line to the last row, and moves their marks and the links that begin there. */
 static void put(struct writer *w, size_t line, size_t from, size_t to)
 {
     struct rfc_text *t = &w->to->text;
     size_t count = 0, at = w->bytes.len - w->start;
     const struct rfc_link *links = rfc_text_links(w->from, line, &count);
+    const char *marks = rfc_notes_marks(w->from, line);
 
     for (size_t i = 0; i < count && !w->failed; i++) {
         struct rfc_link link = links[i];
@@ -75,6 +84,10 @@ static void put(struct writer *w, size_t line, size_t from, size_t to)
         link.to = (uint16_t)(at + (link.to < to ? link.to : to) - from);
         link.from = (uint16_t)(at + link.from - from);
         t->links[t->link_count++] = link;
+    }
+    if (marks != NULL && !w->failed) {
+        pad_marks(w);
+        buf_append(&w->marks, marks + from, to - from);
     }
     buf_append(&w->bytes, w->from->lines[line].text + from, to - from);
 }
@@ -282,11 +295,11 @@ static void finish(struct flow *f, const char *bytes)
     for (size_t i = 0; i < t->count; bytes += t->lines[i++].len + 1)
         t->lines[i].text = bytes;
     for (struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
-        l->target_line = flow_row(f, spot_of(l->target_line, 0));
+        l->target_line = flow_row_of_line(f, l->target_line);
     for (struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
         const size_t last = flow_row(f, spot_of(s->line + s->heading_lines, 0) - 1);
 
-        s->line = flow_row(f, spot_of(s->line, 0));
+        s->line = flow_row_of_line(f, s->line);
         s->heading_lines = last + 1 - s->line;
         s->end = flow_row(f, spot_of(s->end, 0) - 1) + 1;
     }
@@ -316,7 +329,8 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
         return DI_NOMEM;
     for (size_t i = 0; i < original->section_count; i++)
         f->text.sections[i] = original->sections[i];
-    buf_init(&w.bytes, SIZE_MAX / 2);
+    buf_init(&w.bytes, INT_MAX);
+    buf_init(&w.marks, INT_MAX);
     for (size_t line = 0, i = 0; line < original->count;) {
         if (i < count && blocks[i].line == line) {
             put_block(&w, &blocks[i]);
@@ -328,7 +342,11 @@ enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells
     end_row(&w);
     free(blocks);
     w.failed = w.failed || buf_status(&w.bytes) != DI_OK;
-    f->text.bytes = buf_detach(&w.bytes, &bytes, &len);
+    if (!w.failed)
+        pad_marks(&w);
+    w.failed = w.failed || buf_status(&w.marks) != DI_OK;
+    f->text.note_marks = buf_detach(&w.marks, &bytes, &len);
+    f->text.note_bytes = buf_detach(&w.bytes, &bytes, &len);
     if (w.failed)
         return DI_NOMEM;
     finish(f, bytes);
@@ -340,7 +358,8 @@ void flow_fini(struct flow *f)
     free(f->text.lines);
     free(f->text.sections);
     free(f->text.links);
-    free(f->text.bytes);
+    free(f->text.note_bytes);
+    free(f->text.note_marks);
     free(f->spots);
     *f = (struct flow){0};
 }
@@ -367,4 +386,9 @@ size_t flow_row(const struct flow *f, size_t spot)
             high = middle;
     }
     return low;
+}
+
+size_t flow_row_of_line(const struct flow *f, size_t line)
+{
+    return flow_row(f, spot_of(line, 0));
 }

@@ -1,6 +1,7 @@
 /* See reader.h. */
 #include "p2pdi/front/reader/reader.h"
 
+#include "p2pdi/common/rfc/changes.h"
 #include "p2pdi/front/widget/hints.h"
 
 #include <stdio.h>
@@ -52,8 +53,9 @@ void reader_go(struct reader *r, const struct reader_place *at)
 
 bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at)
 {
-    const struct rfc_section *s = rfc_anchor_find(d->text, at->section);
-    bool lacks_section = s == NULL && at->section[0] != '\0';
+    struct rfc_section place;
+    const bool has_place = rfc_anchor_lines(d->text, at->section, &place);
+    const bool lacks_section = !has_place && at->section[0] != '\0';
 
     document_free(r->document);
     r->document = d;
@@ -62,8 +64,8 @@ bool reader_show_again(struct reader *r, struct document *d, const struct reader
     r->has_found = false;
     r->contents = false;
     r->at.section[0] = '\0';
-    if (s != NULL)
-        reader_jump(r, r->text->sections[s - d->text->sections].line);
+    if (has_place)
+        reader_jump(r, flow_row_of_line(&r->flow, place.line));
     return !lacks_section;
 }
 
@@ -188,8 +190,7 @@ bool reader_next_erratum(struct reader *r)
         size_t line = (start + i) % t->count;
         const struct rfc_line *l = &t->lines[line];
 
-        if ((l->note == RFC_NOTE_VERIFIED || l->note == RFC_NOTE_UNVERIFIED) && l->len > 0 &&
-            (line == 0 || l[-1].len == 0)) {
+        if (rfc_notes_marks(t, line) != NULL && l->len > 0 && (line == 0 || l[-1].len == 0)) {
             r->has_found = true;
             r->found_line = line;
             go_to(r, line > above ? line - above : 0);
@@ -329,12 +330,12 @@ bool reader_key(struct reader *r, enum key_action action)
 
 /* ---- drawing --------------------------------------------------------------------------------- */
 
-/* The cell of the body in which a link begins. */
-static int link_cell(const struct reader *r, const char *text, const struct rfc_link *link)
+/* Returns the cell of the body in which a byte of a line stands. */
+static int cell_of(const struct reader *r, const char *text, size_t byte)
 {
     char before[1024];
 
-    snprintf(before, sizeof(before), "%.*s", (int)link->from, text);
+    snprintf(before, sizeof(before), "%.*s", (int)byte, text);
     return text_cells(before) - r->shift;
 }
 
@@ -358,7 +359,7 @@ bool reader_click(struct reader *r, int y, int x)
     const struct rfc_link *links = rfc_text_links(r->text, line, &n);
 
     for (size_t i = 0; i < n; i++) {
-        int at = r->body.x + link_cell(r, r->text->lines[line].text, &links[i]);
+        int at = r->body.x + cell_of(r, r->text->lines[line].text, links[i].from);
 
         if (x < at || x >= at + (int)(links[i].to - links[i].from))
             continue;
@@ -370,35 +371,51 @@ bool reader_click(struct reader *r, int y, int x)
     return false;
 }
 
-/* Draws the links of a line again, in their own style. */
-static void draw_links(const struct reader *r, size_t line, int y, struct rect body)
+/* Draws some bytes of a line again, in another style. */
+static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
 {
     const char *text = r->text->lines[line].text;
+    const int x = cell_of(r, text, from);
+    char part[RFC_LINE_SIZE];
+
+    (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
+    if (x >= 0 && x < r->body.w)
+        draw_text(r->body.y + (int)(line - r->at.top), r->body.x + x, r->body.w - x, style, part);
+}
+
+static void draw_links(const struct reader *r, size_t line)
+{
     size_t n;
     const struct rfc_link *links = rfc_text_links(r->text, line, &n);
-    char part[1024];
 
     for (size_t i = 0; i < n; i++) {
-        if (links[i].to >= sizeof(part))
-            break;
-        int x = link_cell(r, text, &links[i]);
-        size_t len = links[i].to - links[i].from;
         bool chosen = r->at.has_link && r->at.link_line == line && r->at.link_index == i;
 
-        memcpy(part, text + links[i].from, len);
-        part[len] = '\0';
-        if (x >= 0 && x + (int)len <= body.w)
-            draw_text(y, body.x + x, (int)len, STYLE_LINK | (chosen ? STYLE_REVERSE : 0), part);
+        draw_part(r, line, links[i].from, links[i].to, STYLE_LINK | (chosen ? STYLE_REVERSE : 0));
+    }
+}
+
+/* Sets off the words that an erratum changes. */
+static void draw_changes(const struct reader *r, size_t line, unsigned style)
+{
+    const struct rfc_line *l = &r->text->lines[line];
+    const char *marks = rfc_notes_marks(r->text, line);
+
+    style |= l->note == RFC_NOTE_EDITORIAL ? STYLE_UNDERLINE : STYLE_REVERSE;
+    for (size_t from = 0, to = 0; marks != NULL && from < l->len; from = to + 1) {
+        for (to = from; to < l->len && marks[to] == RFC_CHANGED;)
+            to++;
+        if (to > from)
+            draw_part(r, line, from, to, style);
     }
 }
 
 static unsigned style_of(const struct reader *r, size_t line)
 {
-    static const unsigned of_note[] = {[RFC_NOTE_NONE] = STYLE_TEXT,
-                                       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
-                                       [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
-                                       [RFC_NOTE_SUCCESSORS] = STYLE_BUSY,
-                                       [RFC_NOTE_LIMIT] = STYLE_BUSY};
+    static const unsigned of_note[] = {
+        [RFC_NOTE_NONE] = STYLE_TEXT,       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
+        [RFC_NOTE_EDITORIAL] = STYLE_DIM,   [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
+        [RFC_NOTE_SUCCESSORS] = STYLE_BUSY, [RFC_NOTE_LIMIT] = STYLE_BUSY};
     const struct document *d = r->document;
     const struct rfc_section *s = rfc_text_section_at(r->text, line);
     unsigned style =
@@ -421,7 +438,8 @@ static void draw_document(const struct reader *r, struct rect body)
 
         draw_text_from(y, body.x, body.w, style_of(r, line), t->lines[line].text, r->shift,
                        r->search);
-        draw_links(r, line, y, body);
+        draw_links(r, line);
+        draw_changes(r, line, style_of(r, line));
     }
 }
 

@@ -31,7 +31,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (err != DI_OK)
         return err;
     if (a->cfg->notes != NULL)
-        a->cfg->notes(a->cfg->library, rfc, &notes, &gaps);
+        a->cfg->notes(a->cfg->library, (*out)->text, &notes, &gaps);
     if (gaps.count > 0)
         app_say(a, "%s", gaps.sentences[0]);
     (*out)->is_unchecked = gaps.is_unchecked;

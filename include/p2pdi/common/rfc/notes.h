@@ -58,7 +58,7 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
 enum rfc_notes_shown {
     RFC_NOTES_VERIFIED = 1,
     RFC_NOTES_UNVERIFIED = 2,
-    RFC_NOTES_SUCCESSORS = 4, /* at the top: what replaces or updates it */
+    RFC_NOTES_SUCCESSORS = 4, /* what replaces or updates it, and the findings at the headings */
 };
 
 /*
@@ -68,5 +68,9 @@ enum rfc_notes_shown {
  */
 enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
     DI_MUST_CHECK;
+/* Returns a mark for each byte of an erratum's line (changes.h). NULL: it is another line. */
+const char *rfc_notes_marks(const struct rfc_text *t, size_t line);
+/* Appends a line that points to the marked words of that one, if it has any. */
+void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line);
 
 #endif

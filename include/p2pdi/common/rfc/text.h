@@ -38,6 +38,7 @@ enum rfc_part {
 enum rfc_note {
     RFC_NOTE_NONE,
     RFC_NOTE_VERIFIED,
+    RFC_NOTE_EDITORIAL, /* verified, too */
     RFC_NOTE_UNVERIFIED,
     RFC_NOTE_SUCCESSORS,
     RFC_NOTE_LIMIT,
@@ -123,6 +124,7 @@ struct rfc_text {
     size_t link_count;
     char *bytes; /* of the lines, one behind the other, each with its NUL */
     char *note_bytes;
+    char *note_marks; /* one for each of those bytes (rfc_notes_marks) */
 };
 
 /*

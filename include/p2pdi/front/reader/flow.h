@@ -9,7 +9,7 @@
 
 /* All zero: it is empty. */
 struct flow {
-    /* Has the rows as its lines, and the sections and links. It borrows from the original. */
+    /* Has the rows (in note_bytes), the sections and the links. It borrows from the original. */
     struct rfc_text text;
     size_t *spots; /* where each row begins in the original */
 };
@@ -26,5 +26,7 @@ void flow_fini(struct flow *f);
  */
 size_t flow_spot(const struct flow *f, size_t row);
 size_t flow_row(const struct flow *f, size_t spot);
+/* Returns the row in which a line of the original begins. */
+size_t flow_row_of_line(const struct flow *f, size_t line);
 
 #endif

@@ -94,7 +94,8 @@ struct tui_config {
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
 
     /* Fills what is known about an RFC beside its text; the screen frees it. NULL: nothing is. */
-    void (*notes)(void *library, uint32_t rfc, struct rfc_notes *out, struct consult_gaps *gaps);
+    void (*notes)(void *library, const struct rfc_text *t, struct rfc_notes *out,
+                  struct consult_gaps *gaps);
     /*
      * Replaces *out and returns true if years and statuses are known anew. They are looked up again
      * when the number of documents changes. Does not wait; may be NULL, as the next two.
