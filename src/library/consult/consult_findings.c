@@ -3,12 +3,12 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#define UPDATES_US (3 * CLOCK_US_PER_S) /* a hint is worth no longer wait for other peers */
+#define UPDATES_US CLOCK_US_PER_S /* after so long, no further text is downloaded for a hint */
 
 struct finding {
     struct consult *consult;
     const struct rfc_notes *notes;
-    int64_t until_us;
+    int64_t waited_us; /* for updating RFCs */
 };
 
 static bool is_in_force(const struct rfc_notes *notes, uint32_t rfc)
@@ -21,14 +21,16 @@ static bool is_in_force(const struct rfc_notes *notes, uint32_t rfc)
 
 static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 {
-    const struct finding *f = arg;
+    struct finding *f = arg;
     struct consult *c = f->consult;
     const bool is_needed = is_in_force(f->notes, rfc);
     enum di_err err = consult_own_text(c, rfc, out);
-    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || clock_mono_us() < f->until_us) &&
+    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->waited_us < UPDATES_US) &&
         consult_others(c, CONSULT_MAY_ADD) != NULL) {
+        const int64_t began_us = clock_mono_us();
         buf_clear(out);
-        err = consult_borrow(c, rfc, out);
+        err = consult_fetch(c, rfc, !is_needed, out);
+        f->waited_us += is_needed ? 0 : clock_mono_us() - began_us;
     }
     consult_step(c, NULL);
     if (err != DI_OK && is_needed)
@@ -40,7 +42,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 enum di_err consult_findings(struct consult *c, const struct rfc_text *t, unsigned kinds,
                              struct rfc_notes *notes)
 {
-    struct finding f = {c, notes, clock_mono_us() + UPDATES_US};
+    struct finding f = {.consult = c, .notes = notes};
     number_set_fini(&c->uncompared);
     return rfc_findings_add(notes, t, kinds, read_later, &f);
 }

@@ -66,6 +66,9 @@ struct others *consult_others(struct consult *c, enum consult_need need);
 
 /* Reads a text from the open cards, and notes for the gaps why it cannot (consult_text.c). */
 enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
+/* Does what consult_borrow does. is_hurried: it does not wait for slow or starting peers. */
+enum di_err consult_fetch(struct consult *c, uint32_t rfc, bool is_hurried, struct buf *out)
+    DI_MUST_CHECK;
 /* Reads a text from the first library that has it. */
 enum di_err consult_own_text(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 

@@ -11,6 +11,7 @@
 
 /* A holder that is reading its library keeps a request for five seconds before it answers 503. */
 #define LOOK_US (6 * CLOCK_US_PER_S)
+#define HURRIED_LOOK_US CLOCK_US_PER_S
 #define BUSY_US (30 * CLOCK_US_PER_S) /* so long a holder may say "not now" */
 #define LIST_US (15 * CLOCK_US_PER_S)
 #define AGAIN_NAPS 10
@@ -19,6 +20,7 @@ struct looking {
     struct at_once asking;
     struct consult *consult;
     struct consult_offers offers;
+    bool is_hurried;
     int64_t until_us;
     /* One of each for each peer. */
     struct wire_index_row *rows; /* rfc 0: it has no offer */
@@ -30,7 +32,7 @@ struct looking {
 
 static bool tries_again(const struct looking *l, enum di_err err)
 {
-    if (err != DI_BUSY || clock_mono_us() > l->until_us)
+    if (err != DI_BUSY || l->is_hurried || clock_mono_us() > l->until_us)
         return false;
     for (int i = 0; i < AGAIN_NAPS; i++)
         clock_nap();
@@ -79,7 +81,8 @@ static void ask_for_offer(void *arg, size_t i)
     if (i < OTHERS_MAX && l->consult->from.others->at[i].state == OTHER_SILENT)
         return;
     do
-        l->errs[i] = asker_look_up(l->offers.asker, peer, &lookup, clock_mono_us() + LOOK_US);
+        l->errs[i] = asker_look_up(l->offers.asker, peer, &lookup,
+                                   clock_mono_us() + (l->is_hurried ? HURRIED_LOOK_US : LOOK_US));
     while (tries_again(l, l->errs[i]));
     /* A "no" is no reason to hurry: the holder may still be reading its library. */
     if (l->rows[i].rfc != 0 && is_allowed(l->offers.asker, &l->rows[i]))
@@ -136,7 +139,8 @@ static enum di_err find_offers(struct looking *l)
     c->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
         c->starting += l->errs[i] == DI_BUSY;
-        if (i < OTHERS_MAX && (l->errs[i] == DI_CANCELLED || l->errs[i] == DI_TIMEOUT))
+        if (i < OTHERS_MAX &&
+            (l->errs[i] == DI_CANCELLED || (l->errs[i] == DI_TIMEOUT && !l->is_hurried)))
             c->from.others->at[i].state = OTHER_SILENT;
         if (l->rows[i].rfc != 0)
             l->rows[l->offers.count++] = l->rows[i];
@@ -144,9 +148,9 @@ static enum di_err find_offers(struct looking *l)
     return err == DI_OK && l->offers.count == 0 ? DI_NOT_FOUND : err;
 }
 
-enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out)
+enum di_err consult_fetch(struct consult *c, uint32_t rfc, bool is_hurried, struct buf *out)
 {
-    struct looking l = {.consult = c, .offers.rfc = rfc, .text = out};
+    struct looking l = {.consult = c, .offers.rfc = rfc, .is_hurried = is_hurried, .text = out};
     if (c->cfg.borrow == NULL ||
         (consult_others(c, CONSULT_NEEDED) == NULL && !c->cfg.knows_holders))
         return DI_NOT_FOUND;
@@ -162,6 +166,11 @@ enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out)
     free(l.errs);
     free(l.rows);
     return err;
+}
+
+enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out)
+{
+    return consult_fetch(c, rfc, false, out);
 }
 
 /* ---- this library ---------------------------------------------------------------------------- */
