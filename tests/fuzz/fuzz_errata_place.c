@@ -78,8 +78,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_places(t, &notes);
     check_copied_line(t);
     must(rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK);
-    for (size_t i = 0; i < t->count; i++)
+    for (size_t i = 0; i < t->count; i++) {
+        const char *marks = rfc_notes_marks(t, i);
+
         must(strlen(t->lines[i].text) == t->lines[i].len);
+        for (size_t k = 0; marks != NULL && k < t->lines[i].len; k++)
+            must(marks[k] == ' ' || (marks[k] == '^' && k >= strlen(RFC_NOTE_MARK)));
+    }
     rfc_text_free(t);
     free(copy);
     return 0;
