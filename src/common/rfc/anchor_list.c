@@ -247,13 +247,13 @@ static enum list list_of(const struct rfc_text *t, const struct rfc_block *b,
 
     if (b->kind != RFC_BLOCK_PARAGRAPH)
         return LIST_NONE;
-    if (b->marker > 0)
+    if (b->marker > 0 && !b->has_term)
         return b->marker > 1 && (*words & 0x80) == 0 ? LIST_NUMBERS : LIST_BULLETS;
 
     const bool is_explained_below = next != NULL && next->line == b->end && next->indent > MARGIN;
     const char *gap = strstr(words, "  ");
 
-    return b->hanging > 0 || is_explained_below ||
+    return b->has_term || b->hanging > 0 || is_explained_below ||
                    (b->end == b->line + 1 && gap != NULL && gap[-1] == ':')
                ? LIST_TERMS
                : LIST_NONE;
@@ -293,6 +293,8 @@ static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, si
             add(l, b->line, b->end, "%s-%u", section, ++paragraph);
             item = 0;
         }
+        if (b->kind == RFC_BLOCK_ASIDE)
+            add(l, b->line, b->end, "%s-%u.1", section, paragraph);
         /* A term and what it means are an item each. */
         for (int n = list == LIST_TERMS ? 2 : 1; list != LIST_NONE && n > 0; n--)
             add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
