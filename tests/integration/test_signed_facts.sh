@@ -83,6 +83,11 @@ for command in 'info 8601' 'search document' 'read 8601'; do
     done
     grep -qi unchecked bare.log bare.err || fail "$command has no mark"
 done
+expect 0 marked ls --json --share bare --rs "$rs" --trust "$signer"
+has marked.log '"unchecked":true'
+expect 0 unmarked ls 8601 --json "${trusting[@]}"
+has unmarked.log 'Signed Title'
+has_not unmarked.log unchecked
 
 # An index that was changed in the library is not used.
 rm mine/.p2pdi/rfc-index.txt

@@ -170,6 +170,12 @@ static void json_obsolete(struct buf *out, const char *key, const struct listed 
         json_bool(out, key, lineage_is_obsolete(&l->briefs->lineage, l->entry->rfc));
 }
 
+static void json_unchecked(struct buf *out, const char *key, const struct listed *l)
+{
+    if (l->briefs != NULL && l->briefs->is_unchecked)
+        json_bool(out, key, true);
+}
+
 #define M(kind, name, value) (void)json_##kind(out, name, value)
 
 void event_format_json(struct buf *out, const struct peer_event *ev, int64_t start_us)

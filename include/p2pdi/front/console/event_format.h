@@ -70,12 +70,14 @@
 /* X(name, type, more, members...): what commands print. o is the struct of that type. */
 #define RESULT_EVENT_MAP(X)                                                                        \
     X(entry, listed,                                                                               \
-      "This is a line of `index` or `ls`. Only `ls` tells year, status and obsolete.",             \
+      "This is a line of `index` or `ls`. Only `ls` tells year, status and obsolete. "             \
+      "With --trust it adds unchecked if the signed list does not vouch for all titles and "       \
+      "facts.",                                                                                    \
       M(u64, "rfc", o->entry->rfc), M(text, "title", o->entry->title),                             \
       M(known_addr, "from", &o->entry->holder), M(bool, "own", o->entry->own),                     \
       M(u64, "ttl", o->entry->ttl_s), M(u64, "bytes", o->entry->size_bytes),                       \
       M(hash, "sha256", &o->entry->sha256), M(year, "year", o), M(status, "status", o),            \
-      M(obsolete, "obsolete", o))                                                                  \
+      M(obsolete, "obsolete", o), M(unchecked, "unchecked", o))                                    \
     X(transfer, peer_transfer, "This is a line of `transfers`.", M(u64, "rfc", o->rfc),            \
       M(addr, "from", &o->holder), M(u64, "bytes", o->size_bytes), M(u64, "have", o->have_bytes),  \
       M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
