@@ -147,14 +147,3 @@ void *table_find(const struct table *t, const void *key)
             return t->slots[at];
     return NULL;
 }
-
-void *table_next(const struct table *t, size_t *at)
-{
-    while (*at < t->size) {
-        void *item = t->slots[(*at)++];
-
-        if (item != NULL)
-            return item;
-    }
-    return NULL;
-}

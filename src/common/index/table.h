@@ -37,9 +37,5 @@ void *table_make(struct table *t, size_t item_size, const void *key);
 void table_remove(struct table *t, const void *item);
 /* The item with that key; NULL if there is none. */
 void *table_find(const struct table *t, const void *key);
-/*
- * Some item, to empty the table; NULL if there is none. Walk on with the same *at, 0 at the start.
- */
-void *table_next(const struct table *t, size_t *at);
 
 #endif

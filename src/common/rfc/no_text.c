@@ -55,10 +55,15 @@ static const char *const refusals[] = {
     "unavailable", "gateway",   "server error", "error code",   "bad request",
 };
 
+bool no_text_is_utf16(struct slice bytes)
+{
+    return bytes.n >= 2 &&
+           (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
+}
+
 static bool is_byte_order_mark(struct slice s)
 {
-    return slice_equal(s, SLICE("\xef\xbb\xbf")) || slice_equal(s, SLICE("\xff\xfe")) ||
-           slice_equal(s, SLICE("\xfe\xff"));
+    return slice_equal(s, SLICE("\xef\xbb\xbf")) || no_text_is_utf16(s);
 }
 
 /* Without its zeros, ASCII that was saved as UTF-16 is ASCII again. */
@@ -155,4 +160,11 @@ const char *no_text_why(const struct no_text *t)
     if (head.n < sizeof t->head && count_lines(head) <= 2 && is_refusal(head))
         return "it is the error message of a server";
     return NULL;
+}
+
+const char *no_text_of(struct slice bytes)
+{
+    struct no_text seen = {0};
+    no_text_add(&seen, bytes);
+    return no_text_why(&seen);
 }

@@ -303,9 +303,8 @@ static enum di_err read_file(int dir_fd, const char *name, const char *title, st
     /* A link may lead to any other file since the library was listed. */
     if (err == DI_OK && is_link && !is_an_rfc((struct slice){bytes, got}, title))
         err = DI_NOT_FOUND;
-    struct no_text seen = {0};
-    no_text_add(&seen, (struct slice){bytes, got});
-    if (err == DI_OK && no_text_why(&seen) != NULL) /* the library does not offer it either */
+    /* The library does not offer such a file either. */
+    if (err == DI_OK && no_text_of((struct slice){bytes, got}) != NULL)
         err = DI_NOT_FOUND;
     if (err == DI_OK)
         buf_commit(out, got);

@@ -229,6 +229,20 @@ void companions_own(struct companions *all, enum companion c, struct companion_f
     *out = get_file(all, c, false);
 }
 
+enum di_err companions_survey(int dir_fd, struct companion_file out[COMPANION_COUNT])
+{
+    struct companions *all = NULL;
+    const enum di_err err = companions_new(dir_fd, NULL, &all);
+    if (err != DI_OK)
+        return err;
+    companions_look(all);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (!companions_newest(all, c, &out[c]))
+            companions_own(all, c, &out[c]);
+    companions_free(all);
+    return DI_OK;
+}
+
 bool companions_is_unread(struct companions *all, enum companion c)
 {
     return get_file(all, c, false).is_unread || get_file(all, c, true).is_unread;

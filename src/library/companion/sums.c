@@ -230,13 +230,6 @@ static const char *join(struct slice signature, struct slice text, bool restores
     return why;
 }
 
-static const char *why_no_text(struct slice bytes)
-{
-    struct no_text seen = {0};
-    no_text_add(&seen, bytes);
-    return no_text_why(&seen);
-}
-
 /* Tells how a text was saved that holds only once it is restored. NULL: as p2pdi writes it. */
 static const char *how_saved(struct slice s)
 {
@@ -259,11 +252,11 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
         *out = restored;
         return NULL;
     }
-    if (why_no_text(text) != NULL)
-        return why_no_text(text);
+    if (no_text_of(text) != NULL)
+        return no_text_of(text);
     if (signature.n == 0)
         return SUMS_SIGNATURE_FILE " is empty";
-    if (why_no_text(signature) != NULL)
+    if (no_text_of(signature) != NULL)
         return SUMS_SIGNATURE_FILE " is a web page, or another file that is no signature";
     return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is cut off" : why;
 }

@@ -19,7 +19,7 @@ struct survey {
 static const char *why_from_windows(struct slice head)
 {
     const char *end = memchr(head.p, '\n', head.n);
-    if (head.n >= 2 && (memcmp(head.p, "\xff\xfe", 2) == 0 || memcmp(head.p, "\xfe\xff", 2) == 0))
+    if (no_text_is_utf16(head))
         return "it was saved as UTF-16";
     return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line ends" : NULL;
 }
@@ -86,23 +86,19 @@ static void on_unreadable(void *arg, const char *path, const char *why)
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
 {
     struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .goes_on = true};
-    struct companions *all = NULL;
-    struct companion_file f;
+    struct companion_file files[COMPANION_COUNT];
     enum di_err err = library_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)
-        err = companions_new(dir_fd, NULL, &all);
+        err = companions_survey(dir_fd, files);
     if (err != DI_OK)
         return err;
-    companions_look(all);
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        if (!companions_newest(all, c, &f))
-            companions_own(all, c, &f);
+        const struct companion_file f = files[c];
         if (f.edition.count > 0 || f.why != NULL)
             visit_file(&v, &(struct surveyed){.file = SUMS_COMPANION(c),
                                               .path = f.path,
                                               .doubt = f.why,
                                               .edition = f.edition});
     }
-    companions_free(all);
     return v.goes_on ? DI_OK : DI_CANCELLED;
 }

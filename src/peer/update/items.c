@@ -139,15 +139,12 @@ static void note_theirs(void *arg, const struct sifted *s)
 /* A library that is the source may have received a newer edition than its own. */
 static enum di_err note_their_companions(struct update *u)
 {
-    struct companions *all = NULL;
-    struct companion_file f;
-    const enum di_err err = companions_new(u->source_fd, NULL, &all);
+    struct companion_file files[COMPANION_COUNT];
+    const enum di_err err = companions_survey(u->source_fd, files);
     if (err != DI_OK)
         return err;
-    companions_look(all);
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
-        if (!companions_newest(all, c, &f))
-            companions_own(all, c, &f);
+        const struct companion_file f = files[c];
         const bool is_there = f.id.size_bytes > 0 || f.why != NULL;
         struct item *item = is_there ? items_get(u, SUMS_COMPANION(c)) : NULL;
         if (item != NULL && f.id.size_bytes > 0)
@@ -155,7 +152,6 @@ static enum di_err note_their_companions(struct update *u)
         else if (item != NULL)
             item_refuse(u, item, f.id.inode != 0 ? "it is empty" : f.why, HINT_COPY_AGAIN);
     }
-    companions_free(all);
     return DI_OK;
 }
 

@@ -48,23 +48,10 @@ static enum di_err load(int dir_fd, const char *path, struct content *out)
 
 /* ---- what is refused ------------------------------------------------------------------------- */
 
-static const char *why_no_text(struct slice bytes)
-{
-    struct no_text seen = {0};
-    no_text_add(&seen, bytes);
-    return no_text_why(&seen);
-}
-
-static bool is_utf16(struct slice bytes)
-{
-    return bytes.n >= 2 &&
-           (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
-}
-
 /* Tells what Windows or an editor has done to a text. NULL: nothing that shows. */
 static const char *how_resaved(struct slice bytes)
 {
-    if (is_utf16(bytes))
+    if (no_text_is_utf16(bytes))
         return UTF16;
     if (memmem(bytes.p, bytes.n, "\r\n", 2) != NULL)
         return "has CRLF line ends, as on Windows";
@@ -86,7 +73,7 @@ static void refuse_unlike_list(struct update *u, struct item *item, struct slice
     char why[200];
     const char *how =
         has_gained_mark(item, theirs) ? "was saved with a byte order mark" : how_resaved(theirs);
-    const char *cause = item_is_text(item) || theirs.n == 0 ? why_no_text(theirs) : NULL;
+    const char *cause = item_is_text(item) || theirs.n == 0 ? no_text_of(theirs) : NULL;
     if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
         cause = "it seems to be cut off";
     if (how != NULL) {
@@ -126,7 +113,7 @@ static void judge_companion(struct update *u, struct item *item, struct slice th
                     "date, to check the clock; then the same command");
         item->is_unknown = true;
     } else if (why != NULL) {
-        item_refuse(u, item, why_no_text(theirs) != NULL ? why_no_text(theirs) : why,
+        item_refuse(u, item, no_text_of(theirs) != NULL ? no_text_of(theirs) : why,
                     item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
         item->is_unknown = item->is_asked; /* the site's real file may be newer */
     } else if (looks_older && !u->is_editor) {
@@ -152,7 +139,7 @@ static const char *why_worse(const struct update *u, const struct item *item, st
         return "it is only the beginning of the library's copy";
     if (both[1].evidence.flaw == FLAW_CRLF)
         return "it is the library's copy with CRLF line ends";
-    if (is_utf16(theirs) && !is_utf16(ours) && item->is_sound)
+    if (no_text_is_utf16(theirs) && !no_text_is_utf16(ours) && item->is_sound)
         return "it " UTF16;
     return NULL;
 }
@@ -160,7 +147,7 @@ static const char *why_worse(const struct update *u, const struct item *item, st
 static void judge_text(struct update *u, struct item *item, struct slice theirs)
 {
     struct content ours = {0};
-    const char *why = why_no_text(theirs);
+    const char *why = no_text_of(theirs);
     if (why == NULL && item->ours != NULL) {
         const enum di_err err = load(u->library_fd, item->ours, &ours);
         if (err == DI_OK)

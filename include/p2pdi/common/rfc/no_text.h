@@ -22,5 +22,9 @@ struct no_text {
 void no_text_add(struct no_text *t, struct slice bytes);
 /* Call it after the last byte. Returns the reason for people, "it is a web page"; NULL: it may be an RFC. */
 const char *no_text_why(const struct no_text *t);
+/* Does both for a file that is in memory. */
+const char *no_text_of(struct slice bytes);
+/* Do the bytes begin with a byte order mark of UTF-16? */
+bool no_text_is_utf16(struct slice bytes);
 
 #endif

@@ -40,6 +40,8 @@ uint64_t companions_changes(struct companions *all);
 bool companions_newest(struct companions *all, enum companion c, struct companion_file *out);
 /* Tells the user's own file, whether it counts or not. */
 void companions_own(struct companions *all, enum companion c, struct companion_file *out);
+/* Looks once into a library. Tells each newest edition that counts, or else the user's own file. */
+enum di_err companions_survey(int dir_fd, struct companion_file out[COMPANION_COUNT]) DI_MUST_CHECK;
 /* Has the last look failed to read one of its two files? */
 bool companions_is_unread(struct companions *all, enum companion c);
 /* Opens a file that one of these has told, for reading. DI_IN_USE: it has changed since. */
