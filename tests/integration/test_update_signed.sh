@@ -85,7 +85,7 @@ check() {
     mkdir -p "$2.blocked/rfc8601.txt"
     echo 'My own sums.' >"$2.blocked/SHA256SUMS"
     update 1 "$2.blocked" "${trust[@]}"
-    has update.err 'rfc8601.txt is not taken: the library has a folder' 'the library has another file of that name'
+    has update.err 'rfc8601.txt is not taken: the library has a directory' 'the library has another file of that name'
     cmp second/rfc8608.txt "$2.blocked/rfc8608.txt"
     truncate -s 200 source/SHA256SUMS
     update 0 "$2.cut"
