@@ -21,3 +21,4 @@ describe
 "$here/bench_search.py" "$@" "$P2PDI" "$LIBRARY" "$truth" "$work"
 "$here/bench_texts.py" "$@" "$here/../../build/release/tests/bench/tool_texts" "$LIBRARY" "$truth"
 "$here/bench_links.py" "$@" "$P2PDI" "${LIBRARY:-$docs}" "$truth" "$work"
+"$here/bench_moves.py" "$@" "$P2PDI" "$LIBRARY" "$truth" "$work/moves.state"

@@ -257,6 +257,7 @@ static const struct vt_step the_reader_shows_successors_and_errata[] = {
     {0, "/8626" ENTER ENTER, SHOWS, "RFC 8626  2020  Historic"},
     {0, "G", SHOWS, "OBSOLETE: replaced by RFC 8600"},
     {KEY_DO_ERRATUM_NEXT, "E", SHOWS, "!! Erratum 7: Verified, technical"},
+    {0, NULL, SELECTS, "pin"}, /* the word that changes */
     {0, "/Last words" ENTER, SHOWS, "not found"},
     {KEY_DO_ERRATA, "egE", SHOWS, "!! Erratum 8: Held"},
     {0, "e", HIDES, "Erratum 8"},

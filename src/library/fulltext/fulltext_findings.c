@@ -7,6 +7,8 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/rfc/findings.h"
 
+#define NOTE_COMPARED "compared" /* for which cards and signed list all findings are kept */
+
 /* What the findings of an RFC are made from. */
 struct sources {
     struct rfc_notes notes; /* only the later RFCs */
@@ -50,6 +52,7 @@ static enum di_err read_text(void *cards, uint32_t rfc, struct buf *out)
 static void keep(struct db *db, const struct rfc_text *t, const struct sources *s)
 {
     db_begin(db);
+    db_set_note(db, NOTE_COMPARED, 0);
     (void)db_run(db, "REPLACE INTO compared VALUES (?, ?, ?)", "uii", t->rfc, s->stamp,
                  (int64_t)t->size_bytes);
     (void)db_run(db, "DELETE FROM finding WHERE rfc = ?", "u", t->rfc);
@@ -78,7 +81,10 @@ static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
 {
     struct number_set texts = {0};
+    const int64_t stamp = (cards_stamp(f->cards) ^ (int64_t)(trust_serial() << 1)) | 1;
     bool gives_way = false;
+    if (db_note(&f->db, NOTE_COMPARED) == stamp)
+        return fulltext_status(f);
     cards_texts(f->cards, &texts);
     for (size_t i = 0; i < texts.count && !gives_way && db_goes_on(&f->db); i++) {
         struct sources s;
@@ -88,6 +94,11 @@ enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_wor
             compare(f, texts.at[i], &s);
             gives_way = work->gives_way != NULL && work->gives_way(work->arg);
         }
+    }
+    if (!gives_way && cards_status(f->cards) == DI_OK) {
+        db_begin(&f->db);
+        db_set_note(&f->db, NOTE_COMPARED, stamp);
+        db_end(&f->db);
     }
     number_set_fini(&texts);
     return fulltext_status(f);
