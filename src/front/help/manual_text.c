@@ -17,7 +17,7 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_FROM] = "Takes the RFCs from a directory, an rsync address or an `https://` site, and "
                  "contacts nothing else. "
                  "Without this option they come from the RFC Editor.",
-    [OPT_STATE] = "Names the directory for cookies, hashes, logs and the full-text index. Without "
+    [OPT_STATE] = "Names the directory for cookies, hashes, logs and the search index. Without "
                   "this option it is `$XDG_STATE_HOME/p2pdi`, or `~/.local/state/p2pdi`.",
     [OPT_WORKERS] = "Sets how many threads answer requests. Without this option there are two for "
                     "each core, and at least 4.",
@@ -52,7 +52,7 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_MANUAL] = "Keeps the peer from registering by itself. It registers when you tell it to.",
     [OPT_MIRROR] = "Makes the peer a mirror, as `p2pdi mirror` does. It is meant for a "
                    "configuration file, where it turns the packaged service into a mirror.",
-    [OPT_SEARCH] = "Keeps a full-text index of the library, as the programs do without this "
+    [OPT_SEARCH] = "Keeps a search index of the library, as the programs do without this "
                    "option. `--search=no` saves that space; searches then find only what other "
                    "peers have indexed.",
     [OPT_WITH_REFERENCES] = "Also gets the RFCs that the texts cite as normative, one step deep. "
@@ -70,7 +70,7 @@ const char *const manual_options[OPTION_COUNT] = {
         "only if `--rs` is not given and no server runs on this machine. Without this option or a "
         "key, it asks before it offers your documents there or sends the words of a search. With "
         "`--discover=no` a program does not look, and a server does not answer those that do.",
-    [OPT_REPAIR] = "Replaces each copy that differs with the version of the others, or with the "
+    [OPT_REPAIR] = "Replaces each copy that differs with the edition of the others, or with the "
                    "signed one. The old files move to `.p2pdi/replaced` in the library.",
     [OPT_TASK] = "Chooses what the experiment times: `centralised`, `best`, `worst` or `swarm`. "
                  "Several tasks stand between commas.",
@@ -105,7 +105,7 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
                      "Download everything that the peers of a server have, and end."},
     [COMMAND_MIRROR] = {"Keep a copy of all RFCs, and serve it.",
                         "Run a mirror on a fixed port, and let it receive at most 2 MB a second."},
-    [COMMAND_SEARCH] = {"Find the RFCs that have all three words.",
+    [COMMAND_SEARCH] = {"Find the sections about these words.",
                         "Find a phrase and the beginning of a word, but not in obsolete RFCs."},
     [COMMAND_READ] = {"Read RFC 9111 at section 4.2.", "Give the whole text to another program."},
     [COMMAND_INFO] = {"Learn whether RFC 2616 is in force, and what has replaced it.",

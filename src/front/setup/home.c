@@ -169,7 +169,7 @@ void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE
     const bool is_known = l->library[0] != '\0';
     text_human_bytes(disk_bytes(l->directory, NULL), size);
     text_format_rfc3339(l->used_s + LEFT_BEHIND_DAYS * INT64_C(86400), date);
-    (void)snprintf(out, HOME_SENTENCE_SIZE, "%s, the index of %.200s%s; it is kept until %.10s",
-                   size, is_known ? l->library : "an unknown library",
-                   is_known ? ", which is not found" : "", date);
+    (void)snprintf(
+        out, HOME_SENTENCE_SIZE, "%s, the search index of %.200s%s; it is kept until %.10s", size,
+        is_known ? l->library : "an unknown library", is_known ? ", which is not found" : "", date);
 }

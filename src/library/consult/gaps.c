@@ -118,7 +118,7 @@ void consult_gaps(struct consult *c, struct consult_gaps *out)
     if (c->from.cards != NULL)
         say_cards(c, out);
     if (c->index_err != DI_OK)
-        say(out, MISSING "the index cannot be kept in the state directory: %s",
+        say(out, MISSING "the search index cannot be kept in the state directory: %s",
             why_not_kept(c, c->index_err));
     else if (c->cards_err != DI_OK)
         say(out, "titles and errata cannot be kept in the state directory: %s",

@@ -69,8 +69,10 @@ static void put_doubts(struct buf *out, const struct page_source *from,
     consult_gaps(from->consult, &gaps);
     put_gaps(out, from);
     if (!gaps.has_index)
-        html_put(out, "<p class=\"notice\">This peer keeps no index of its own texts. They are in "
-                      "the <a href=\"rfc/\">list of all files</a>.</p>\n");
+        html_put(
+            out,
+            "<p class=\"notice\">This peer keeps no search index of its own texts. They are in "
+            "the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
         html_put(out, "<p>No RFC was found. Try other words.</p>\n");
     const char capital[] = {(char)toupper((unsigned char)r->remark[0]), '\0'};

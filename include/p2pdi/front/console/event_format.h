@@ -42,11 +42,11 @@
       M(u64, "rfc", ev->rfc), M(tried, "tried", ev))                                               \
     X(DROPPED, "dropped", "A download was cancelled.", M(u64, "rfc", ev->rfc))                     \
     X(VOTED, "voted",                                                                              \
-      "Holders differ, and only the vote decides. The first version is taken. Each has bytes, "    \
+      "Holders differ, and only the vote decides. The first edition is taken. Each has bytes, "    \
       "sha256, holders (how many), from (up to four of them) and perhaps a flaw.",                 \
       M(u64, "rfc", ev->rfc), M(candidates, "versions", ev))                                       \
     X(DIFFERS, "differs",                                                                          \
-      "The copy here, which is the first version, loses. `flaw` is cut, crlf or no_text. Without " \
+      "The copy here, which is the first edition, loses. `flaw` is cut, crlf or no_text. Without " \
       "a flaw the copy only loses the vote.",                                                      \
       M(u64, "rfc", ev->rfc), M(known_text, "flaw", flaw_word(ev->flaw)),                          \
       M(candidates, "versions", ev))                                                               \

@@ -143,7 +143,7 @@ enum option_kind {
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
           ON(STATUS) | ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                         \
-      "directory of the documents")                                                                \
+      "the library: a directory of RFCs")                                                          \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "directory, rsync or https address (RFC Editor)")                                            \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
@@ -177,7 +177,7 @@ enum option_kind {
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
     X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE,                                            \
-      ON(PEER) | ON(UPDATE) | ON(STATUS) | ON(OPEN) | ON_CONSULT, "no: keep no text index")        \
+      ON(PEER) | ON(UPDATE) | ON(STATUS) | ON(OPEN) | ON_CONSULT, "no: no search index")           \
     X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
       "also what they cite as normative, or at all")                                               \
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
