@@ -13,6 +13,11 @@
 #define PATH_SIZE 4200
 #define SHARED_WAIT_MS 10000 /* while another connection recovers the log, or ends it */
 
+void sqlite_tune(void)
+{
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+}
+
 enum di_err sqlite_to_err(sqlite3 *db, int rc)
 {
     switch (rc & 0xff) {

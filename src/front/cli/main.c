@@ -1,5 +1,6 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "commands.h"
+#include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
@@ -251,6 +252,7 @@ int main(int argc, char **argv)
     leave_foreign_home();
     raise_descriptor_limit();
     tune_heap();
+    sqlite_tune();
     events_init(&e, start_us);
     e.json = wants_json(argc, argv);
     buf_init(&text, EVENTS_RESULT_MAX);

@@ -185,13 +185,18 @@ void cards_each(struct cards *c, uint32_t first, uint32_t last,
     (void)sqlite3_reset(rows);
 }
 
+void cards_hold(struct cards *c, bool on)
+{
+    db_script(&c->db, on ? "SAVEPOINT reading" : "RELEASE reading");
+}
+
 void cards_each_of(struct cards *c, const struct number_set *rfcs,
                    bool (*visit)(void *arg, const struct card_brief *brief), void *arg)
 {
-    db_script(&c->db, "SAVEPOINT reading"); /* the file is locked once, not for each card */
+    cards_hold(c, true);
     for (size_t i = 0; i < rfcs->count; i++)
         cards_each(c, rfcs->at[i], rfcs->at[i], visit, arg);
-    db_script(&c->db, "RELEASE reading");
+    cards_hold(c, false);
 }
 
 void cards_series(struct cards *c, enum rfc_series series, uint32_t number, struct number_set *out)

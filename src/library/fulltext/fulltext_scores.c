@@ -299,6 +299,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     struct survey s = {.f = f, .q = q, .out = out, .places = calloc(CITED_END, sizeof *s.places)};
     db_fail(&f->db, s.places == NULL ? DI_NOMEM : DI_OK);
     db_script(&f->db, "BEGIN");
+    cards_hold(f->cards, true);
     fulltext_held(f, &out->held);
     out->has_all_words = q->count == 0;
     if (q->count > 0 && s.places != NULL) {
@@ -309,6 +310,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
         if ((parts & SCORES_RFCS) != 0)
             score(&s);
     }
+    cards_hold(f->cards, false);
     db_end(&f->db);
     free(s.places);
     free(s.at);

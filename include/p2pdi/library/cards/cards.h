@@ -69,6 +69,8 @@ struct card_brief {
 /* Visits the cards from first to last in ascending order, until visit returns false. */
 void cards_each(struct cards *c, uint32_t first, uint32_t last,
                 bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
+/* Between on and off the file is locked once, not for each card that is read. */
+void cards_hold(struct cards *c, bool on);
 /* Visits all cards of these RFCs, whatever visit returns. */
 void cards_each_of(struct cards *c, const struct number_set *rfcs,
                    bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
