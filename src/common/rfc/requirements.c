@@ -158,8 +158,10 @@ static size_t sentence_length(const char *s)
 
         const char *end = p + 1 + strspn(p + 1, ")\"'");
         const bool is_number = word == s && word + strspn(word, "0123456789.") > p;
+        const bool is_plain = end == p + 1 && *p == '.' && p - word > 2 && strchr(word, '.') == p &&
+                              scan_word(word, "etc.|resp.|approx.|max.|min.|incl.") == 0;
 
-        if (*end == ' ' && !is_lower(end[1]) && !is_number &&
+        if (*end == ' ' && (is_plain || !is_lower(end[1])) && !is_number &&
             scan_word(word, "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S.") == 0)
             return (size_t)(end - s);
     }
@@ -233,7 +235,7 @@ static void read_sentences(struct finder *f, char *s)
 {
     /* "A proxy that gets it: * MUST close ..." */
     bool has_lead_in = f->lead_in[0] != '\0' && (is_lower(*s) || key_word_at(s, s) != NULL) &&
-                       f->block->marker > 0;
+                       f->block->marker > 0 && !f->block->has_term;
 
     for (bool is_last = false; !is_last && *s != '\0'; has_lead_in = false) {
         const size_t n = sentence_length(s);
@@ -243,7 +245,9 @@ static void read_sentences(struct finder *f, char *s)
 
         const bool is_open = is_last && leads_on(f, s[n - 1]);
 
-        report(f, s, has_lead_in, is_open);
+        /* A title such as "REQUIRED Attributes" is no sentence. */
+        if (f->block->kind != RFC_BLOCK_HEADING || !is_alnum(s[n - 1]) || f->end - f->line > 1)
+            report(f, s, has_lead_in, is_open);
         if (is_open && f->lead_in[0] == '\0' && n < LEAD_IN_SIZE) {
             memcpy(f->lead_in, s, n + 1);
             f->lead_in_indent = indent_of_text(f);
@@ -294,6 +298,13 @@ static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, si
     return n;
 }
 
+/* Lets the "|" before the lines of a note count as indentation. */
+static void hide_bars(struct rfc_line *lines, const struct rfc_block *b)
+{
+    for (struct rfc_line *l = lines + b->line; l < lines + b->end; l++)
+        l->indent = (uint16_t)strspn(l->text, " |");
+}
+
 static enum di_err read_block(struct finder *f)
 {
     const struct rfc_line *lines = f->t->lines;
@@ -317,7 +328,7 @@ static enum di_err read_block(struct finder *f)
             return DI_NOMEM;
         join_lines(f->t, f->line, f->end, paragraph, size);
 
-        char *s = paragraph + strnlen(paragraph, f->block->marker);
+        char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker);
 
         read_sentences(f, s + strspn(s, " "));
         free(paragraph);
@@ -329,17 +340,27 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
                                   const struct rfc_notes *notes, rfc_requirement_fn *each,
                                   void *arg)
 {
-    struct finder f = {.t = t,
+    struct rfc_text view = *t; /* with lines of its own */
+    struct finder f = {.t = &view,
                        .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
                        .place_count = notes->errata_count,
                        .each = each,
                        .arg = arg};
     struct rfc_block *blocks = NULL;
     size_t count = 0;
-    enum di_err err = f.places == NULL ? DI_NOMEM : rfc_blocks_find(t, &blocks, &count);
+
+    view.lines = calloc(t->count + 1, sizeof(*view.lines));
+
+    enum di_err err =
+        f.places == NULL || view.lines == NULL ? DI_NOMEM : rfc_blocks_find(t, &blocks, &count);
 
     if (err == DI_OK)
         err = rfc_errata_place(t, notes->errata, notes->errata_count, f.places);
+    for (size_t i = 0; i < t->count && err == DI_OK; i++)
+        view.lines[i] = t->lines[i];
+    for (size_t i = 0; i < count; i++)
+        if (blocks[i].kind == RFC_BLOCK_ASIDE)
+            hide_bars(view.lines, &blocks[i]);
     count = join_blocks(t, blocks, count);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         f.block = &blocks[i];
@@ -348,6 +369,7 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
             err = rfc_text_is_cancelled(t, i) ? DI_CANCELLED : read_block(&f);
     }
     free(blocks);
+    free(view.lines);
     free(f.places);
     return err == DI_OK && rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : err;
 }

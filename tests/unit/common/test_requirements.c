@@ -54,6 +54,11 @@ TEST(a_requirement_is_a_whole_sentence_with_its_strongest_key_word)
          "1|MUST|A lamp that is empty: [...] MUST go out;\n"
          "1|MAY|A lamp that is empty: [...] MAY cool down.\n"
          "1|NOT RECOMMENDED|Wicks are NOT RECOMMENDED.\n"},
+        {"   It is simple.  max_oil MUST be two.  min_oil is one.\n",
+         "1|MUST|max_oil MUST be two.\n"},
+        {"      |  Note: A lamp that has been burning for more than an hour MAY\n      |  be hot.  "
+         "Take care.\n",
+         "1|MAY|Note: A lamp that has been burning for more than an hour MAY be hot.\n"},
         {"   +-----+--------------+\n   | oil | MUST be full |\n   | gas | is unused    |\n",
          "1|MUST|| oil | MUST be full |\n"},
     };
@@ -69,6 +74,7 @@ TEST(a_key_word_that_is_only_named_or_is_code_demands_nothing)
         "   We use MUST, SHALL, SHOULD, MAY and OPTIONAL in the usual way.\n",
         "   MUST and MAY have the meanings of RFC 2119.\n",
         "   Lamp ::= SEQUENCE {\n       wick  Wick OPTIONAL,\n       tank  Tank OPTIONAL }\n",
+        "   Oil burns.\n\n2.  REQUIRED Parts\n\n   There are two.\n",
         "   <!ATTLIST lamp wick CDATA #REQUIRED>\n",
         "   ( 1.2.3 NAME 'lamp' MUST ( wick $ tank ) )\n",
         "   The flag MUST_BURN and the MAYOR are set since MAY 1990.\n",
