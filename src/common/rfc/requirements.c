@@ -13,6 +13,7 @@
 #define LEAD_IN_SIZE 512 /* a longer one is not repeated before its items */
 #define LISTED_MIN 5     /* a sentence with so many different key words only lists them */
 #define QUOTED_MIN 20    /* letters in a row that an erratum shares with a sentence */
+#define ABBREVIATIONS "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S."
 #define GAP " [...]"
 
 /* Each comes before the word that it begins with. */
@@ -145,34 +146,39 @@ static void add_errata(const struct finder *f, size_t end, struct rfc_requiremen
 
 /* ---- sentences ------------------------------------------------------------------------------- */
 
+/* Does a sentence end with this word? A blank follows it. */
+static bool ends_sentence(struct slice word, bool is_first)
+{
+    const char *end = word.p + word.n, *stop = end - 1;
+
+    while (stop > word.p && strchr(")\"'", *stop) != NULL)
+        stop--;
+    if (stop == word.p || strchr(".?!", *stop) == NULL || stop[-1] == '.' ||
+        (is_first && strspn(word.p, "0123456789.") == word.n) ||
+        scan_word(word.p + (*word.p == '('), ABBREVIATIONS) > 0)
+        return false;
+    /* A name in lower case may begin a sentence, but only behind a plain word. */
+    return !is_lower(end[1]) || (word.n > 3 && memchr(word.p, '.', word.n) == end - 1 &&
+                                 scan_word(word.p, "etc.|resp.|approx.|max.|min.|incl.") == 0);
+}
+
 /* Returns the length of the first sentence of a paragraph. */
 static size_t sentence_length(const char *s)
 {
-    const char *word = s, *p = s;
+    for (const char *word = s;;) {
+        const size_t n = strcspn(word, " ");
 
-    for (; *p != '\0'; p++) {
-        if (*p == ' ' || *p == '(')
-            word = p + 1;
-        if (strchr(".?!", *p) == NULL || p == word || p[-1] == '.')
-            continue;
-
-        const char *end = p + 1 + strspn(p + 1, ")\"'");
-        const bool is_number = word == s && word + strspn(word, "0123456789.") > p;
-        const bool is_plain = end == p + 1 && *p == '.' && p - word > 2 && strchr(word, '.') == p &&
-                              scan_word(word, "etc.|resp.|approx.|max.|min.|incl.") == 0;
-
-        if (*end == ' ' && (is_plain || !is_lower(end[1])) && !is_number &&
-            scan_word(word, "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S.") == 0)
-            return (size_t)(end - s);
+        if (word[n] == '\0' || (n > 0 && ends_sentence((struct slice){word, n}, word == s)))
+            return (size_t)(word + n - s);
+        word += n + 1;
     }
-    return (size_t)(p - s);
 }
 
 /* Is the block an item or an example below a paragraph with that indentation? */
 static bool is_below(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
 {
     const char *s = line_words(&t->lines[b->line]);
-    const bool is_item = b->marker > 0 || (!is_upper(s[0]) && s[1] == ' ');
+    const bool is_item = b->marker > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
 
     return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
 }

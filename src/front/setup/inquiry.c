@@ -16,7 +16,8 @@
 #include <unistd.h>
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define MANY_TEXTS 300 /* indexing so many takes about a second */
+#define MANY_TEXTS 300                     /* indexing so many takes about a second */
+#define CHECK_LATE_US (5 * CLOCK_US_PER_S) /* for check, notes are no extras but the answer */
 #define TEXT_US (60 * CLOCK_US_PER_S)
 
 static bool is_interrupted(void *arg)
@@ -103,6 +104,8 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
 static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
 {
     struct inquiry *q = arg;
+    if (q->options.command == COMMAND_CHECK && !has_texts(q))
+        need = CONSULT_NEEDED;
     inquiry_find_peers(q, need);
     for (size_t i = 0; i < q->peers.count && visit(visit_arg, &q->peers.rows[i]); i++)
         continue;
@@ -143,6 +146,7 @@ static enum di_err begin(struct inquiry *q)
         .walk_peers = walk_peers,
         /* For this command nearby_server and active_peers take no peers that may be strangers. */
         .may_send_words = o->command == COMMAND_SEARCH,
+        .late_us = o->command == COMMAND_CHECK ? CHECK_LATE_US : 0,
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
         .borrow = borrow,
