@@ -305,10 +305,10 @@ static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, si
 }
 
 /* Lets the "|" before the lines of a note count as indentation. */
-static void hide_bars(struct rfc_line *lines, const struct rfc_block *b)
+static void hide_bars(const struct rfc_text *t, const struct rfc_block *b, struct rfc_line *copy)
 {
-    for (struct rfc_line *l = lines + b->line; l < lines + b->end; l++)
-        l->indent = (uint16_t)strspn(l->text, " |");
+    for (size_t i = b->line; i < b->end; i++)
+        copy[i].indent = (uint16_t)strspn(t->lines[i].text, " |");
 }
 
 static enum di_err read_block(struct finder *f)
@@ -362,11 +362,11 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
 
     if (err == DI_OK)
         err = rfc_errata_place(t, notes->errata, notes->errata_count, f.places);
-    for (size_t i = 0; i < t->count && err == DI_OK; i++)
-        view.lines[i] = t->lines[i];
+    if (view.lines != NULL && t->count > 0)
+        memcpy(view.lines, t->lines, t->count * sizeof(*view.lines));
     for (size_t i = 0; i < count; i++)
         if (blocks[i].kind == RFC_BLOCK_ASIDE)
-            hide_bars(view.lines, &blocks[i]);
+            hide_bars(t, &blocks[i], view.lines);
     count = join_blocks(t, blocks, count);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         f.block = &blocks[i];
