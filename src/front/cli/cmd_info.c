@@ -254,6 +254,9 @@ static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
         print_entry(in, a, &info);
     } else if (err == DI_OK) {
         err = print_info(in, a, &info);
+    } else if (err == DI_NOT_FOUND && info.is_not_issued) {
+        a->code = inquiry_not_issued(in, rfc);
+        err = DI_OK;
     } else if (err == DI_NOT_FOUND) {
         (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
         a->code = inquiry_nobody(in, what);

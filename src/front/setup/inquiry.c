@@ -305,6 +305,22 @@ static bool has_file(const struct inquiry *q, uint32_t rfc)
     return access(path, F_OK) == 0;
 }
 
+enum cli_exit inquiry_not_issued(struct inquiry *q, uint32_t rfc)
+{
+    return events_fail(q->events, CLI_EXIT_NOBODY, "", "rfc-index.txt lists it as \"Not Issued\"",
+                       "RFC %u was never issued", rfc);
+}
+
+static bool is_not_issued(struct inquiry *q, uint32_t rfc)
+{
+    struct rfc_info info;
+    const bool is_unknown = consult_info(q->consult, rfc, false, &info) == DI_NOT_FOUND;
+    const bool is_listed_so = info.is_not_issued;
+
+    rfc_info_fini(&info);
+    return is_unknown && is_listed_so;
+}
+
 enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
 {
     struct events *e = q->events;
@@ -327,6 +343,8 @@ enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
                            "the library leaves out the file of that name", "cannot read RFC %u",
                            rfc);
+    if (is_not_issued(q, rfc))
+        return inquiry_not_issued(q, rfc);
     if (inquiry_has_nothing(q))
         return inquiry_nobody(q, "nothing to read");
     if (trust_is_on())
