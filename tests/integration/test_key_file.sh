@@ -74,6 +74,10 @@ mkdir credentials
 install -m 440 other credentials/p2pdi.key
 CREDENTIALS_DIRECTORY=$work/credentials expect 0 credential key
 has credential.log "$(sed -n '1s/.* //p' other)"
+# If it cannot look at its credentials, it does not go on without them. A loop of links stops root, too.
+ln -s loop loop
+CREDENTIALS_DIRECTORY=$work/loop expect 2 loop key
+has loop.err 'loop/p2pdi.key'
 
 # The experiment and its programs do not even read the file. With --trust they would download nothing.
 cp damaged "$file"

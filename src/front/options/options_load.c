@@ -7,6 +7,7 @@
 #include "p2pdi/common/state/state.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -341,7 +342,8 @@ static const char *default_key(const char *user_file, char out[STATE_PATH_SIZE])
 
     if (credentials != NULL) {
         snprintf(out, STATE_PATH_SIZE, "%s/p2pdi.key", credentials);
-        if (access(out, F_OK) == 0)
+        /* A credential that is out of reach must stop the start, or the network would be open. */
+        if (access(out, F_OK) == 0 || errno != ENOENT)
             return out;
     }
     if (slash == NULL)
