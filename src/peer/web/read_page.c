@@ -182,7 +182,12 @@ static void put_facts(struct buf *out, const struct reading *r)
             "<dt>Unchecked</dt><dd>the signed list does not vouch for all of these facts</dd>\n");
     html_put(out, "</dl>\n");
     put_gaps(out, r->from);
-    if (r->text == NULL)
+    if (r->text == NULL && !is_here && r->info.is_not_issued)
+        html_put(out,
+                 "<p class=\"notice\">RFC %u was never issued: the RFC Editor has left this "
+                 "number unused.</p>\n",
+                 r->info.card.rfc);
+    else if (r->text == NULL)
         html_put(out, "<p class=\"notice\">%s</p>\n",
                  is_here ? "This RFC is not here as text. Open it in one of the formats above."
                          : "This peer does not have the text of this RFC, and no other peer has "
