@@ -92,7 +92,7 @@ void html_put(struct buf *out, const char *markup, ...)
         } else if (takes(&markup, "%d")) {
             buf_printf(out, "%d", va_arg(ap, int));
         } else if (takes(&markup, "%u")) {
-            buf_printf(out, "%u", va_arg(ap, unsigned));
+            buf_append_u64(out, va_arg(ap, unsigned));
         } else if (takes(&markup, "%zu")) {
             buf_printf(out, "%zu", va_arg(ap, size_t));
         } else if (takes(&markup, "%lld")) {

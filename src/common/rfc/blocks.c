@@ -88,8 +88,8 @@ static bool is_drawn(const char *s)
 {
     if (s[1] == '\0')
         return strchr("|{}\\", *s) != NULL;
-    return *s == '|' || (s[1] != ' ' && !is_alnum(s[1]) &&
-                         scan_word(s, "::=|+-|---|___|===|....|*/|-->|<--") > 0);
+    return *s == '|' || (*s != ',' && *s != '"' && *s != ')' && s[1] != ' ' && !is_alnum(s[1]) &&
+                         scan_word(s, "::=|+-|+=+|---|___|===|....|*/|-->|<--") > 0);
 }
 
 /* Counts the bytes of a line. Returns false for a comment, or if it has a gap of that width. */
@@ -97,17 +97,20 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
 {
     size_t letters = 0;
 
-    if (*s == '|' || scan_word(s, "--|//|/*|#|;|C: |S: ") > 0)
+    if (*s != '\0' && (!is_alnum(*s) || s[1] == ':') &&
+        (*s == '|' || scan_word(s, "--|//|/*|#|;|C: |S: ") > 0))
         return false;
-    /* All bytes of a text pass this loop. Most are letters and blanks, which take no branch. */
-    for (size_t gap = 0; *s != '\0'; s++) {
-        bool is_blank = *s == ' ', is_letter = is_lower((char)(*s | 0x20)) | ((*s & 0x80) != 0);
+    /* All bytes of a text pass this loop. Letters and single blanks take the same branch. */
+    for (; *s != '\0'; s++) {
+        const unsigned is_letter = (uint8_t)((*s | 0x20) - 'a') < 26;
 
-        gap = (gap + 1) * is_blank;
         letters += is_letter;
-        if (gap >= gap_limit)
+        if (is_letter | ((*s == ' ') & (s[1] != ' ')))
+            continue;
+        if (*s == ' ' && strspn(s, " ") >= gap_limit)
             return false;
-        if (is_letter | is_blank)
+        letters += (*s & 0x80) != 0;
+        if (*s == ' ' || (*s & 0x80) != 0)
             continue;
         n->is_drawn |= is_drawn(s);
         n->signs += strchr("=;{}<>_*", *s) != NULL;
@@ -157,9 +160,10 @@ static bool is_caption(const struct rfc_line *l)
 static bool has_code(const char *s)
 {
     bool has_address = strstr(s, "<http") != NULL || (strchr(s, '@') != NULL && is_upper(*s));
+    bool begins_as_text = is_alnum(*s) || strchr("(\"*", *s) != NULL || (*s & 0x80) != 0 ||
+                          (*s == '+' && text_is_digit(s[1]));
 
-    return strpbrk(s, has_address ? "={}" : "={}<>") != NULL ||
-           !(is_alnum(*s) || strchr("(\"*", *s) != NULL || (*s & 0x80) != 0) ||
+    return !begins_as_text || strpbrk(s, has_address ? "={}^" : "={}^<>") != NULL ||
            s[strlen(s) - 1] == ';';
 }
 
@@ -179,7 +183,7 @@ static size_t term_of(const struct rfc_line *l)
     struct tally term = {0};
 
     for (size_t i = 0; i < n; i++) {
-        term.signs += strchr("=;{}<>|+\\", s[i]) != NULL || (s[i] == ' ' && s[i + 1] == ' ');
+        term.signs += strchr("=;{}|+\\", s[i]) != NULL || (s[i] == ' ' && s[i + 1] == ' ');
         term.letters += is_alnum(s[i]);
     }
     return n < HANGING_MAX && term.signs == 0 && term.letters * 2 > n ? n : 0;
@@ -259,7 +263,8 @@ static enum grade grade_paragraph(const struct rfc_text *t, const struct rfc_blo
         (is_ended ? odd * 2 <= n.letters : first < last && odd * 8 <= n.letters))
         return GRADE_PROSE;
     /* "o  a | b: a divides b" */
-    if (is_item && n.letters > n.signs && (is_alnum(*words) || !n.is_drawn) &&
+    if (is_item && n.letters > n.signs &&
+        (!n.is_drawn || (is_alnum(*words) && n.others * 2 <= n.letters)) &&
         strchr("|{}", last->text[last->len - 1]) == NULL)
         return GRADE_PROSE;
     /* A rule of a grammar may end with a sentence, as its comment. */
@@ -270,7 +275,7 @@ static enum grade grade_paragraph(const struct rfc_text *t, const struct rfc_blo
     /* A sentence may quote some code or an arrow, */
     if (is_ended && n.small_words >= 3 && n.small_words * 7 >= n.words && odd * 2 <= n.letters)
         return GRADE_PROSE;
-    if (n.is_drawn)
+    if (n.is_drawn || (n.letters == 0 && !text_is_digit(*words)))
         return GRADE_SHAPE;
     /* or list many numbers. */
     if (!is_rule && n.small_words >= (is_ended ? 1U : 2U) && n.signs * 8 <= n.letters)
@@ -279,7 +284,7 @@ static enum grade grade_paragraph(const struct rfc_text *t, const struct rfc_blo
     if (b->has_term && !is_ended && first == last && marker_end[-1] != ':')
         return GRADE_SHAPE;
     /* A dump has many digits, or one word in each line. */
-    if (first < last && (n.others * 3 > n.letters || n.words <= b->end - b->line))
+    if (first < last && (n.others * 3 > n.letters * 2 || n.words <= b->end - b->line))
         return GRADE_SHAPE;
     return is_rule || n.signs * 6 > n.letters || has_code(words) ? GRADE_CODE : GRADE_LABEL;
 }
@@ -381,8 +386,10 @@ static bool is_example(const struct finder *f, const struct rfc_line *l)
 
     if (f->settled < f->count) /* it is a label */
         return end == ':' && is_field(l);
-    return (end == ':' || end == ',' || is_lower(end)) &&
-           (is_field(l) || l->indent > before->indent);
+    if (end != ':' && end != ',' && !is_lower(end))
+        return false;
+    return is_field(l) || (l->indent > before->indent && strstr(l->text, ": ") == NULL &&
+                           l->text[l->len - 1] != ',');
 }
 
 static enum grade grade_run(const struct finder *f, const struct run *r)

@@ -255,6 +255,7 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
         {"   To: loft\n   Subject: seeds\n", "S2"},
         {"   00C1C2B3 05419F5A 41344D7E 4359933D 734096F5 56197A9B 244342B8\n   6C2F0A11\n", "S2"},
         {"   name = first / second ; the name of a bird that is in the loft.\n", "S1"},
+        {"   1.   o-------Feed------->\n", "S1"},
         /* Sentences with numbers and signs. */
         {"   It amends RFCs 8001, 8002, 8003, 8004, 8005, 8006, 8007, 8008, and\n   8009.\n", "P2"},
         {"   A loft has a table that is called its `bird-->perch map', and it\n   looks into it.\n",
