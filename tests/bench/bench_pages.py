@@ -48,8 +48,9 @@ def lost_lines(path, rfc, page):
     """The lines of the file whose letters and digits the page does not have, in their order."""
     text = re.sub(r"[^\n]\x08(?!_)", "", path.read_bytes().decode("latin-1"))  # printed over each other
     lines = [line for line in text.split("\n") if line.strip(" \t\r\0")]
-    article = page[page.index("</dl>"):page.index("</article>")].replace(">Contents</a>", ">", 1)
-    article = re.sub(r'<details id="erratum.*?</details>|<summary>.*?</summary>|<[^>]*>', "", article, flags=re.S)
+    article = page[page.index("</dl>"):page.index("</article>")]
+    article = re.sub(r'<details id="erratum.*?</details>|<p class="finding.*?</p>|<summary>.*?</summary>|<[^>]*>', "",
+                     article, flags=re.S)
     letters = NO_LETTER.sub("", html.unescape(article)).replace("\n", "")
     lost, at = [], 0
     for index, wanted in enumerate(NO_LETTER.sub("", "\n".join(lines)).split("\n")):

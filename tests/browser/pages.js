@@ -38,6 +38,24 @@ async function arrives(page, end, heading) {
     }), heading);
 }
 
+// The visitor opens the contents and closes them, and is still at the same place.
+async function closesContents(page) {
+    const before = await page.evaluate(() => scrollY);
+    const link = await page.getByRole('link', { name: 'Contents' }).boundingBox();
+    await page.mouse.click(link.x + 5, link.y + 5);
+    await page.getByRole('link', { name: 'Close' }).click();
+    await page.getByRole('navigation').waitFor({ state: 'hidden' });
+    assert(before > 0);
+    assert.strictEqual(await page.evaluate(() => scrollY), before);
+}
+
+function isInSight(locator) {
+    return locator.evaluate(e => {
+        const { top, left, width, height } = e.getBoundingClientRect();
+        return e.contains(document.elementFromPoint(left + width / 2, top + height / 2));
+    });
+}
+
 async function search(page, words, name = 'Search the RFCs') {
     await page.getByRole('searchbox', { name }).fill(words);
     await page.keyboard.press('Enter');
@@ -59,14 +77,16 @@ async function visit(browser, root, width, colorScheme) {
     await arrives(page, 'read/20#section-2', 'Details');
     await check(page);
     const scrolls = await page.locator('article > pre').last().evaluate(e => e.scrollWidth > e.clientWidth);
-    assert.strictEqual(scrolls, width < 500, 'a drawing keeps its shape');
+    assert(!scrolls, 'a drawing of 70 columns fits');
 
     await page.getByRole('link', { name: 'Section 2', exact: true }).click();
     await arrives(page, 'read/40#section-2', 'Kinds');
     await page.goBack();
     await arrives(page, 'read/20#section-2', 'Details');
-    if (width < 500)
+    if (width < 500) {
+        await closesContents(page);
         await page.getByRole('link', { name: 'Contents' }).click();
+    }
     await page.getByRole('navigation').getByRole('link', { name: 'Introduction' }).click();
     await arrives(page, 'read/20#section-1', 'Introduction');
 
@@ -78,6 +98,10 @@ async function visit(browser, root, width, colorScheme) {
     assert(await page.getByText('one letter').isVisible(), 'a verified erratum is shown');
     assert(!await page.getByText('two roofs').isVisible(), 'another one is folded');
     await check(page);
+    await page.goto(`${root}read/10#section-2`);
+    await arrives(page, 'read/10#section-2', 'Details');
+    for (const words of ['RFC 10', 'Obsolete', 'Informational'])
+        assert(await isInSight(page.locator('.standing').getByText(words, { exact: true })), `${words} stays in sight`);
     for (const url of [`${root}read/30`, `${root}list?from=1`, `${root}rfc/`, `http://${rs}/`]) {
         await page.goto(url);
         await check(page);

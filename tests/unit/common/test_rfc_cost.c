@@ -61,6 +61,8 @@ static const struct shape shapes[] = {
     {"empty lines", TOP "`\n'The end.\n", NULL},
     {"lines of one letter", "`a\n'", NULL},
     {"paragraphs of one letter", "`a\n\n\n'", NULL},
+    {"labels and drawings", TOP "`   Type\n\n      +--+\n\n'", NULL},
+    {"web addresses that go on", TOP "`   <http://a/\n   bbb/\n   http://a/b-\n'", NULL},
     {"one line", "`word '", NULL},
     {"lines that end with CR", "`a\r'", NULL},
     {"tabs", "\n`\t\t\t\t\t\t\t\ta'", NULL},
