@@ -29,6 +29,8 @@ cat >b.rfcs/rfc-index.txt <<'EOF'
 8603 Candles. A. Author. June 2019. (Format: TXT) (Status: INFORMATIONAL)
      (DOI: 10.17487/RFC8603)
 
+8604 Not Issued.
+
 EOF
 erratum() {
     printf '{"errata_id":"%s","doc-id":"RFC8602","errata_status_code":"%s","errata_type_code":"%s",' "$1" "$2" "$3"
@@ -102,6 +104,14 @@ echo 'RFC 8603 section 1' >textless
 expect 4 unknown check unknown src "${own[@]}"
 has unknown.err 'unknown:1: cannot look up RFC 8699'
 diff wanted unknown.log
+echo 'RFC 8604 section 1' >never
+expect 7 never check never "${own[@]}"
+has never.log 'never:1: RFC 8604 was never issued'
+mkdir listed.rfcs
+cp b.rfcs/rfc{8602,-index}.txt listed.rfcs
+echo 'RFC 8602 section 2' >corrected
+expect 1 no_errata check corrected --share listed.rfcs --rs "$rs"
+has no_errata.err 'an erratum may pass'
 expect 4 textless check textless "${own[@]}"
 expect 6 missing check nothing src "${own[@]}"
 diff wanted missing.log
@@ -119,6 +129,14 @@ expect 1 far_no_index check plain --rs "$rs"
 has far_no_index.err 'an obsolete RFC may pass'
 say texts quit
 ended texts 0
+released=$(dirname "$0")/../../build/released/p2pdi # tests/released builds it
+if [[ -x $released ]]; then
+    P2PDI=$released start_peer texts --state "$work/released.state"
+    offer texts 1
+    expect 1 released check plain --rs "$rs"
+    say texts quit
+    ended texts 0
+fi
 
 # An empty machine sends only numbers. With --trust it marks what peers say about an RFC.
 start_peer b

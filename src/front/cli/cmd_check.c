@@ -42,7 +42,7 @@ struct known {
     struct rfc_notes notes;
     struct rfc_text *text; /* NULL: no section is cited, or nobody has the text */
     struct rfc_erratum_place *places;
-    bool is_unchecked;
+    bool is_not_issued, is_unchecked;
 };
 
 /* ---- collecting ------------------------------------------------------------------------------ */
@@ -115,7 +115,9 @@ static void judge(const struct known *k, const struct rfc_citation *at, struct v
     const struct rfc_text *t = k->text;
     const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, at->anchor);
 
-    if (s != NULL) {
+    if (k->is_not_issued) {
+        v->kind = "not_issued";
+    } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
         v->successor = rfc_notes_successor(&k->notes, (size_t)(s - t->sections));
     } else if (!at->is_sure || !rfc_anchor_number(at->anchor, v->section)) {
@@ -145,6 +147,7 @@ static void append_sentence(struct buf *out, uint32_t rfc, const struct known *k
     if (v->section[0] != '\0')
         buf_printf(out, " %s %s", text_is_digit(v->section[0]) ? "section" : "appendix",
                    v->section);
+    buf_append_str(out, k->is_not_issued ? " was never issued" : "");
     if (strcmp(v->kind, "no_section") == 0)
         buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
     if (is_obsolete) {
@@ -253,14 +256,16 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         needs_text |= x->at.anchor[0] != '\0';
 
     const enum di_err err = look_up(in->consult, rfc, needs_text, &k, &no_text);
+    const bool is_unknown = err == DI_OK && k.notes.year == 0 && k.text == NULL;
 
-    if (err == DI_OK && k.notes.year == 0 && k.text == NULL) {
+    k.is_not_issued = is_unknown && inquiry_is_not_issued(in, rfc);
+    if (is_unknown && !k.is_not_issued) {
         char what[256];
 
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + first->path, first->at.line, rfc);
         c->code = inquiry_nobody(in, what);
-    } else if (err == DI_OK) {
+    } else if (err == DI_OK && !is_unknown) {
         c->code = no_text == DI_OK ? c->code : inquiry_no_text(in, rfc, no_text);
         c->lacks_index |= !k.notes.has_index;
         c->lacks_errata |= needs_text && !k.notes.has_errata;
@@ -336,7 +341,7 @@ static enum cli_exit print(struct check *c, size_t files)
                found);
     if (found > 0)
         return CLI_EXIT_FINDINGS;
-    return c->lacks_index ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
+    return c->lacks_index || c->lacks_errata ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
 }
 
 enum cli_exit cmd_check(const struct options *o, struct events *e)

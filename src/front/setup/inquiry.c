@@ -311,7 +311,7 @@ enum cli_exit inquiry_not_issued(struct inquiry *q, uint32_t rfc)
                        "RFC %u was never issued", rfc);
 }
 
-static bool is_not_issued(struct inquiry *q, uint32_t rfc)
+bool inquiry_is_not_issued(struct inquiry *q, uint32_t rfc)
 {
     struct rfc_info info;
     const bool is_unknown = consult_info(q->consult, rfc, false, &info) == DI_NOT_FOUND;
@@ -343,7 +343,7 @@ enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
                            "the library leaves out the file of that name", "cannot read RFC %u",
                            rfc);
-    if (is_not_issued(q, rfc))
+    if (inquiry_is_not_issued(q, rfc))
         return inquiry_not_issued(q, rfc);
     if (inquiry_has_nothing(q))
         return inquiry_nobody(q, "nothing to read");

@@ -468,10 +468,8 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
     to->year = to->year != 0 ? to->year : READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
-    /* A peer that tells neither is taken to have both files, if it knows the RFC. */
-    const bool knows = READ_NUMBER(root, "year", 9999) != 0;
-    to->has_index |= knows && !json_is_false(json_object_get(root, "index_known"));
-    to->has_errata |= knows && !json_is_false(json_object_get(root, "errata_known"));
+    to->has_index |= READ_FLAG(root, "index_known");
+    to->has_errata |= READ_FLAG(root, "errata_known");
     read_relatives(json_object_get(root, "current"), &to->current);
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
     for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && takes_errata; i++) {

@@ -348,6 +348,7 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
         for (size_t i = 0; i < heard->errata_count; i++)
             (void)rfc_notes_add_erratum(own, &heard->errata[i]);
     return own->year != before.year || own->status != before.status ||
+           own->has_index != before.has_index || own->has_errata != before.has_errata ||
            own->current.count != before.current.count ||
            own->updated_by.count != before.updated_by.count ||
            own->errata_count != before.errata_count;
@@ -369,9 +370,15 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
     others_ask_all(o, true, slice_of(path), c->has_borrowed ? PATIENT_US : late_us(c));
-    for (struct other *p = o->at; p < o->at + o->count; p++)
+    for (struct other *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_ANSWERED && !search_json_read_notes(other_answer(p), rfc, &heard))
             p->state = OTHER_SILENT;
+        /* Version 1.0.0 never tells of its index. Only a first page says "Standards Track". */
+        if (p->state == OTHER_ANSWERED && p->has_errata) {
+            heard.has_errata = true;
+            heard.has_index |= heard.year != 0 && heard.status != RFC_STATUS_STANDARDS_TRACK;
+        }
+    }
     if (merge_notes(c, out, &heard))
         c->is_unchecked = trust_is_on();
     rfc_notes_fini(&heard);

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/wire/line.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -135,6 +136,28 @@ static bool ask_holdings(const struct round *r, struct other *p, int64_t began_u
     return is_needed;
 }
 
+static bool has_words(const struct buf *b, const char *words)
+{
+    return memmem(buf_bytes(b), b->len, words, strlen(words)) != NULL;
+}
+
+/* The notes of version 1.0.0 do not say whether the peer has errata.json. Its info does. */
+static void ask_for_errata(const struct round *r, struct other *p, int64_t began_us)
+{
+    char path[64];
+    struct buf info;
+    if (p->has_told_info || strncmp(buf_bytes(&p->question), "/notes/", 7) != 0 ||
+        has_words(&p->answer, ",\"errata_known\":"))
+        return;
+    (void)snprintf(path, sizeof path, "/info/%.*s", (int)p->question.len - 7,
+                   buf_bytes(&p->question) + 7);
+    buf_init(&info, ANSWER_MAX);
+    p->has_told_info =
+        asker_page(r->asker, &p->addr, slice_of(path), began_us + ASK_US, &info) == DI_OK;
+    p->has_errata = has_words(&info, ",\"errata_known\":true");
+    buf_fini(&info);
+}
+
 static void ask_one(void *arg, size_t i)
 {
     struct round *r = arg;
@@ -146,6 +169,8 @@ static void ask_one(void *arg, size_t i)
         return;
     const enum di_err err =
         fetch(r, p, (struct slice){buf_bytes(&p->question), p->question.len}, began_us);
+    if (err == DI_OK)
+        ask_for_errata(r, p, began_us);
     lock_acquire(&r->others->lock);
     p->state = err == DI_NOT_FOUND ? OTHER_NEEDLESS : state_after(err);
     lock_release(&r->others->lock);

@@ -29,7 +29,8 @@ struct other {
     } state;
     bool was_busy, was_indexing; /* in an earlier round */
     struct holdings holdings;
-    struct buf question; /* a path with its query */
+    bool has_told_info, has_errata; /* only of a peer whose notes do not tell of errata.json */
+    struct buf question;            /* a path with its query */
     struct buf answer;
 };
 

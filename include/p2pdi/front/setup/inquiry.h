@@ -52,6 +52,8 @@ enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t n
 void inquiry_tell_gaps(struct inquiry *q);
 /* Reports that nobody knows of something, and why. Returns the exit code. */
 enum cli_exit inquiry_nobody(struct inquiry *q, const char *what) DI_MUST_CHECK;
+/* Does rfc-index.txt list that number as "Not Issued"? */
+bool inquiry_is_not_issued(struct inquiry *q, uint32_t rfc);
 /* Reports that no RFC has that number. Returns the exit code. */
 enum cli_exit inquiry_not_issued(struct inquiry *q, uint32_t rfc) DI_MUST_CHECK;
 /* Reports why consult_text has failed with that error. Returns the exit code. */
