@@ -29,6 +29,9 @@ printf '[{"errata_id":"7","doc-id":"RFC8610","errata_status_code":"Verified","er
 in_force="In force, by p2pdi's comparison of the texts: RFC"
 named='(there may be more): RFC 8615#1'
 
+start_rs rs
+export P2PDI_RS=$rs
+
 # Through a chain, and to either successor.
 expect 0 food read 8610#1 --share full.rfcs
 has food.err "$in_force 8630#2 (Diet)"
@@ -49,15 +52,17 @@ has_not json.log '^^^'
 # An empty machine gets the same, and stores nothing.
 signer librarian
 sign full.rfcs
-start_rs rs
+cp -r full.rfcs changed
 start_peer full
 offer full 5
 mkdir empty
 for trust in '' "--trust=$signer"; do
-    # A busy peer is not waited for long for a hint, so this may take several tries.
+    # read does not wait long for a busy peer, so this may take several tries.
     for ((tries = 0; tries < patience; tries++)); do
-        expect 0 far read 8610#2 --share empty --rs "$rs" $trust
-        ! grep -qF "$named" far.err || break
+        if "$P2PDI" read 8610#2 --share empty ${trust:+"$trust"} >far.log 2>far.err </dev/null &&
+            grep -qF "$in_force" far.err && grep -qF "$named" far.err; then
+            break
+        fi
         sleep 1
     done
     has far.err "$in_force 8631#1 (Rings)" "$named"
@@ -65,7 +70,8 @@ done
 [[ ! -e empty/rfc8631.txt ]] || fail 'a text was stored'
 
 # A successor that differs from the signed list is not compared.
-cp -r full.rfcs changed
+say full leave
+event full left
 sed -i 's/^1.  Rings/1.  Forged/' changed/rfc8631.txt
 expect 0 believed read 8610#2 --share changed
 has believed.err Forged

@@ -35,10 +35,10 @@ static bool split(struct side *s)
     bool is_margin = true, has_room = true;
 
     for (size_t at = 0, from = 0; at <= s->text.n && has_room; at++) {
-        const char c = at < s->text.n ? s->text.p[at] : '\0';
+        const int c = at < s->text.n ? (uint8_t)s->text.p[at] : '\0';
 
         is_margin = is_margin && (c == ' ' || c == '|' || c == '!');
-        if (is_margin || (uint8_t)c <= ' ') {
+        if (is_margin || c <= ' ') {
             has_room = add_word(s, (struct slice){s->text.p + from, at - from});
             from = at + 1;
         }

@@ -216,8 +216,8 @@ static bool is_within(const struct moves *m, size_t inner, size_t outer)
     return inner == outer;
 }
 
-/* Returns the new section with the best score; NULL if that is in doubt. */
-static const struct rfc_finding *choose(const struct moves *m, const float *scores, bool is_whole)
+/* Returns the new section with the best score; m->count if that is in doubt. */
+static size_t choose(const struct moves *m, const float *scores, bool is_whole)
 {
     size_t best = m->old_count;
     float rival = 0;
@@ -232,8 +232,8 @@ static const struct rfc_finding *choose(const struct moves *m, const float *scor
         if (scores[best] >= certainties[i].score &&
             rival < scores[best] * certainties[i].rival_share &&
             (is_whole || !certainties[i].needs_all_texts))
-            return &m->sections[best];
-    return NULL;
+            return best;
+    return m->count;
 }
 
 /* cosines has a row for each old section, and a column for each section. */
@@ -269,10 +269,10 @@ enum di_err moves_find(struct moves *m, bool is_whole, struct rfc_notes *notes)
         find_cosines(m, &m->texts, old, cosines + old * m->count);
         score(m, old, cosines, scores);
 
-        const struct rfc_finding *best = choose(m, scores, is_whole);
+        const size_t best = choose(m, scores, is_whole);
 
-        if (best != NULL) {
-            struct rfc_finding found = *best;
+        if (best < m->count) {
+            struct rfc_finding found = m->sections[best];
 
             found.from = m->sections[old].from;
             has_room = rfc_notes_add_finding(notes, &found);

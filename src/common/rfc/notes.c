@@ -425,7 +425,7 @@ const char *rfc_notes_marks(const struct rfc_text *t, size_t line)
 void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
 {
     const struct rfc_line *l = &t->lines[line];
-    const char *marks = rfc_notes_marks(t, line), sign = l->note == RFC_NOTE_EDITORIAL ? '~' : '^';
+    const char *marks = rfc_notes_marks(t, line), *sign = l->note == RFC_NOTE_EDITORIAL ? "~" : "^";
     const char *last = marks == NULL ? NULL : memrchr(marks, RFC_CHANGED, l->len);
 
     if (last == NULL)
@@ -433,6 +433,6 @@ void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
     buf_append_str(out, RFC_NOTE_MARK);
     for (size_t i = strlen(RFC_NOTE_MARK); marks + i <= last; i++)
         if (((uint8_t)l->text[i] & 0xC0) != 0x80) /* one for each character */
-            buf_append_char(out, marks[i] == RFC_CHANGED ? sign : ' ');
+            buf_append_str(out, marks[i] == RFC_CHANGED ? sign : " ");
     buf_append_char(out, '\n');
 }
