@@ -17,7 +17,6 @@
 #include <string.h>
 
 #define ANCHORS_MAX 32768 /* paragraphs come last, so a longer text lacks only some of those */
-#define TRIES_MAX 131072  /* a title that comes often tries many names */
 #define NAME_CUT 32       /* characters of a name, with "name-" */
 #define NAME_CUT_MAX 40   /* a name that is taken may grow to so many */
 #define NAME_REPEATS_MAX 99
@@ -26,8 +25,8 @@
 struct listing {
     const struct rfc_text *t;
     struct rfc_anchors all; /* has room for ANCHORS_MAX, so the tree can point into it */
-    void *taken;            /* a tree of their ids */
-    size_t tries;
+    void *taken;            /* a tree of them, by the id with which each begins */
+    uint8_t *repeats;       /* by anchor: how many numbers its id has been tried with */
     enum di_err err;
 };
 
@@ -42,7 +41,7 @@ __attribute__((format(printf, 4, 5))) static void add(struct listing *l, size_t 
 {
     va_list args;
 
-    if (l->all.count == ANCHORS_MAX || l->tries++ >= TRIES_MAX)
+    if (l->all.count == ANCHORS_MAX)
         return;
 
     struct rfc_anchor *a = &l->all.at[l->all.count];
@@ -116,8 +115,15 @@ static void add_name(struct listing *l, size_t line, size_t end, const char *tit
     do
         add(l, line, end, "%.*s", cut, name);
     while (l->all.count == before && cut++ < (int)strlen(name));
-    for (int repeat = 2; l->all.count == before && repeat <= NAME_REPEATS_MAX; repeat++)
-        add(l, line, end, "%s-%d", name, repeat);
+    if (l->all.count != before)
+        return;
+
+    struct rfc_anchor *const *first =
+        (struct rfc_anchor *const *)tfind(name, &l->taken, compare_ids);
+    uint8_t *tried = first != NULL ? &l->repeats[*first - l->all.at] : NULL;
+
+    while (tried != NULL && l->all.count == before && *tried + 2 <= NAME_REPEATS_MAX)
+        add(l, line, end, "%s-%d", name, 2 + (*tried)++);
 }
 
 /* ---- sections, figures and tables -------------------------------------------------------------- */
@@ -322,7 +328,9 @@ static void keep_id(void *id)
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out)
 {
-    struct listing l = {.t = t, .all.at = malloc(ANCHORS_MAX * sizeof(*l.all.at))};
+    uint8_t repeats[ANCHORS_MAX] = {0};
+    struct listing l = {
+        .t = t, .repeats = repeats, .all.at = malloc(ANCHORS_MAX * sizeof(*l.all.at))};
 
     *out = l.all;
     if (l.all.at == NULL)
