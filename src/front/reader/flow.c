@@ -280,7 +280,8 @@ static void put_block(struct writer *w, const struct rfc_block *b)
     for (size_t line = b->line; line < b->end; line++)
         has_note = has_note || lines[line].note != RFC_NOTE_NONE;
     /* A heading may be underlined. */
-    if (has_note || b->kind == RFC_BLOCK_SHAPE || (b->kind == RFC_BLOCK_HEADING && !is_prose(last)))
+    if (has_note || b->kind == RFC_BLOCK_SHAPE || b->kind == RFC_BLOCK_ASIDE ||
+        (b->kind == RFC_BLOCK_HEADING && !is_prose(last)))
         put_shape(w, b);
     else if (b->kind == RFC_BLOCK_HEADING)
         put_words(w, b->line, b->end, b->indent + 3U);
