@@ -100,14 +100,37 @@ static bool has_capitals(const char *s, size_t n)
     return false;
 }
 
-/* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
-static void put_plain(const struct article *a, const char *line, size_t from, size_t to)
+static bool ends_with(const struct rfc_line *l, const char *word)
 {
-    const char *at = line + from, *end = line + to;
+    return l->len >= strlen(word) && strcmp(l->text + l->len - strlen(word), word) == 0;
+}
+
+/* Finds the next key word in a line, or the "NOT" that a line break has parted from one. */
+static struct slice next_key_word(const struct rfc_text *t, const struct rfc_line *l,
+                                  const char *at)
+{
+    if (at == l->text + l->indent && strncmp(at, "NOT", 3) == 0 && strchr(" ,.:", at[3]) != NULL &&
+        l > t->lines &&
+        (ends_with(l - 1, "MUST") || ends_with(l - 1, "SHOULD") || ends_with(l - 1, "SHALL")))
+        return (struct slice){at, 3};
+
+    const struct slice key = rfc_key_word_next(l->text, at);
+
+    if (key.n == 0 && key.p - at >= 3 && ends_with(l, " NOT") && l + 1 < t->lines + t->count &&
+        strncmp(l[1].text + l[1].indent, "RECOMMENDED", 11) == 0)
+        return (struct slice){key.p - 3, 3};
+    return key;
+}
+
+/* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
+static void put_plain(const struct article *a, size_t line, size_t from, size_t to)
+{
+    const struct rfc_line *l = &a->text->lines[line];
+    const char *at = l->text + from, *end = l->text + to;
     const bool may_have_key = a->is_prose && has_capitals(at, to - from);
 
     for (struct slice key;
-         may_have_key && (key = rfc_key_word_next(line, at)).n > 0 && key.p + key.n <= end;
+         may_have_key && (key = next_key_word(a->text, l, at)).n > 0 && key.p + key.n <= end;
          at = key.p + key.n) {
         html_text(a->out, (struct slice){at, (size_t)(key.p - at)});
         html_put(a->out, "<b class=\"bcp14\">%.*s</b>", (int)key.n, key.p);
@@ -125,7 +148,7 @@ static void put_linked(const struct article *a, size_t line, size_t from, size_t
     for (; count > 0; count--, l++) {
         if (l->from < from || l->to > to)
             continue;
-        put_plain(a, text, from, l->from);
+        put_plain(a, line, from, l->from);
         if (l->rfc == 0)
             begin_link_to_line(a, l->target_line);
         else
@@ -134,7 +157,7 @@ static void put_linked(const struct article *a, size_t line, size_t from, size_t
         from = l->to;
     }
     if (from < to)
-        put_plain(a, text, from, to);
+        put_plain(a, line, from, to);
 }
 
 /* Writes a line from that byte on. Each line of a web address is a link to the whole address. */
