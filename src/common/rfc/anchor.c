@@ -49,22 +49,20 @@ static const struct rfc_section *find_numbered(const struct rfc_text *t, char *n
 }
 
 /* Finds an anchor that the page of the text has. Without memory there is none. */
-static bool find_listed(const struct rfc_text *t, const char *id, struct rfc_anchor *out)
+static const struct rfc_anchor *find_listed(const struct rfc_text *t, const char *id,
+                                            struct rfc_anchors *all)
 {
     struct rfc_block *blocks = NULL;
-    struct rfc_anchors all = {0};
-    size_t count = 0, i = 0;
+    size_t count = 0;
 
-    if (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
-        rfc_anchors_list(t, blocks, count, &all) != DI_OK)
-        all.count = 0;
-    while (i < all.count && strcasecmp(all.at[i].id, id) != 0)
-        i++;
-    if (i < all.count)
-        *out = all.at[i];
-    free(all.at);
+    if (all->at == NULL && (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
+                            rfc_anchors_list(t, blocks, count, all) != DI_OK))
+        all->count = 0;
     free(blocks);
-    return i < all.count;
+    for (size_t i = 0; i < all->count; i++)
+        if (strcasecmp(all->at[i].id, id) == 0)
+            return &all->at[i];
+    return NULL;
 }
 
 /* People type titles, too: "freshness", "Content Type". */
@@ -77,21 +75,22 @@ static const struct rfc_section *find_titled(const struct rfc_text *t, const cha
     return NULL;
 }
 
-bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
+bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
+                            struct rfc_section *out)
 {
     char number[RFC_SECTION_SIZE];
-    struct rfc_anchor listed = {0};
+    const struct rfc_anchor *listed;
     const struct rfc_section *s =
         rfc_anchor_number(anchor, number) ? find_numbered(t, number) : NULL;
 
     /* A title comes before the label of a reference, but "name-..." is exact. */
     if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
         s = find_titled(t, anchor);
-    if (s == NULL && anchor[0] != '\0' && find_listed(t, anchor, &listed)) {
-        s = rfc_text_section_at(t, listed.line);
+    if (s == NULL && anchor[0] != '\0' && (listed = find_listed(t, anchor, all)) != NULL) {
+        s = rfc_text_section_at(t, listed->line);
         *out = s != NULL ? *s : (struct rfc_section){0};
-        out->line = listed.line;
-        out->end = listed.end;
+        out->line = listed->line;
+        out->end = listed->end;
         return true;
     }
     if (s == NULL && scan_word(anchor, "name-") > 0)
@@ -99,6 +98,15 @@ bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_s
     if (s != NULL)
         *out = *s;
     return s != NULL;
+}
+
+bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
+{
+    struct rfc_anchors all = {0};
+    const bool is_found = rfc_anchor_lines_among(t, anchor, &all, out);
+
+    free(all.at);
+    return is_found;
 }
 
 const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor)

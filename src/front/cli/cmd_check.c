@@ -42,6 +42,7 @@ struct known {
     struct rfc_notes notes;
     struct rfc_text *text; /* NULL: no section is cited, or nobody has the text */
     struct rfc_erratum_place *places;
+    struct rfc_anchors anchors;
     bool is_not_issued, is_unchecked;
 };
 
@@ -110,10 +111,14 @@ static bool begins_line(const struct rfc_text *t, const char *number)
     return false;
 }
 
-static void judge(const struct known *k, const struct rfc_citation *at, struct verdict *v)
+static void judge(struct known *k, const struct rfc_citation *at, struct verdict *v)
 {
     const struct rfc_text *t = k->text;
-    const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, at->anchor);
+    struct rfc_section place;
+    const struct rfc_section *s =
+        t != NULL && rfc_anchor_lines_among(t, at->anchor, &k->anchors, &place)
+            ? rfc_text_section_at(t, place.line)
+            : NULL;
 
     if (k->is_not_issued) {
         v->kind = "not_issued";
@@ -283,6 +288,7 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         x->to = c->findings.len;
         number_set_fini(&v.errata);
     }
+    free(k.anchors.at);
     free(k.places);
     rfc_text_free(k.text);
     rfc_notes_fini(&k.notes);

@@ -41,6 +41,9 @@ struct rfc_block;
 /* blocks: all that rfc_blocks_find has found. DI_NOMEM, DI_CANCELLED. */
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out) DI_MUST_CHECK;
+/* As rfc_anchor_lines, for many anchors of one text. *all begins empty, and is filled when needed. */
+bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
+                            struct rfc_section *out);
 /* Returns the anchors of a line: *count of them. At a heading, number and name come first. */
 const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count);
 /* Writes the anchor of a title, if no title before it begins alike. "": it has none. */
