@@ -77,6 +77,15 @@ EOF
     has entry.log '@misc{rfc8602,' '{Author, A. and van Oil, B.}' '{{Lamps \& Wicks}}' 'month = jun'
 }
 
+# ready NAME COUNT: as offer, and waits for the search index. check gives a peer only a few seconds.
+ready() {
+    offer "$@"
+    for ((tries = 0; tries < patience * 10; tries++)); do
+        curl -sS --noproxy '*' "http://$at/holdings.json" | grep -F '"indexing":false' >/dev/null && break
+        sleep 0.1
+    done
+}
+
 start_rs rs
 own=(--share b.rfcs --rs "$rs")
 all_three "${own[@]}"
@@ -124,7 +133,7 @@ echo 'RFC 8602' >plain
 expect 1 no_index check plain --share texts.rfcs --rs "$rs"
 has no_index.err 'an obsolete RFC may pass'
 start_peer texts
-offer texts 1
+ready texts 1
 expect 1 far_no_index check plain --rs "$rs"
 has far_no_index.err 'an obsolete RFC may pass'
 say texts quit
@@ -132,7 +141,7 @@ ended texts 0
 released=$(dirname "$0")/../../build/released/p2pdi # tests/released builds it
 if [[ -x $released ]]; then
     P2PDI=$released start_peer texts --state "$work/released.state"
-    offer texts 1
+    ready texts 1
     expect 1 released check plain --rs "$rs"
     say texts quit
     ended texts 0
@@ -140,11 +149,7 @@ fi
 
 # An empty machine sends only numbers. With --trust it marks what peers say about an RFC.
 start_peer b
-offer b 2
-for ((tries = 0; tries < patience * 10; tries++)); do
-    curl -sS --noproxy '*' "http://$at/holdings.json" | grep -F '"indexing":false' >/dev/null && break
-    sleep 0.1
-done
+ready b 2
 all_three --rs "$rs" --trace
 has found.err /notes/8601.json
 has_not found.err lamp.c src/
