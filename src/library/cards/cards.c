@@ -135,11 +135,12 @@ const char *cards_trouble(struct cards *c, enum cards_part part)
 static void read_relatives(struct cards *c, uint32_t rfc, enum rfc_relation r,
                            struct rfc_relatives *out)
 {
+    static const char newer[] = RELATIONS " WHERE obsoletes = ? AND older = ? ORDER BY 2";
+    /* Without the hint SQLite reads all relations. */
+    static const char older[] =
+        RELATIONS " INDEXED BY relation_newer WHERE obsoletes = ? AND newer = ? ORDER BY 1";
     sqlite3_stmt *rows =
-        db_ask(&c->db,
-               is_by_newer(r) ? RELATIONS " WHERE obsoletes = ? AND older = ? ORDER BY 2"
-                              : RELATIONS " WHERE obsoletes = ? AND newer = ? ORDER BY 1",
-               "uu", is_obsoleting(r), rfc);
+        db_ask(&c->db, is_by_newer(r) ? newer : older, "uu", is_obsoleting(r), rfc);
     while (db_next(&c->db, rows))
         if (out->count < RFC_RELATIVES_MAX && relation_counts(c, rows))
             out->rfcs[out->count++] = db_u32(rows, is_by_newer(r) ? 1 : 0);
