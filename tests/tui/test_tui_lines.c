@@ -145,12 +145,12 @@ TEST(control_c_leaves_what_an_experiment_has_measured)
     struct vt v;
 
     run(&v, "", "experiment --peers 3 --files 40 --up 2m");
-    vt_resize(&v, 60, 100);
+    vt_resize(&v, 90, 100);
     vt_wait(&v, "[2/4] Task 2, distributed, best case: downloading");
     program_wait_under_way(&v, 40);
     vt_send(&v, "\003");
     vt_wait(&v, "case: interrupted after "); /* which of the two depends on the machine's speed */
-    vt_wait(&v, "Centralised, P0 sent all");
+    vt_wait(&v, "With one server, P0 sent");
     vt_wait_gone(&v, "[2/4]");
     end(&v, 130);
 }
