@@ -26,11 +26,13 @@ static void check_citation(void *arg, const struct rfc_citation *c)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *text = strndup(size > 0 ? (const char *)data : "", size);
+    char *text = calloc(1, size + 1);
     struct seen seen = {1, 1};
 
     if (text == NULL)
         return 0;
+    if (size > 0)
+        memcpy(text, data, size);
     for (const char *s = text; *s != '\0'; s++)
         seen.lines += *s == '\n';
     rfc_citations_find(text, check_citation, &seen);
