@@ -163,7 +163,6 @@ struct consult_gaps {
     bool
         is_unchecked; /* with --trust: the list does not vouch for the last briefs, notes or text */
     bool is_early;    /* asking again in a moment may bring more */
-    bool has_peers;   /* other peers were known */
     bool has_unable;  /* some of them cannot search */
 };
 
