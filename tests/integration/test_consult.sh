@@ -16,7 +16,7 @@ has stateless.err 'cannot be kept in the state directory'
 expect 0 stateless_info info 8601 "${stateless[@]}"
 has stateless_info.log '1 verified: 7'
 expect 6 stateless_search search line "${stateless[@]}"
-has stateless_search.err 'cannot keep the index'
+has stateless_search.err 'cannot keep the search index'
 
 # A limit that cuts an answer is said, and read has none.
 document long 8602

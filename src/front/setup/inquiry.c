@@ -178,10 +178,11 @@ static enum cli_exit report(const struct inquiry *q, enum di_err err)
         problem_set(&p, "", di_err_text(err), "cannot read library %.150s", library);
         setup_hint_directory(o, OPT_SHARE, err, library, &p);
     } else if (state == NULL) {
-        problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set", "no place to keep the index");
+        problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set",
+                    "no place to keep the search index");
         problem_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
     } else {
-        problem_set(&p, "", di_err_text(err), "cannot keep the index in %.150s", state);
+        problem_set(&p, "", di_err_text(err), "cannot keep the search index in %.150s", state);
         setup_hint_directory(o, OPT_STATE, err, state, &p);
     }
     events_problem(q->events, &p);
