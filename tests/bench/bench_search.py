@@ -84,10 +84,12 @@ def share(verdicts):
     return f"{100 * sum(verdicts) / len(verdicts):.0f}% of {len(verdicts)}"
 
 
-def judge(name, options):
-    """Prints how good the answers to a table are, and returns the times."""
+def judge(name, options, rival=None):
+    """Prints how good the answers to a table are, and returns the times. A rival takes turns with them."""
     ranks, times, first_sections, shown_sections, answers = [], [], [], [], []
-    for query in tables[name]:
+    for number, query in enumerate(tables[name]):
+        if rival and number % RG_EVERY == 0:
+            rival(query)
         done = run(p2pdi, "search", *options, "--", query.words)
         hits = events(done.out, "hit")
         rank = next((i + 1 for i, hit in enumerate(hits) if hit["rfc"] in query.rfcs), 0)
@@ -144,13 +146,19 @@ def build_index():
 
 def one_library():
     print("one library")
-    for name, queries in tables.items():
-        times = judge(name, alone)
-        rg = statistics.median(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--",
-                                   query.words.strip('"'), library).seconds for query in queries[::RG_EVERY])
+    rg_times = []
+
+    def ripgrep(query):
+        rg_times.append(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--", query.words.strip('"'),
+                            library).seconds)
+
+    for name in tables:
+        rg_times.clear()
+        times = judge(name, alone, ripgrep)
+        rg = statistics.median(rg_times)
         median = statistics.median(times)
         print(f"    a query takes {1000 * median:.1f} ms (median), at worst {1000 * max(times):.0f} ms;",
-              f"rg -i -c takes {rg / median:.0f} times as long ({1000 * rg:.0f} ms)")
+              f"rg -i -c takes {rg / median:.1f} times as long ({1000 * rg:.0f} ms)")
     worst = max((run(p2pdi, "search", *alone, "-n", "100", "--", words[:256]).seconds, words) for words in HEAVY)
     print(f"  the worst of {len(HEAVY)} heavy queries takes {1000 * worst[0]:.0f} ms: {worst[1][:40]}...")
 
