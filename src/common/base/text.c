@@ -16,6 +16,11 @@ bool slice_equal(struct slice a, struct slice b)
     return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
 }
 
+bool slice_starts_with(struct slice s, struct slice start)
+{
+    return s.n >= start.n && slice_equal((struct slice){s.p, start.n}, start);
+}
+
 bool slice_equal_nocase(struct slice a, struct slice b)
 {
     if (a.n != b.n)

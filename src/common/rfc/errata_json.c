@@ -108,7 +108,7 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
                                         void *ctx)
 {
     struct rfc_list_edition edition = {.verdict = RFC_LIST_OTHER};
-    (void)take(&json, SLICE("\xEF\xBB\xBF"));
+    (void)take(&json, TEXT_BOM);
     skip_space(&json);
     if (!take(&json, SLICE("[")))
         return edition;

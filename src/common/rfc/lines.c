@@ -21,7 +21,7 @@ struct slice lines_plain(struct slice bytes, struct buf *plain)
         (void)text_decode(&form, bytes, true, plain);
         return (struct slice){buf_bytes(plain), plain->len};
     }
-    size_t mark = bytes.n >= 3 && memcmp(bytes.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t mark = slice_starts_with(bytes, TEXT_BOM) ? TEXT_BOM.n : 0;
     return (struct slice){bytes.p + mark, bytes.n - mark};
 }
 

@@ -63,7 +63,7 @@ bool no_text_is_utf16(struct slice bytes)
 
 static bool is_byte_order_mark(struct slice s)
 {
-    return slice_equal(s, SLICE("\xef\xbb\xbf")) || no_text_is_utf16(s);
+    return slice_equal(s, TEXT_BOM) || no_text_is_utf16(s);
 }
 
 /* Without its zeros, ASCII that was saved as UTF-16 is ASCII again. */
@@ -144,7 +144,7 @@ const char *no_text_why(const struct no_text *t)
     if (t->size_bytes == 0)
         return "it is empty";
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
-        if (head.n >= signs[i].start.n && memcmp(head.p, signs[i].start.p, signs[i].start.n) == 0)
+        if (slice_starts_with(head, signs[i].start))
             return signs[i].why;
     if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
         return "it has zeros in place of text, as after a crash or an unfinished download";

@@ -40,17 +40,12 @@ static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
     return true;
 }
 
-static bool begins_with(struct slice message, const char *text, size_t n)
-{
-    return message.n >= n && memcmp(message.p, text, n) == 0;
-}
-
 struct slice wire_find_key(struct slice question)
 {
     struct slice rest;
 
     (void)slice_split(question, '\n', &rest);
-    if (!begins_with(rest, KEY, strlen(KEY)))
+    if (!slice_starts_with(rest, SLICE(KEY)))
         return SLICE("");
     return slice_split((struct slice){rest.p + strlen(KEY), rest.n - strlen(KEY)}, '\r', &rest);
 }
@@ -64,7 +59,7 @@ bool wire_find_is_asked(struct slice message, uint64_t *nonce)
 
     size_t n = wire_find_ask(*nonce, same);
 
-    return begins_with(message, same, n);
+    return slice_starts_with(message, (struct slice){same, n});
 }
 
 bool wire_find_is_answered(struct slice message, uint64_t *nonce, uint16_t *port)
@@ -80,5 +75,5 @@ bool wire_find_is_answered(struct slice message, uint64_t *nonce, uint16_t *port
     if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest), UINT16_MAX, &n) || n == 0)
         return false;
     *port = (uint16_t)n;
-    return begins_with(message, same, wire_find_answer(*nonce, *port, same));
+    return slice_starts_with(message, (struct slice){same, wire_find_answer(*nonce, *port, same)});
 }

@@ -53,12 +53,6 @@ struct slice head_skip_empty_lines(struct slice s)
     return s;
 }
 
-static bool starts_with(struct slice s, const char *prefix)
-{
-    size_t n = strlen(prefix);
-    return s.n >= n && memcmp(s.p, prefix, n) == 0;
-}
-
 /* "digit.digit" */
 static bool parse_version(struct slice s, unsigned *major, unsigned *minor)
 {
@@ -81,7 +75,7 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
         version = (struct slice){space + 1, line.n - first->words.n - 1};
     }
 
-    if (starts_with(version, "P2P-DI/") &&
+    if (slice_starts_with(version, SLICE("P2P-DI/")) &&
         parse_version((struct slice){version.p + 7, version.n - 7}, &major, &minor)) {
         if (major != 1 || minor != 0) {
             wire_fault_set(fault, 505, "this server speaks P2P-DI/1.0");
@@ -89,7 +83,7 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
         }
         return 0;
     }
-    if (starts_with(version, "HTTP/") &&
+    if (slice_starts_with(version, SLICE("HTTP/")) &&
         parse_version((struct slice){version.p + 5, version.n - 5}, &major, &minor)) {
         first->form = WIRE_HTTP;
         if (major != 1) {
@@ -109,7 +103,7 @@ bool head_parse_status(struct slice line, int *status, struct wire_fault *fault)
     static const char version[] = "P2P-DI/1.0 ";
     uint64_t code;
 
-    if (!starts_with(line, version) || line.n < sizeof(version) + 3 ||
+    if (!slice_starts_with(line, SLICE(version)) || line.n < sizeof(version) + 3 ||
         line.p[sizeof(version) + 2] != ' ' ||
         !text_parse_u64((struct slice){line.p + sizeof(version) - 1, 3}, 599, &code) ||
         code < 100) {

@@ -184,5 +184,5 @@ void wire_pickle_index(struct buf *out, struct slice rows)
 
 bool wire_pickle_is_ours(struct slice data)
 {
-    return data.n >= sizeof(OURS) - 1 && memcmp(data.p, OURS, sizeof(OURS) - 1) == 0;
+    return slice_starts_with(data, SLICE(OURS));
 }

@@ -60,14 +60,9 @@ static struct slice after(struct slice s, size_t n)
     return (struct slice){s.p + n, s.n - n};
 }
 
-static bool begins_with(struct slice s, struct slice start)
-{
-    return s.n >= start.n && memcmp(s.p, start.p, start.n) == 0;
-}
-
 static bool take_serial(struct slice *text, uint64_t *serial)
 {
-    return begins_with(*text, SLICE(HEAD)) &&
+    return slice_starts_with(*text, SLICE(HEAD)) &&
            text_parse_u64(slice_split(after(*text, strlen(HEAD)), '\n', text), SERIAL_MAX,
                           serial) &&
            *serial > 0;
@@ -82,7 +77,7 @@ static bool find_file(struct slice name, uint32_t *file)
         *file = SUMS_COMPANION(c);
         return true;
     }
-    return begins_with(name, SLICE("rfc")) &&
+    return slice_starts_with(name, SLICE("rfc")) &&
            text_parse_u32(slice_split(after(name, 3), '.', &suffix), RFC_NUMBER_MAX, file) &&
            name.p[3] != '0' && slice_equal(suffix, SLICE("txt"));
 }
@@ -101,11 +96,11 @@ const char *sums_parse(struct slice text, struct sums *out)
     while (text.n > 0) {
         const struct slice line = slice_split(text, '\n', &text);
         struct sums_entry e;
-        if (begins_with(line, SLICE(EDITIONS)))
+        if (slice_starts_with(line, SLICE(EDITIONS)))
             companion_parse_field(after(line, strlen(EDITIONS)), SERIAL_MAX, out->editions);
-        if (begins_with(line, SLICE("#")))
+        if (slice_starts_with(line, SLICE("#")))
             continue;
-        if (line.n < HEX_DIGITS + 2 || !begins_with(after(line, HEX_DIGITS), SLICE("  ")) ||
+        if (line.n < HEX_DIGITS + 2 || !slice_starts_with(after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
             return "one of its lines is no SHA-256 with a name";
         if (!find_file(after(line, HEX_DIGITS + 2), &e.file))
@@ -237,7 +232,7 @@ static const char *how_saved(struct slice s)
         return "as UTF-16";
     if (memchr(s.p, '\r', s.n) != NULL)
         return "with CRLF line ends";
-    return begins_with(s, SLICE("\xef\xbb\xbf")) ? "with a byte order mark" : NULL;
+    return slice_starts_with(s, TEXT_BOM) ? "with a byte order mark" : NULL;
 }
 
 static const char *check_pair(struct slice signature, struct slice text, struct sums **out)

@@ -51,11 +51,6 @@ static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format 
     return doc == NULL;
 }
 
-static bool begins_with(struct slice path, const char *start)
-{
-    return path.n >= strlen(start) && memcmp(path.p, start, strlen(start)) == 0;
-}
-
 /*
  * Does the address lead this client to a page? A browser gets one unless it names a file that is
  * here. Scripts rely on getting the document, so only a few addresses lead them.
@@ -66,11 +61,12 @@ static bool leads_to_page(struct service_request *q, const struct rfc_address *a
 {
     const struct slice path = q->wire->target;
     if (format == LIBRARY_FORMATS)
-        return (a->series != RFC_SERIES_NONE && begins_with(path, "/info/")) ||
+        return (a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"))) ||
                service_is_browser(q);
     const bool is_lacking = lacks_file(serve_of(q), a->number, format);
     if (is_lacking && format == LIBRARY_HTML &&
-        (begins_with(path, "/rfc/rfc") || begins_with(path, "/doc/html/rfc")))
+        (slice_starts_with(path, SLICE("/rfc/rfc")) ||
+         slice_starts_with(path, SLICE("/doc/html/rfc"))))
         return true;
     return (a->format == NULL || is_lacking) && service_is_browser(q);
 }

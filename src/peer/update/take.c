@@ -62,9 +62,9 @@ static const char *how_resaved(struct slice bytes)
 static bool has_gained_mark(const struct item *item, struct slice bytes)
 {
     struct sha256 digest;
-    if (bytes.n < 3 || memcmp(bytes.p, "\xef\xbb\xbf", 3) != 0)
+    if (!slice_starts_with(bytes, TEXT_BOM))
         return false;
-    sha256_of(bytes.p + 3, bytes.n - 3, &digest);
+    sha256_of(bytes.p + TEXT_BOM.n, bytes.n - TEXT_BOM.n, &digest);
     return trust_judge(item->file, &digest) == TRUST_RIGHT;
 }
 

@@ -15,6 +15,10 @@ TEST(slices_compare_by_bytes)
     assert_true(slice_equal(SLICE("RFC"), SLICE("RFC")));
     assert_false(slice_equal(SLICE("RFC"), SLICE("RFCs")));
     assert_false(slice_equal(SLICE("RFC"), SLICE("rfc")));
+    assert_true(slice_starts_with(SLICE("rfc1"), SLICE("rfc")));
+    assert_true(slice_starts_with((struct slice){0}, SLICE("")));
+    assert_false(slice_starts_with((struct slice){"rfc", 2}, SLICE("rfc")));
+    assert_false(slice_starts_with(SLICE("RFC1"), SLICE("rfc")));
     assert_true(slice_equal_nocase(SLICE("Content-Length"), SLICE("cONTENT-lENGTH")));
     assert_false(slice_equal_nocase(SLICE("@"), SLICE("`"))); /* 32 apart as letters are */
     assert_false(slice_equal_nocase(SLICE("\xc4"), SLICE("\xe4")));

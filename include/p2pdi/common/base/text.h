@@ -15,10 +15,12 @@ struct slice {
 };
 
 #define SLICE(literal) ((struct slice){(literal), sizeof(literal) - 1})
+#define TEXT_BOM SLICE("\xef\xbb\xbf") /* the byte order mark of UTF-8 */
 struct slice slice_of(const char *str);
 bool slice_equal(struct slice a, struct slice b);
 bool slice_equal_nocase(struct slice a, struct slice b); /* ASCII letters only */
-struct slice slice_trim(struct slice s);                 /* spaces and tabs at both ends */
+bool slice_starts_with(struct slice s, struct slice start);
+struct slice slice_trim(struct slice s); /* spaces and tabs at both ends */
 /*
  * Splits at the first sep: returns what is before it, *rest what follows (p NULL if there was
  * none).
