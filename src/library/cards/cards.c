@@ -327,7 +327,15 @@ enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
     return err;
 }
 
-enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t file_bytes, size_t from,
+static bool has_mark(int fd)
+{
+    char start[3];
+    size_t got = 0;
+    return file_read(fd, 0, start, sizeof start, &got) == DI_OK &&
+           slice_equal((struct slice){start, got}, TEXT_BOM);
+}
+
+enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t text_bytes, size_t from,
                             size_t len, struct buf *out)
 {
     struct file_id id;
@@ -339,8 +347,9 @@ enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t file_bytes, si
         err = beneath_open(c->dir_fd, db_text(row, 0), &fd, &id);
     if (err != DI_OK)
         return err;
-    char *room = id.size_bytes == file_bytes ? buf_reserve(out, len) : NULL;
-    err = room == NULL ? DI_INVALID : file_read(fd, from, room, len, &got);
+    const size_t mark = id.size_bytes > text_bytes && has_mark(fd) ? TEXT_BOM.n : 0;
+    char *room = id.size_bytes - mark == text_bytes ? buf_reserve(out, len) : NULL;
+    err = room == NULL ? DI_INVALID : file_read(fd, mark + from, room, len, &got);
     (void)close(fd);
     if (err == DI_OK)
         buf_commit(out, got);

@@ -188,6 +188,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
     db_script(&f->db, "BEGIN"); /* or each statement locks the file */
+    cards_hold(f->cards, true);
     for (size_t i = 0; i < count; i++)
         lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
     find_passages(f, q, known->weights, scores, lacks, count);
@@ -205,6 +206,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
         l.weights = lacks[i] ? equal : known->weights;
         describe(&l, &scores[i], hits[i]);
     }
+    cards_hold(f->cards, false);
     db_end(&f->db);
     buf_fini(&l.headings);
     passages_fini(&l.passages);

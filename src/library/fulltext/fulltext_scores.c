@@ -253,11 +253,13 @@ static void add_scores(struct survey *s, const struct best *b, struct number_set
 {
     for (size_t i = 0; i < b->count; i++) {
         const struct candidate *c = b->at[i].candidate;
+        if (!number_set_add(told, c->rfc))
+            continue;
         const struct score score = {.rfc = c->rfc,
                                     .text = (uint32_t)ceil(1000 * ROUGH_TRUSTED * c->text),
                                     .cited = count_cited(s->f, c->rfc),
                                     .called = c->called};
-        if (number_set_add(told, c->rfc) && !scores_add(s->out, score))
+        if (!scores_add(s->out, score))
             db_fail(&s->f->db, DI_NOMEM);
     }
     db_fail(&s->f->db, told->failed ? DI_NOMEM : DI_OK);
@@ -301,6 +303,9 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     db_script(&f->db, "BEGIN");
     cards_hold(f->cards, true);
     fulltext_held(f, &out->held);
+    /* Room for all at once: a growing array would touch twice the memory. */
+    s.at = malloc((out->held.count + 1) * sizeof *s.at);
+    s.cap = s.at == NULL ? 0 : out->held.count + 1;
     out->has_all_words = q->count == 0;
     if (q->count > 0 && s.places != NULL) {
         survey_texts(&s);

@@ -99,8 +99,11 @@ bool cards_has_texts(struct cards *c);
 void cards_texts(struct cards *c, struct number_set *out);
 /* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */
 enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
-/* Appends a part of a text. It fails for a link, and for a file that has not that size. */
-enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t file_bytes, size_t from,
+/*
+ * Appends a part of a text. It fails for a link, and for a file that has not that size. Sizes and
+ * places do not count a byte order mark.
+ */
+enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t text_bytes, size_t from,
                             size_t len, struct buf *out) DI_MUST_CHECK;
 
 /* For the full-text index. A stamp is a number that changes with what it stands for. */
