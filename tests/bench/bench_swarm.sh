@@ -156,12 +156,13 @@ precompress() {
     local pid file p0=("$P2PDI" peer -q --json --manual --rs "$(net_addr rs)" --listen 127.0.0.1:0 --share "$work/seed/h0" --state "$work/warm")
     rm -rf "$work/warm"
     "${p0[@]}" -c "wait rfcs $count timeout 600; quit" </dev/null >/dev/null
-    file=$(echo "$work/warm"/library-*)/precompressed
-    [[ ! -s ${PRECOMPRESSED:-} ]] || cp "$PRECOMPRESSED" "$file"
+    # The library may have no directory yet. A peer takes the file over from its own.
+    [[ ! -s ${PRECOMPRESSED:-} ]] || cp "$PRECOMPRESSED" "$(echo "$work/warm"/peer-*)/precompressed"
     "${p0[@]}" --search=no -c hold </dev/null >/dev/null &
     pid=$!
     pids+=("$pid")
     await_rest "$pid"
+    file=$(find "$work/warm" -name precompressed)
     echo "precompressed${PRECOMPRESSED:+, beginning with $PRECOMPRESSED}: $(stat -c %s "$file" 2>/dev/null || echo 0) bytes, processor seconds" \
         "$(cpu_of "$pid"), resident MB: at most $(($(kilobytes "$pid" VmHWM) / 1024)), then $(($(kilobytes "$pid" VmRSS) / 1024))"
     end "$pid"
