@@ -104,7 +104,7 @@ static bool put_formats(struct buf *out, const struct reading *r)
                                                        [LIBRARY_HTML] = "HTML"};
     uint32_t rfc = r->info.card.rfc;
     bool is_here = false;
-    html_put(out, "<dt>Formats</dt><dd>");
+    html_put(out, "<dt class=\"on-screen\">Formats</dt><dd>");
     if (r->from->is_borrowed)
         html_put(out, "<a href=\"%u.txt\">Plain text</a> · ", rfc);
     for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
@@ -156,7 +156,8 @@ static void put_citation(struct buf *out, const struct rfc_card *card)
     buf_init(&entry, CITATION_MAX);
     rfc_bibtex(&entry, card);
     html_put(out,
-             "<dt>Cite</dt><dd><details><summary>BibTeX</summary><pre>%.*s</pre></details></dd>\n",
+             "<dt class=\"on-screen\">Cite</dt>"
+             "<dd><details><summary>BibTeX</summary><pre>%.*s</pre></details></dd>\n",
              (int)entry.len, buf_bytes(&entry));
     buf_fini(&entry);
 }
