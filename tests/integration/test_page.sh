@@ -48,3 +48,16 @@ shows "$page/10-compared" 'In force: <a href="20#section-3"'
 shows "$page/30" 'Named by RFCs that update this one: <a href="40#section-2"'
 has page 'there may be more' 'title="RFC 10: Pigeon Post · Experimental · Obsolete">RFC 10</a>' '<summary>BibTeX</summary><pre>@'
 has_not page 'tag obsolete' 'in force'
+
+# A peer without a library learns from the others that an RFC is obsolete.
+start_peer empty
+say empty register
+shows "http://$at/read/50" 'href="50-compared#section-2"'
+shows "http://$at/read/50-compared" 'In force: <a href="60#section-3"'
+
+# Nobody has the successor. The sections do not pass for gone.
+cp -r a.rfcs alone.rfcs
+start_rs other
+start_peer alone
+shows "http://$at/read/10-compared" 'a later RFC is not at hand'
+has_not page 'has found no section'

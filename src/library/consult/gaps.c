@@ -95,6 +95,7 @@ void consult_gaps(struct consult *c, struct consult_gaps *out)
         .is_indexing = c->from.is_partial,
         .is_unchecked = c->is_unchecked || c->unlisted != 0,
         .is_early = c->lacks_index,
+        .lacks_later = c->uncompared.count > 0,
     };
     if (c->unlisted != 0)
         say(out, "the text of RFC %u is unchecked: the signed list does not name it", c->unlisted);

@@ -109,7 +109,7 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
     struct sources s;
     bool is_kept = false;
     if (!find_sources(f->cards, t->rfc, &s))
-        return true;
+        return false;
     sqlite3_stmt *rows = db_ask(&f->db,
                                 "SELECT own, kind, later, section, title FROM compared"
                                 " LEFT JOIN finding USING (rfc)"

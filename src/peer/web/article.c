@@ -228,6 +228,9 @@ static void put_findings(const struct article *a, const struct rfc_section *s)
         html_put(
             a->out,
             "<p class=\"finding faint\">p2pdi has found no section in force for this one.</p>\n");
+    if (is_lacking && a->extras->lack == ARTICLE_NOT_AT_HAND)
+        html_put(a->out, "<p class=\"finding faint\">The section in force is not known: a later "
+                         "RFC is not at hand.</p>\n");
     if (is_lacking && a->extras->lack == ARTICLE_NOT_COMPARED) {
         html_put(a->out, "<p class=\"finding successor\"><a href=\"%u-compared", a->text->rfc);
         markup_fragment(a->out, s->number);

@@ -9,6 +9,7 @@ enum article_lack {
     ARTICLE_SILENT,
     ARTICLE_NOT_COMPARED, /* it links to the page that compares the texts */
     ARTICLE_NOT_FOUND,    /* this is that page, so the visitor expects an answer */
+    ARTICLE_NOT_AT_HAND,  /* the same, but a later RFC was missing */
 };
 
 /* All zero: there are none. */

@@ -255,6 +255,13 @@ static bool is_held(struct library *library, uint32_t rfc)
     return doc != NULL;
 }
 
+static enum article_lack lack_after_comparing(struct consult *c)
+{
+    struct consult_gaps gaps;
+    consult_gaps(c, &gaps);
+    return gaps.lacks_later ? ARTICLE_NOT_AT_HAND : ARTICLE_NOT_FOUND;
+}
+
 /* Only a visitor who asks for the comparison waits for it. */
 static enum di_err read_notes(struct reading *r, bool compares)
 {
@@ -269,7 +276,7 @@ static enum di_err read_notes(struct reading *r, bool compares)
     else if (consult_kept_findings(c, r->text, &r->notes))
         return DI_OK;
     if (is_obsolete(r))
-        r->extras.lack = compares ? ARTICLE_NOT_FOUND : ARTICLE_NOT_COMPARED;
+        r->extras.lack = compares ? lack_after_comparing(c) : ARTICLE_NOT_COMPARED;
     return err;
 }
 

@@ -45,7 +45,7 @@ static struct kept look(const struct shelf *shelf, bool updates)
 TEST_WITH(findings_are_kept_until_a_later_text_changes, shelf_setup, shelf_teardown)
 {
     shelf_rfc(*state, 1, "Pigeons", "", OLD);
-    assert_true(look(*state, false).is_whole); /* it is in force */
+    assert_false(look(*state, true).is_whole); /* another peer may know that it is obsolete */
 
     shelf_rfc(*state, 2, "Pigeons", "Obsoletes: 1", "1.  Diet" FOOD);
     assert_false(look(*state, false).is_whole);

@@ -163,6 +163,7 @@ struct consult_gaps {
     bool
         is_unchecked; /* with --trust: the list does not vouch for the last briefs, notes or text */
     bool is_early;    /* asking again in a moment may bring more */
+    bool lacks_later; /* the last consult_findings did not get every later RFC */
     bool has_unable;  /* some of them cannot search */
 };
 

@@ -75,7 +75,10 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
 /* Makes and keeps the findings of each RFC whose text or whose later RFCs have changed. */
 enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
     DI_MUST_CHECK;
-/* Adds the kept findings of a text. false: they are not up to date, or lack an RFC in force. */
+/*
+ * Adds the kept findings of a text. false: they are not up to date, they lack an RFC in force, or
+ * this library knows of no later RFC.
+ */
 bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes);
 
 /* Adds the RFCs that it has. */
