@@ -76,6 +76,7 @@ for share in a.rfcs empty; do
 done
 answers 404 "$a/read/8603"
 has page 'never issued'
+has_not page Unchecked
 
 # A series lists its RFCs, also at a peer without a search index.
 shows "$a/search?q=bcp14" 'href="read/8602"'

@@ -75,10 +75,7 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
         (trust_is_on() && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
-    if (!s->skips_text)
-        return read_text(s->cards, info);
-    info->is_unchecked |= trust_judge(rfc, NULL) != TRUST_RIGHT; /* the caller shows the text */
-    return DI_OK;
+    return s->skips_text ? DI_OK : read_text(s->cards, info);
 }
 
 /* Takes from a peer's answer what is lacking, and leaves it what to free. */

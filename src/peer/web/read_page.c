@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/rfc/bibtex.h"
+#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
@@ -289,8 +290,10 @@ static enum di_err write_page(const struct visit *v, const struct page_source *f
         err = DI_OK;
     if (err == DI_OK && from->text.p != NULL)
         err = rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &r.text);
-    if (err == DI_OK && r.text != NULL)
+    if (err == DI_OK && r.text != NULL) {
+        r.info.is_unchecked |= trust_judge(v->rfc, NULL) != TRUST_RIGHT;
         err = read_notes(&r, compares);
+    }
     if (err == DI_OK) {
         complete_card(&r);
         cited_init(&r.extras.cited, from, &r.info, r.text);
