@@ -10,12 +10,13 @@ here=$(dirname "$(realpath "$0")")
 browser=(-H 'Accept: text/html,application/xml;q=0.9,*/*;q=0.8')
 
 signer librarian
-memo a.rfcs 8601 'Pigeon Post' '' </dev/null
+memo a.rfcs 8601 'Pigeon Post' '' <<<'   Feed them as BCP 14 says.'
 memo a.rfcs 8602 'Seeds' '' </dev/null
 {
     index 01/02/2020 'Pigeon Post'
     printf '8602 Seeds. A. Bird. May 2019. (Format: TXT) (Also BCP14) (Status: UNKNOWN) (DOI: 10.17487/RFC2)\n\n'
     printf '8603 Not Issued.\n\n'
+    printf '8605 Grit. A. Bird. May 2019. (Format: TXT) (Also BCP14) (Status: UNKNOWN) (DOI: 10.17487/RFC5)\n\n'
 } >a.rfcs/rfc-index.txt
 echo '[{"errata_id":"5","doc-id":"RFC8601","errata_status_code":"Verified"}]' >a.rfcs/errata.json
 sign a.rfcs
@@ -31,8 +32,8 @@ for path in rfc/rfc8601 rfc/RFC08601.html rfc8601 html/8601 html/rfc8601.txt doc
     leads "http://$a/read/8601" "$a/$path" "${browser[@]}"
     [[ $path == *.html ]] || has head 'Vary: Accept,'
 done
-leads "http://$a/search?q=bcp14" "$a/bcp/bcp14.txt" "${browser[@]}"
-leads "http://$a/search?q=std97" "$a/info/std97"
+leads "http://$a/search?q=bcp+14" "$a/bcp/bcp14.txt" "${browser[@]}"
+leads "http://$a/search?q=std+97" "$a/info/std97"
 
 # The name of a file gives that file, and a script gets the text.
 answers 200 "$a/rfc/rfc8601.txt" "${browser[@]}"
@@ -52,7 +53,7 @@ has head 'Vary: Accept,'
 leads "http://$a/read/8601" "$rs/read/8601" "${browser[@]}"
 leads "http://$a/rfc/rfc8601.txt" "$rs/doc/html/rfc8601"
 leads "http://$a/rfc/rfc8601.txt" "$rs/rfc/rfc8601.txt" "${browser[@]}"
-leads "http://$a/search?q=bcp14" "$rs/info/bcp14"
+leads "http://$a/search?q=bcp+14" "$rs/info/bcp14"
 leads "http://$a/rfc-index.txt" "$rs/in-notes/rfc-index.txt"
 
 # An unknown address has a search box that works from there.
@@ -78,8 +79,10 @@ answers 404 "$a/read/8603"
 has page 'never issued'
 has_not page Unchecked
 
-# A series lists its RFCs, also at a peer without a search index.
-shows "$a/search?q=bcp14" 'href="read/8602"'
+# A series lists all its RFCs and no other, also at a peer without a search index.
+shows "$a/search?q=bcp+14" 'href="read/8602"'
+has page 'RFC 8605: Grit'
+has_not page read/8601
 cp -r a.rfcs alone.rfcs
 first_rs=$rs
 start_rs other

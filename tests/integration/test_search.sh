@@ -115,7 +115,7 @@ has page '"gaps":[' '"rfc":60' 'A swift sleeps in flight.'
 printf '%s\n' 'RFC INDEX' '(CREATED ON: 08/21/2026.)' '' \
     '0030 Lofts. A. Bird. June 2001. (Format: TXT) (Also STD97) (Status: INTERNET STANDARD)' '' >a.rfcs/rfc-index.txt
 for asked in 'search?q=10%232 read/10#section-2' 'search?q=rfc+10+appendix+a read/10#appendix-A' \
-    'search?q=example.org/rfc/rfc10.html%23name-details read/10#name-details' 'info/std97 search?q=std97'; do
+    'search?q=example.org/rfc/rfc10.html%23name-details read/10#name-details' 'info/std97 search?q=std+97'; do
     [[ $(get -w '%{redirect_url}' "http://$a/${asked% *}") == "http://$a/${asked#* }" ]] || fail "$asked: no such redirect"
 done
 for ((tries = 0; tries < patience * 10; tries++)); do

@@ -78,6 +78,8 @@ void rfc_address_page(struct buf *out, const struct rfc_address *a)
     for (const char *s = rfc_series_text(a->series); a->series != RFC_SERIES_NONE && *s != '\0';
          s++)
         buf_append_char(out, text_lower(*s));
+    if (a->series != RFC_SERIES_NONE)
+        buf_append_char(out, '+'); /* a peer of version 1.0.0 finds only "bcp 14" */
     buf_append_u64(out, a->number);
 }
 

@@ -80,28 +80,46 @@ static void put_doubts(struct buf *out, const struct page_source *from,
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-/* A link to a series must land without a search index, too. The cards tell its parts. */
-static enum di_err list_series(struct consult *c, const struct search_query *q,
+static void take_hit(struct consult *c, const struct search_results *found, struct search_hit *hit)
+{
+    (void)consult_title(c, hit->rfc, hit->title);
+    for (size_t i = 0; i < found->count; i++)
+        if (found->hits[i].rfc == hit->rfc)
+            *hit = found->hits[i];
+}
+
+/*
+ * A link to a series leads to all its parts, and to no RFC that only cites it. The cards tell them,
+ * so this needs no search index. If they know none, the results stay.
+ */
+static enum di_err list_series(struct consult *c, const struct search_request *request,
                                struct search_results *r)
 {
-    const struct briefs_question question = {.series = q->series,
-                                             .series_number = q->series_number};
+    const struct briefs_question question = {.series = request->query.series,
+                                             .series_number = request->query.series_number};
     struct briefs parts = {0};
     const enum di_err err = consult_briefs(c, &question, &parts);
-    free(r->hits);
-    r->hits = calloc(parts.count + 1, sizeof *r->hits);
-    for (; r->hits != NULL && r->count < parts.count; r->count++) {
-        const struct brief *part = &parts.at[r->count];
-        struct search_hit *hit = &r->hits[r->count];
-        *hit = (struct search_hit){.rfc = part->rfc,
-                                   .year = part->year,
-                                   .status = part->status,
-                                   .is_obsolete = lineage_is_obsolete(&parts.lineage, part->rfc),
-                                   .is_unchecked = parts.is_unchecked};
-        (void)consult_title(c, part->rfc, hit->title);
+    struct search_hit *hits = parts.count == 0 ? NULL : calloc(parts.count, sizeof *hits);
+    const bool is_short = parts.count > 0 && hits == NULL;
+    size_t count = 0;
+    for (size_t i = 0; hits != NULL && i < parts.count; i++) {
+        const struct brief *part = &parts.at[i];
+        hits[count] =
+            (struct search_hit){.rfc = part->rfc,
+                                .year = part->year,
+                                .status = part->status,
+                                .is_obsolete = lineage_is_obsolete(&parts.lineage, part->rfc),
+                                .is_unchecked = parts.is_unchecked};
+        take_hit(c, r, &hits[count]);
+        count += !request->only_current || !hits[count].is_obsolete;
+    }
+    if (hits != NULL) {
+        free(r->hits);
+        r->hits = hits;
+        r->count = count;
     }
     briefs_fini(&parts);
-    return r->hits != NULL ? err : DI_NOMEM;
+    return is_short ? DI_NOMEM : err;
 }
 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
@@ -111,9 +129,8 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     struct search_results results;
     char title[QUERY_BYTES_MAX + 32];
     enum di_err err = consult_search(from->consult, &v->request, &results);
-    if (err == DI_OK && results.count == 0 && q->series != RFC_SERIES_NONE &&
-        q->typed[q->series_typed.len] == '\0')
-        err = list_series(from->consult, q, &results);
+    if (err == DI_OK && q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0')
+        err = list_series(from->consult, &v->request, &results);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
         .title = title, .root = "./", .words = q->typed, .is_front = true};

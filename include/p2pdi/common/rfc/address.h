@@ -13,7 +13,7 @@ struct rfc_address {
 
 /* Reads a path such as "/doc/html/rfc9110", and its query. false: it names no RFC and no series. */
 bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address *out);
-/* Appends where a peer has the page for it: "read/9110" or "search?q=bcp14". */
+/* Appends where a peer has the page for it: "read/9110" or "search?q=bcp+14". */
 void rfc_address_page(struct buf *out, const struct rfc_address *a);
 /* Returns "rfc-index.txt" or "errata.json" if the path is an address of that file, or NULL. */
 const char *rfc_address_list(struct slice path);
