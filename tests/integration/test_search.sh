@@ -19,7 +19,7 @@ results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
 settled() {
     local name=$1 until=$((SECONDS + patience))
     shift
-    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && [[ ! -s $name.err ]]; do
+    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && ! grep -qv 'searched for:' "$name.err"; do
         ((SECONDS < until)) || fail "p2pdi $*: no whole answer"
     done
 }
@@ -86,7 +86,7 @@ settled far search --json avian mail --rs "$rs"
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
 # Only one of the two peers has "millet", and only the other one "shelter".
-expect 0 far_slip search milet shelter --rs "$rs"
+settled far_slip search milet shelter --rs "$rs"
 has far_slip.log '40#2 Details' '30#2 Details'
 has far_slip.err 'searched for: millet shelter'
 settled far_told info 10 --rs "$rs"
