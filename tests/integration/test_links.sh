@@ -16,7 +16,7 @@ memo a.rfcs 8602 'Seeds' '' </dev/null
     index 01/02/2020 'Pigeon Post'
     printf '8602 Seeds. A. Bird. May 2019. (Format: TXT) (Also BCP14) (Status: UNKNOWN) (DOI: 10.17487/RFC2)\n\n'
     printf '8603 Not Issued.\n\n'
-    printf '8605 Grit. A. Bird. May 2019. (Format: TXT) (Also BCP14) (Status: UNKNOWN) (DOI: 10.17487/RFC5)\n\n'
+    printf '8605 Grit. A. Bird. May 2019. (Format: TXT) (Obsoleted by RFC8606) (Also BCP14) (Status: UNKNOWN) (DOI: 10.17487/RFC5)\n\n'
 } >a.rfcs/rfc-index.txt
 echo '[{"errata_id":"5","doc-id":"RFC8601","errata_status_code":"Verified"}]' >a.rfcs/errata.json
 sign a.rfcs
@@ -81,7 +81,7 @@ has_not page Unchecked
 
 # A series lists all its RFCs and no other, also at a peer without a search index.
 shows "$a/search?q=bcp+14" 'href="read/8602"'
-has page 'RFC 8605: Grit'
+has page 'RFC 8605: Grit' 'tag obsolete'
 has_not page read/8601
 cp -r a.rfcs alone.rfcs
 first_rs=$rs

@@ -80,12 +80,33 @@ static void put_doubts(struct buf *out, const struct page_source *from,
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-static void take_hit(struct consult *c, const struct search_results *found, struct search_hit *hit)
+/* The briefs of a series come without successors, so its parts are asked for by number, too. */
+static enum di_err find_parts(struct consult *c, const struct search_query *q, struct briefs *out)
 {
-    (void)consult_title(c, hit->rfc, hit->title);
+    const struct briefs_question series = {.series = q->series, .series_number = q->series_number};
+    struct number_set rfcs = {0};
+    enum di_err err = consult_briefs(c, &series, out);
+    for (size_t i = 0; i < out->count; i++)
+        (void)number_set_add(&rfcs, out->at[i].rfc);
+    if (err == DI_OK && rfcs.count > 0)
+        err = consult_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, out);
+    number_set_fini(&rfcs);
+    return err;
+}
+
+static struct search_hit hit_of(struct consult *c, const struct search_results *found,
+                                const struct briefs *parts, const struct brief *part)
+{
+    struct search_hit hit = {.rfc = part->rfc,
+                             .year = part->year,
+                             .status = part->status,
+                             .is_obsolete = lineage_is_obsolete(&parts->lineage, part->rfc),
+                             .is_unchecked = parts->is_unchecked};
     for (size_t i = 0; i < found->count; i++)
-        if (found->hits[i].rfc == hit->rfc)
-            *hit = found->hits[i];
+        if (found->hits[i].rfc == part->rfc)
+            return found->hits[i];
+    consult_any_title(c, part->rfc, hit.title);
+    return hit;
 }
 
 /*
@@ -95,31 +116,24 @@ static void take_hit(struct consult *c, const struct search_results *found, stru
 static enum di_err list_series(struct consult *c, const struct search_request *request,
                                struct search_results *r)
 {
-    const struct briefs_question question = {.series = request->query.series,
-                                             .series_number = request->query.series_number};
     struct briefs parts = {0};
-    const enum di_err err = consult_briefs(c, &question, &parts);
-    struct search_hit *hits = parts.count == 0 ? NULL : calloc(parts.count, sizeof *hits);
-    const bool is_short = parts.count > 0 && hits == NULL;
+    enum di_err err = find_parts(c, &request->query, &parts);
+    struct search_hit *hits = calloc(parts.count + 1, sizeof *hits);
     size_t count = 0;
-    for (size_t i = 0; hits != NULL && i < parts.count; i++) {
-        const struct brief *part = &parts.at[i];
-        hits[count] =
-            (struct search_hit){.rfc = part->rfc,
-                                .year = part->year,
-                                .status = part->status,
-                                .is_obsolete = lineage_is_obsolete(&parts.lineage, part->rfc),
-                                .is_unchecked = parts.is_unchecked};
-        take_hit(c, r, &hits[count]);
+    err = hits == NULL ? DI_NOMEM : err;
+    for (size_t i = 0; err == DI_OK && i < parts.count && i < SEARCH_LIMIT_MAX; i++) {
+        hits[count] = hit_of(c, r, &parts, &parts.at[i]);
         count += !request->only_current || !hits[count].is_obsolete;
     }
-    if (hits != NULL) {
+    if (parts.count > 0) {
         free(r->hits);
         r->hits = hits;
         r->count = count;
+    } else {
+        free(hits);
     }
     briefs_fini(&parts);
-    return is_short ? DI_NOMEM : err;
+    return err;
 }
 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
