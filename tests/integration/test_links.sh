@@ -83,6 +83,8 @@ has_not page Unchecked
 shows "$a/search?q=bcp+14" 'href="read/8602"'
 has page 'RFC 8605: Grit' 'tag obsolete'
 has_not page read/8601
+shows "$a/search?q=bcp+14&current=1" 'href="read/8602"'
+has_not page read/8605
 cp -r a.rfcs alone.rfcs
 first_rs=$rs
 start_rs other

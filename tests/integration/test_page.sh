@@ -55,7 +55,7 @@ say empty register
 shows "http://$at/read/50" 'href="50-compared#section-2"'
 shows "http://$at/read/50-compared" 'In force: <a href="60#section-3"'
 
-# Nobody has the successor. The sections do not pass for gone.
+# Nobody has the successor. The page must not say that the sections are gone.
 cp -r a.rfcs alone.rfcs
 start_rs other
 start_peer alone

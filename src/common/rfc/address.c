@@ -74,12 +74,14 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
 
 void rfc_address_page(struct buf *out, const struct rfc_address *a)
 {
-    buf_append_str(out, a->series == RFC_SERIES_NONE ? "read/" : "search?q=");
-    for (const char *s = rfc_series_text(a->series); a->series != RFC_SERIES_NONE && *s != '\0';
-         s++)
-        buf_append_char(out, text_lower(*s));
-    if (a->series != RFC_SERIES_NONE)
+    if (a->series == RFC_SERIES_NONE) {
+        buf_append_str(out, "read/");
+    } else {
+        buf_append_str(out, "search?q=");
+        for (const char *s = rfc_series_text(a->series); *s != '\0'; s++)
+            buf_append_char(out, text_lower(*s));
         buf_append_char(out, '+'); /* a peer of version 1.0.0 finds only "bcp 14" */
+    }
     buf_append_u64(out, a->number);
 }
 

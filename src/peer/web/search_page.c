@@ -109,6 +109,22 @@ static struct search_hit hit_of(struct consult *c, const struct search_results *
     return hit;
 }
 
+static enum di_err replace_hits(struct consult *c, const struct briefs *parts, bool only_current,
+                                struct search_results *r)
+{
+    struct search_hit *hits = calloc(parts->count, sizeof *hits);
+    size_t count = 0;
+    if (hits == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < parts->count && i < SEARCH_LIMIT_MAX; i++)
+        if (!only_current || !lineage_is_obsolete(&parts->lineage, parts->at[i].rfc))
+            hits[count++] = hit_of(c, r, parts, &parts->at[i]);
+    free(r->hits);
+    r->hits = hits;
+    r->count = count;
+    return DI_OK;
+}
+
 /*
  * A link to a series leads to all its parts, and to no RFC that only cites it. The cards tell them,
  * so this needs no search index. If they know none, the results stay.
@@ -118,20 +134,8 @@ static enum di_err list_series(struct consult *c, const struct search_request *r
 {
     struct briefs parts = {0};
     enum di_err err = find_parts(c, &request->query, &parts);
-    struct search_hit *hits = calloc(parts.count + 1, sizeof *hits);
-    size_t count = 0;
-    err = hits == NULL ? DI_NOMEM : err;
-    for (size_t i = 0; err == DI_OK && i < parts.count && i < SEARCH_LIMIT_MAX; i++) {
-        hits[count] = hit_of(c, r, &parts, &parts.at[i]);
-        count += !request->only_current || !hits[count].is_obsolete;
-    }
-    if (parts.count > 0) {
-        free(r->hits);
-        r->hits = hits;
-        r->count = count;
-    } else {
-        free(hits);
-    }
+    if (err == DI_OK && parts.count > 0)
+        err = replace_hits(c, &parts, request->only_current, r);
     briefs_fini(&parts);
     return err;
 }
