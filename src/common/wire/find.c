@@ -75,5 +75,6 @@ bool wire_find_is_answered(struct slice message, uint64_t *nonce, uint16_t *port
     if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest), UINT16_MAX, &n) || n == 0)
         return false;
     *port = (uint16_t)n;
-    return slice_starts_with(message, (struct slice){same, wire_find_answer(*nonce, *port, same)});
+    const size_t len = wire_find_answer(*nonce, *port, same);
+    return slice_starts_with(message, (struct slice){same, len});
 }

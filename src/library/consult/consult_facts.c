@@ -354,13 +354,18 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
            own->errata_count != before.errata_count;
 }
 
+bool consult_is_unlisted(uint32_t rfc)
+{
+    return trust_judge(rfc, NULL) != TRUST_RIGHT;
+}
+
 enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out)
 {
     struct noting n = {.rfc = rfc, .notes = out};
     struct rfc_notes heard = {0};
     char path[32];
     c->is_unchecked = false;
-    c->unlisted = trust_judge(rfc, NULL) == TRUST_RIGHT ? 0 : rfc;
+    c->unlisted = consult_is_unlisted(rfc) ? rfc : 0;
     consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED

@@ -35,7 +35,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
     consult_step(c, NULL);
     if (err != DI_OK && is_needed)
         (void)number_set_add(&c->uncompared, rfc);
-    c->is_unchecked |= err == DI_OK && trust_judge(rfc, NULL) != TRUST_RIGHT;
+    c->is_unchecked |= err == DI_OK && consult_is_unlisted(rfc);
     return err;
 }
 

@@ -5,7 +5,6 @@
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/rfc/bibtex.h"
-#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
@@ -291,7 +290,7 @@ static enum di_err write_page(const struct visit *v, const struct page_source *f
     if (err == DI_OK && from->text.p != NULL)
         err = rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &r.text);
     if (err == DI_OK && r.text != NULL) {
-        r.info.is_unchecked |= trust_judge(v->rfc, NULL) != TRUST_RIGHT;
+        r.info.is_unchecked |= consult_is_unlisted(v->rfc);
         err = read_notes(&r, compares);
     }
     if (err == DI_OK) {

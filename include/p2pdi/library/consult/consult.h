@@ -85,6 +85,8 @@ enum di_err consult_search(struct consult *c, const struct search_request *reque
  */
 enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
     DI_MUST_CHECK;
+/* Is --trust on, and does the signed list not name that text? */
+bool consult_is_unlisted(uint32_t rfc);
 /* Completes INFO_CITED_BY of the last consult_info. It may have to build the index for that. */
 enum di_err consult_citers(struct consult *c, struct rfc_info *info) DI_MUST_CHECK;
 /* Writes the title that this library knows. Returns false and leaves out as it is if there is none. */
