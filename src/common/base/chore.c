@@ -8,6 +8,7 @@
 #define REST_US (2 * CLOCK_US_PER_S)
 #define YIELD_US (250 * CLOCK_US_PER_MS)
 #define NICE 19
+#define AT_ONCE 0
 #define NEVER INT64_MAX
 
 static _Atomic(unsigned) served; /* counts chore_on_serving */
@@ -15,6 +16,7 @@ static _Atomic(unsigned) served; /* counts chore_on_serving */
 static void run(void *arg)
 {
     struct chore *c = arg;
+    unsigned put_off = 0;
     thread_be_nice(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->stop)) {
@@ -22,7 +24,12 @@ static void run(void *arg)
             cond_wait(&c->wake, &c->lock);
         } else if (clock_mono_us() < c->due_us) {
             (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
+        } else if (c->due_us != AT_ONCE && c->served != served && put_off < c->patience_s) {
+            put_off++;
+            c->served = served;
+            c->due_us = clock_mono_us() + CLOCK_US_PER_S;
         } else {
+            put_off = 0;
             c->due_us = NEVER;
             c->is_working = true;
             c->served = served;
@@ -82,7 +89,7 @@ void chore_hurry(struct chore *c)
 {
     lock_acquire(&c->lock);
     if (!c->is_working) {
-        c->due_us = 0;
+        c->due_us = AT_ONCE;
         cond_signal(&c->wake);
     }
     lock_release(&c->lock);

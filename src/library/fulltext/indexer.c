@@ -9,6 +9,7 @@
 
 #define RETRIES                                                                                    \
     3 /* for texts that cannot be read; after these, only a question or a change has them tried */
+#define PATIENCE_S 60 /* filling the cards cannot yield, because it holds their lock */
 
 struct indexer {
     struct search_place place;
@@ -86,6 +87,7 @@ enum di_err indexer_new(const char *state, const char *library, struct indexer *
         return DI_NOMEM;
     x->place = (struct search_place){state, library, is_stopped, &x->chore};
     chore_init(&x->chore, update, x);
+    x->chore.patience_s = PATIENCE_S;
     chore_init(&x->findings, keep_findings, x);
     *out = x;
     return DI_OK;

@@ -1,10 +1,19 @@
 /* Work in the background. */
-/* ld: -Wl,--wrap=cond_wait_until */
+/* ld: -Wl,--wrap=cond_wait_until,--wrap=clock_mono_us */
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/clock.h"
 
-static unsigned pauses;
+static _Atomic(unsigned) pauses;
+static _Atomic(unsigned) busy_pauses; /* somebody is served during each of the next so many */
+static _Atomic(int64_t) now_us = 1, begun_us;
+
+int64_t __wrap_clock_mono_us(void);
+int64_t __wrap_clock_mono_us(void)
+{
+    return now_us;
+}
 
 /* Each wait runs out at once. */
 bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t until_us);
@@ -12,8 +21,12 @@ bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t until_us)
 {
     (void)c;
     (void)l;
-    (void)until_us;
+    now_us = until_us;
     pauses++;
+    if (busy_pauses > 0) {
+        busy_pauses--;
+        chore_on_serving();
+    }
     return false;
 }
 
@@ -39,4 +52,39 @@ TEST(work_pauses_once_for_each_step_during_which_somebody_was_served)
     chore_on_change(&c); /* the work ends soon, and does not wait for that */
     assert_int_equal(pauses_of_a_step(&c, 1), 0);
     chore_fini(&c);
+}
+
+static bool note_beginning(void *arg)
+{
+    (void)arg;
+    begun_us = now_us;
+    return false;
+}
+
+/* Returns after how many seconds the work begins, if the process is busy during so many pauses. */
+static int64_t delay_s(unsigned patience_s, unsigned busy, bool is_hurried)
+{
+    const int64_t start_us = now_us;
+    struct chore c;
+
+    busy_pauses = busy;
+    chore_init(&c, note_beginning, NULL);
+    c.patience_s = patience_s;
+    if (is_hurried)
+        chore_hurry(&c);
+    assert_int_equal(chore_start(&c, "chore"), DI_OK);
+    while (chore_is_behind(&c))
+        clock_nap();
+    chore_fini(&c);
+    busy_pauses = 0;
+    return (begun_us - start_us) / CLOCK_US_PER_S;
+}
+
+TEST(patient_work_begins_when_nobody_is_served_or_its_patience_ends_or_it_is_hurried)
+{
+    const int64_t rest_s = delay_s(0, 100, false);
+
+    assert_int_equal(delay_s(10, 3, false), rest_s + 3);
+    assert_int_equal(delay_s(10, 100, false), rest_s + 10);
+    assert_int_equal(delay_s(10, 100, true), 0);
 }

@@ -13,6 +13,11 @@
 struct chore {
     bool (*work)(void *arg); /* returns whether it has to be done again */
     void *arg;
+    /*
+     * For work that cannot yield at its beginning: it begins up to so much later while the process
+     * serves somebody, unless it is hurried. Set it before chore_start.
+     */
+    unsigned patience_s;
     struct thread thread;
     _Atomic(bool) stop;
     unsigned served; /* only for the thread: see chore_yield */
