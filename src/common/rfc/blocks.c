@@ -95,17 +95,19 @@ static bool is_drawn(const char *s)
 /* Counts the bytes of a line. Returns false for a comment, or if it has a gap of that width. */
 static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
 {
-    size_t letters = 0;
+    size_t letters = 0, digits = 0;
 
     if (*s != '\0' && (!is_alnum(*s) || s[1] == ':') &&
         (*s == '|' || scan_word(s, "--|//|/*|#|;|C: |S: ") > 0))
         return false;
-    /* All bytes of a text pass this loop. Letters and single blanks take the same branch. */
+    /* All bytes of a text pass this loop. Letters, digits and single blanks take one branch. */
     for (; *s != '\0'; s++) {
         const unsigned is_letter = (uint8_t)((*s | 0x20) - 'a') < 26;
+        const unsigned is_digit = (uint8_t)(*s - '0') < 10;
 
         letters += is_letter;
-        if (is_letter | ((*s == ' ') & (s[1] != ' ')))
+        digits += is_digit;
+        if (is_letter | is_digit | ((*s == ' ') & (s[1] != ' ')))
             continue;
         if (*s == ' ' && strspn(s, " ") >= gap_limit)
             return false;
@@ -117,6 +119,7 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
         n->others++;
     }
     n->letters += letters;
+    n->others += digits;
     return true;
 }
 
@@ -131,7 +134,7 @@ static void count_words(const char *s, struct tally *n)
 
     for (size_t len; (len = strcspn(s += strspn(s, " "), " ")) > 0; s += len) {
         n->words++;
-        if (len > sizeof(word) - 3 || (len > 1 ? !is_lower(s[1]) : *s != 'a'))
+        if (len > sizeof(word) - 3 || text_is_digit(*s) || (len > 1 ? !is_lower(s[1]) : *s != 'a'))
             continue;
         memcpy(word + 1, s, len);
         memcpy(word + 1 + len, " ", 2);
