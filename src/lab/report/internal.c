@@ -107,7 +107,7 @@ struct value_text links_text(const struct experiment *e)
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
     else if (e->computers > 0)
-        snprintf(out.s, sizeof(out.s), "documents cross a network of %u computers",
+        snprintf(out.s, sizeof(out.s), "documents travel among %u computers",
                  (unsigned)e->computers);
     return out;
 }

@@ -18,8 +18,8 @@ bool cards_is_not_issued(struct cards *c, uint32_t rfc)
         struct sha256 digest;
         char *bytes = NULL;
         if (companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id) == DI_OK &&
-            rfc_index_txt_is_not_issued((struct slice){bytes, id.size_bytes}, rfc)) {
-            sha256_of(bytes, id.size_bytes, &digest);
+            rfc_index_txt_is_not_issued((struct slice){bytes, (size_t)id.size_bytes}, rfc)) {
+            sha256_of(bytes, (size_t)id.size_bytes, &digest);
             is_not_issued = sha256_equal(&digest, &e.sha256);
         }
         free(bytes);
