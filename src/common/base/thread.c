@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -52,12 +53,23 @@ static void *thread_main(void *arg)
     return NULL;
 }
 
+/*
+ * glibc sets up its heap at the first call, without a lock. Where a sanitizer replaces malloc, that
+ * call is a malloc_trim, and two threads that make it at once can crash.
+ */
+static void set_up_heap(void)
+{
+    (void)malloc_trim(0);
+}
+
 enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
 {
     static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     sigset_t all, before;
     pthread_attr_t attr;
 
+    must(pthread_once(&once, set_up_heap));
     *t = (struct thread){.run = run, .arg = arg};
     snprintf(t->name, sizeof(t->name), "%s", name);
 
