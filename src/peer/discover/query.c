@@ -50,6 +50,12 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     struct reply reply;
     size_t cap = kept != NULL ? CALL_BUFFER : CLIENT_BUFFER;
     enum di_err err = *reused ? DI_OK : connect(q, from, patience, claim->connect_us, cap, link);
+    /* Connecting may take seconds, in which the neighbour may have left. */
+    if (err == DI_OK && !neighbours_may_ask(q->neighbours, from)) {
+        client_close(*link);
+        *link = NULL;
+        err = DI_CLOSED;
+    }
     if (err == DI_OK) {
         err = client_call(&q->env->sink, from, &request, patience, link, &reply);
         claim->heard = reply.head.status != 0;
