@@ -103,7 +103,7 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
     /* All bytes of a text pass this loop. Letters, digits and single blanks take one branch. */
     for (; *s != '\0'; s++) {
         const unsigned is_letter = (uint8_t)((*s | 0x20) - 'a') < 26;
-        const unsigned is_digit = (uint8_t)(*s - '0') < 10;
+        const unsigned is_digit = text_is_digit(*s);
 
         letters += is_letter;
         digits += is_digit;

@@ -61,7 +61,7 @@ static bool note_beginning(void *arg)
     return false;
 }
 
-/* Returns after how many seconds the work begins, if the process is busy during so many pauses. */
+/* Returns the seconds until the work begins. busy: during how many pauses somebody is served. */
 static int64_t delay_s(unsigned patience_s, unsigned busy, bool is_hurried)
 {
     const int64_t start_us = now_us;

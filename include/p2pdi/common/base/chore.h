@@ -14,8 +14,8 @@ struct chore {
     bool (*work)(void *arg); /* returns whether it has to be done again */
     void *arg;
     /*
-     * For work that cannot yield at its beginning: it begins up to so much later while the process
-     * serves somebody, unless it is hurried. Set it before chore_start.
+     * For work whose first steps cannot yield. While the process serves somebody, the work is put off
+     * for at most this many seconds. chore_hurry ends the wait. Set it before chore_start.
      */
     unsigned patience_s;
     struct thread thread;
