@@ -95,10 +95,12 @@ stop open
 expect 3 get get 8602 --rs "$open" --share new.rfcs
 
 # A newer list replaces the older one, also if it is empty. Old lists are removed.
+kill -STOP "${pid[other]}" # or it would register again
 start_rs back --listen "$other"
 expect 4 read read 8801 --rs "$other"
 team last 8901
 expect 0 read read 8901 --rs "$rs" --state "$work/old.state"
 [[ $(find old.state/peers -type f ! -name lock | wc -l) == 1 ]] || fail 'old lists stay'
 stop back
+kill -CONT "${pid[other]}"
 expect 3 read read 8801 --rs "$other"
