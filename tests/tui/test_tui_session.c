@@ -24,6 +24,17 @@ static bool is_logged(const char *text)
 /* An RS, a peer with all documents, and one with none. */
 static struct vt rs, holder, peer;
 
+static bool has_logged(struct vt *v, void *text)
+{
+    (void)v;
+    return is_logged(text);
+}
+
+static void wait_logged(const char *text)
+{
+    vt_wait_for(&peer, text, has_logged, (void *)(uintptr_t)text);
+}
+
 static void start_all(void)
 {
     program_rs(&rs);
@@ -80,10 +91,10 @@ TEST(downloads_are_read_and_mistakes_explained)
 
     start_all();
     vt_play(&peer, steps);
-    assert_true(is_logged("there is no batch command 'bogus'; try: "));
+    wait_logged("there is no batch command 'bogus'; try: ");
     assert_false(is_logged("that command"));
-    assert_true(is_logged("hold "));
-    assert_true(is_logged("wait peers N"));
+    wait_logged("hold ");
+    wait_logged("wait peers N");
     kill(peer.child, SIGTERM);
     vt_wait_end(&peer);
     assert_int_equal(WEXITSTATUS(peer.status), 143);
@@ -175,12 +186,13 @@ TEST(a_peer_notices_that_the_server_is_gone_and_comes_back)
     assert_int_equal(vt_find(&peer, "RS does not answer"), -1);
     program_quit(&rs);
     vt_send(&peer, "p");
-    vt_wait(&peer, "the peer list could not be had");
+    /* Other threads report the outage too, and the screen's last line has room for only one. */
+    wait_logged("the peer list could not be had");
     vt_wait(&peer, "RS does not answer");
     program_rs_again(&rs); /* the keep-alives that have begun find it again */
     vt_wait(&peer, "registered  TTL");
     vt_wait_gone(&peer, "RS does not answer");
-    assert_true(is_logged("the registration server answers again"));
+    wait_logged("the registration server answers again");
     program_quit(&peer);
     program_quit(&rs);
 }
@@ -207,7 +219,7 @@ TEST(a_damaged_file_about_the_dashboard_is_ignored)
     assert_int_equal(system("printf 'theme = \\0\\377' >\"$DIR\"/empty-state/screen"), 0);
     program_peer(&peer, 24, 80, "empty", "");
     vt_wait(&peer, "2 RFC index");
-    assert_true(is_logged("/screen is ignored"));
+    wait_logged("/screen is ignored");
     program_quit(&peer);
     program_quit(&rs);
 }
