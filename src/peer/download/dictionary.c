@@ -8,6 +8,11 @@
 /* Other holders may wait for this thread. A dictionary that takes longer is given up for an hour. */
 #define FETCH_US (30 * CLOCK_US_PER_S)
 #define LONG_GAP_US (3600 * CLOCK_US_PER_S)
+/*
+ * A document that comes without the dictionary is larger, and is passed on to other peers as it came.
+ * So the other sessions wait for the dictionary: at most so long, and once in GAP_US.
+ */
+#define AWAIT_US (3 * CLOCK_US_PER_S)
 
 /* A reference to the one that a new session begins with; may be NULL. */
 static struct compressed *get_current(const struct session *s)
@@ -24,9 +29,44 @@ static bool is_current(const struct session *s, const struct sha256 *name)
     return is_it;
 }
 
+/* Is the download worth a dictionary? One that fills a library may not know its documents yet. */
+static bool is_large(const struct session *s)
+{
+    struct catalog_counts counts;
+    if (s->pending >= COMPRESSED_DICTIONARY_FROM)
+        return true;
+    if (!downloads_outlook(s->owner).grows)
+        return false;
+    catalog_count(s->owner->with.catalog, &counts);
+    return counts.owned < COMPRESSED_DICTIONARY_FROM;
+}
+
+static bool is_awaited_locked(struct downloads *d)
+{
+    lock_assert_held(&d->lock);
+    return d->is_dictionary_coming && clock_mono_us() < d->dictionary_due_us;
+}
+
 void dictionary_begin(struct session *s)
 {
+    struct downloads *d = s->owner;
+    lock_acquire(&d->lock);
+    while (is_awaited_locked(d))
+        (void)cond_wait_until(&d->dictionary_came, &d->lock, d->dictionary_due_us);
+    lock_release(&d->lock);
     s->dictionary = get_current(s);
+}
+
+void dictionary_end(struct session *s)
+{
+    struct downloads *d = s->owner;
+    compressed_unref(s->dictionary);
+    if (!s->fetches_dictionary)
+        return;
+    lock_acquire(&d->lock);
+    d->is_dictionary_coming = false;
+    cond_broadcast(&d->dictionary_came);
+    lock_release(&d->lock);
 }
 
 void dictionary_name(const struct session *s, struct wire_request *q)
@@ -34,7 +74,7 @@ void dictionary_name(const struct session *s, struct wire_request *q)
     q->has_dictionary = s->dictionary != NULL;
     if (q->has_dictionary)
         q->dictionary = *compressed_name(s->dictionary);
-    if (q->has_dictionary || s->pending >= COMPRESSED_DICTIONARY_FROM)
+    if (q->has_dictionary || is_large(s))
         q->accept |= WIRE_DICTIONARY;
 }
 
@@ -45,14 +85,18 @@ void dictionary_on_offer(struct session *s, const struct sha256 *name)
         return;
     struct downloads *d = s->owner;
     const int64_t now_us = clock_mono_us();
+    const bool is_large_download = is_large(s);
     s->offered = *name;
     s->changes_dictionary = is_current(s, name);
     lock_acquire(&d->lock);
-    if (!s->changes_dictionary && now_us >= d->next_dictionary_us &&
-        s->pending >= COMPRESSED_DICTIONARY_FROM) {
-        d->next_dictionary_us = now_us + GAP_US;
-        s->changes_dictionary = true;
+    if (!s->changes_dictionary && !d->is_dictionary_coming && now_us >= d->next_dictionary_us &&
+        is_large_download) {
+        if (d->dictionary_due_us == 0 || now_us >= d->dictionary_due_us + GAP_US)
+            d->dictionary_due_us = now_us + AWAIT_US;
+        d->is_dictionary_coming = true;
+        s->fetches_dictionary = true;
     }
+    s->changes_dictionary |= s->fetches_dictionary || is_awaited_locked(d);
     lock_release(&d->lock);
 }
 
@@ -62,7 +106,7 @@ enum di_err dictionary_fetch(struct session *s)
     char hex[SHA256_HEX_SIZE];
     struct sha256 name;
     struct buf bytes;
-    if (is_current(s, &s->offered))
+    if (!s->fetches_dictionary || is_current(s, &s->offered))
         return DI_OK;
     const int64_t now_us = clock_mono_us();
     sha256_format(&s->offered, hex);
@@ -75,10 +119,8 @@ enum di_err dictionary_fetch(struct session *s)
         compressed_set_dictionary(d->with.compressed, DICTIONARY_RECEIVED,
                                   compressed_copy(&name, text));
     buf_fini(&bytes);
-    if (err == DI_TIMEOUT) {
-        lock_acquire(&d->lock);
-        d->next_dictionary_us = now_us + LONG_GAP_US;
-        lock_release(&d->lock);
-    }
+    lock_acquire(&d->lock);
+    d->next_dictionary_us = now_us + (err == DI_TIMEOUT ? LONG_GAP_US : GAP_US);
+    lock_release(&d->lock);
     return err == DI_NOT_FOUND || err == DI_REMOTE ? DI_OK : err;
 }

@@ -8,13 +8,15 @@
 
 #include "session.h"
 
-/* Takes the one that this peer has, if any. Release s->dictionary at the end. */
+/* Takes the one that this peer has, if any. Waits some seconds if another session downloads one. */
 void dictionary_begin(struct session *s);
+/* Releases it. If this session was to download one and did not get that far, another may. */
+void dictionary_end(struct session *s);
 /* Names it in a request. Without one, a large download says that it would take one. */
 void dictionary_name(const struct session *s, struct wire_request *q);
 /* The holder offers that one. Sets s->changes_dictionary if it is worth having. */
 void dictionary_on_offer(struct session *s, const struct sha256 *name);
-/* No request is in flight: downloads it, unless it has come meanwhile. Errors are the connection's. */
+/* No request is in flight: downloads it, unless another session does. Errors are the connection's. */
 enum di_err dictionary_fetch(struct session *s) DI_MUST_CHECK;
 
 #endif

@@ -9,8 +9,6 @@
 #include "dictionary.h"
 #include "requests.h"
 
-#include "p2pdi/library/store/compressed.h"
-
 #define CONNECT_US (5 * CLOCK_US_PER_S)
 
 static enum di_err connect_anew(struct session *s)
@@ -79,7 +77,7 @@ void fetch_run(struct session *s, struct client **kept)
         session_connected(s);
         dictionary_begin(s);
         err = run(s);
-        compressed_unref(s->dictionary);
+        dictionary_end(s);
     }
     enum sched_why why = session_why(s, err);
     if (s->count > 0)

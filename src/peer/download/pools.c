@@ -25,6 +25,7 @@ enum di_err downloads_new(struct peer_env *env, const struct download_parts *par
     lock_init(&d->lock);
     cond_init(&d->published);
     cond_init(&d->needs);
+    cond_init(&d->dictionary_came);
     *out = d;
     return DI_OK;
 }
@@ -48,6 +49,7 @@ void downloads_free(struct downloads *d)
         m = after;
     }
     numbers_fini(&d->refused);
+    cond_fini(&d->dictionary_came);
     cond_fini(&d->needs);
     cond_fini(&d->published);
     lock_fini(&d->lock);

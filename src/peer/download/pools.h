@@ -85,7 +85,10 @@ struct downloads {
     struct numbers refused;  /* documents that the user does not want; ascending */
     struct plan_mark planned;
     int64_t next_dictionary_us; /* no dictionary is downloaded before then */
-    bool is_redirected;         /* since the last plan a holder was busy, or named another one */
+    bool is_dictionary_coming;  /* a session has undertaken to download one */
+    int64_t dictionary_due_us;  /* other sessions wait for it until then */
+    struct cond dictionary_came;
+    bool is_redirected; /* since the last plan a holder was busy, or named another one */
 };
 
 /*

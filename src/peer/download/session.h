@@ -32,6 +32,7 @@ struct session {
     bool may_reconnect;
     size_t pending; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the one that its requests name; NULL: none */
+    bool fetches_dictionary;       /* it downloads that one, and other sessions wait for it */
     bool changes_dictionary;       /* to `offered`: it sends no more requests for documents */
     struct sha256 offered;
     bool late;        /* other holders would be quicker: the session ends */
