@@ -6,6 +6,8 @@
 #include "pieces.h"
 #include "trouble.h"
 
+#include "p2pdi/peer/sched/slots.h"
+
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -13,6 +15,9 @@
 #define CLAIM_US INT64_C(300000)
 /* Requests in flight on a new link. */
 #define WINDOW_START 2u
+/* Of so many documents the largest or smallest is taken. The largest of all would delay the start. */
+#define DRAWS_LARGE 3
+#define DRAWS_SMALL 16
 
 /* ---- choosing a holder ----------------------------------------------------------------------- */
 
@@ -131,7 +136,7 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
         return no_memory(s, c.holder, now_us, retry_us);
     l->id = ++s->last_link;
     l->holder = c.holder;
-    l->window = s->cfg.window_max < WINDOW_START ? s->cfg.window_max : WINDOW_START;
+    l->window = c.holder->is_slow || s->cfg.window_max < WINDOW_START ? 1 : WINDOW_START;
     l->useful_us = now_us;
     l->help.piece = -1;
     l->claim = c.claim != NULL ? c.claim->rfc : 0;
@@ -159,6 +164,29 @@ static bool is_window_full(const struct sched *s, const struct link *l)
     return l->in_flight >= l->window || l->in_flight >= (share > 0 ? share : 1);
 }
 
+/*
+ * Draws one of the offers in a bucket. In a class, a peer hears late what the others have got from the
+ * first holder, which therefore sends some documents twice. These should be small ones. So a peer
+ * prefers large documents in its own share, and small ones in the shares of others.
+ */
+static struct offer *draw_offer(struct sched *s, struct ready_place *const *at, size_t count)
+{
+    struct offer *best = offer_of(at[prng_below(&s->prng, count)]);
+
+    if (s->neighbours.count <= SLOTS_MAX || best->edition->live > 1 || best->doc->rank == RANK_MAX)
+        return best;
+
+    const bool is_ours = best->doc->rank == 0;
+
+    for (int draws = is_ours ? DRAWS_LARGE : DRAWS_SMALL; draws > 1; draws--) {
+        struct offer *o = offer_of(at[prng_below(&s->prng, count)]);
+
+        if ((o->edition->size_bytes > best->edition->size_bytes) == is_ours)
+            best = o;
+    }
+    return best;
+}
+
 static struct offer *choose_offer(struct sched *s, struct holder *h)
 {
     const struct ready *r = &h->ready;
@@ -172,7 +200,7 @@ static struct offer *choose_offer(struct sched *s, struct holder *h)
     }
     for (unsigned b = 0; b < READY_BUCKETS; from = r->end[b++])
         if (r->end[b] > from)
-            return offer_of(r->at[from + prng_below(&s->prng, r->end[b] - from)]);
+            return draw_offer(s, r->at + from, r->end[b] - from);
     return NULL;
 }
 

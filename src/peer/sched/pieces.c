@@ -23,6 +23,11 @@
 #define STALL_US INT64_C(500000)
 /* A holder that failed to bring a piece is not asked for another one for a while. */
 #define PAUSE_US INT64_C(2000000)
+/*
+ * While more documents than this wait for a request, no single one delays the end. Ranges would only
+ * cost bytes then, because they are not compressed.
+ */
+#define WAITING_MAX 16
 
 static uint64_t piece_bytes(const struct edition *ed)
 {
@@ -97,14 +102,14 @@ static int pick(const struct link *front, int64_t now_us)
 }
 
 /*
- * Does this link bring a large document? One of which wrong bytes came is left to single holders.
+ * Does this link bring a large document that others may help with? One of which wrong bytes came is left to single holders.
  */
-static bool is_front(const struct link *l)
+static bool is_front(const struct sched *s, const struct link *l)
 {
     const struct request *r = l->requests;
 
     return r != NULL && !r->doc->is_dropped && r->edition->size_bytes >= SCHED_HELP_MIN &&
-           !r->edition->is_suspect;
+           !r->edition->is_suspect && s->listed <= WAITING_MAX;
 }
 
 static bool can_help(const struct offer *o, const struct link *front)
@@ -130,7 +135,7 @@ struct holder *help_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
     const struct offer *o;
 
     for (const struct link *l = s->links; l != NULL; l = l->hh.next) {
-        if (!is_front(l))
+        if (!is_front(s, l))
             continue;
 
         int64_t from_us = pick(l, now_us) >= 0 ? now_us : now_us + SOON_US;
@@ -160,7 +165,7 @@ static const struct link *neediest(const struct sched *s, const struct link *hel
     for (const struct link *l = s->links; l != NULL; l = l->hh.next) {
         const struct request *r = l->requests;
 
-        if (!is_front(l) || r->edition->size_bytes - r->have <= most || pick(l, now_us) < 0)
+        if (!is_front(s, l) || r->edition->size_bytes - r->have <= most || pick(l, now_us) < 0)
             continue;
 
         const struct offer *o = plan_find_offer(r->doc, helper->holder);

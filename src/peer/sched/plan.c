@@ -8,7 +8,6 @@
 #include <utlist.h>
 
 /* Rarity and rank together choose the bucket of a ready list. */
-#define RANK_MAX 3u
 #define RARE_MAX (READY_LAST / (RANK_MAX + 1))
 /* More holders of one document bring nothing; the others are heard of again when some fail. */
 #define OFFERS_MAX 64

@@ -75,6 +75,8 @@ struct offer {
 
 struct request;
 
+#define RANK_MAX 3u
+
 struct wanted_doc {
     UT_hash_handle hh;
     uint32_t rfc;
@@ -111,6 +113,9 @@ struct holder {
     int64_t not_before_us;                  /* no new link until then */
     int64_t busy_until_us;                  /* no request on any link until then */
     int64_t no_help_until_us;
+    /* The least time from a request to its answer's end, on any link; 0: not known. */
+    int64_t round_trip_us;
+    bool is_slow; /* one request at a time keeps it busy */
     bool is_fast; /* one link cannot keep it busy */
 };
 

@@ -143,6 +143,23 @@ TEST(small_documents_and_last_bytes_come_from_one_holder)
     sched_free(s);
 }
 
+TEST(no_piece_is_asked_for_while_many_documents_wait)
+{
+    struct sched *s = make_helping();
+    struct opened front;
+
+    begin_of(s, 2, LARGE, &front);
+    for (uint32_t rfc = 2; rfc < 200; rfc++) {
+        want(s, rfc);
+        offer(s, rfc, front.holder);
+    }
+    assert_int_equal(open_at(s, S).holder, 0);
+    for (uint32_t rfc = 3; rfc < 200; rfc++)
+        sched_drop(s, rfc);
+    assert_true(has_help(s, up_at(s, S), S));
+    sched_free(s);
+}
+
 TEST(a_late_document_stays_with_its_holder_while_others_help)
 {
     struct sched *s = make_helping();
