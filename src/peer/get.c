@@ -187,6 +187,8 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
     return err;
 }
 
+#define SLOW_INDEX_US (300 * CLOCK_US_PER_MS)
+
 struct call {
     struct peer *peer;
     const struct peer_get *what;
@@ -200,7 +202,7 @@ static enum di_err on_news(void *arg, bool grows)
     struct call *c = arg;
     /* The index of a crowded holder takes long. Meanwhile the partners get documents to pass on. */
     if (grows && c->get->pool == NULL && !c->needs_seeker && !c->what->has_from &&
-        clock_mono_us() - c->start_us >= PEER_PROMPT_US) {
+        clock_mono_us() - c->start_us >= SLOW_INDEX_US) {
         c->needs_seeker = true;
         seeker_need(c->peer->seeker, true);
         seeker_look(c->peer->seeker);

@@ -172,10 +172,10 @@ static size_t on_asked(void *arg, struct sched_tried *out, size_t max)
     return neighbours_asked(p->neighbours, out, max);
 }
 
-static void wait_for_others(void *arg, int64_t first_us)
+static void wait_for_others(void *arg, const struct addr *holder, int64_t start_us)
 {
     struct peer *p = arg;
-    neighbours_await_answers(p->neighbours, first_us);
+    neighbours_await_answers(p->neighbours, holder, start_us);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */

@@ -40,9 +40,10 @@ struct neighbour {
     enum index_state index;
     char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
     int64_t asked_us;
-    int64_t heard_us;    /* its last answer tells what it held then; 0: none came */
-    enum di_err outcome; /* of the last question that has ended; DI_OK before the first */
-    bool is_awaited;     /* the user was told that it does not answer */
+    int64_t first_heard_us; /* its first answer; 0: none yet */
+    int64_t heard_us;       /* its last answer tells what it held then; 0: none came */
+    enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
+    bool is_awaited;        /* the user was told that it does not answer */
 
     uint64_t sent_bytes; /* of documents, to it */
     UT_hash_handle hh;

@@ -31,6 +31,8 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
         e->heard_us = now_us;
     else if (claim->heard && e->outcome == DI_OK) /* only once, or it could keep a get forever */
         e->heard_us = now_us - PEER_CALL_US; /* bytes came until then, or it had ended earlier */
+    if (outcome == DI_OK && e->first_heard_us == 0)
+        e->first_heard_us = now_us;
     if (outcome == DI_OK)
         n->heard_us = now_us;
     e->is_awaited = e->is_awaited && outcome != DI_OK;
@@ -245,15 +247,19 @@ static bool is_any_new(struct neighbours *n, int64_t *since_us)
     return any;
 }
 
-void neighbours_await_answers(struct neighbours *n, int64_t first_us)
+void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
     uint64_t news = 0;
     int64_t since_us = 0, until_us = 0;
+    lock_acquire(&n->lock);
+    const struct neighbour *e = neighbours_find_locked(n, holder);
+    const int64_t heard_us = e != NULL && e->first_heard_us != 0 ? e->first_heard_us : start_us;
+    lock_release(&n->lock);
     do {
-        since_us = first_us;
+        since_us = start_us;
         news = neighbours_news(n);
         if (!is_any_new(n, &since_us) || stop_is_requested(&n->env->stop))
             return;
-        until_us = first_us + policy_await_others_us(first_us - since_us);
+        until_us = policy_await_others_until_us(since_us, heard_us, start_us);
     } while (neighbours_wait_news(n, news, until_us));
 }

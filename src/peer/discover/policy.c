@@ -110,6 +110,8 @@ struct query policy_query_news(size_t idle, int64_t now_us)
  * places lie further and further apart, which keeps the way between any two peers short.
  */
 #define PARTNERS_MAX 6
+/* If a peer cannot poll its whole class, it polls so many. Each of them tells of every document. */
+#define PARTNERS_IN_CLASS 4
 /*
  * Among more peers than this, places would change with each one that comes. There only PARTNERS_NEXT
  * partners are the next in the ring, and the others are chosen by lot.
@@ -149,10 +151,11 @@ void policy_choose_partners(struct neighbour *table, uint32_t self)
         count += may_become_partner(e);
     }
     const bool is_class = count <= CLASS_MAX;
-    const size_t spare = is_class && count > PARTNERS_MAX ? count - PARTNERS_MAX : 0;
-    for (size_t i = 0; i < PARTNERS_MAX; i++) {
+    const size_t spare = is_class && count > PARTNERS_MAX ? count - PARTNERS_IN_CLASS : 0;
+    const size_t partners = spare > 0 ? PARTNERS_IN_CLASS : PARTNERS_MAX;
+    for (size_t i = 0; i < partners; i++) {
         struct neighbour *e = nearest(table, is_class || i < PARTNERS_NEXT ? self : 0, NULL);
-        for (size_t passed = spare * i * i / PARTNERS_MAX / PARTNERS_MAX; passed > 0; passed--)
+        for (size_t passed = spare * i * i / partners / partners; passed > 0; passed--)
             e = nearest(table, self, e);
         if (e != NULL)
             e->partner = true;
@@ -170,6 +173,8 @@ void policy_choose_partners(struct neighbour *table, uint32_t self)
 /* If others answer and only this neighbour is silent, it has probably left. */
 #define ABSENCE_US (10 * CLOCK_US_PER_S)
 #define BUSY_US (60 * CLOCK_US_PER_S) /* it reads its library */
+/* So soon after a holder's answer the first request goes to it, if it has something. */
+#define FIRST_REQUEST_US (100 * CLOCK_US_PER_MS)
 #define OTHERS_MIN_US (50 * CLOCK_US_PER_MS)
 
 enum index_state policy_index_after(enum index_state state, enum index_event event)
@@ -211,9 +216,13 @@ int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64
     return since_us + (others_us > since_us ? ABSENCE_US : SCHED_OUTAGE_US);
 }
 
-int64_t policy_await_others_us(int64_t took_us)
+int64_t policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t start_us)
 {
-    return 3 * took_us > OTHERS_MIN_US ? 3 * took_us : OTHERS_MIN_US;
+    int64_t first_us = (heard_us > asked_us ? heard_us : asked_us) + FIRST_REQUEST_US;
+    if (start_us < first_us)
+        first_us = start_us;
+    const int64_t wait_us = 3 * (first_us - asked_us);
+    return first_us + (wait_us > OTHERS_MIN_US ? wait_us : OTHERS_MIN_US);
 }
 
 /* ---- between rounds -------------------------------------------------------------------------- */

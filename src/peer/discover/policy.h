@@ -72,8 +72,12 @@ int64_t policy_connect_us(const struct neighbour *e);
  */
 int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,
                               bool is_online);
-/* How long downloads wait for other first answers if the quickest took that long. */
-int64_t policy_await_others_us(int64_t took_us);
+/*
+ * Until when a document waits for the first answers of other neighbours, which were asked at asked_us.
+ * They get three times as long as its holder took, and at least 50 ms. heard_us: that holder's first
+ * answer. start_us: the request for the document. A later document does not wait anew.
+ */
+int64_t policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t start_us);
 
 /* ---- between rounds -------------------------------------------------------------------------- */
 

@@ -35,7 +35,7 @@ bool dispute_is_won(struct session *s, const struct transfer *t)
     if (has_named_holder(s, t) ||
         (trust_is_on() && trust_judge(t->request.rfc, &t->request.edition) == TRUST_RIGHT))
         return true;
-    d->events.hear_others(d->events.arg, t->start_us);
+    d->events.hear_others(d->events.arg, &t->holder, t->start_us);
     lock_acquire(&d->lock);
     size_t count = sched_candidates(s->pool->sched, s->link, t->request.id, all);
     lock_release(&d->lock);

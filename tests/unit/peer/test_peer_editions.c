@@ -3,23 +3,24 @@
  */
 #include "../../support/test.h"
 
+#include "../../../src/peer/discover/policy.h"
 #include "../peer_world.h"
 
 #include "p2pdi/common/client/client.h"
 #include <stdio.h>
 
-/* ld: -Wl,--wrap=neighbours_await_answers,--wrap=client_request */
+/* ld: -Wl,--wrap=policy_await_others_until_us,--wrap=client_request */
 
 #define RFC 8595
 
-struct neighbours;
-void __real_neighbours_await_answers(struct neighbours *n, int64_t first_us);
-void __wrap_neighbours_await_answers(struct neighbours *n, int64_t first_us);
+__typeof__(policy_await_others_until_us) __wrap_policy_await_others_until_us;
 
 /* All holders get the time that they need, however slow the machine is. */
-void __wrap_neighbours_await_answers(struct neighbours *n, int64_t first_us)
+int64_t __wrap_policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t start_us)
 {
-    __real_neighbours_await_answers(n, first_us + WORLD_WAIT_US);
+    (void)asked_us;
+    (void)heard_us;
+    return start_us + 4 * WORLD_WAIT_US;
 }
 
 TEST_WITH(the_most_common_edition_is_taken_whoever_answers_first, world_setup, world_teardown)

@@ -151,6 +151,14 @@ TEST(a_neighbour_that_failed_is_awaited_so_long)
                      NOW + S + SCHED_OUTAGE_US);
 }
 
+TEST(only_the_first_documents_wait_for_a_slow_neighbour)
+{
+    assert_int_equal(policy_await_others_until_us(NOW, NOW + S, NOW + S), NOW + 4 * S);
+    assert_true(policy_await_others_until_us(NOW, NOW + S, NOW + 6 * S) < NOW + 6 * S);
+    /* A neighbour that comes later than the holder gets its moment, too. */
+    assert_true(policy_await_others_until_us(NOW, NOW - 60 * S, NOW) > NOW);
+}
+
 TEST(an_index_counts_until_its_peer_leaves)
 {
     static const struct {
@@ -220,8 +228,9 @@ TEST(all_peers_of_a_class_are_polled_by_equally_many)
     for (uint32_t self = 1; self <= CLASS; self++)
         if (self != 7)
             choose_in_class(self, 7, &prng, polled);
+    assert_in_range(polled[1], 2, CLASS / 4);
     for (uint32_t id = 1; id <= CLASS; id++)
-        assert_int_equal(polled[id], id == 7 ? 0 : 6);
+        assert_int_equal(polled[id], id == 7 ? 0 : polled[1]);
 }
 
 TEST(peers_without_an_id_do_not_all_poll_the_same)

@@ -177,8 +177,9 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
 bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_t since_us);
 /*
  * Waits until all neighbours that are being asked for the first time have answered, but at most three
- * times as long as the first answer took, or 50 ms. first_us: when that came.
+ * times as long as the first answer of that holder took, or 50 ms. start_us: when a document was
+ * requested from it.
  */
-void neighbours_await_answers(struct neighbours *n, int64_t first_us);
+void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us);
 
 #endif

@@ -37,9 +37,9 @@ struct download_events {
     size_t (*asked)(void *arg, struct sched_tried *out, size_t max);
     /*
      * Waits until the peers that are being asked for the first time have told what they hold.
-     * first_us: when the document was first offered.
+     * start_us: when the document was requested from that holder.
      */
-    void (*hear_others)(void *arg, int64_t first_us);
+    void (*hear_others)(void *arg, const struct addr *holder, int64_t start_us);
     void *arg;
 };
 
