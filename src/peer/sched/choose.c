@@ -19,6 +19,12 @@
 #define DRAWS_LARGE 3
 #define DRAWS_SMALL 16
 
+/* Are there more neighbours than a holder serves at a time? */
+static bool is_in_class(const struct sched *s)
+{
+    return s->neighbours.count > SLOTS_MAX;
+}
+
 /* ---- choosing a holder ----------------------------------------------------------------------- */
 
 struct choice {
@@ -136,7 +142,13 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
         return no_memory(s, c.holder, now_us, retry_us);
     l->id = ++s->last_link;
     l->holder = c.holder;
-    l->window = c.holder->is_slow || s->cfg.window_max < WINDOW_START ? 1 : WINDOW_START;
+    l->window = s->cfg.window_max < WINDOW_START ? s->cfg.window_max : WINDOW_START;
+    /* In a class links are short-lived, and a new one would take the holder's queue for distance. */
+    if (is_in_class(s)) {
+        l->round_trip_us = c.holder->round_trip_us;
+        if (c.holder->is_slow)
+            l->window = 1;
+    }
     l->useful_us = now_us;
     l->help.piece = -1;
     l->claim = c.claim != NULL ? c.claim->rfc : 0;
@@ -173,7 +185,7 @@ static struct offer *draw_offer(struct sched *s, struct ready_place *const *at, 
 {
     struct offer *best = offer_of(at[prng_below(&s->prng, count)]);
 
-    if (s->neighbours.count <= SLOTS_MAX || best->edition->live > 1 || best->doc->rank == RANK_MAX)
+    if (!is_in_class(s) || best->edition->live > 1 || best->doc->rank == RANK_MAX)
         return best;
 
     const bool is_ours = best->doc->rank == 0;

@@ -39,6 +39,7 @@ struct link {
     size_t delivered;
     int64_t useful_us;        /* it was opened, or brought bytes */
     int64_t answered_us;      /* the last answer's end */
+    int64_t round_trip_us;    /* least time from a request to its answer's end; 0: not known */
     int64_t answer_us;        /* what an answer takes on average, without those before it */
     uint32_t claim;           /* the document it is opened for */
     struct request *requests; /* oldest first: answers come in this order */

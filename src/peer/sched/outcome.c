@@ -181,22 +181,23 @@ static void measure(const struct sched *s, struct link *l, const struct request 
     int64_t took_us = now_us - link_begun_us(l, r), waited_us = now_us - r->asked_us;
 
     l->answered_us = now_us;
-    if (l->holder->round_trip_us == 0 || waited_us < l->holder->round_trip_us)
-        l->holder->round_trip_us = waited_us;
+    if (l->round_trip_us == 0 || waited_us < l->round_trip_us)
+        l->round_trip_us = waited_us;
     l->answer_us = l->answer_us == 0 ? took_us : (7 * l->answer_us + took_us) / 8;
     if (l->answer_us == 0)
         l->answer_us = 1;
 
-    int64_t wanted = 1 + (2 * l->holder->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
+    int64_t wanted = 1 + (2 * l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
 
     if (l->answer_us > CROWDED_US && s->links_up > 1)
         wanted = 1;
+    l->holder->round_trip_us = l->round_trip_us;
+    l->holder->is_slow = wanted == 1;
     l->holder->is_fast = wanted > s->cfg.window_max || l->answer_us < FAST_US;
     if (l->window < wanted && l->window < s->cfg.window_max)
         l->window++;
     else if (l->window > wanted && l->window > 1)
         l->window--;
-    l->holder->is_slow = wanted == 1;
 }
 
 bool sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us)

@@ -113,10 +113,9 @@ struct holder {
     int64_t not_before_us;                  /* no new link until then */
     int64_t busy_until_us;                  /* no request on any link until then */
     int64_t no_help_until_us;
-    /* The least time from a request to its answer's end, on any link; 0: not known. */
-    int64_t round_trip_us;
-    bool is_slow; /* one request at a time keeps it busy */
-    bool is_fast; /* one link cannot keep it busy */
+    int64_t round_trip_us; /* of the link that brought its last document; 0: none did */
+    bool is_slow;          /* one request at a time keeps it busy */
+    bool is_fast;          /* one link cannot keep it busy */
 };
 
 struct link;

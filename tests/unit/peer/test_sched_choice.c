@@ -275,11 +275,12 @@ TEST(a_crowded_holder_gets_one_request_at_a_time_while_others_serve)
     assert_true(window_at_slow_holder(false) > 1);
 }
 
-TEST(a_new_link_does_not_take_a_slow_holder_for_a_far_one)
+TEST(in_a_class_a_new_link_does_not_take_a_slow_holder_for_a_far_one)
 {
     struct sched *s = make_with(8, 1, false, 1);
     int64_t now_us = S / 1000;
 
+    sched_set_neighbours(s, &(struct sched_neighbours){.count = 20});
     for (uint32_t rfc = 1; rfc <= 100; rfc++) {
         want(s, rfc);
         offer(s, rfc, 1);
