@@ -87,6 +87,20 @@ enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out
     return rfc_text_new_cancellable(rfc, bytes, (struct rfc_cancel){0}, out);
 }
 
+enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out)
+{
+    struct rfc_text *t = calloc(1, sizeof(*t));
+    bool is_cut = false;
+    const enum di_err err = t == NULL ? DI_NOMEM : unless_limit(lines_read(t, bytes), &is_cut);
+
+    if (err == DI_OK)
+        pages_fold(t);
+    else
+        rfc_text_free(t);
+    *out = err == DI_OK ? t : NULL;
+    return err;
+}
+
 void rfc_text_free(struct rfc_text *t)
 {
     if (t == NULL)

@@ -335,23 +335,22 @@ static bool has_mark(int fd)
            slice_equal((struct slice){start, got}, TEXT_BOM);
 }
 
-enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t text_bytes, size_t from,
-                            size_t len, struct buf *out)
+enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, int *out_fd,
+                            size_t *start)
 {
     struct file_id id;
     int fd = -1;
-    size_t got = 0;
     enum di_err err = DI_NOT_FOUND;
     sqlite3_stmt *row = db_ask(&c->db, "SELECT name FROM text WHERE rfc = ?", "u", rfc);
     while (db_next(&c->db, row))
         err = beneath_open(c->dir_fd, db_text(row, 0), &fd, &id);
     if (err != DI_OK)
         return err;
-    const size_t mark = id.size_bytes > text_bytes && has_mark(fd) ? TEXT_BOM.n : 0;
-    char *room = id.size_bytes - mark == text_bytes ? buf_reserve(out, len) : NULL;
-    err = room == NULL ? DI_INVALID : file_read(fd, mark + from, room, len, &got);
-    (void)close(fd);
-    if (err == DI_OK)
-        buf_commit(out, got);
-    return err;
+    *start = id.size_bytes > text_bytes && has_mark(fd) ? TEXT_BOM.n : 0;
+    if (id.size_bytes - *start != text_bytes) {
+        (void)close(fd);
+        return DI_INVALID;
+    }
+    *out_fd = fd;
+    return DI_OK;
 }

@@ -124,7 +124,10 @@ static struct start best_start(const struct context_wish *w, struct slice text)
     struct start best = {.at = text.p}, start = take_start(w->query, &sentence, &text);
     double most = 0,
            bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
-    for (bool is_last = false; !is_last;) {
+    /* No sentence can score more, but for the bonus of the first. */
+    const double top =
+        worth(w, (1U << w->query->count) - 1) + (w->query->asks_amount ? AMOUNT_WORTH : 0);
+    for (bool is_last = false; !is_last && (most < top || bonus > 0);) {
         is_last = text.n + sentence.n == 0;
         struct start next = {.at = last};
         if (!is_last)
@@ -158,7 +161,7 @@ static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SI
         memcpy(blank != NULL ? blank : out + lead + len, "...", 4);
 }
 
-enum di_err context_write(const struct context_wish *wish, uint32_t rfc, struct slice passage,
+enum di_err context_write(const struct context_wish *wish, struct slice passage,
                           char out[HIT_TEXT_SIZE])
 {
     struct rfc_text *t = NULL;
@@ -166,7 +169,7 @@ enum di_err context_write(const struct context_wish *wish, uint32_t rfc, struct 
     struct search_query stems;
     struct buf joined;
     passage.n = passage.n < PASSAGE_BYTES_MAX ? passage.n : PASSAGE_BYTES_MAX;
-    enum di_err err = rfc_text_new(rfc, passage, &t);
+    enum di_err err = rfc_text_new_lines(passage, &t);
     if (err != DI_OK)
         return err;
     buf_init(&joined, SIZE_MAX / 2);

@@ -12,7 +12,7 @@ struct context_wish {
 };
 
 /* Writes the passage from the sentence on that answers best. DI_NOMEM. */
-enum di_err context_write(const struct context_wish *wish, uint32_t rfc, struct slice passage,
+enum di_err context_write(const struct context_wish *wish, struct slice passage,
                           char out[HIT_TEXT_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 struct locating {
     struct fulltext *f;
@@ -20,6 +21,8 @@ struct locating {
     uint32_t rfc;
     struct passages passages;
     struct buf headings;
+    int fd;                 /* -1: parts of it cannot be read */
+    size_t start;           /* of the text in that file */
     struct buf file, plain; /* only if parts of it will not do */
     struct slice text;
 };
@@ -59,9 +62,11 @@ static struct slice whole_text(struct locating *l)
 /* Reads the whole file only if it is a link, has changed, or must be decoded. */
 static struct slice read_passage(struct locating *l, const struct passage *p, struct buf *room)
 {
-    if (l->text.p == NULL && cards_read_part(l->f->cards, l->rfc, l->passages.text_bytes, p->from,
-                                             p->size_bytes, room) == DI_OK)
-        return (struct slice){buf_bytes(room), room->len};
+    char *bytes = l->fd >= 0 && l->text.p == NULL ? buf_reserve(room, p->size_bytes) : NULL;
+    const ssize_t got =
+        bytes == NULL ? -1 : pread(l->fd, bytes, p->size_bytes, (off_t)(l->start + p->from));
+    if (got >= 0)
+        return (struct slice){bytes, (size_t)got};
     const struct slice text = whole_text(l);
     if (p->from > text.n || p->size_bytes > text.n - p->from)
         return SLICE("");
@@ -98,7 +103,7 @@ static void add_section(struct locating *l, const struct passage *p, struct sear
     if (p->level > 0)
         wish.heading = heading_of(l, p->section, &number);
     buf_init(&room, FULLTEXT_TEXT_MAX);
-    db_fail(&l->f->db, context_write(&wish, l->rfc, read_passage(l, p, &room), out->text));
+    db_fail(&l->f->db, context_write(&wish, read_passage(l, p, &room), out->text));
     buf_fini(&room);
 }
 
@@ -124,6 +129,8 @@ static void describe(struct locating *l, const struct score *score, struct searc
     l->rfc = hit->rfc;
     fulltext_passages(l->f, l->rfc, &l->passages);
     read_headings(l);
+    if (cards_open_text(l->f->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->start) != DI_OK)
+        l->fd = -1;
     const struct passage *named = named_passage(l), *all = l->passages.at;
     if (named != NULL)
         add_section(l, named, hit);
@@ -138,6 +145,8 @@ static void describe(struct locating *l, const struct score *score, struct searc
             first = &all[i];
     if (hit->section_count == 0 && first != NULL)
         add_section(l, first, hit);
+    if (l->fd >= 0)
+        (void)close(l->fd);
     buf_fini(&l->file);
     buf_fini(&l->plain);
     l->text = (struct slice){0};

@@ -138,6 +138,8 @@ enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out
  */
 enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
                                      struct rfc_text **out) DI_MUST_CHECK;
+/* Reads only the lines, without the page breaks. It finds no pages, sections or links. DI_NOMEM. */
+enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 void rfc_text_free(struct rfc_text *t);
 
 #define RFC_CANCEL_STEPS 1024

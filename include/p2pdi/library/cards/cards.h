@@ -100,11 +100,11 @@ void cards_texts(struct cards *c, struct number_set *out);
 /* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */
 enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /*
- * Appends a part of a text. It fails for a link, and for a file that has not that size. Sizes and
- * places do not count a byte order mark.
+ * Opens a text, which the caller closes. *start gets the size of its byte order mark. It fails for a
+ * link, and unless text_bytes follow that mark.
  */
-enum di_err cards_read_part(struct cards *c, uint32_t rfc, size_t text_bytes, size_t from,
-                            size_t len, struct buf *out) DI_MUST_CHECK;
+enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, int *out_fd,
+                            size_t *start) DI_MUST_CHECK;
 
 /* For the full-text index. A stamp is a number that changes with what it stands for. */
 
