@@ -16,6 +16,8 @@
 void sqlite_tune(void)
 {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    /* Or each connection and each temporary table begins by touching 20 pages of fresh memory. */
+    (void)sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
 }
 
 enum di_err sqlite_to_err(sqlite3 *db, int rc)

@@ -242,18 +242,6 @@ int64_t db_run(struct db *db, const char *sql, const char *types, ...)
     return n;
 }
 
-void db_run_once(struct db *db, const char *sql, const char *value)
-{
-    sqlite3_stmt *stmt = NULL;
-    if (db->err == DI_OK)
-        check(db, sqlite3_prepare_v2(db->sql, sql, -1, &stmt, NULL));
-    if (db->err == DI_OK)
-        check(db, sqlite3_bind_text(stmt, 1, value, -1, NULL));
-    while (db_next(db, stmt))
-        continue;
-    (void)sqlite3_finalize(stmt);
-}
-
 void db_script(struct db *db, const char *sql)
 {
     if (db->err == DI_OK)

@@ -209,7 +209,7 @@ static void index_text(struct update *u, uint32_t rfc)
     if (err != DI_OK)
         return;
     int64_t row = rfc;
-    while (db_run(db, "SELECT 1 FROM dead WHERE row = ?", "i", row) != 0)
+    while (row_is_dead(u->f, row))
         row += INT64_C(1) << ROW_RFC_BITS;
     fulltext_add(u->f, row, title, text);
     (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", rfc, row, stamp, digest,

@@ -55,6 +55,8 @@ const char *match_end(struct fulltext *f, struct buf *match);
 void match_define(struct fulltext *f, const char *name, fts5_extension_function function,
                   void *arg);
 void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
+/* Is it the row of a text that has changed or gone? */
+bool row_is_dead(struct fulltext *f, int64_t row);
 
 /* These are in sections.c. */
 

@@ -257,7 +257,6 @@ static void add_scores(struct survey *s, const struct best *b, struct number_set
             continue;
         const struct score score = {.rfc = c->rfc,
                                     .text = (uint32_t)ceil(1000 * ROUGH_TRUSTED * c->text),
-                                    .cited = count_cited(s->f, c->rfc),
                                     .called = c->called};
         if (!scores_add(s->out, score))
             db_fail(&s->f->db, DI_NOMEM);
@@ -279,6 +278,11 @@ static void choose(struct survey *s)
     add_scores(s, &by_total, &told);
     const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
     add_scores(s, &by_others, &told);
+    uint32_t cited[2 * LISTED_MAX];
+    for (size_t i = 0; i < told.count; i++) /* in this order, a page of the file is read once */
+        cited[i] = count_cited(s->f, told.at[i]);
+    for (size_t i = 0; i < s->out->count; i++)
+        s->out->at[i].cited = cited[number_set_place(&told, s->out->at[i].rfc)];
     sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
                    match_is_heavy(s->q) ? s->out->count : scored);
     number_set_fini(&told);

@@ -75,3 +75,8 @@ void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts)
 {
     return ((struct fulltext *)api->xUserData(fts))->match_arg;
 }
+
+bool row_is_dead(struct fulltext *f, int64_t row)
+{
+    return db_run(&f->db, "SELECT 1 FROM dead WHERE row = ?", "i", row) != 0;
+}

@@ -15,6 +15,8 @@
 #define CITED_SECTIONS_MAX 512 /* of one RFC */
 #define LOOKED_UP_MAX 12       /* for more texts than that, FTS5 is quicker if it passes all */
 
+#define JUDGE "SELECT 1 FROM texts WHERE texts MATCH ? AND judge(texts)"
+
 #define WHOLE 0.999 /* the share of all terms, but for rounding */
 
 /*
@@ -91,6 +93,7 @@ struct judging {
     const double *weights;
     struct score *scores;
     size_t count;
+    struct number_set rfcs; /* of these scores */
 
     /* Of the text that is being scored. */
     struct passages passages;
@@ -389,15 +392,18 @@ static bool begin_text(struct judging *j, uint32_t rfc)
     return j->f->db.err == DI_OK;
 }
 
-/* The SQL function judge(texts). */
+/* The SQL function judge(texts). It returns NULL, so a statement passes all rows in one step. */
 static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                       int argc, sqlite3_value **argv)
 {
     struct judging *j = match_arg(api, fts);
-    const uint32_t rfc = row_rfc(api->xRowid(fts));
+    const int64_t row = api->xRowid(fts);
+    const uint32_t rfc = row_rfc(row);
+    (void)result, (void)argc, (void)argv;
+    if (!number_set_has(&j->rfcs, rfc) || row_is_dead(j->f, row))
+        return;
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
-    (void)result, (void)argc, (void)argv;
     for (struct score *s = j->scores; s != NULL && s < j->scores + j->count; s++)
         if (s->rfc == rfc && begin_text(j, rfc)) {
             read_places(j, api, fts);
@@ -412,7 +418,7 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count)
 {
     struct judging j = {.f = f, .q = q, .weights = weights, .scores = scores, .count = count};
-    struct buf match, sql;
+    struct buf match;
     bool passes_all = count > LOOKED_UP_MAX;
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
@@ -422,17 +428,19 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     if (count == 0 || j.form_count == 0)
         return;
     buf_init(&match, MATCH_MAX);
-    buf_init(&sql, MATCH_MAX);
     match_any(&match, q, forms);
-    buf_printf(&sql,
-               "SELECT judge(texts) FROM texts WHERE texts MATCH ? AND %srowid IN"
-               " (SELECT row FROM doc WHERE rfc IN (",
-               passes_all ? "+" : "");
+    const char *expression = match_end(f, &match);
     for (size_t i = 0; i < count; i++)
-        buf_printf(&sql, "%u%s", scores[i].rfc, i + 1 < count ? ", " : "))");
+        (void)number_set_add(&j.rfcs, scores[i].rfc);
+    db_fail(&f->db, j.rfcs.failed ? DI_NOMEM : DI_OK);
     match_define(f, "judge", judge_row, &j);
-    db_run_once(&f->db, match_end(f, &sql), match_end(f, &match));
-    buf_fini(&sql);
+    if (passes_all)
+        (void)db_run(&f->db, JUDGE, "s", expression);
+    for (size_t i = 0; i < j.rfcs.count && !passes_all; i++) {
+        const int64_t row = db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", j.rfcs.at[i]);
+        (void)db_run(&f->db, JUDGE " AND rowid = ?", "si", expression, row);
+    }
+    number_set_fini(&j.rfcs);
     buf_fini(&match);
     passages_fini(&j.passages);
     free(j.found);

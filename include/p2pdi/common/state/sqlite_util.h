@@ -16,7 +16,7 @@ struct sqlite_schema {
     const char *create; /* statements that make the tables of a new file */
 };
 
-/* Saves SQLite a lock for each allocation. Call it before any thread starts. */
+/* Saves SQLite a lock for each allocation, and some memory. Call it before any thread starts. */
 void sqlite_tune(void);
 /* Turns rc, which SQLite has just returned for db, into our error. */
 enum di_err sqlite_to_err(sqlite3 *db, int rc);

@@ -12,7 +12,7 @@
 
 #include <sys/types.h>
 
-#define DB_STATEMENTS_MAX 32
+#define DB_STATEMENTS_MAX 48
 
 struct db {
     sqlite3 *sql;
@@ -49,8 +49,6 @@ sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...);
 bool db_next(struct db *db, sqlite3_stmt *rows);
 /* Runs a statement, and returns the number in its first row; 0 if there is none. */
 int64_t db_run(struct db *db, const char *sql, const char *types, ...);
-/* Runs a statement that is no constant, with a string as its parameter. */
-void db_run_once(struct db *db, const char *sql, const char *value);
 /* Runs several statements without parameters. */
 void db_script(struct db *db, const char *sql);
 /* Adds the first column of all rows. */
