@@ -24,6 +24,7 @@ static bool is_by_newer(enum rfc_relation r)
 
 void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed)
 {
+    c->is_changed = true;
     (void)db_run(&c->db, "REPLACE INTO card VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", "ussuuuuuuu",
                  card->rfc, card->title, card->authors, card->year, card->month, card->day,
                  card->status, card->series, card->series_number, is_listed);
@@ -208,14 +209,35 @@ void cards_series(struct cards *c, enum rfc_series series, uint32_t number, stru
                out);
 }
 
+static void read_lineage(struct cards *c, bool takes_all, struct lineage *out)
+{
+    sqlite3_stmt *rows = db_ask(&c->db, RELATIONS " WHERE obsoletes = 1 ORDER BY 1, 2", "");
+    while (db_next(&c->db, rows))
+        if (takes_all || relation_counts(c, rows))
+            lineage_add(out, db_u32(rows, 0), db_u32(rows, 1));
+}
+
+void cards_pack_lineage(struct cards *c)
+{
+    struct lineage l = {0};
+    read_lineage(c, true, &l);
+    db_script(&c->db, "DELETE FROM lineage");
+    if (!l.failed && l.count > 0)
+        (void)db_run(&c->db, "INSERT INTO lineage VALUES (?, ?)", "bb",
+                     lineage_packed(&l, LINEAGE_LATER), lineage_packed(&l, LINEAGE_EARLIER));
+    lineage_fini(&l);
+}
+
 const struct lineage *cards_lineage(struct cards *c)
 {
     if (c->has_lineage)
         return &c->lineage;
-    sqlite3_stmt *rows = db_ask(&c->db, RELATIONS " WHERE obsoletes = 1 ORDER BY 1, 2", "");
-    while (db_next(&c->db, rows))
-        if (relation_counts(c, rows))
-            lineage_add(&c->lineage, db_u32(rows, 0), db_u32(rows, 1));
+    sqlite3_stmt *row = db_ask(&c->db, "SELECT later, earlier FROM lineage", "");
+    while (!trust_is_on() && c->lineage.count == 0 && db_next(&c->db, row))
+        db_fail(&c->db, lineage_unpack(&c->lineage, db_blob(row, 0), db_blob(row, 1)));
+    (void)sqlite3_reset(row);
+    if (c->lineage.count == 0)
+        read_lineage(c, false, &c->lineage);
     c->has_lineage = true;
     return &c->lineage;
 }

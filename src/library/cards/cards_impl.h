@@ -24,6 +24,7 @@ struct cards {
     struct lineage lineage;
     bool has_lineage;
     bool is_stale;
+    bool is_changed; /* the table `relation` may have changed, so `lineage` must be made anew */
 };
 
 /* Returns zeros if that part was never read. */
@@ -31,5 +32,7 @@ struct cards_edition cards_edition(struct cards *c, enum cards_part part);
 
 /* Stores a card. is_listed: it comes from the index. */
 void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed);
+/* Stores who obsoletes whom as the one row of `lineage`: each search needs all of it. */
+void cards_pack_lineage(struct cards *c);
 
 #endif

@@ -24,7 +24,7 @@
 
 static const struct sqlite_schema schema = {
     .application_id = 0x50324443, /* "P2DC" */
-    .version = 2,
+    .version = 3,
     .is_cache = true,
     .is_shared = true,
     .create = DB_NOTES
@@ -34,6 +34,7 @@ static const struct sqlite_schema schema = {
     "CREATE TABLE relation (obsoletes, older, newer, is_listed,"
     " PRIMARY KEY (obsoletes, older, newer)) WITHOUT ROWID;"
     "CREATE INDEX relation_newer ON relation (newer, obsoletes, older);"
+    "CREATE TABLE lineage (later, earlier);"
     "CREATE TABLE erratum (id INTEGER PRIMARY KEY, rfc, state, technical, section, original,"
     " corrected, notes, submitted, submitter);"
     "CREATE INDEX erratum_rfc ON erratum (rfc);"
@@ -185,6 +186,7 @@ static void update_list(struct cards *c, const struct list *l)
 {
     char digest[SHA256_HEX_SIZE] = "";
     db_script(&c->db, l->forget);
+    c->is_changed = true;
     const struct cards_edition e = read_list(c, l);
     if (e.is_read)
         sha256_format(&e.sha256, digest);
@@ -212,6 +214,7 @@ static bool needs_listing(struct cards *c)
 /* Forgets what was read from a text that has changed or gone. */
 static void forget_text(struct cards *c, uint32_t rfc)
 {
+    c->is_changed = true;
     (void)db_run(&c->db, "DELETE FROM text WHERE rfc = ?", "u", rfc);
     (void)db_run(&c->db, "DELETE FROM card WHERE rfc = ? AND NOT is_listed", "u", rfc);
     (void)db_run(&c->db, "DELETE FROM relation WHERE newer = ? AND NOT is_listed", "u", rfc);
@@ -337,6 +340,8 @@ static void update(struct cards *c, unsigned parts)
     if (lists_texts && c->db.err == DI_OK)
         list_texts(c);
     read_first_pages(c);
+    if (c->is_changed)
+        cards_pack_lineage(c);
     db_end(&c->db);
 }
 

@@ -262,6 +262,12 @@ const char *db_text(sqlite3_stmt *row, int column)
     return text == NULL ? "" : (const char *)text;
 }
 
+struct slice db_blob(sqlite3_stmt *row, int column)
+{
+    const char *bytes = sqlite3_column_blob(row, column);
+    return (struct slice){bytes, (size_t)sqlite3_column_bytes(row, column)};
+}
+
 uint32_t db_u32(sqlite3_stmt *row, int column)
 {
     return (uint32_t)sqlite3_column_int64(row, column);

@@ -62,6 +62,25 @@ void lineage_add_all(struct lineage *l, const struct lineage *others)
         lineage_add(l, others->steps[LINEAGE_LATER][i].from, others->steps[LINEAGE_LATER][i].to);
 }
 
+struct slice lineage_packed(const struct lineage *l, enum lineage_way way)
+{
+    return (struct slice){(const char *)l->steps[way], l->count * sizeof *l->steps[way]};
+}
+
+enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
+{
+    const size_t count = later.n / sizeof(struct lineage_step);
+    if (count == 0 || count > STEPS_MAX || earlier.n != later.n)
+        return DI_CORRUPT;
+    for (enum lineage_way way = LINEAGE_LATER; way <= LINEAGE_EARLIER; way++) {
+        if ((l->steps[way] = malloc(later.n)) == NULL)
+            return DI_NOMEM;
+        memcpy(l->steps[way], way == LINEAGE_LATER ? later.p : earlier.p, later.n);
+    }
+    l->count = l->cap[LINEAGE_LATER] = l->cap[LINEAGE_EARLIER] = count;
+    return DI_OK;
+}
+
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc)
 {
     size_t i = step_at(l, LINEAGE_LATER, rfc, 0);

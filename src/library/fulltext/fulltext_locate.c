@@ -33,8 +33,8 @@ static void read_headings(struct locating *l)
     sqlite3_stmt *row = db_ask(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
     buf_clear(&l->headings);
     while (db_next(db, row)) {
-        enum di_err err = coding_decode(sqlite3_column_blob(row, 0),
-                                        (size_t)sqlite3_column_bytes(row, 0), &l->headings);
+        const struct slice packed = db_blob(row, 0);
+        enum di_err err = coding_decode(packed.p, packed.n, &l->headings);
         db_fail(db, err == DI_PROTOCOL || err == DI_LIMIT ? DI_CORRUPT : err);
     }
 }

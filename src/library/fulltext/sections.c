@@ -122,11 +122,8 @@ void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
 {
     sqlite3_stmt *row = db_ask(&f->db, "SELECT packed FROM passages WHERE rfc = ?", "u", rfc);
     out->count = 0;
-    while (db_next(&f->db, row)) {
-        const char *packed = sqlite3_column_blob(row, 0);
-        db_fail(&f->db,
-                passages_read((struct slice){packed, (size_t)sqlite3_column_bytes(row, 0)}, out));
-    }
+    while (db_next(&f->db, row))
+        db_fail(&f->db, passages_read(db_blob(row, 0), out));
 }
 
 /* ---- where the terms stand ------------------------------------------------------------------- */

@@ -42,6 +42,11 @@ TEST_WITH(the_index_tells_cards_series_and_successors, shelf_setup, shelf_teardo
     assert_numbers(&parts, "30-31");
     assert_null(cards_trouble(c, CARDS_INDEX));
     cards_close(c);
+
+    shelf_write(*state, "rfc-index.txt", NULL);
+    c = open_all(*state);
+    assert_false(lineage_is_obsolete(cards_lineage(c), 10));
+    cards_close(c);
 }
 
 TEST_WITH(texts_tell_what_the_index_lacks_as_long_as_they_are_there, shelf_setup, shelf_teardown)

@@ -54,6 +54,7 @@ void db_script(struct db *db, const char *sql);
 /* Adds the first column of all rows. */
 void db_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out);
 const char *db_text(sqlite3_stmt *row, int column); /* never NULL */
+struct slice db_blob(sqlite3_stmt *row, int column);
 uint32_t db_u32(sqlite3_stmt *row, int column);
 
 /* The table `note` has what a file says about itself. A note that is not there is 0. */

@@ -19,6 +19,11 @@ enum lineage_way { LINEAGE_LATER, LINEAGE_EARLIER };
 void lineage_fini(struct lineage *l);
 void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor);
 void lineage_add_all(struct lineage *l, const struct lineage *others);
+/* Returns the steps of one way as bytes, in this machine's order. */
+struct slice lineage_packed(const struct lineage *l, enum lineage_way way);
+/* Fills an empty one with copies of these bytes. DI_CORRUPT, DI_NOMEM. */
+enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
+    DI_MUST_CHECK;
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc);
 /* Adds its direct successors, or what it obsoletes. */
 void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_way way,
