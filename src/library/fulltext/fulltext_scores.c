@@ -27,6 +27,8 @@ struct candidate {
     uint32_t rfc;
     uint16_t terms[TEXT_LINKS]; /* in each column */
     uint8_t times[QUERY_TERMS_MAX];
+    uint8_t as_typed; /* so many terms it has in the form that was typed */
+    bool is_obsolete, has_replaced;
     struct called called;
     float text, by_others, total; /* its rough score, and the parts of that */
 };
@@ -35,26 +37,47 @@ struct survey {
     struct fulltext *f;
     const struct search_query *q;
     struct scores *out;
+    size_t form; /* that is being counted */
     bool is_found[QUERY_FORMS_MAX];
+    struct number_set changed; /* the RFCs that have dead rows */
     struct term_use uses[QUERY_TERMS_MAX];
     struct candidate *at;
     size_t count, cap;
-    uint32_t *places; /* for each RFC below CITED_END: 0, or 1 and the place of its candidate */
+    uint32_t *places; /* see place_of */
 };
+
+/* Returns where an RFC has 0, or 1 and the place of its candidate. */
+static uint32_t *place_of(const struct survey *s, uint32_t rfc)
+{
+    return &s->places[rfc < CITED_END ? rfc : CITED_END + number_set_place(&s->out->held, rfc)];
+}
+
+/* NULL: that RFC is no candidate. */
+static struct candidate *find_candidate(const struct survey *s, uint32_t rfc)
+{
+    const uint32_t place = *place_of(s, rfc);
+    return place != 0 && s->at[place - 1].rfc == rfc ? &s->at[place - 1] : NULL;
+}
 
 /* Finds or makes the candidate of an RFC. That may move the others. NULL: there is no memory. */
 static struct candidate *candidate_of(struct survey *s, uint32_t rfc)
 {
-    if (rfc < CITED_END && s->places[rfc] != 0)
-        return &s->at[s->places[rfc] - 1];
+    struct candidate *found = find_candidate(s, rfc);
+    if (found != NULL)
+        return found;
     if (!ARRAY_ROOM(s->at, s->count, s->cap)) {
         db_fail(&s->f->db, DI_NOMEM);
         return NULL;
     }
     s->at[s->count++] = (struct candidate){.rfc = rfc};
-    if (rfc < CITED_END)
-        s->places[rfc] = (uint32_t)s->count;
+    *place_of(s, rfc) = (uint32_t)s->count;
     return &s->at[s->count - 1];
+}
+
+static bool is_dead(const struct survey *s, int64_t row)
+{
+    return s->changed.count > 0 && number_set_has(&s->changed, row_rfc(row)) &&
+           row_is_dead(s->f, row);
 }
 
 static unsigned terms_anywhere(const struct candidate *c)
@@ -67,16 +90,21 @@ static unsigned terms_anywhere(const struct candidate *c)
 
 /* ---- the quick pass -------------------------------------------------------------------------- */
 
-/* Returns whether the text has that form. The places come in the order of the columns. */
-static bool count_form(const Fts5ExtensionApi *api, Fts5Context *fts, int form, uint16_t terms,
-                       struct candidate *c)
+/* Counts the form in one text. Its places come in the order of the columns. */
+static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
 {
+    struct survey *s = arg;
+    const uint16_t terms = s->q->forms[s->form].terms;
+    const int64_t row = api->xRowid(fts);
     Fts5PhraseIter places;
     int column = -1, word = 0;
     unsigned times = 0;
-    (void)api->xPhraseFirst(fts, form, &places, &column, &word);
-    if (column < 0 || column >= TEXT_LINKS)
-        return false;
+    (void)api->xPhraseFirst(fts, 0, &places, &column, &word);
+    if (column < 0 || column >= TEXT_LINKS || is_dead(s, row))
+        return SQLITE_OK;
+    struct candidate *c = candidate_of(s, row_rfc(row));
+    if (c == NULL)
+        return SQLITE_DONE;
     c->terms[column] |= terms;
     for (; column >= 0 && column < TEXT_REST && times < COUNTED_MAX; times++) {
         c->terms[column] |= terms;
@@ -86,48 +114,67 @@ static bool count_form(const Fts5ExtensionApi *api, Fts5Context *fts, int form, 
         uint8_t *sum = &c->times[__builtin_ctz(rest)];
         *sum = (uint8_t)(*sum + times < COUNTED_MAX ? *sum + times : COUNTED_MAX);
     }
-    return true;
+    if (s->form < s->q->count)
+        c->as_typed++;
+    s->is_found[s->form] = true;
+    return SQLITE_OK;
 }
 
-/* The SQL function survey(texts). */
+/*
+ * The SQL function survey(texts). Returns 1 if it has counted the form in all texts: FTS5 passes
+ * them in half the time that a statement takes. But it would look up a phrase or a prefix once more.
+ */
 static void survey_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                        int argc, sqlite3_value **argv)
 {
     struct survey *s = match_arg(api, fts);
-    const struct search_query *q = s->q;
-    struct candidate c = {.rfc = row_rfc(api->xRowid(fts))};
-    size_t as_typed = 0;
-    (void)result, (void)argc, (void)argv;
-    for (size_t i = 0; i < q->form_count; i++)
-        if (count_form(api, fts, (int)i, q->forms[i].terms, &c)) {
-            s->is_found[i] = true;
-            as_typed += i < q->count;
-        }
-    unsigned terms = terms_anywhere(&c);
-    for (size_t i = 0; i < q->count; i++) {
-        s->uses[i].texts += terms >> i & 1;
-        s->uses[i].times += c.times[i];
-    }
-    if (terms == 0 || (q->quoted & ~terms) != 0 || (q->is_within && !query_names(q, c.rfc)))
-        return;
-    s->out->has_all_words |= as_typed == q->count;
-    struct candidate *kept = candidate_of(s, c.rfc);
-    if (kept != NULL)
-        *kept = c;
+    const struct query_form *form = &s->q->forms[s->form];
+    const bool is_word = form->length == 1 && !form->is_prefix;
+    const int rc = is_word ? api->xQueryPhrase(fts, 0, s, count_form) : count_form(api, fts, s);
+    (void)argc, (void)argv;
+    if (rc == SQLITE_OK || rc == SQLITE_DONE)
+        sqlite3_result_int(result, is_word);
+    else
+        sqlite3_result_error_code(result, rc);
 }
 
+static void survey_form(struct survey *s)
+{
+    bool only[QUERY_FORMS_MAX] = {0};
+    struct buf match;
+    only[s->form] = true;
+    buf_init(&match, MATCH_MAX);
+    match_any(&match, s->q, only);
+    (void)db_run(&s->f->db, "SELECT 1 FROM texts WHERE texts MATCH ? AND survey(texts)", "s",
+                 match_end(s->f, &match));
+    buf_fini(&match);
+}
+
+/* Counts the terms in all texts, and keeps the candidates that the query allows. */
 static void survey_texts(struct survey *s)
 {
-    struct buf match;
-    buf_init(&match, MATCH_MAX);
-    match_any(&match, s->q, NULL);
+    const struct search_query *q = s->q;
+    struct db *db = &s->f->db;
+    size_t kept = 0;
+    db_numbers(db, db_ask(db, "SELECT row % ? FROM dead", "u", 1U << ROW_RFC_BITS), &s->changed);
     match_define(s->f, "survey", survey_row, s);
-    sqlite3_stmt *rows = db_ask(
-        &s->f->db, "SELECT survey(texts) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead",
-        "s", match_end(s->f, &match));
-    while (db_next(&s->f->db, rows))
-        continue;
-    buf_fini(&match);
+    for (s->form = 0; s->form < q->form_count && db_goes_on(db); s->form++)
+        survey_form(s);
+    for (size_t k = 0; k < s->count; k++) {
+        const struct candidate *c = &s->at[k];
+        const unsigned terms = terms_anywhere(c);
+        for (size_t i = 0; i < q->count; i++) {
+            s->uses[i].texts += terms >> i & 1;
+            s->uses[i].times += c->times[i];
+        }
+        *place_of(s, c->rfc) = 0;
+        if ((q->quoted & ~terms) != 0 || (q->is_within && !query_names(q, c->rfc)))
+            continue;
+        s->out->has_all_words |= c->as_typed == q->count;
+        s->at[kept++] = *c;
+        *place_of(s, c->rfc) = (uint32_t)kept;
+    }
+    s->count = kept;
 }
 
 /* A term weighs the more, the less it is used. All that are nearly unknown weigh about the same. */
@@ -154,10 +201,11 @@ static void count_called(struct survey *s, unsigned terms)
     buf_init(&match, MATCH_MAX);
     match_called(&match, s->q, s->is_found, terms);
     sqlite3_stmt *rows =
-        db_ask(db, "SELECT rowid FROM called WHERE called MATCH ? AND rowid >> ? NOT IN dead", "su",
-               match_end(s->f, &match), CITED_BITS);
+        db_ask(db, "SELECT rowid FROM called WHERE called MATCH ?", "s", match_end(s->f, &match));
     while (db_next(db, rows)) {
-        struct candidate *c = candidate_of(s, db_u32(rows, 0) % CITED_END);
+        const int64_t row = sqlite3_column_int64(rows, 0);
+        struct candidate *c =
+            is_dead(s, row >> CITED_BITS) ? NULL : candidate_of(s, (uint32_t)row % CITED_END);
         if (c == NULL)
             continue;
         uint16_t *by_term = &c->called.by_term[__builtin_ctz(terms)];
@@ -172,14 +220,11 @@ static void count_called(struct survey *s, unsigned terms)
 /* Returns what others call the RFC, or one that it has replaced. */
 static struct called inherited(const struct survey *s, const struct candidate *c)
 {
-    const struct lineage *lineage = cards_lineage(s->f->cards);
     struct number_set replaced = {0};
     struct called sum = {0};
-    lineage_next(lineage, c->rfc, LINEAGE_EARLIER, &replaced);
-    if (replaced.count == 0)
+    if (!c->has_replaced)
         return c->called;
-    number_set_fini(&replaced);
-    lineage_follow(lineage, c->rfc, LINEAGE_EARLIER, &replaced);
+    lineage_follow(cards_lineage(s->f->cards), c->rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
         if (replaced.at[i] < CITED_END && s->places[replaced.at[i]] != 0)
             rank_add_called(&sum, &s->at[s->places[replaced.at[i]] - 1].called);
@@ -218,12 +263,21 @@ static double rough_text(const struct survey *s, const struct candidate *c)
 static void score_roughly(struct survey *s)
 {
     const struct lineage *lineage = cards_lineage(s->f->cards);
+    /* The steps are fewer than the candidates, and need no search. */
+    for (size_t i = 0; i < lineage->count; i++) {
+        struct candidate *earlier = find_candidate(s, lineage->steps[LINEAGE_LATER][i].from);
+        struct candidate *later = find_candidate(s, lineage->steps[LINEAGE_LATER][i].to);
+        if (earlier != NULL)
+            earlier->is_obsolete = true;
+        if (later != NULL)
+            later->has_replaced = true;
+    }
     for (struct candidate *c = s->at; c != NULL && c < s->at + s->count; c++) {
         const struct called called = inherited(s, c);
         c->text = (float)rough_text(s, c);
         c->by_others = (float)rank_called(s->q, s->out->weights, &called);
         c->total = c->text + c->by_others;
-        if (lineage_is_obsolete(lineage, c->rfc))
+        if (c->is_obsolete)
             c->total -= (float)RANK_OBSOLETE_COST;
     }
 }
@@ -302,11 +356,12 @@ static void score(struct survey *s)
 void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
                      struct scores *out)
 {
-    struct survey s = {.f = f, .q = q, .out = out, .places = calloc(CITED_END, sizeof *s.places)};
-    db_fail(&f->db, s.places == NULL ? DI_NOMEM : DI_OK);
+    struct survey s = {.f = f, .q = q, .out = out};
     db_script(&f->db, "BEGIN");
     cards_hold(f->cards, true);
     fulltext_held(f, &out->held);
+    s.places = calloc(CITED_END + out->held.count + 1, sizeof *s.places);
+    db_fail(&f->db, s.places == NULL ? DI_NOMEM : DI_OK);
     /* Room for all at once: a growing array would touch twice the memory. */
     s.at = malloc((out->held.count + 1) * sizeof *s.at);
     s.cap = s.at == NULL ? 0 : out->held.count + 1;
@@ -321,6 +376,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
     }
     cards_hold(f->cards, false);
     db_end(&f->db);
+    number_set_fini(&s.changed);
     free(s.places);
     free(s.at);
 }

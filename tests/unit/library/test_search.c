@@ -270,6 +270,14 @@ TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
     assert_finds(*state, "avian", "6 1 5 3 4");
 }
 
+TEST_WITH(a_text_with_a_large_number_adds_up_its_words, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 700000, "One", "", BODY("Doves coo.", ""));
+    shelf_rfc(*state, 800000, "Two", "", BODY("Doves sit.", ""));
+    assert_finds(*state, "\"doves\" \"coo\"", "700000");
+    assert_true(last_results.has_all_words);
+}
+
 TEST_WITH(four_words_before_a_citation_and_two_behind_it_are_its_name, shelf_setup, shelf_teardown)
 {
     shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", ""));
