@@ -101,6 +101,11 @@ static void draw_docs(struct world *w)
     }
 }
 
+bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc)
+{
+    return w->cfg.task == 1 ? who == 0 : rfc % w->cfg.peers == who;
+}
+
 static void peer_init(struct world *w, uint32_t i)
 {
     struct peer *p = &w->peers[i];
@@ -125,7 +130,7 @@ static void peer_init(struct world *w, uint32_t i)
     p->turn_client = p->last_client = NOBODY;
     p->complete_us = -1;
     for (uint32_t rfc = 1; rfc <= w->cfg.docs; rfc++) {
-        if (w->cfg.task == 1 ? i == 0 : rfc % w->cfg.peers == i) {
+        if (pipes_is_first_holder(w, i, rfc)) {
             p->holds[rfc] = p->known[rfc] = true;
             p->own[p->own_count++] = rfc;
         } else {

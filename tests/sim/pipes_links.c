@@ -65,15 +65,17 @@ static void begin(struct world *w, uint32_t holder, uint32_t client, struct pipe
     struct peer *h = &w->peers[holder];
     struct addr asker = pipes_addr(client), other;
     uint32_t rfc = r->q.rfc;
+    enum slots_ask what = pipes_is_first_holder(w, holder, rfc) ? SLOTS_OWN : SLOTS_PASSED_ON;
 
+    if (r->q.len != r->q.size_bytes)
+        what = SLOTS_RANGE;
     r->begun = true;
     r->to_send = r->to_come = 200;
     if (!h->known[rfc]) {
         r->outcome = LACKS;
     } else if (w->cfg.busy_percent > 0 && prng_below(&w->prng, 100) < w->cfg.busy_percent) {
         r->outcome = REFUSED;
-    } else if (!w->cfg.is_patient &&
-               !slots_take(h->slots, &asker, rfc, r->q.len == r->q.size_bytes, w->now_us, &other)) {
+    } else if (!w->cfg.is_patient && !slots_take(h->slots, &asker, rfc, what, w->now_us, &other)) {
         r->outcome = ELSEWHERE;
     } else {
         r->outcome = holder >= w->cfg.peers - w->cfg.liars ? WRONG : SERVED;

@@ -142,6 +142,7 @@ void *pipes_must(void *p);
 void pipes_meet_with(struct world *w, uint32_t who, uint32_t other);
 void pipes_after(struct world *w, int64_t delay_us, enum event_kind kind, uint32_t who,
                  uint32_t other, uint32_t generation, uint32_t amount);
+bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc);
 struct addr pipes_addr(uint32_t who);
 struct sha256 pipes_edition(uint32_t rfc);
 

@@ -151,6 +151,7 @@ static bool list_as(struct library *lib, const struct library_part *p, const cha
     struct doc *d = look_make_doc(lib, file, &parsed, &p->text);
     if (d == NULL)
         return false;
+    d->shown.downloaded_us = clock_mono_us();
     d->hidden = file == p->name;
     d->to_close = !d->hidden && lib->watch_fd >= 0;
     doc_table_put(lib, d);

@@ -10,6 +10,7 @@
 #include "requests.h"
 
 #define CONNECT_US (5 * CLOCK_US_PER_S)
+#define FEW_REQUESTS 4 /* with no more in flight, each answer is followed by the next request */
 
 static enum di_err connect_anew(struct session *s)
 {
@@ -51,8 +52,8 @@ static enum di_err run(struct session *s)
     enum di_err err = DI_OK;
     size_t asked = 0; /* requests that were in flight after the last were sent */
     while (err == DI_OK) {
-        /* Several go out at once: each message wakes threads on both sides. */
-        if (!s->changes_dictionary && s->count <= asked / 2) {
+        /* Of many requests, several go out at once: each message wakes threads on both sides. */
+        if (!s->changes_dictionary && (s->count <= asked / 2 || asked <= FEW_REQUESTS)) {
             err = requests_fill_window(s);
             asked = s->count;
         }

@@ -6,8 +6,6 @@
 #include "pieces.h"
 #include "trouble.h"
 
-#include "p2pdi/peer/sched/slots.h"
-
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -15,15 +13,11 @@
 #define CLAIM_US INT64_C(300000)
 /* Requests in flight on a new link. */
 #define WINDOW_START 2u
-/* Of so many documents the largest or smallest is taken. The largest of all would delay the start. */
-#define DRAWS_LARGE 3
-#define DRAWS_SMALL 16
-
-/* Are there more neighbours than a holder serves at a time? */
-static bool is_in_class(const struct sched *s)
-{
-    return s->neighbours.count > SLOTS_MAX;
-}
+/*
+ * A peer's requests wait on its link behind the documents that it passes on. With fewer in flight, the
+ * peers that send the most would get the least, and finish seconds after the others.
+ */
+#define WINDOW_PASSED_ON 4u
 
 /* ---- choosing a holder ----------------------------------------------------------------------- */
 
@@ -143,12 +137,8 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
     l->id = ++s->last_link;
     l->holder = c.holder;
     l->window = s->cfg.window_max < WINDOW_START ? s->cfg.window_max : WINDOW_START;
-    /* In a class links are short-lived, and a new one would take the holder's queue for distance. */
-    if (is_in_class(s)) {
-        l->round_trip_us = c.holder->round_trip_us;
-        if (c.holder->is_slow)
-            l->window = 1;
-    }
+    if (plan_is_in_class(s))
+        l->window = 1;
     l->useful_us = now_us;
     l->help.piece = -1;
     l->claim = c.claim != NULL ? c.claim->rfc : 0;
@@ -168,35 +158,24 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
 
 /* ---- choosing a document --------------------------------------------------------------------- */
 
+/* A first holder needs no larger window: all receivers together keep its link busy. */
+static unsigned window_of(const struct sched *s, const struct link *l)
+{
+    const struct ready *r = &l->holder->ready;
+    const bool passes_on =
+        !l->holder->is_first && ready_count(r) > 0 && offer_of(r->at[0])->edition->live > 1;
+
+    if (!passes_on || s->neighbours.count == 0 || l->window >= WINDOW_PASSED_ON)
+        return l->window;
+    return s->cfg.window_max < WINDOW_PASSED_ON ? s->cfg.window_max : WINDOW_PASSED_ON;
+}
+
 /* Towards the end a link takes only its share, so that the others have work too. */
 static bool is_window_full(const struct sched *s, const struct link *l)
 {
     size_t share = (s->listed + s->requests + s->links_up - 1) / s->links_up;
 
-    return l->in_flight >= l->window || l->in_flight >= (share > 0 ? share : 1);
-}
-
-/*
- * Draws one of the offers in a bucket. In a class, a peer hears late what the others have got from the
- * first holder, which therefore sends some documents twice. These should be small ones. So a peer
- * prefers large documents in its own share, and small ones in the shares of others.
- */
-static struct offer *draw_offer(struct sched *s, struct ready_place *const *at, size_t count)
-{
-    struct offer *best = offer_of(at[prng_below(&s->prng, count)]);
-
-    if (!is_in_class(s) || best->edition->live > 1 || best->doc->rank == RANK_MAX)
-        return best;
-
-    const bool is_ours = best->doc->rank == 0;
-
-    for (int draws = is_ours ? DRAWS_LARGE : DRAWS_SMALL; draws > 1; draws--) {
-        struct offer *o = offer_of(at[prng_below(&s->prng, count)]);
-
-        if ((o->edition->size_bytes > best->edition->size_bytes) == is_ours)
-            best = o;
-    }
-    return best;
+    return l->in_flight >= window_of(s, l) || l->in_flight >= (share > 0 ? share : 1);
 }
 
 static struct offer *choose_offer(struct sched *s, struct holder *h)
@@ -212,7 +191,7 @@ static struct offer *choose_offer(struct sched *s, struct holder *h)
     }
     for (unsigned b = 0; b < READY_BUCKETS; from = r->end[b++])
         if (r->end[b] > from)
-            return draw_offer(s, r->at + from, r->end[b] - from);
+            return offer_of(r->at[from + prng_below(&s->prng, r->end[b] - from)]);
     return NULL;
 }
 

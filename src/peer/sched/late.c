@@ -31,12 +31,21 @@ void late_learn(struct sched *s, const struct link *l, const struct request *r, 
     s->usual_us = s->usual_us / 8 * 7 + (took_us > 0 ? (uint64_t)took_us : 0);
 }
 
+/*
+ * In a class all links are full, and their queues may hold up any answer. Giving it up wastes its bytes.
+ * So until the last documents, an answer may also take as long as eight usual ones.
+ */
+static int64_t queued_us(const struct sched *s)
+{
+    return plan_is_in_class(s) && !plan_is_ending(s) ? (int64_t)s->usual_us : 0;
+}
+
 /* How long may so many bytes take? INT64_MAX: the usual time is not known. */
 static int64_t allowed_us(const struct sched *s, uint64_t bytes)
 {
     if (s->usual_bytes == 0)
         return INT64_MAX;
-    return LATE_US +
+    return LATE_US + queued_us(s) +
            (int64_t)((double)s->usual_us / (double)s->usual_bytes * (double)bytes * LATE_TIMES);
 }
 
@@ -70,7 +79,7 @@ static bool has_other(const struct request *r, const struct holder *than, int64_
  */
 static bool is_needed_elsewhere(const struct sched *s, const struct link *l, int64_t now_us)
 {
-    if (s->cfg.serial || now_us - l->useful_us < USELESS_US)
+    if (s->cfg.serial || now_us - l->useful_us < USELESS_US + queued_us(s))
         return false;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
         if (h->links == 0 && ready_count(&h->ready) > 0 && h->slow_links <= l->holder->slow_links &&

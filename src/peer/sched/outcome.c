@@ -25,6 +25,7 @@
  * second request would only add to its queue, until packets are lost.
  */
 #define CROWDED_US 400000
+#define CROWDED_IN_CLASS_US 100000
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
@@ -86,7 +87,11 @@ static void blame(struct sched *s, struct link *l, const struct request *r, enum
         break;
     case SCHED_ELSEWHERE:
         l->is_faulted = false;
-        trouble_redirect(s, h, now_us + retry_after_us);
+        /* A first holder may have other documents that have not left it yet (slots.h). */
+        if (o != NULL && !o->is_redirected && r->edition->live == 1)
+            o->is_redirected = h->is_first = true;
+        else
+            trouble_redirect(s, h, retry_after_us, now_us);
         break;
     case SCHED_REFUSED:
     case SCHED_UNREACHABLE:
@@ -189,10 +194,9 @@ static void measure(const struct sched *s, struct link *l, const struct request 
 
     int64_t wanted = 1 + (2 * l->round_trip_us + WINDOW_AHEAD_US) / l->answer_us;
 
-    if (l->answer_us > CROWDED_US && s->links_up > 1)
+    if (plan_is_in_class(s) ? l->answer_us > CROWDED_IN_CLASS_US
+                            : l->answer_us > CROWDED_US && s->links_up > 1)
         wanted = 1;
-    l->holder->round_trip_us = l->round_trip_us;
-    l->holder->is_slow = wanted == 1;
     l->holder->is_fast = wanted > s->cfg.window_max || l->answer_us < FAST_US;
     if (l->window < wanted && l->window < s->cfg.window_max)
         l->window++;

@@ -23,11 +23,8 @@
 #define STALL_US INT64_C(500000)
 /* A holder that failed to bring a piece is not asked for another one for a while. */
 #define PAUSE_US INT64_C(2000000)
-/*
- * While more documents than this wait for a request, no single one delays the end. Ranges would only
- * cost bytes then, because they are not compressed.
- */
-#define WAITING_MAX 16
+/* In a class no link is idle, and a piece has about as many bytes as a compressed RFC of 256 KB. */
+#define HELP_IN_CLASS_MIN (4 * SCHED_HELP_MIN)
 
 static uint64_t piece_bytes(const struct edition *ed)
 {
@@ -102,14 +99,15 @@ static int pick(const struct link *front, int64_t now_us)
 }
 
 /*
- * Does this link bring a large document that others may help with? One of which wrong bytes came is left to single holders.
+ * Does this link bring a large document that others may help with? One of which wrong bytes came is
+ * left to single holders. Before the end ranges would only cost bytes, because they are not compressed.
  */
 static bool is_front(const struct sched *s, const struct link *l)
 {
     const struct request *r = l->requests;
 
-    return r != NULL && !r->doc->is_dropped && r->edition->size_bytes >= SCHED_HELP_MIN &&
-           !r->edition->is_suspect && s->listed <= WAITING_MAX;
+    return r != NULL && !r->doc->is_dropped && !r->edition->is_suspect && plan_is_ending(s) &&
+           r->edition->size_bytes >= (plan_is_in_class(s) ? HELP_IN_CLASS_MIN : SCHED_HELP_MIN);
 }
 
 static bool can_help(const struct offer *o, const struct link *front)

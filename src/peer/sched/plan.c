@@ -16,12 +16,12 @@
 
 /* ---- which offers are ready ------------------------------------------------------------------ */
 
-/* Rare documents come first. What failed at this holder comes last: others may do better. */
+/* Rare documents come first. What this holder did not deliver comes last: others may do better. */
 static unsigned bucket_of(const struct offer *o)
 {
     unsigned holders = o->edition->live;
 
-    if (o->failures > 0 || holders > RARE_MAX)
+    if (o->failures > 0 || o->is_redirected || holders > RARE_MAX)
         return READY_LAST;
     return (holders > 0 ? holders - 1 : 0) * (RANK_MAX + 1) + o->doc->rank;
 }

@@ -65,6 +65,7 @@ struct offer {
     struct edition *edition;
     struct ready_place ready;
     bool is_live;
+    bool is_redirected; /* the holder has named another peer, while no other one was known */
     enum sched_why why; /* if not */
     unsigned failures;
     uint64_t reached;                        /* the most bytes that the holder ever brought */
@@ -76,6 +77,7 @@ struct offer {
 struct request;
 
 #define RANK_MAX 3u
+#define ENDING_DOCS 16
 
 struct wanted_doc {
     UT_hash_handle hh;
@@ -113,9 +115,8 @@ struct holder {
     int64_t not_before_us;                  /* no new link until then */
     int64_t busy_until_us;                  /* no request on any link until then */
     int64_t no_help_until_us;
-    int64_t round_trip_us; /* of the link that brought its last document; 0: none did */
-    bool is_slow;          /* one request at a time keeps it busy */
-    bool is_fast;          /* one link cannot keep it busy */
+    bool is_first; /* it has named another peer for a document that only it was known to have */
+    bool is_fast;  /* one link cannot keep it busy */
 };
 
 struct link;
@@ -163,6 +164,17 @@ struct wanted_doc *plan_first(struct sched *s);
 struct holder *plan_holder(const struct sched *s, const struct addr *addr);
 /* Frees the holder if nothing is left that is worth remembering. */
 void plan_holder_release(struct sched *s, struct holder *h);
+
+static inline bool plan_is_in_class(const struct sched *s)
+{
+    return s->neighbours.count >= SCHED_CLASS_MIN;
+}
+
+/* Do so few documents wait for a request that a single one may delay the end? */
+static inline bool plan_is_ending(const struct sched *s)
+{
+    return s->listed <= ENDING_DOCS;
+}
 
 static inline struct offer *offer_of(struct ready_place *p)
 {

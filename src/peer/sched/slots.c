@@ -1,4 +1,4 @@
-/* Who has a slot. Pure, under the caller's lock. */
+/* Who has a slot, and which documents have left. Pure, under the caller's lock. */
 #include "p2pdi/peer/sched/slots.h"
 
 #include "p2pdi/common/base/hash.h"
@@ -8,6 +8,9 @@
 
 /* So many slots an address may keep while other addresses want one. */
 #define QUOTA (SLOTS_MAX / 4)
+/* So many first copies tell whether a class takes them, and how fast they leave. */
+#define LATEST 16
+#define SPREADS_MIN_US INT64_C(30000)
 
 struct slot {
     struct addr peer; /* port 0: free */
@@ -19,12 +22,22 @@ struct served {
     UT_hash_handle hh;
     uint32_t rfc; /* key */
     struct addr to;
+    int64_t first_us;           /* when it left for the first time */
     struct served *prev, *next; /* longest ago first */
+};
+
+/* A document that left for the first time. */
+struct first_copy {
+    struct addr to;
+    int64_t at_us;
 };
 
 struct slots {
     struct slot slot[SLOTS_MAX];
     struct served *table, *order;
+    struct first_copy latest[LATEST]; /* a ring */
+    size_t first_copies;
+    int64_t spreads_until_us; /* so long first copies have precedence */
 };
 
 enum di_err slots_new(struct slots **out)
@@ -87,8 +100,38 @@ static bool has_slot(struct slots *t, const struct addr *peer, int64_t now_us)
     return found != NULL;
 }
 
+static size_t count_takers(const struct slots *t)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < LATEST; i++) {
+        size_t same = 0;
+
+        while (!addr_equal(&t->latest[same].to, &t->latest[i].to))
+            same++;
+        count += same == i;
+    }
+    return count;
+}
+
+/*
+ * First copies get precedence once a class takes them. They keep it while they go on leaving: the next
+ * one may take as long as the latest ones together. So the rule fits any speed of the link.
+ */
+static void note_first_copy(struct slots *t, const struct addr *peer, int64_t now_us)
+{
+    t->latest[t->first_copies++ % LATEST] = (struct first_copy){*peer, now_us};
+
+    const int64_t took_us = now_us - t->latest[t->first_copies % LATEST].at_us;
+
+    if (t->first_copies >= LATEST && took_us < SLOTS_SPREAD_US &&
+        (now_us < t->spreads_until_us || count_takers(t) >= SCHED_CLASS_MIN))
+        t->spreads_until_us = now_us + (took_us > SPREADS_MIN_US ? took_us : SPREADS_MIN_US);
+}
+
 /* Without memory no peer is pointed to this one, which harms nobody. */
-static void remember(struct slots *t, struct served *s, uint32_t rfc, const struct addr *peer)
+static void remember(struct slots *t, struct served *s, uint32_t rfc, const struct addr *peer,
+                     int64_t now_us)
 {
     if (s == NULL && HASH_COUNT(t->table) >= SLOTS_SERVED_MAX) {
         s = t->order;
@@ -102,6 +145,7 @@ static void remember(struct slots *t, struct served *s, uint32_t rfc, const stru
         if (s == NULL)
             return;
         s->rfc = rfc;
+        s->first_us = now_us;
         HASH_ADD(hh, t->table, rfc, sizeof(s->rfc), s);
         if (!hash_was_added(s)) {
             free(s);
@@ -114,17 +158,28 @@ static void remember(struct slots *t, struct served *s, uint32_t rfc, const stru
     DL_APPEND(t->order, s);
 }
 
-bool slots_take(struct slots *t, const struct addr *peer, uint32_t rfc, bool is_whole,
+bool slots_take(struct slots *t, const struct addr *peer, uint32_t rfc, enum slots_ask what,
                 int64_t now_us, struct addr *other)
 {
     struct served *s = NULL;
 
     HASH_FIND(hh, t->table, &rfc, sizeof(rfc), s);
-    if (!has_slot(t, peer, now_us) && s != NULL && !addr_equal(&s->to, peer)) {
+
+    if (what == SLOTS_PASSED_ON) {
+        t->first_copies = 0;
+        t->spreads_until_us = 0;
+    }
+
+    const bool is_spreading = what == SLOTS_OWN && s != NULL && now_us < t->spreads_until_us &&
+                              now_us - s->first_us < SLOTS_SPREAD_US;
+
+    if ((!has_slot(t, peer, now_us) || is_spreading) && s != NULL && !addr_equal(&s->to, peer)) {
         *other = s->to;
         return false;
     }
-    if (is_whole)
-        remember(t, s, rfc, peer);
+    if (what == SLOTS_OWN && s == NULL)
+        note_first_copy(t, peer, now_us);
+    if (what != SLOTS_RANGE)
+        remember(t, s, rfc, peer, now_us);
     return true;
 }

@@ -3,6 +3,7 @@
 
 #define REFUSALS_MAX 12  /* refusals to serve in a row */
 #define REDIRECTS_MAX 40 /* answers in a row that others are served first */
+#define SHORT_PAUSES 4u  /* after the first of these answers */
 #define BACKOFF_MIN_US INT64_C(250000)
 #define BACKOFF_MAX_US INT64_C(30000000)
 #define RETRY_AFTER_MAX_US INT64_C(10000000)
@@ -53,12 +54,15 @@ void trouble_connection(struct sched *s, struct holder *h, enum sched_why why, u
     give_up_at(s, h, &h->failures, FAILURES_MAX, why);
 }
 
-void trouble_redirect(struct sched *s, struct holder *h, int64_t until_us)
+/* On fast links a whole class is done within the longest pause. So the first pauses are shorter. */
+void trouble_redirect(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us)
 {
-    if (until_us <= h->busy_until_us)
+    const unsigned halvings = h->redirects < SHORT_PAUSES ? SHORT_PAUSES - h->redirects : 0;
+
+    if (now_us < h->busy_until_us)
         return;
-    h->busy_until_us = until_us;
-    delay_links(h, until_us);
+    h->busy_until_us = now_us + (retry_after_us >> halvings);
+    delay_links(h, h->busy_until_us);
     h->redirects++;
     give_up_at(s, h, &h->redirects, REDIRECTS_MAX, SCHED_ELSEWHERE);
 }

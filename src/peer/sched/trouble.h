@@ -20,8 +20,8 @@ void trouble_connection(struct sched *s, struct holder *h, enum sched_why why, u
                         int64_t now_us);
 /* It is too busy to answer for so long. */
 void trouble_busy(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us);
-/* It serves others first until then, which is only a failure if it never ends. */
-void trouble_redirect(struct sched *s, struct holder *h, int64_t until_us);
+/* It serves others first for at most so long, which is only a failure if it never ends. */
+void trouble_redirect(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us);
 /* It is slow, not broken: others are asked first for a while. */
 void trouble_slow(struct sched *s, struct holder *h, int64_t now_us);
 /* It sent wrong content: it is asked for nothing again. */

@@ -12,6 +12,8 @@
 #include <string.h>
 
 #define HEAD_MAX ((size_t)2048)
+/* So long after its download a document counts as one that a swarm is passing on. */
+#define PASSED_ON_US (60 * CLOCK_US_PER_S)
 
 /*
  * Last-Modified. A file may come with a time in the future, but no answer may name one (RFC 9110,
@@ -158,9 +160,13 @@ static bool is_sent_elsewhere(struct service_request *q, const struct library_do
     if (q->wire->form != WIRE_FRAMED || !q->wire->has_port)
         return false;
     client.port = q->wire->port;
+    enum slots_ask what = SLOTS_OWN;
+    if (doc->downloaded_us != 0 && q->now_us - doc->downloaded_us < PASSED_ON_US)
+        what = SLOTS_PASSED_ON;
+    if (len != doc->size_bytes)
+        what = SLOTS_RANGE;
     lock_acquire(&s->slots_lock);
-    bool is_served =
-        slots_take(s->slots, &client, doc->rfc, len == doc->size_bytes, clock_mono_us(), other);
+    bool is_served = slots_take(s->slots, &client, doc->rfc, what, clock_mono_us(), other);
     lock_release(&s->slots_lock);
     if (is_served)
         s->events.sent(s->events.arg, &client, len);

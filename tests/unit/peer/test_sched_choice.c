@@ -275,12 +275,15 @@ TEST(a_crowded_holder_gets_one_request_at_a_time_while_others_serve)
     assert_true(window_at_slow_holder(false) > 1);
 }
 
-TEST(in_a_class_a_new_link_does_not_take_a_slow_holder_for_a_far_one)
+/* Counts the requests in flight at holder 1 after ten answers, each of which takes 200 ms. */
+static unsigned window_in_class(bool has_other_holder)
 {
     struct sched *s = make_with(8, 1, false, 1);
-    int64_t now_us = S / 1000;
+    struct sched_request q;
+    int64_t now_us = 0;
+    unsigned window = 0;
 
-    sched_set_neighbours(s, &(struct sched_neighbours){.count = 20});
+    sched_set_neighbours(s, &(struct sched_neighbours){.count = SCHED_CLASS_MIN});
     for (uint32_t rfc = 1; rfc <= 100; rfc++) {
         want(s, rfc);
         offer(s, rfc, 1);
@@ -288,18 +291,20 @@ TEST(in_a_class_a_new_link_does_not_take_a_slow_holder_for_a_far_one)
 
     struct opened o = up_at(s, 0);
 
-    (void)sched_on_done(s, o.link, next_at(s, o, 0).id, now_us);
-    for (int links = 0; links < 3; links++, now_us += S / 10) {
-        sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
-        o = up_at(s, now_us);
-
-        struct sched_request q = next_at(s, o, now_us);
-
-        if (links > 0)
-            assert_false(has_next(s, o, now_us));
-        (void)sched_on_done(s, o.link, q.id, now_us + S / 10);
-    }
+    for (uint32_t rfc = 1; rfc <= 100 && has_other_holder; rfc++)
+        offer(s, rfc, 2);
+    for (; now_us < 2 * S; now_us += S / 5)
+        (void)sched_on_done(s, o.link, next_at(s, o, now_us).id, now_us + S / 5);
+    while (sched_next(s, o.link, now_us, &q))
+        window++;
     sched_free(s);
+    return window;
+}
+
+TEST(a_class_asks_its_first_holder_for_one_document_at_a_time_and_each_other_for_more)
+{
+    assert_int_equal(window_in_class(false), 1);
+    assert_in_range(window_in_class(true), 3, 8);
 }
 
 TEST(towards_the_end_links_share_what_is_left)
@@ -387,35 +392,6 @@ TEST(the_holder_has_no_share_of_the_first_documents)
         sched_free(s);
     }
     assert_int_equal(taken, 200);
-}
-
-/* Ten peers share out 2,000 documents of 1 to 2,000 bytes. So each has about 200 as its own. */
-TEST(a_peer_of_a_class_takes_its_large_documents_first_and_small_ones_of_others)
-{
-    struct sched *s = make_with(1, 1, false, 1);
-    const struct sched_neighbours neighbours = {
-        .self = 1, .others = {2, 3, 4, 5, 6, 7, 8, 9, 10}, .count = 9};
-    const struct addr holder = addr_of(1);
-    const struct sha256 sha = {{1}};
-    uint64_t bytes[5] = {0}; /* of fifty requests each */
-
-    sched_set_neighbours(s, &neighbours);
-    for (uint32_t rfc = 1; rfc <= 2000; rfc++) {
-        want(s, rfc);
-        assert_int_equal(sched_on_offer(s, rfc, &holder, rfc, &sha), DI_OK);
-    }
-
-    struct opened o = up_at(s, 0);
-
-    for (int i = 0; i < 250; i++) {
-        struct sched_request q = next_at(s, o, 0);
-
-        bytes[i / 50] += q.size_bytes;
-        (void)sched_on_done(s, o.link, q.id, 0);
-    }
-    assert_in_range(bytes[0] / 50, 1250, 2000);
-    assert_in_range(bytes[4] / 50, 1, 600);
-    sched_free(s);
 }
 
 TEST(rarity_counts_more_than_which_neighbour_takes_a_document_first)

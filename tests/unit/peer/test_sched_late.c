@@ -191,3 +191,32 @@ TEST(bytes_that_were_here_before_do_not_count_for_the_usual_speed)
     assert_true(is_late(s, o, 17 * S));
     sched_free(s);
 }
+
+TEST(a_class_has_more_patience_with_its_full_links_until_the_last_documents)
+{
+    static const struct {
+        size_t neighbours;
+        uint32_t waiting;
+        bool is_late;
+    } rows[] = {{2, 100, true}, {SCHED_CLASS_MIN, 100, false}, {SCHED_CLASS_MIN, 1, true}};
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct sched *s = make();
+        struct opened o;
+
+        sched_set_neighbours(s, &(struct sched_neighbours){.count = rows[i].neighbours});
+        for (uint32_t rfc = 1000; rfc < 1020; rfc++)
+            learn(s, rfc, 3);
+
+        struct sched_request q = ask_one_of_two(s, S, &o);
+
+        for (uint32_t rfc = 2; rfc < 2 + rows[i].waiting; rfc++) {
+            want(s, rfc);
+            offer(s, rfc, o.holder);
+        }
+        sched_on_progress(s, o.link, q.id, 1, 6 * S);
+        assert_int_equal(is_late(s, o, 6 * S), rows[i].is_late);
+        assert_true(is_late(s, o, 60 * S));
+        sched_free(s);
+    }
+}

@@ -3,6 +3,8 @@
 
 #include "../sched_help.h"
 
+#include "p2pdi/peer/sched/slots.h"
+
 /* A try that fails for that reason: to connect, or after a request. */
 static void fail_once(struct sched *s, struct opened o, enum sched_why why, int64_t now_us)
 {
@@ -85,24 +87,56 @@ TEST(a_network_that_is_gone_for_half_a_minute_ends_no_download)
     }
 }
 
-TEST(a_holder_that_serves_others_first_is_asked_again_after_its_time)
+TEST(a_holder_that_serves_others_first_is_asked_ever_less_often_and_then_given_up)
 {
     struct sched *s = make();
-    int64_t now_us = 0;
-    int tries = 0;
+    int64_t now_us = 0, pause_us = 0;
 
     want(s, 1);
     offer(s, 1, 1);
-    for (; !sched_has_exhausted(s); now_us += S / 2) {
+    while (!sched_has_exhausted(s) && now_us < 60 * S) {
+        now_us += pause_us;
+
         struct opened o = up_at(s, now_us);
 
         sched_on_failed(s, o.link, next_at(s, o, now_us).id, SCHED_ELSEWHERE, 0, S / 2, now_us);
-        assert_false(has_next(s, o, now_us + S / 2 - 1));
         sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
-        assert_int_equal(open_at(s, now_us + S / 2 - 1).holder, 0);
-        tries++;
+        o = open_at(s, now_us);
+        if (o.holder != 0) { /* only the first answer brings no pause */
+            assert_int_equal(now_us, 0);
+            sched_link_up(s, o.link);
+            sched_link_closed(s, o.link, SCHED_CLOSED, now_us);
+        } else if (!sched_has_exhausted(s)) {
+            assert_in_range(o.retry_us - now_us, pause_us, S / 2);
+            pause_us = o.retry_us - now_us;
+        }
     }
-    assert_in_range(tries, 10, 100); /* many, but not without end */
+    assert_int_equal(pause_us, S / 2);
+    assert_in_range(now_us, SLOTS_SPREAD_US + SLOTS_LONG_US, 59 * S);
+    sched_free(s);
+}
+
+TEST(a_first_holder_that_refuses_a_second_copy_is_asked_at_once_for_its_other_documents)
+{
+    struct sched *s = make();
+    unsigned asked = 0;
+
+    for (uint32_t rfc = 1; rfc <= 8; rfc++) {
+        want(s, rfc);
+        offer(s, rfc, 1);
+    }
+
+    struct opened o = up_at(s, 0);
+
+    for (int i = 0; i < 8; i++) {
+        struct sched_request q = next_at(s, o, 0);
+
+        asked |= 1U << (q.rfc - 1);
+        sched_on_failed(s, o.link, q.id, SCHED_ELSEWHERE, 0, S / 2, 0);
+    }
+    assert_int_equal(asked, 0xff);
+    sched_on_failed(s, o.link, next_at(s, o, 0).id, SCHED_ELSEWHERE, 0, S / 2, 0);
+    assert_false(has_next(s, o, 0));
     sched_free(s);
 }
 

@@ -22,7 +22,7 @@ static unsigned ask_for(struct slots *t, unsigned host, uint16_t port, uint32_t 
 {
     struct addr a = addr_ipv4(10, 2, (uint8_t)(host >> 8), (uint8_t)host, port), other;
 
-    return slots_take(t, &a, rfc, is_whole, now_us, &other)
+    return slots_take(t, &a, rfc, is_whole ? SLOTS_PASSED_ON : SLOTS_RANGE, now_us, &other)
                ? 0
                : (unsigned)other.ip[14] << 8 | other.ip[15];
 }
@@ -158,6 +158,48 @@ TEST(without_memory_peers_are_served_all_the_same)
             assert_int_equal(ask(t, peer, 8, S), 0);
         /* Nobody is known to have it if that could not be noted. */
         assert_int_equal(ask(t, 50, 7, S), has_failed ? 0 : 1);
+        slots_free(t);
+    }
+}
+
+static bool is_served(struct slots *t, unsigned host, uint32_t rfc, enum slots_ask what,
+                      int64_t now_us)
+{
+    struct addr a = addr_ipv4(10, 2, 0, (uint8_t)host, 40000), other;
+
+    return slots_take(t, &a, rfc, what, now_us, &other);
+}
+
+TEST(a_first_holder_sends_nothing_twice_while_a_class_takes_new_documents)
+{
+    /* Documents 1 to 200 leave in turn. Then peer 1 asks for one that has gone to another peer. */
+    static const struct {
+        unsigned takers;
+        enum slots_ask what;
+        int64_t every_us, then_us;
+        uint32_t rfc;
+        bool is_served;
+    } rows[] = {
+        {SCHED_CLASS_MIN, SLOTS_OWN, S / 50, 0, 200, false},
+        {SCHED_CLASS_MIN, SLOTS_OWN, S / 2, 2 * S, 200, false}, /* a slow link */
+        {SCHED_CLASS_MIN, SLOTS_OWN, S / 50, 2 * S, 200, true}, /* no peer asks for a new one */
+        {SCHED_CLASS_MIN, SLOTS_OWN, S / 2, 0, 2, true},        /* its taker passed nothing on */
+        {SCHED_CLASS_MIN, SLOTS_OWN, 60 * S, 0, 200, true},     /* a team's daily use */
+        {SCHED_CLASS_MIN, SLOTS_PASSED_ON, S / 50, 0, 200, true},
+        {SCHED_CLASS_MIN - 1, SLOTS_OWN, S / 50, 0, 200, true},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct slots *t = make();
+        int64_t now_us = S;
+
+        for (uint32_t rfc = 1; rfc <= 200; rfc++) {
+            now_us += rows[i].every_us;
+            assert_true(is_served(t, 1 + rfc % rows[i].takers, rfc, rows[i].what, now_us));
+        }
+        now_us += rows[i].then_us;
+        if (is_served(t, 1, rows[i].rfc, rows[i].what, now_us) != rows[i].is_served)
+            fail_msg("row %zu", i);
         slots_free(t);
     }
 }

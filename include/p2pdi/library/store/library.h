@@ -27,8 +27,9 @@ const char *library_format_mime(enum library_format f);   /* "text/plain; charse
  */
 struct library_doc {
     uint32_t rfc;
-    RFC_FACTS;       /* format: an enum library_format */
-    int64_t mtime_s; /* wall clock, for Last-Modified */
+    RFC_FACTS;             /* format: an enum library_format */
+    int64_t mtime_s;       /* wall clock, for Last-Modified */
+    int64_t downloaded_us; /* monotonic; 0: it was found in the directory */
     /*
      * Clean UTF-8, shorter than RFC_TITLE_SIZE, valid as long as the document; "RFC 8609" if
      * none could be found.

@@ -102,6 +102,8 @@ void sched_forgive(struct sched *s, const struct addr *holder);
 
 /* Neighbours: other peers that may want the same. All know each other by the same numbers. */
 #define SCHED_NEIGHBOURS_MAX 64
+/* So many neighbours or more are a class: too many for each peer to stay in touch with all others. */
+#define SCHED_CLASS_MIN 7
 struct sched_neighbours {
     uint32_t self;
     uint32_t others[SCHED_NEIGHBOURS_MAX];
@@ -216,7 +218,8 @@ bool sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us);
  * The request failed. Another holder is asked, or this one again later. kept: how many bytes of the
  * document are stored and good, from its start; 0 after a MISMATCH.
  *
- * BUSY, ELSEWHERE: the holder is left alone for retry_after_us.
+ * BUSY, ELSEWHERE: the holder is left alone for retry_after_us. But if no other holder of the document
+ * is known, the first ELSEWHERE only makes it the last one to ask this holder for.
  * SLOW: it is left alone for a while, and never given up.
  * MISMATCH: if all bytes came from this holder since the program started, it is shunned for
  * everything. If not, nobody is to blame: the document begins at 0 again, and from then on each

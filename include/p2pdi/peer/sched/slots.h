@@ -8,6 +8,11 @@
  * is known by the port that it names, so a host can pretend to be many. While other addresses want
  * slots, one address keeps at most a quarter of them.
  *
+ * While a class takes documents that have not left their first holder yet, that holder's link is what all of them wait
+ * for. So it sends no document twice then, not even to a peer with a slot (as in BitTorrent's
+ * super-seeding, BEP 16). That ends when no peer asks for a new one. It does not hold for a peer that
+ * passes documents on: that is one of the class.
+ *
  * Pure: time is an argument, and the caller serialises. The simulator runs the same policy.
  */
 #ifndef P2PDI_SCHED_SLOTS_H
@@ -27,10 +32,22 @@
  * then.
  */
 #define SLOTS_REST_US SCHED_REDIRECT_US
+/*
+ * A document that left longer ago is sent again even then: its taker may pass nothing on. Clients give
+ * up a holder that points elsewhere for much longer.
+ */
+#define SLOTS_SPREAD_US INT64_C(10000000)
 /* So many documents are remembered with the peer that got them last. */
 #define SLOTS_SERVED_MAX 4096
 
 struct slots;
+
+/* What a request asks for. */
+enum slots_ask {
+    SLOTS_RANGE,
+    SLOTS_PASSED_ON, /* a whole document that the holder has just downloaded, so others have it, too */
+    SLOTS_OWN,       /* any other whole document */
+};
 
 enum di_err slots_new(struct slots **out) DI_MUST_CHECK;
 void slots_free(struct slots *t);
@@ -39,7 +56,7 @@ void slots_free(struct slots *t);
  * it. false: point it to *other, which got the whole document here. Call it only if bytes would be
  * sent.
  */
-bool slots_take(struct slots *t, const struct addr *peer, uint32_t rfc, bool is_whole,
+bool slots_take(struct slots *t, const struct addr *peer, uint32_t rfc, enum slots_ask what,
                 int64_t now_us, struct addr *other);
 
 #endif
