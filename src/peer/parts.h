@@ -23,6 +23,7 @@
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/join/rs_client.h"
 #include "p2pdi/peer/peer.h"
+#include "p2pdi/peer/relay/relay.h"
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/travel/travel.h"
 #include "p2pdi/peer/web/web.h"
@@ -34,6 +35,7 @@ struct peer {
     struct catalog *catalog;
     struct compressed_cache *compressed;
     struct serve *serve;
+    struct relay relay;
     struct prepared *prepared; /* NULL: it compresses nothing beforehand */
     struct indexer *indexer;   /* NULL: it keeps no full-text index */
     struct web *web;

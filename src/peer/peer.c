@@ -160,6 +160,18 @@ static size_t leave_usable(void *arg, struct holding *offers, size_t count)
     return neighbours_filter(p->neighbours, offers, count);
 }
 
+static bool may_ask(void *arg, const struct addr *peer)
+{
+    struct peer *p = arg;
+    return neighbours_may_ask(p->neighbours, peer);
+}
+
+static void on_relayed(void *arg)
+{
+    struct peer *p = arg;
+    serve_on_change(p->serve);
+}
+
 static void on_lied(void *arg, const struct addr *holder)
 {
     struct peer *p = arg;
@@ -241,6 +253,9 @@ static enum di_err make_discovering(struct peer *p)
     const struct neighbours_parts known = {
         .catalog = p->catalog, .downloads = p->downloads, .registrar = p->registrar, .rs = p->rs};
     enum di_err err = neighbours_new(&p->env, &known, &p->neighbours);
+    p->relay = (struct relay){&p->env.sink, p->compressed, may_ask, on_relayed, p};
+    p->env.sink.get_relayed = relay_get;
+    p->env.sink.relay = &p->relay;
     p->queries.env = &p->env;
     p->queries.catalog = p->catalog;
     p->queries.downloads = p->downloads;

@@ -28,6 +28,7 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(a->has_cookie == b->has_cookie && a->cookie == b->cookie);
     must(same_bytes(a->since, b->since) && a->wait_s == b->wait_s && a->limit == b->limit);
     must(a->scope_own == b->scope_own && a->accept == b->accept);
+    must(a->takes_numbers == b->takes_numbers);
     must(a->has_dictionary == b->has_dictionary &&
          (!a->has_dictionary || sha256_equal(&a->dictionary, &b->dictionary)));
     must(a->range.kind == b->range.kind && a->range.first == b->range.first &&

@@ -63,11 +63,27 @@ static void check(struct slice body, rows_again *again)
     buf_fini(&second);
 }
 
+/* What is taken for numbers has a line for each, and one for the digest. */
+static void check_numbers(struct slice body)
+{
+    struct slice rest = body;
+    struct sha256 editions;
+    size_t count = 0;
+
+    for (uint32_t rfc = 0; !wire_numbers_end(rest, &editions); count++) {
+        if (!wire_numbers_next(&rest, &rfc))
+            return;
+        must(rfc > 0 && rfc <= WIRE_RFC_MAX);
+    }
+    must(count == wire_rows_count(body));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice body = {(const char *)data, size};
 
     check(body, peers_again);
     check(body, index_again);
+    check_numbers(body);
     return 0;
 }

@@ -58,6 +58,7 @@ says holder.err "$said"
 (($(stat -c %s "$file") <= $(cat holder.rfcs/* | wc -c) / 4)) || fail "the file is too large"
 cp "$file" first
 fetch_small 'from the holder'
+[[ $(grep -m 1 -oE 'GET (Companion|RFC [0-9])' get.err) == 'GET Companion' ]] || fail "a document came before the dictionary"
 fetch 1-20
 has_not get.err Shared-Dictionary 'GET Companion'
 

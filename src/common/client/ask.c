@@ -245,7 +245,7 @@ enum di_err asker_companion(struct asker *a, const struct addr *peer, const char
     struct client *c = NULL;
     enum di_err err = client_open(&a->sink, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
-        err = client_companion(c, name, true, deadline_us, deadline_us, out);
+        err = client_companion(c, name, true, 0, deadline_us, deadline_us, out);
     client_close(c);
     return err;
 }

@@ -46,7 +46,7 @@ enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
     struct client *c = malloc(sizeof(*c) + cap);
     if (c == NULL)
         return DI_NOMEM;
-    *c = (struct client){.sink = sink, .remote = *to, .cap = cap};
+    *c = (struct client){.sink = sink, .link.waker = waker, .remote = *to, .cap = cap};
     if (sink->originals != NULL && originals_has(sink->originals, to)) {
         c->link =
             (struct original_link){.all = sink->originals, .sink = sink, .to = *to, .waker = waker};
@@ -223,15 +223,32 @@ enum di_err client_request(struct client *c, struct wire_request request, int64_
 
 /* ---- one request, one answer ----------------------------------------------------------------- */
 
-/* Reports a list that has been coming for long, now and then. */
-static void tell_progress(const struct reply *r, int64_t *next_us)
+void sink_tell_progress(struct sink *s, const struct addr *from, uint64_t bytes, uint64_t here,
+                        int64_t *next_us)
 {
-    struct sink *s = r->client->sink;
     int64_t now_us = clock_mono_us();
+    if (*next_us == 0)
+        *next_us = now_us + TELL_FIRST_US;
     if (now_us < *next_us || s->on_slow_list == NULL)
         return;
     *next_us = now_us + TELL_EVERY_US;
-    s->on_slow_list(s->arg, &r->client->remote, r->head.content_length, r->body.len);
+    s->on_slow_list(s->arg, from, bytes, here);
+}
+
+enum di_err client_read_relayed(struct client *c, const struct wire_response *head, int64_t end_us,
+                                struct buf *out)
+{
+    struct relayed body = {.name = head->relayed,
+                           .len = head->relayed_len,
+                           .holder = c->remote,
+                           .waker = c->link.waker,
+                           .limit = c->link.limit,
+                           .end_us = end_us};
+    if (c->sink->get_relayed == NULL || head->content_length > 0 || body.len > out->max)
+        return DI_PROTOCOL;
+    if (head->location.p != NULL && !addr_parse(head->location, &body.previous))
+        body.previous.port = 0;
+    return c->sink->get_relayed(c->sink->relay, &body, out);
 }
 
 /* Receives the body into a buffer of its own. The head stays in the client's: slices point to it. */
@@ -263,7 +280,7 @@ static enum di_err receive_body(struct reply *r, int64_t deadline_us)
         buf_commit(body, got);
         pace_on_bytes(&pace, got);
         atomic_fetch_add(&c->sink->list_here, got);
-        tell_progress(r, &tell_us);
+        sink_tell_progress(c->sink, &c->remote, len, body->len, &tell_us);
         if (body->len > PEER_BODY_SHORT) {
             r->long_bytes += got;
             if (atomic_fetch_add(&long_bytes, got) + got > PEER_BODY_MAX)
@@ -369,7 +386,12 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     if (err == DI_OK && request->method == WIRE_GET_INDEX &&
         out->head.content_length > PEER_BODY_MAX)
         err = DI_LONG_INDEX;
-    if (err == DI_OK && out->head.has_content_length)
+    if (err == DI_OK && out->head.relayed_len > 0)
+        err = request->method == WIRE_GET_INDEX && request->has_port &&
+                      out->head.relayed_len <= WIRE_RELAYED_INDEX_MAX
+                  ? client_read_relayed(out->client, &out->head, INT64_MAX, &out->body)
+                  : DI_PROTOCOL;
+    else if (err == DI_OK && out->head.has_content_length)
         err = read_body(out, deadline_us);
     buf_fini(&message);
     if (err != DI_OK) {

@@ -15,11 +15,13 @@ static enum di_err decode(struct buf *body)
     return err;
 }
 
-enum di_err client_companion(struct client *c, const char *name, bool compressed,
+enum di_err client_companion(struct client *c, const char *name, bool compressed, uint16_t port,
                              int64_t deadline_us, int64_t end_us, struct buf *out)
 {
     const struct wire_request request = {.method = WIRE_GET_COMPANION,
                                          .target = slice_of(name),
+                                         .has_port = port != 0,
+                                         .port = port,
                                          .accept = compressed ? WIRE_ZSTD : 0};
     struct wire_response head = {0};
     struct sha256 digest;
@@ -29,8 +31,10 @@ enum di_err client_companion(struct client *c, const char *name, bool compressed
     if (err != DI_OK)
         return err;
     if (head.content_length > out->max ||
-        (head.status == 200 && (!head.has_sha256 || head.content_length == 0)))
+        (head.status == 200 && (!head.has_sha256 || head.content_length + head.relayed_len == 0)))
         return DI_PROTOCOL;
+    if (head.relayed_len > 0)
+        err = client_read_relayed(c, &head, end_us, out);
     while (err == DI_OK && out->len < head.content_length) {
         const uint64_t left = head.content_length - out->len;
         err = clock_mono_us() < end_us

@@ -175,6 +175,8 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         wire_head_field_u64(out, head_field_name(HEAD_LIMIT), r->limit);
     if (r->scope_own)
         append_field(out, HEAD_SCOPE, SLICE("own"));
+    if (r->takes_numbers)
+        append_field(out, HEAD_DELTA, SLICE("numbers"));
     append_accept(out, r);
     append_conditions(out, r);
     if (r->nonce.n > 0)

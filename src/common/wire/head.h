@@ -36,6 +36,7 @@
     X(PORT, "Port")                                                                                \
     X(RANGE, "Range")                                                                              \
     X(REACHABLE, "Reachable")                                                                      \
+    X(RELAY, "Relay")                                                                              \
     X(RETRY_AFTER, "Retry-After")                                                                  \
     X(SCOPE, "Scope")                                                                              \
     X(SERVER, "Server")                                                                            \

@@ -12,7 +12,7 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
     HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_SCOPE) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT);
+    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -222,6 +222,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
     case HEAD_COOKIE:
         status = parse_number(line, 0, INT64_MAX, &r->cookie, fault);
         r->has_cookie = true;
+        break;
+    case HEAD_DELTA:
+        r->takes_numbers = slice_equal_nocase(line.value, SLICE("numbers"));
         break;
     case HEAD_EXPECT:
     case HEAD_TRANSFER_ENCODING:

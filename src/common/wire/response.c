@@ -8,7 +8,7 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
     HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
     HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_TTL);
+    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -38,6 +38,19 @@ static bool parse_encoding(struct slice value, enum wire_encoding *out)
     return true;
 }
 
+/* "SHA-256 length" */
+static bool parse_relay(struct slice value, struct wire_response *r)
+{
+    struct slice rest;
+    uint64_t len = 0;
+
+    if (!sha256_parse(slice_split(value, ' ', &rest), &r->relayed) ||
+        !text_parse_u64(rest, WIRE_RELAYED_MAX, &len))
+        return false;
+    r->relayed_len = (size_t)len;
+    return len > 0;
+}
+
 static bool parse_field(struct head_line line, struct wire_response *r)
 {
     switch (line.id) {
@@ -62,7 +75,8 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         r->has_cookie = text_parse_u64(line.value, INT64_MAX, &r->cookie);
         return r->has_cookie;
     case HEAD_DELTA:
-        r->delta = slice_equal_nocase(line.value, SLICE("yes"));
+        r->has_only_numbers = slice_equal_nocase(line.value, SLICE("numbers"));
+        r->delta = r->has_only_numbers || slice_equal_nocase(line.value, SLICE("yes"));
         return r->delta;
     case HEAD_INDEX_VERSION:
         r->index_version = line.value;
@@ -85,6 +99,8 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         return slice_equal_nocase(line.value, SLICE("yes")) ||
                slice_equal_nocase(line.value, SLICE("no")) ||
                slice_equal_nocase(line.value, SLICE("unknown"));
+    case HEAD_RELAY:
+        return parse_relay(line.value, r);
     case HEAD_RETRY_AFTER:
         r->has_retry_after = text_parse_u32(line.value, UINT32_MAX, &r->retry_after_s);
         return r->has_retry_after;

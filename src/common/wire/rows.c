@@ -238,3 +238,22 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
     (void)text_clean(row->title, sizeof(row->title), col[1]);
     return true;
 }
+
+size_t wire_rows_count(struct slice body)
+{
+    size_t lines = 0;
+
+    for (; body.n > 0; lines++)
+        (void)slice_split(body, '\n', &body);
+    return lines > 0 ? lines - 1 : 0;
+}
+
+bool wire_numbers_next(struct slice *body, uint32_t *rfc)
+{
+    return text_parse_u32(slice_split(*body, '\n', body), WIRE_RFC_MAX, rfc) && *rfc != 0;
+}
+
+bool wire_numbers_end(struct slice rest, struct sha256 *editions)
+{
+    return sha256_parse(slice_split(rest, '\n', &rest), editions) && rest.p != NULL && rest.n == 0;
+}

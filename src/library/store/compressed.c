@@ -10,6 +10,7 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
 
+#include <assert.h>
 #include <malloc.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -43,8 +44,9 @@ struct compressed {
     int64_t used_us;                /* guarded by the lock, as the links */
     struct compressed *prev, *next; /* most recently used first */
     UT_hash_handle hh;
-    bool is_pending; /* a thread is compressing the document: this is on its stack */
-    size_t len;      /* 0: compressing was tried, and saves too little */
+    bool is_pending;        /* a thread is compressing the document: this is on its stack */
+    size_t len;             /* 0: compressing was tried, and saves too little */
+    _Atomic(size_t) filled; /* of a relayed body */
     char bytes[];
 };
 
@@ -82,7 +84,7 @@ static struct compressed *compressed_new(const struct compressed_key *key, const
     if (d == NULL)
         return NULL;
     *d = (struct compressed){.refs = 1, .key = *key, .len = len};
-    if (len > 0)
+    if (bytes != NULL)
         memcpy(d->bytes, bytes, len);
     return d;
 }
@@ -189,6 +191,41 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document,
         return;
     lock_acquire(&c->lock);
     add_locked(c, d);
+    lock_release(&c->lock);
+}
+
+/* ---- relayed bodies -------------------------------------------------------------------------- */
+
+struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *name,
+                                    size_t len)
+{
+    struct compressed *d = compressed_new(&(struct compressed_key){.document = *name}, NULL, len);
+    if (d == NULL)
+        return NULL;
+    d->refs++;
+    lock_acquire(&c->lock);
+    add_locked(c, d);
+    lock_release(&c->lock);
+    return d;
+}
+
+void compressed_fill(struct compressed *d, struct slice bytes)
+{
+    assert(bytes.n <= d->len - d->filled);
+    memcpy(d->bytes + d->filled, bytes.p, bytes.n);
+    d->filled += bytes.n;
+}
+
+size_t compressed_filled(const struct compressed *d)
+{
+    return d->filled;
+}
+
+void compressed_drop(struct compressed_cache *c, struct compressed *d)
+{
+    lock_acquire(&c->lock);
+    if (find_locked(c, &d->key) == d)
+        drop_locked(c, d);
     lock_release(&c->lock);
 }
 

@@ -124,6 +124,51 @@ static enum di_err merge_rows(const struct merge *m, struct slice body)
     return err;
 }
 
+static bool take_facts(void *arg, const struct rfc_entry *known)
+{
+    struct rfc_entry *e = arg;
+    e->facts = known->facts;
+    e->ttl_s = RFC_TTL_S;
+    return false;
+}
+
+/*
+ * Looks up the edition that each number means. DI_NOT_FOUND: one is not known, or the digest shows that
+ * the peer has another one.
+ */
+static enum di_err read_numbers(const struct merge *m, struct slice body, struct rfc_entry *entries,
+                                size_t count)
+{
+    struct sha256_stream editions;
+    struct sha256 ours, theirs;
+    bool are_numbers = true, are_known = true;
+    sha256_start(&editions);
+    for (struct rfc_entry *e = entries; e < entries + count && are_numbers; e++) {
+        *e = (struct rfc_entry){.holder = *m->from, .title = ""};
+        are_numbers = wire_numbers_next(&body, &e->rfc);
+        catalog_find(m->q->catalog, e->rfc, take_facts, e);
+        are_known = are_known && e->ttl_s > 0;
+        sha256_add(&editions, &e->sha256, sizeof e->sha256);
+    }
+    sha256_finish(&editions, &ours);
+    if (!are_numbers || !wire_numbers_end(body, &theirs))
+        return DI_PROTOCOL;
+    return are_known && sha256_equal(&ours, &theirs) ? DI_OK : DI_NOT_FOUND;
+}
+
+static enum di_err merge_numbers(const struct merge *m, struct slice body)
+{
+    const size_t count = wire_rows_count(body);
+    if (count > WIRE_NUMBERS_MAX)
+        return DI_PROTOCOL;
+    struct rfc_entry *entries = malloc((count + 1) * sizeof(*entries));
+    enum di_err err = entries != NULL ? read_numbers(m, body, entries, count) : DI_NOMEM;
+    for (size_t at = 0; at < count && err == DI_OK; at += ROWS_AT_ONCE)
+        err = merge_some(m, entries + at, count - at < ROWS_AT_ONCE ? count - at : ROWS_AT_ONCE);
+    free(entries);
+    return err;
+}
+
 /* A table with one wrong row is not believed at all. */
 static enum di_err merge_table(const struct merge *m, const struct reply *reply)
 {
@@ -133,7 +178,7 @@ static enum di_err merge_table(const struct merge *m, const struct reply *reply)
     if (reply->head.index_version.n >= CHANGES_VERSION_SIZE)
         return DI_PROTOCOL;
     catalog_merge_begin(c, m->from, full);
-    enum di_err err = merge_rows(m, body);
+    enum di_err err = reply->head.has_only_numbers ? merge_numbers(m, body) : merge_rows(m, body);
     if (err == DI_OK)
         catalog_merge_end(c, m->from, full);
     else if (err == DI_PROTOCOL || err == DI_LONG_INDEX)
@@ -149,7 +194,8 @@ void merge_document(struct queries *q, struct wire_index_row *row)
         log_write(LOG_WARN, "no memory for what a peer holds");
 }
 
-enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply)
+enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply,
+                         size_t *rows)
 {
     const struct merge m = {.q = q, .from = from, .own = own};
     bool is_coded = reply->head.encoding != WIRE_IDENTITY;
@@ -161,8 +207,10 @@ enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, s
                           : reply_decode(reply, own ? OWN_TABLE_MAX : PEER_BODY_MAX);
     if (err == DI_OK && is_coded)
         sink_trace(&q->env->sink, true, from, "", 0, buf_bytes(&reply->body), reply->body.len);
-    if (err == DI_OK)
+    if (err == DI_OK) {
+        *rows = wire_rows_count((struct slice){buf_bytes(&reply->body), reply->body.len});
         err = merge_table(&m, reply);
+    }
     if (err == DI_OK && reply->head.has_retry_after)
         err = DI_BUSY; /* it still reads its library, and will have more */
     buf_fini(&reply->body);

@@ -39,8 +39,11 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     if (own && version[0] != '\0') {
         request.since = slice_of(version);
         request.wait_s = patience->wait_s;
+        request.takes_numbers = !claim->needs_rows;
     } else {
         request.limit = patience->rows_max;
+        request.port = own && request.limit == 0 ? env_offered_port(q->env) : 0;
+        request.has_port = request.port != 0;
     }
     struct client *shared = kept == NULL ? downloads_borrow(q->downloads, from) : NULL;
     struct client **link = kept != NULL ? kept : &shared;
@@ -72,12 +75,18 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     }
     if (kept == NULL) /* the downloads will ask for the documents that are merged below */
         downloads_keep(q->downloads, reply_release(&reply));
-    net_limit_spend(q->env->down, reply.head.content_length);
+    net_limit_spend(q->env->down, reply.body.len);
+    if (reply.head.has_dictionary)
+        downloads_on_dictionary(q->downloads, from, &reply.head.dictionary);
     *changed = reply.head.status == 200;
+    claim->is_whole = *changed && !reply.head.delta;
     switch (reply.head.status) {
     case 200:
-        err = reply.head.delta && request.since.p == NULL ? DI_PROTOCOL
-                                                          : merge_answer(q, from, own, &reply);
+        if ((reply.head.delta && request.since.p == NULL) ||
+            (reply.head.has_only_numbers && !request.takes_numbers))
+            err = DI_PROTOCOL;
+        else
+            err = merge_answer(q, from, own, &reply, &claim->rows);
         break;
     case 304:
         if (request.since.p == NULL)
@@ -92,7 +101,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = reply.head.status == 416 && request.limit > 0 ? DI_LIMIT : reply_fault(&reply);
     }
     /* Keeps only the version of its own rows: a table of all that it knows has another one. */
-    if ((*changed && err != DI_OK) || !own)
+    if ((*changed && err != DI_OK && err != DI_NOT_FOUND) || !own)
         version[0] = '\0';
     else if (err == DI_OK && now[0] != '\0')
         memcpy(version, now, sizeof(now));
@@ -115,6 +124,9 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + PEER_PROMPT_US;
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
+    claim.needs_rows = *changed && err == DI_NOT_FOUND;
+    if (claim.needs_rows)
+        err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     /* These are no failures of the peer. */
     bool is_declined = (err == DI_LIMIT && now.rows_max > 0) || (err != DI_OK && now.is_glance);
     claim.is_dropped = err == DI_CANCELLED;

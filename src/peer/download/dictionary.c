@@ -35,7 +35,7 @@ static bool is_large(const struct session *s)
     struct catalog_counts counts;
     if (s->pending >= COMPRESSED_DICTIONARY_FROM)
         return true;
-    if (!downloads_outlook(s->owner).grows)
+    if (!s->owner->wants_all && !downloads_outlook(s->owner).grows)
         return false;
     catalog_count(s->owner->with.catalog, &counts);
     return counts.owned < COMPRESSED_DICTIONARY_FROM;
@@ -53,8 +53,22 @@ void dictionary_begin(struct session *s)
     lock_acquire(&d->lock);
     while (is_awaited_locked(d))
         (void)cond_wait_until(&d->dictionary_came, &d->lock, d->dictionary_due_us);
+    const bool is_announced = addr_equal(&d->dictionary_holder, &s->holder);
+    const struct sha256 announced = d->dictionary_announced;
+    s->pending = sched_pending(s->pool->sched);
     lock_release(&d->lock);
     s->dictionary = get_current(s);
+    if (is_announced && s->dictionary == NULL)
+        dictionary_on_offer(s, &announced);
+}
+
+void downloads_on_dictionary(struct downloads *d, const struct addr *holder,
+                             const struct sha256 *name)
+{
+    lock_acquire(&d->lock);
+    d->dictionary_holder = *holder;
+    d->dictionary_announced = *name;
+    lock_release(&d->lock);
 }
 
 void dictionary_end(struct session *s)
@@ -111,8 +125,8 @@ enum di_err dictionary_fetch(struct session *s)
     const int64_t now_us = clock_mono_us();
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
-    enum di_err err = client_companion(s->client, hex, true, now_us + SESSION_SILENCE_US,
-                                       now_us + FETCH_US, &bytes);
+    enum di_err err = client_companion(s->client, hex, true, env_offered_port(d->env),
+                                       now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
     const struct slice text = {buf_bytes(&bytes), bytes.len};
     sha256_of(text.p, text.n, &name);
     if (err == DI_OK && sha256_equal(&name, &s->offered))

@@ -88,6 +88,8 @@ struct downloads {
     bool is_dictionary_coming;  /* a session has undertaken to download one */
     int64_t dictionary_due_us;  /* other sessions wait for it until then */
     struct cond dictionary_came;
+    struct addr dictionary_holder; /* the last one that named its dictionary beside its index */
+    struct sha256 dictionary_announced;
     bool is_redirected; /* since the last plan a holder was busy, or named another one */
 };
 

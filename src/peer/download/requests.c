@@ -25,8 +25,8 @@ static void add_request(struct session *s, struct transfer *t, struct buf *out)
         .has_if_match = true,
         .if_match = {etag, SHA256_HEX_SIZE + 1},
         /* With a port, a busy holder points to others. That is no use if they may not be asked. */
-        .has_port = !s->owner->env->cfg.only_downloads && !t->request.is_pinned,
-        .port = env_port(s->owner->env),
+        .has_port = env_offered_port(s->owner->env) != 0 && !t->request.is_pinned,
+        .port = env_offered_port(s->owner->env),
     };
     /* Ranges are not compressed: a compressed document has to be decoded from its first byte. */
     if (t->is_range || t->have > 0) {

@@ -104,3 +104,14 @@ void coded_offer_dictionary(const struct service_request *q, const struct librar
     if (name[0] != '\0')
         wire_head_field(head, "Shared-Dictionary", name);
 }
+
+void coded_tell_dictionary(const struct serve *s, struct buf *head)
+{
+    char name[SHA256_HEX_SIZE];
+    struct compressed *d = compressed_dictionary(s->compressed, DICTIONARY_OWN);
+    if (d == NULL)
+        return;
+    sha256_format(compressed_name(d), name);
+    wire_head_field(head, "Shared-Dictionary", name);
+    compressed_unref(d);
+}

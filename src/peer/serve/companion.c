@@ -64,28 +64,43 @@ static bool encode(struct sending *s, enum coding c, struct buf *out)
     return is_done;
 }
 
-static void send_head(struct service_request *q, const struct sha256 *sha256, uint64_t len,
+/* Must the body follow? Not if it is relayed. Its p is NULL if it comes from a file. */
+static bool send_head(struct service_request *q, const struct sha256 *sha256, struct slice body,
                       enum coding coding)
 {
+    const struct addr peer = relay_client(q);
     char hex[SHA256_HEX_SIZE];
     struct buf head;
     sha256_format(sha256, hex);
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->wire, 200);
     wire_head_field(&head, "SHA-256", hex);
-    wire_head_field_u64(&head, "Content-Length", len);
+    const bool follows =
+        body.p == NULL || !relay_announce(serve_of(q), &peer, body, WIRE_RELAYED_MAX, &head);
+    if (follows)
+        wire_head_field_u64(&head, "Content-Length", body.n);
     service_coding_fields(&head, WIRE_FRAMED, coding);
     wire_head_end(&head);
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
                   NULL, 0);
     net_conn_send_buf(q->conn, &head);
+    return follows;
+}
+
+static void send_coded(struct service_request *q, const struct sha256 *sha256, struct buf *coded,
+                       enum coding coding)
+{
+    if (send_head(q, sha256, (struct slice){buf_bytes(coded), coded->len}, coding))
+        net_conn_send_buf(q->conn, coded);
 }
 
 /* Takes the list. */
 static void send_list(struct service_request *q, struct sums *list)
 {
-    send_head(q, &list->sha256, list->body.n, CODING_IDENTITY);
-    net_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
+    if (send_head(q, &list->sha256, list->body, CODING_IDENTITY))
+        net_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
+    else
+        sums_unref(list);
     service_close_if_asked(q->conn, q->wire);
 }
 
@@ -113,11 +128,10 @@ static bool send_dictionary(struct service_request *q)
     buf_init(&coded, bytes.n);
     if (coded_list(q) == CODING_ZSTD &&
         coding_encode(CODING_ZSTD, compressed_level(0), bytes.p, bytes.n, &coded) == DI_OK) {
-        send_head(q, &name, coded.len, CODING_ZSTD);
-        net_conn_send_buf(q->conn, &coded);
+        send_coded(q, &name, &coded, CODING_ZSTD);
         compressed_unref(d);
     } else {
-        send_head(q, &name, bytes.n, CODING_IDENTITY);
+        (void)send_head(q, &name, (struct slice){NULL, bytes.n}, CODING_IDENTITY);
         net_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
     }
     buf_fini(&coded);
@@ -131,6 +145,11 @@ void serve_companion(struct service_request *q)
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     struct buf coded;
+    struct sha256 name;
+    if (q->wire->range.kind != WIRE_RANGE_NONE && sha256_parse(q->wire->target, &name)) {
+        serve_relayed(q, &name);
+        return;
+    }
     struct sums *list = slice_equal(q->wire->target, SLICE(SUMS_FILE)) ? trust_list() : NULL;
     if (list != NULL) {
         send_list(q, list);
@@ -150,11 +169,11 @@ void serve_companion(struct service_request *q)
     enum coding coding = coded_list(q);
     if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
         coding = CODING_IDENTITY;
-    send_head(q, &f.sha256, coding == CODING_IDENTITY ? f.id.size_bytes : coded.len, coding);
     if (coding == CODING_IDENTITY) {
+        (void)send_head(q, &f.sha256, (struct slice){NULL, (size_t)f.id.size_bytes}, coding);
         net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
-        net_conn_send_buf(q->conn, &coded);
+        send_coded(q, &f.sha256, &coded, coding);
         close_file(s);
     }
     buf_fini(&coded);

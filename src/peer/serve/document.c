@@ -228,65 +228,16 @@ static void send_missing(struct service_request *q, struct library *lib, uint32_
     service_send_error(q, 404, text);
 }
 
-/* ---- while the library is scanned ------------------------------------------------------------ */
-
-/* A request for a document that the scan may still find. */
-struct document_query {
-    enum serve_wait what;
-    uint32_t rfc;
-    enum library_format format;
-    struct addr remote;
-    struct wire_request form; /* only what an error answer depends on */
-    size_t len;
-    char message[WIRE_HTTP_HEAD_MAX];
-};
-
-/* false: the request cannot wait. */
-static bool wait_for_document(struct service_request *q, uint32_t rfc, enum library_format format)
-{
-    struct document_query k = {.what = SERVE_WAIT_DOCUMENT,
-                               .rfc = rfc,
-                               .format = format,
-                               .remote = *net_conn_remote(q->conn),
-                               .form = {.form = q->wire->form,
-                                        .method = q->wire->method,
-                                        .http_minor = q->wire->http_minor,
-                                        .close = true},
-                               .len = q->message.n};
-    if (k.len > sizeof(k.message))
-        return false;
-    memcpy(k.message, q->message.p, k.len);
-    if (!service_wait(q, SERVE_SCAN_US, &k, offsetof(struct document_query, message) + k.len))
-        return false;
-    /* It may have been found between our look and the parking. */
-    net_server_wake(q->service->server);
-    return true;
-}
-
-bool serve_answer_document(struct service *s, struct net_token token, const void *request,
-                           bool expired)
-{
-    const struct document_query *k = request;
-    const struct serve *serve = s->owner;
-    struct wire_fault fault;
-    struct buf answer;
-    bool is_scanned = catalog_is_scanned(serve->catalog); /* before the look */
-    const struct library_doc *doc = library_get(serve->env->library, k->rfc, k->format);
-    library_doc_unref(doc);
-    if (doc != NULL || is_scanned) {
-        net_server_serve_again(s->server, token, (struct slice){k->message, k->len});
-        return true;
-    }
-    if (!expired)
-        return false;
-    wire_fault_set(&fault, 503, "the library is being read: try again in a second");
-    buf_init(&answer, HEAD_MAX);
-    service_error_format(&answer, &k->form, &fault);
-    service_answer(s, token, &k->remote, &answer, NULL);
-    return true;
-}
-
 /* ---- the handler ----------------------------------------------------------------------------- */
+
+static bool is_found_or_missing(struct serve *s, const struct postponed *until)
+{
+    const bool is_scanned = catalog_is_scanned(s->catalog); /* before the look */
+    const struct library_doc *doc = library_get(s->env->library, until->rfc, until->format);
+    const bool is_found = doc != NULL;
+    library_doc_unref(doc);
+    return is_found || is_scanned;
+}
 
 void serve_document(struct service_request *q, uint32_t rfc, enum library_format format)
 {
@@ -302,8 +253,14 @@ void serve_document(struct service_request *q, uint32_t rfc, enum library_format
     if (doc == NULL) {
         if (is_scanned)
             send_missing(q, lib, rfc);
-        else if (!wait_for_document(q, rfc, format))
-            service_send_error(q, 503, "the library is being read: try again in a second");
+        else
+            postpone(q,
+                     &(struct postponed){.has_come = is_found_or_missing,
+                                         .rfc = rfc,
+                                         .format = format,
+                                         .status = 503,
+                                         .why = "the library is being read: try again in a second"},
+                     SERVE_SCAN_US);
         return;
     }
     const struct wire_validators now = {&doc->sha256, modified_s(doc), clock_wall_s()};

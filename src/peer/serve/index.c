@@ -19,6 +19,8 @@ struct index_query {
     enum serve_wait what;
     struct list_key rows; /* with the version that the client has; empty: it wants all rows */
     struct addr remote;
+    struct addr relay_to; /* relay_client */
+    bool takes_numbers;
     bool close;
     enum coding coding;
     enum wire_form form;
@@ -36,12 +38,17 @@ static enum di_err get_rows(struct service *s, const struct index_query *k, int6
                             struct service_page **out)
 {
     struct list_key key = k->rows;
-    enum di_err err = list_cache_get(s->lists, &key, asked_us, out);
-    if (err != DI_OK || service_page_text(*out)->len > 0)
-        return err;
-    service_page_unref(*out);
-    key.since[0] = '\0';
-    return list_cache_get(s->lists, &key, asked_us, out);
+    if (k->takes_numbers)
+        key.kind = PEER_LIST_OWN_NUMBERS;
+    for (;;) {
+        const enum di_err err = list_cache_get(s->lists, &key, asked_us, out);
+        if (err != DI_OK || key.since[0] == '\0' || service_page_text(*out)->len > 0)
+            return err;
+        service_page_unref(*out);
+        if (key.kind == k->rows.kind)
+            key.since[0] = '\0';
+        key.kind = k->rows.kind;
+    }
 }
 
 static bool is_news(struct service_page *page)
@@ -72,9 +79,16 @@ static struct service_body make_answer(const struct service *s, const struct ind
         wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S); /* more will be found */
     if (body.page != NULL) {
         if (about->delta)
-            wire_head_field(head, "Delta", "yes");
-        wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
-        wire_head_field_u64(head, "Content-Length", body.part[0].n);
+            wire_head_field(head, "Delta", about->has_only_numbers ? "numbers" : "yes");
+        else if (c != CODING_IDENTITY)
+            coded_tell_dictionary(s->owner, head);
+        if (!about->has_only_numbers)
+            wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
+        if (!about->delta &&
+            relay_announce(s->owner, &k->relay_to, body.part[0], WIRE_RELAYED_INDEX_MAX, head))
+            body = (struct service_body){0};
+        else
+            wire_head_field_u64(head, "Content-Length", body.part[0].n);
         service_coding_fields(head, WIRE_FRAMED, c);
     }
     service_head_end(head, k->close);
@@ -145,6 +159,7 @@ void serve_index(struct service_request *q)
                                               : PEER_LIST_ROWS,
                  .local = serve_address(s, local)},
         .remote = *net_conn_remote(q->conn),
+        .relay_to = relay_client(q),
         .close = w->close,
         .coding = coded_list(q),
         .form = w->form,
@@ -152,6 +167,7 @@ void serve_index(struct service_request *q)
         .companions = count_companion_changes(s),
     };
     changes_copy_version(k.rows.since, w->since); /* a longer one is none of ours */
+    k.takes_numbers = w->takes_numbers && w->scope_own && k.rows.since[0] != '\0';
 
     STATS_ADD(&s->env->stats, rfcquery_total, 1);
     s->events.reached_at(s->events.arg, local);

@@ -93,12 +93,53 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
     return scope_of(key) == RFC_SCOPE_OWN && key->kind != PEER_LIST_HTML ? LIST_EXACT : LIST_AGES;
 }
 
+/* A delta as numbers, and the digest of the editions that they mean. */
+struct number_writer {
+    struct buf *out;
+    struct sha256_stream editions;
+    size_t count;
+    bool is_possible;
+};
+
+static bool write_number(void *arg, const struct rfc_entry *e)
+{
+    struct number_writer *w = arg;
+    buf_append_u64(w->out, e->rfc);
+    buf_append_char(w->out, '\n');
+    sha256_add(&w->editions, &e->sha256, sizeof e->sha256);
+    w->count++;
+    w->is_possible = e->ttl_s > 0 && w->count <= WIRE_NUMBERS_MAX;
+    return w->is_possible;
+}
+
+static enum di_err write_numbers(const struct serve *s, const struct list_key *key,
+                                 struct buf *text, struct page_about *about)
+{
+    struct number_writer w = {.out = text, .is_possible = true};
+    struct sha256 digest;
+    char hex[SHA256_HEX_SIZE];
+    sha256_start(&w.editions);
+    const bool is_known = catalog_walk_since(s->catalog, RFC_SCOPE_OWN, slice_of(key->since),
+                                             about->version, write_number, &w);
+    sha256_finish(&w.editions, &digest);
+    sha256_format(&digest, hex);
+    buf_printf(text, "%s\n", hex);
+    about->count = w.count;
+    about->has_only_numbers = true;
+    const enum di_err err = buf_status(text);
+    if (!is_known || !w.is_possible)
+        buf_clear(text);
+    return err;
+}
+
 static enum di_err write_list(void *ctx, const struct list_key *key, struct buf *text,
                               struct page_about *about)
 {
     const struct serve *s = ctx;
     if (key->kind == PEER_LIST_HTML)
         return folder_write(s, text, about);
+    if (key->kind == PEER_LIST_OWN_NUMBERS)
+        return write_numbers(s, key, text, about);
     struct list_writer w = {
         .out = text,
         .local = &key->local,

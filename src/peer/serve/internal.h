@@ -6,6 +6,8 @@
  *   index.c     GET RFC-Index and its long polls
  *   document.c  GET RFC
  *   companion.c GET Companion
+ *   relay.c     bodies that peers pass on to each other
+ *   postponed.c requests that wait for a document or for relayed bytes
  *   clients.c   counts what each client takes, while a screen shows it
  *   coded.c     decides what is sent compressed
  *   index_text.c     the catalog as text
@@ -40,6 +42,14 @@ struct serve_clients {
     } at[SERVE_CLIENTS_MAX];
 };
 
+/* The peers that get one relayed body from each other. */
+struct chain {
+    struct sha256 name;
+    struct addr last; /* the peer that asked last */
+    int64_t asked_us;
+};
+#define CHAINS_MAX 8
+
 struct serve {
     struct service service;
     struct peer_env *env;
@@ -50,7 +60,8 @@ struct serve {
     _Atomic(bool) listening; /* the server runs */
 
     struct lock slots_lock;
-    struct slots *slots; /* guarded by slots_lock */
+    struct slots *slots; /* guarded by slots_lock, as the chains */
+    struct chain chains[CHAINS_MAX];
     struct serve_clients clients;
 };
 static inline struct serve *serve_of(const struct service_request *q)
@@ -63,6 +74,7 @@ static inline struct serve *serve_of(const struct service_request *q)
 enum peer_list_kind {
     PEER_LIST_ROWS,
     PEER_LIST_OWN_ROWS,
+    PEER_LIST_OWN_NUMBERS, /* only deltas, and only those that add texts */
     PEER_LIST_JSON,
     PEER_LIST_HTML,
     PEER_LIST_PICKLE /* our own rows, for programs of the original experiment */
@@ -105,10 +117,26 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
                             enum coding c, struct buf *head);
 
+/* Appends the field Shared-Dictionary, if the library is compressed against a dictionary of its own. */
+void coded_tell_dictionary(const struct serve *s, struct buf *head);
+
 /* ---- companion.c ----------------------------------------------------------------------------- */
 
 /* Appends the field Companions, if the library has any. */
 void serve_tell_companions(const struct serve *s, struct buf *head);
+
+/* ---- relay.c --------------------------------------------------------------------------------- */
+
+/* Where the client serves. The port is 0 if it takes no relayed body, or its link is too fast for that. */
+struct addr relay_client(const struct service_request *q);
+/*
+ * Appends the fields that say where that client gets the body, and Content-Length. Returns false, and
+ * appends nothing, if the body has to follow the head. max: the longest one that may be relayed.
+ */
+bool relay_announce(struct serve *s, const struct addr *peer, struct slice body, size_t max,
+                    struct buf *head);
+/* Answers GET Companion with a Range. */
+void serve_relayed(struct service_request *q, const struct sha256 *name);
 
 /* ---- clients.c ------------------------------------------------------------------------------- */
 
@@ -118,18 +146,31 @@ void clients_on_document(struct service_request *q, uint32_t rfc);
 /* ---- requests that wait ---------------------------------------------------------------------- */
 
 /* What a parked request waits for. This is the first member of what is kept of it. */
-enum serve_wait { SERVE_WAIT_INDEX, SERVE_WAIT_DOCUMENT };
+enum serve_wait { SERVE_WAIT_INDEX, SERVE_WAIT_POSTPONED };
 /*
  * A request may wait that long for the first scan of the library. Then it gets what is known: the
  * documents that were found so far, or 503 for one that was not.
  */
 #define SERVE_SCAN_US (5 * CLOCK_US_PER_S)
 
+/* What a request waits for before it is served again. */
+struct postponed {
+    bool (*has_come)(struct serve *s, const struct postponed *until); /* runs on the listener */
+    uint32_t rfc; /* a document that the scan may still find */
+    enum library_format format;
+    struct sha256 name; /* or a relayed body, up to that byte */
+    uint64_t last;
+    int status; /* of the error if it does not come in time */
+    const char *why;
+};
+/* Worker. Parks the request, or answers with that error. */
+void postpone(struct service_request *q, const struct postponed *until, int64_t wait_us);
+
 /* Listener: answer such a request (struct service_role). */
 bool serve_answer_index(struct service *s, struct net_token token, const void *request,
                         bool expired, int64_t round_us);
-bool serve_answer_document(struct service *s, struct net_token token, const void *request,
-                           bool expired);
+bool serve_answer_postponed(struct service *s, struct net_token token, const void *request,
+                            bool expired);
 
 /* ---- handlers -------------------------------------------------------------------------------- */
 

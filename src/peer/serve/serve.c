@@ -36,8 +36,8 @@ static bool answer_waiting(struct service *s, struct net_token token, const void
                            bool expired, int64_t round_us)
 {
     const enum serve_wait *what = request;
-    return *what == SERVE_WAIT_DOCUMENT ? serve_answer_document(s, token, request, expired)
-                                        : serve_answer_index(s, token, request, expired, round_us);
+    return *what == SERVE_WAIT_INDEX ? serve_answer_index(s, token, request, expired, round_us)
+                                     : serve_answer_postponed(s, token, request, expired);
 }
 
 static const struct service_role role = {

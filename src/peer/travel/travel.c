@@ -109,8 +109,8 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER, deadline_us,
-                           INT64_MAX, out);
+    err = client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER,
+                           env_offered_port(env), deadline_us, INT64_MAX, out);
     client_close(client);
     return err;
 }

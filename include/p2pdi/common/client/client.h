@@ -61,12 +61,16 @@ enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t
     DI_MUST_CHECK;
 /* The same, but throws them away. */
 enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us) DI_MUST_CHECK;
+/* Gets the relayed body that this head announces, before end_us. out is empty, and has the limit. */
+enum di_err client_read_relayed(struct client *c, const struct wire_response *head, int64_t end_us,
+                                struct buf *out) DI_MUST_CHECK;
 /*
  * GET Companion: the empty out gets its bytes, and has the limit for them. The answer must begin before
  * deadline_us, and end before end_us. DI_NOT_FOUND, DI_REMOTE: the peer has refused, and the connection can
- * be used further. DI_MISMATCH: the bytes are not those that it announced.
+ * be used further. DI_MISMATCH: the bytes are not those that it announced. port: where this peer passes on
+ * relayed bodies; 0: it takes none.
  */
-enum di_err client_companion(struct client *c, const char *name, bool compressed,
+enum di_err client_companion(struct client *c, const char *name, bool compressed, uint16_t port,
                              int64_t deadline_us, int64_t end_us, struct buf *out) DI_MUST_CHECK;
 
 /* A whole answer. */

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct net_limit;
+struct net_waker;
 struct originals;
 
 /*
@@ -18,7 +20,20 @@ struct originals;
 typedef void peer_trace_fn(void *arg, bool received, const struct addr *remote, const char *bytes,
                            size_t len);
 
+/* A body that did not follow its head (PROTOCOL.md, "Relayed bodies"). */
+struct relayed {
+    struct sha256 name;
+    size_t len;
+    struct addr holder, previous; /* previous: the peer that asked before; port 0: none */
+    struct net_waker *waker;      /* of the connection to the holder, as the limit; may be NULL */
+    struct net_limit *limit;
+    int64_t end_us;
+};
+
 struct sink {
+    /* Appends such a body to the empty out. NULL: no request of this program asks for one. */
+    enum di_err (*get_relayed)(void *relay, const struct relayed *body, struct buf *out);
+    void *relay;
     /* Is told every few seconds of a list that comes slowly. May be NULL. */
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
     void *arg;
@@ -34,5 +49,9 @@ static inline void sink_trace(struct sink *s, bool received, const struct addr *
 {
     service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
 }
+
+/* Reports a list that has been coming for long, now and then. *next_us is 0 for a new list. */
+void sink_tell_progress(struct sink *s, const struct addr *from, uint64_t bytes, uint64_t here,
+                        int64_t *next_us);
 
 #endif

@@ -12,7 +12,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/service/page.h"
 
-#define LIST_KINDS_MAX 5
+#define LIST_KINDS_MAX 6
 
 struct list_key {
     unsigned kind;                 /* the source's: rows, JSON, a page; below LIST_KINDS_MAX */

@@ -19,6 +19,7 @@ struct service_page;
 struct page_about {
     char version[PAGE_VERSION_SIZE]; /* of what it lists: the answer's Index-Version */
     bool delta;                      /* it has only what changed since an earlier version */
+    bool has_only_numbers;           /* of the documents, in place of a delta's rows */
     size_t count;                    /* rows */
     void *index; /* for the writer's own use: heap memory, freed with the page */
     bool has_tag;

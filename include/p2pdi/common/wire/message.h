@@ -23,7 +23,10 @@
 #define WIRE_RFC_MAX 99999999u
 #define WIRE_WAIT_MAX_S 60
 #define WIRE_TTL_MAX_S 7200
-#define WIRE_RETRY_AFTER_S 1 /* what 429 and 503 ask for */
+#define WIRE_NUMBERS_MAX 10000                   /* in a delta that has only numbers */
+#define WIRE_RELAYED_MAX ((size_t)16 << 20)      /* bytes of a relayed body, */
+#define WIRE_RELAYED_INDEX_MAX ((size_t)2 << 20) /* and of one that is an index */
+#define WIRE_RETRY_AFTER_S 1                     /* what 429 and 503 ask for */
 
 enum wire_form { WIRE_FRAMED, WIRE_HTTP, WIRE_LINE };
 
@@ -154,6 +157,7 @@ struct wire_request {
     unsigned wait_s;    /* 0 .. 60; larger values on the wire are capped */
     uint64_t limit;     /* 0: not sent */
     bool scope_own;
+    bool takes_numbers;  /* Delta: numbers */
     unsigned accept;     /* bits of enum wire_encoding */
     bool accepts_html;   /* WIRE_HTTP: Accept names text/html */
     bool varies;         /* not from the wire: the answer depends on that, and says so */
@@ -205,6 +209,7 @@ struct wire_response {
     struct slice index_version;
     struct slice companions;
     bool delta;
+    bool has_only_numbers; /* Delta: numbers */
     bool has_sha256;
     struct sha256 sha256;
     int64_t modified_s; /* Last-Modified; 0: none */
@@ -213,7 +218,9 @@ struct wire_response {
     enum wire_encoding encoding;
     bool has_dictionary; /* the holder offers that one */
     struct sha256 dictionary;
-    struct slice location; /* 302: host:port */
+    struct slice location; /* host:port */
+    size_t relayed_len;    /* the body does not follow, but is relayed; 0: it follows */
+    struct sha256 relayed; /* the SHA-256 of its bytes */
     bool has_retry_after;
     uint32_t retry_after_s;
     struct slice nonce;

@@ -60,4 +60,10 @@ struct wire_rows {
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row);
 bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row);
 
+/* Counts the lines but one: a table has a header row, and numbers have their digest. */
+size_t wire_rows_count(struct slice body);
+/* These read a delta that has only numbers (PROTOCOL.md, "News as numbers"). false: it is wrong. */
+bool wire_numbers_next(struct slice *body, uint32_t *rfc);
+bool wire_numbers_end(struct slice rest, struct sha256 *editions);
+
 #endif

@@ -54,6 +54,20 @@ struct compressed *compressed_get_against(struct compressed_cache *c, const stru
 struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes);
 
 /*
+ * A relayed body is kept as it is sent, under the SHA-256 of these bytes and CODING_IDENTITY. Other
+ * threads may read its beginning while one thread fills it.
+ */
+/* Adds one of that length, unless the cache has one of that name. Returns a reference; NULL: no memory. */
+struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *name,
+                                    size_t len);
+/* Appends the next bytes, which must fit. */
+void compressed_fill(struct compressed *d, struct slice bytes);
+/* How many of its bytes are here? */
+size_t compressed_filled(const struct compressed *d);
+/* Takes it out of the cache, if it is there. The caller's reference stays. */
+void compressed_drop(struct compressed_cache *c, struct compressed *d);
+
+/*
  * A dictionary is held in the same form, though it is plain text; its name is its SHA-256. The cache has
  * the peer's own one (prepared.h), and the one that it received last. It drops the received one
  * together with its last document.

@@ -2,10 +2,10 @@
  * The other peers that this one knows of, its neighbours: which of them may be asked and downloaded
  * from, and how that went. Any thread.
  *
- * Partners are the few neighbours that this peer stays in touch with: at most 8 of those that
+ * Partners are the few neighbours that this peer stays in touch with: a handful of those that
  * answer. It holds a long poll open to each, so it learns at once what a partner gets. The other
  * neighbours are asked now and then, one after another. So the cost for each peer does not grow with
- * the number of peers. About 8 others poll each peer, however late it came, and news reach all peers
+ * the number of peers. About as many poll each peer, however late it came, and news reach all peers
  * in a few steps.
  */
 #ifndef P2PDI_DISCOVER_NEIGHBOURS_H
@@ -104,11 +104,13 @@ struct whom {
     enum whom_kind {
         WHOM_ALL,
         WHOM_NOT_POLLED, /* no long poll to it is open */
+        WHOM_KNOWN,      /* it has told its index */
         WHOM_FAILED,     /* its last answer did not come or was useless */
         WHOM_UNHEARD,    /* it has not answered since since_us */
     } kind;
     int64_t since_us;
     size_t others;           /* at most so many */
+    bool newcomers;          /* in a class, also all that were never asked */
     const struct addr *only; /* this one, whatever the other fields say; may be NULL */
 };
 /* Makes a heap array of their addresses. DI_NOMEM. */
@@ -132,6 +134,9 @@ struct claim {
     int64_t connect_us;               /* so long a connection to it may take */
     int64_t asked_us;
     bool heard;      /* set by the caller: an answer began to come, though it may have broken off */
+    size_t rows;     /* set by the caller: of the index that came */
+    bool is_whole;   /* that was no delta */
+    bool needs_rows; /* set by the caller: its news named editions that this peer does not know */
     bool is_dropped; /* the caller ended the question itself: it counts as not asked */
     int64_t asked_before_us;
 };

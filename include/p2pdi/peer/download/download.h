@@ -83,6 +83,9 @@ void downloads_close_unused(struct downloads *d);
  * Reorders offers.
  */
 void downloads_on_offers(struct downloads *d, struct holding *offers, size_t count);
+/* The holder compresses against that dictionary. A large download gets it before its first document. */
+void downloads_on_dictionary(struct downloads *d, const struct addr *holder,
+                             const struct sha256 *name);
 void downloads_holder_gone(struct downloads *d, const struct addr *holder);
 /* The holder registered anew: requests that failed because of its connection may be tried again. */
 void downloads_holder_back(struct downloads *d, const struct addr *holder);

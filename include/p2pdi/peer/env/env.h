@@ -90,6 +90,12 @@ static inline uint16_t env_port(const struct peer_env *env)
     return env->cfg.announced_port != 0 ? env->cfg.announced_port : env->addr.port;
 }
 
+/* The port that it names in requests to other peers. 0: it passes nothing on. */
+static inline uint16_t env_offered_port(const struct peer_env *env)
+{
+    return env->cfg.only_downloads ? 0 : env_port(env);
+}
+
 /*
  * Each of these reports an event. Any thread, without a lock: one event is reported at a time, and the receiver must
  * not call the peer back.

@@ -38,7 +38,7 @@ enum di_err serve_start(struct serve *s, char why[256]) DI_MUST_CHECK;
 /* Accepts no more connections. Answers that are being sent have so long to end. */
 void serve_stop(struct serve *s, int64_t grace_us);
 void serve_free(struct serve *s);
-/* The catalog changed: long polls may have an answer. */
+/* The catalog changed, or relayed bytes came: requests that wait may have an answer. */
 void serve_on_change(struct serve *s);
 
 /* A client that takes documents. */

@@ -1,0 +1,111 @@
+/*
+ * Relayed bodies (PROTOCOL.md): a holder names the peer that asked before, and each peer sends ranges
+ * of a body while it still receives the rest. Worker threads and the listener.
+ */
+#include "internal.h"
+
+#define HEAD_MAX ((size_t)2048)
+#define RELAYED_MIN ((size_t)16 << 10) /* a shorter body leaves in TCP's first flight or two */
+/* The previous peer keeps the bytes three times as long (compressed.h). */
+#define CHAIN_US (10 * CLOCK_US_PER_S)
+
+/* Makes the peer the last one in the chain of that body. Returns the previous one; port 0: none. */
+static struct addr join_chain(struct serve *s, const struct sha256 *name, const struct addr *peer)
+{
+    const int64_t now_us = clock_mono_us();
+    struct chain *c = s->chains;
+    struct addr previous = {0};
+    lock_acquire(&s->slots_lock);
+    for (struct chain *other = c; other < s->chains + CHAINS_MAX; other++)
+        if (!sha256_equal(&c->name, name) &&
+            (sha256_equal(&other->name, name) || other->asked_us < c->asked_us))
+            c = other;
+    if (sha256_equal(&c->name, name) && now_us - c->asked_us < CHAIN_US &&
+        !addr_equal(&c->last, peer))
+        previous = c->last;
+    *c = (struct chain){*name, *peer, now_us};
+    lock_release(&s->slots_lock);
+    return previous;
+}
+
+struct addr relay_client(const struct service_request *q)
+{
+    struct addr peer = *net_conn_remote(q->conn);
+    peer.port = q->wire->has_port && coded_list(q) != CODING_IDENTITY ? q->wire->port : 0;
+    return peer;
+}
+
+bool relay_announce(struct serve *s, const struct addr *peer, struct slice body, size_t max,
+                    struct buf *head)
+{
+    char text[ADDR_TEXT_SIZE], hex[SHA256_HEX_SIZE];
+    struct sha256 name;
+    if (peer->port == 0 || body.n < RELAYED_MIN || body.n > max)
+        return false;
+    sha256_of(body.p, body.n, &name);
+    struct compressed *kept = compressed_get(s->compressed, &name, CODING_IDENTITY);
+    if (kept == NULL && (kept = compressed_begin(s->compressed, &name, body.n)) != NULL)
+        compressed_fill(kept, body);
+    if (kept == NULL)
+        return false;
+    compressed_unref(kept);
+    const struct addr previous = join_chain(s, &name, peer);
+    sha256_format(&name, hex);
+    buf_printf(head, "Relay: %s %zu\r\nContent-Length: 0\r\n", hex, body.n);
+    if (previous.port != 0) {
+        addr_format(&previous, text);
+        wire_head_field(head, "Location", text);
+    }
+    return true;
+}
+
+/* A reference to the body if it is here up to that byte, or to its end; else NULL. */
+static struct compressed *find_up_to(struct serve *s, const struct sha256 *name, uint64_t last)
+{
+    struct compressed *body = compressed_get(s->compressed, name, CODING_IDENTITY);
+    if (body == NULL || compressed_filled(body) > last ||
+        compressed_filled(body) == compressed_bytes(body).n)
+        return body;
+    compressed_unref(body);
+    return NULL;
+}
+
+static bool has_bytes(struct serve *s, const struct postponed *until)
+{
+    struct compressed *body = find_up_to(s, &until->name, until->last);
+    const bool has = body != NULL;
+    compressed_unref(body);
+    return has;
+}
+
+void serve_relayed(struct service_request *q, const struct sha256 *name)
+{
+    struct compressed *body = find_up_to(serve_of(q), name, q->wire->range.last);
+    uint64_t first = 0, len = 0;
+    struct buf head;
+    if (body == NULL) {
+        postpone(q,
+                 &(struct postponed){.has_come = has_bytes,
+                                     .name = *name,
+                                     .last = q->wire->range.last,
+                                     .status = 404,
+                                     .why = "these bytes are not held here"},
+                 q->wire->wait_s * CLOCK_US_PER_S);
+        return;
+    }
+    const struct slice all = compressed_bytes(body);
+    if (wire_range_apply(&q->wire->range, all.n, &first, &len) != 206) {
+        service_send_error(q, 416, "the range lies beyond the body's end");
+        compressed_unref(body);
+        return;
+    }
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->wire, 206);
+    buf_printf(&head, "Content-Range: bytes %ju-%ju/%zu\r\nContent-Length: %ju\r\n\r\n",
+               (uintmax_t)first, (uintmax_t)(first + len - 1), all.n, (uintmax_t)len);
+    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
+                  NULL, 0);
+    net_conn_send_buf(q->conn, &head);
+    net_conn_send_shared(q->conn, all.p + first, (size_t)len, compressed_unref, body);
+    service_close_if_asked(q->conn, q->wire);
+}
