@@ -2,6 +2,8 @@
 #include "neighbours_impl.h"
 #include "policy.h"
 
+#include "p2pdi/peer/download/download.h"
+
 #include <stdlib.h>
 
 struct askable {
@@ -23,6 +25,8 @@ static bool fits(const struct neighbour *e, const struct whom *whom)
     switch (whom->kind) {
     case WHOM_NOT_POLLED:
         return !e->polled;
+    case WHOM_KNOWN:
+        return neighbour_has_told(e);
     case WHOM_FAILED:
         return neighbour_has_failed(e);
     case WHOM_UNHEARD:
@@ -32,17 +36,28 @@ static bool fits(const struct neighbour *e, const struct whom *whom)
     }
 }
 
+size_t neighbours_progress(struct neighbours *n)
+{
+    struct catalog_counts counts;
+    if (downloads_pending(n->with.downloads) == 0)
+        return NO_DOWNLOAD;
+    catalog_count(n->with.catalog, &counts);
+    return counts.owned;
+}
+
 enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struct addr **out,
                             size_t *count)
 {
+    const size_t progress = neighbours_progress(n);
     size_t found = 0, others = whom->others;
     struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
     struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     if (all != NULL)
-        policy_choose_partners(n->table, n->self_id);
+        policy_choose_partners(n->table, n->self_id, progress);
     HASH_ITER (hh, n->table, e, next) {
-        bool always = e->partner || e->named;
+        bool always = e->partner || e->named ||
+                      (whom->newcomers && e->asked_us == 0 && HASH_COUNT(n->table) <= CLASS_MAX);
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
             all[found++] =
                 (struct askable){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};

@@ -41,6 +41,9 @@ struct neighbour {
     char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
     int64_t asked_us;
     int64_t first_heard_us; /* its first answer; 0: none yet */
+    size_t rows;            /* that it has told in all */
+    bool is_behind;         /* policy_is_behind, at its last answer */
+    size_t first_rows;      /* of the first index that it sent */
     int64_t heard_us;       /* its last answer tells what it held then; 0: none came */
     enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
     bool is_awaited;        /* the user was told that it does not answer */

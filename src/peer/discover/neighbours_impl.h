@@ -39,6 +39,8 @@ struct neighbour *neighbours_find_locked(struct neighbours *n, const struct addr
 struct neighbour *neighbours_get_locked(struct neighbours *n, const struct addr *a);
 /* Forgets it unless something about it is worth remembering. */
 void neighbours_release_locked(struct neighbours *n, struct neighbour *e);
+/* Returns how far this peer's download is, as policy.h counts that. Call it without the lock. */
+size_t neighbours_progress(struct neighbours *n);
 bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a);
 
 #endif

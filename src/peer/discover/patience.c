@@ -60,11 +60,16 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
                         const struct claim *claim)
 {
     bool was_new = false, has_failed = false;
+    const size_t progress = neighbours_progress(n);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
+            e->rows = claim->rows + (claim->is_whole ? 0 : e->rows);
+            e->is_behind = policy_is_behind(e->rows, progress);
+            if (e->index == INDEX_ASKING)
+                e->first_rows = claim->rows;
             has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
         } else if (claim->is_dropped) {

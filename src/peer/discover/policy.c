@@ -96,9 +96,16 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
     return q;
 }
 
-struct query policy_query_news(size_t idle, int64_t now_us)
+/*
+ * A peer that downloads asks each newcomer at once. It may be the first holder. If it is a receiver, its
+ * index is still short, and its later news are only numbers.
+ */
+struct query policy_query_news(size_t idle, bool downloads, int64_t now_us)
 {
-    return query_index(WHOM_NOT_POLLED, idle < ASKED_BESIDES ? idle : ASKED_BESIDES, now_us);
+    struct query q =
+        query_index(WHOM_NOT_POLLED, idle < ASKED_BESIDES ? idle : ASKED_BESIDES, now_us);
+    q.whom.newcomers = downloads;
+    return q;
 }
 
 /* ---- partners -------------------------------------------------------------------------------- */
@@ -109,19 +116,43 @@ struct query policy_query_news(size_t idle, int64_t now_us)
  * by their ids, and all choose the same places ahead of them. Then each is polled by equally many. The
  * places lie further and further apart, which keeps the way between any two peers short.
  */
-#define PARTNERS_MAX 6
-/* If a peer cannot poll its whole class, it polls so many. Each of them tells of every document. */
-#define PARTNERS_IN_CLASS 4
+#define PARTNERS_MAX (SCHED_CLASS_MIN - 1)
 /*
- * Among more peers than this, places would change with each one that comes. There only PARTNERS_NEXT
+ * In a class a peer polls only so many. With more, more connections share each link, its queue grows,
+ * and some peers fall behind.
+ */
+#define PARTNERS_IN_CLASS 3
+/*
+ * Among more than CLASS_MAX peers, places would change with each one that comes. There only so many
  * partners are the next in the ring, and the others are chosen by lot.
  */
-#define CLASS_MAX 64
 #define PARTNERS_NEXT 3
+#define BEHIND_FROM 48 /* documents; with fewer, chance decides who has more */
 
-static bool may_become_partner(const struct neighbour *e)
+bool policy_is_behind(size_t rows, size_t progress)
 {
-    return !e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e);
+    return progress != NO_DOWNLOAD && progress >= BEHIND_FROM && rows < progress / 2;
+}
+
+/* The neighbours that partners are chosen from. */
+struct ring {
+    struct neighbour *table;
+    size_t first_rows_max;
+    bool must_keep_up;
+};
+
+static bool may_become_partner(const struct ring *r, const struct neighbour *e)
+{
+    return !e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e) &&
+           e->first_rows <= r->first_rows_max && !(r->must_keep_up && e->is_behind);
+}
+
+static size_t count_ring(const struct ring *r)
+{
+    size_t count = 0;
+    for (const struct neighbour *e = r->table; e != NULL; e = e->hh.next)
+        count += may_become_partner(r, e);
+    return count;
 }
 
 /* With self 0, the lot alone decides. */
@@ -131,35 +162,48 @@ static uint64_t distance(const struct neighbour *e, uint32_t self)
 }
 
 /* The nearest one that is further away than `beyond`, which may be NULL. */
-static struct neighbour *nearest(struct neighbour *table, uint32_t self,
+static struct neighbour *nearest(const struct ring *r, uint32_t self,
                                  const struct neighbour *beyond)
 {
     struct neighbour *best = NULL;
-    for (struct neighbour *e = table; e != NULL; e = e->hh.next)
-        if (may_become_partner(e) &&
+    for (struct neighbour *e = r->table; e != NULL; e = e->hh.next)
+        if (may_become_partner(r, e) &&
             (beyond == NULL || distance(e, self) > distance(beyond, self)) &&
             (best == NULL || distance(e, self) < distance(best, self)))
             best = e;
     return best;
 }
 
-void policy_choose_partners(struct neighbour *table, uint32_t self)
+/*
+ * While a class downloads, it leaves two kinds of peers out of the ring. A first holder began with more
+ * documents than this peer has, and with more than half as many as the richest one. It takes nothing,
+ * and all ask it anyway. A peer that is behind has little to give. In the ring, either would leave some
+ * peers with a partner less, and others with a client less. The peer before it still polls it.
+ */
+void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progress)
 {
-    size_t count = 0;
+    struct ring ring = {table, SIZE_MAX, false}, receivers = {table, progress, true};
     for (struct neighbour *e = table; e != NULL; e = e->hh.next) {
         e->partner = false;
-        count += may_become_partner(e);
+        if (e->first_rows / 2 > receivers.first_rows_max)
+            receivers.first_rows_max = e->first_rows / 2;
     }
-    const bool is_class = count <= CLASS_MAX;
+    const bool is_class = count_ring(&ring) <= CLASS_MAX;
+    struct neighbour *next = nearest(&ring, self, NULL);
+    if (is_class && count_ring(&receivers) >= PARTNERS_MAX)
+        ring = receivers;
+    const size_t count = count_ring(&ring);
     const size_t spare = is_class && count > PARTNERS_MAX ? count - PARTNERS_IN_CLASS : 0;
     const size_t partners = spare > 0 ? PARTNERS_IN_CLASS : PARTNERS_MAX;
     for (size_t i = 0; i < partners; i++) {
-        struct neighbour *e = nearest(table, is_class || i < PARTNERS_NEXT ? self : 0, NULL);
+        struct neighbour *e = nearest(&ring, is_class || i < PARTNERS_NEXT ? self : 0, NULL);
         for (size_t passed = spare * i * i / partners / partners; passed > 0; passed--)
-            e = nearest(table, self, e);
+            e = nearest(&ring, self, e);
         if (e != NULL)
             e->partner = true;
     }
+    if (next != NULL)
+        next->partner = true;
 }
 
 /* ---- one neighbour --------------------------------------------------------------------------- */

@@ -11,6 +11,7 @@
 #include "neighbour.h"
 
 #define ROUND_EVERY_US CLOCK_US_PER_S
+#define CLASS_MAX 64 /* neighbours; with more, a peer keeps track of only some */
 
 /* ---- one search ------------------------------------------------------------------------------ */
 
@@ -50,16 +51,22 @@ struct policy_facts {
 enum policy_step policy_next(struct policy_search *s, const struct policy_facts *f);
 /* The question for s->last, which is POLICY_ASK or POLICY_RETRY. It points into s. */
 struct query policy_query(const struct policy_search *s, int64_t now_us);
-/* The question of a round in which nothing lacks a holder. idle: threads that have no work. */
-struct query policy_query_news(size_t idle, int64_t now_us);
+/* The question of a round in which nothing lacks a holder. idle: threads that have no work. downloads: something is wanted, or sync is on. */
+struct query policy_query_news(size_t idle, bool downloads, int64_t now_us);
 
 /* ---- partners -------------------------------------------------------------------------------- */
+
+/* This peer's progress is the number of documents that it holds while it downloads, and else this. */
+#define NO_DOWNLOAD SIZE_MAX
 
 /*
  * Marks the partners in a table of neighbours. self: this peer's id; 0 if it is not registered. The
  * result does not depend on the order in which the neighbours came.
  */
-void policy_choose_partners(struct neighbour *table, uint32_t self);
+void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progress);
+
+/* Has a neighbour with so many documents too few to pass on? It may be slow, or not download at all. */
+bool policy_is_behind(size_t rows, size_t progress);
 
 /* ---- one neighbour --------------------------------------------------------------------------- */
 

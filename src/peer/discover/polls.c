@@ -20,8 +20,11 @@
 #define PAUSE_SHARE 20
 /* If that is longer, rounds ask this partner (rounds.c). */
 #define REST_MAX_US (200 * CLOCK_US_PER_MS)
-/* While the downloads have no use for news, questions are that far apart. */
-#define BUSY_PAUSE_US CLOCK_US_PER_S
+/*
+ * While the downloads have no use for news, questions are that far apart. They still pay: the rarest
+ * documents are the newest, and other peers wait for these.
+ */
+#define BUSY_PAUSE_US (200 * CLOCK_US_PER_MS)
 
 /* The thread that polls one partner. */
 struct poller {
@@ -152,8 +155,8 @@ void polls_keep(struct polls *p, unsigned wait_s)
     size_t count = 0;
     bool any_left = false;
     p->wait_s = wait_s;
-    if (neighbours_list(p->with->neighbours, &(struct whom){.others = 0}, &partners, &count) !=
-        DI_OK)
+    if (neighbours_list(p->with->neighbours, &(struct whom){.kind = WHOM_KNOWN}, &partners,
+                        &count) != DI_OK)
         return;
     for (size_t i = 0; i < POLLERS_MAX; i++) {
         struct poller *poller = &p->pollers[i];

@@ -70,16 +70,27 @@ static void ask_rs(struct rounds *r)
         rounds_on_new_list(r);
 }
 
+/* The partners' news must not wait for the slowest of the others. */
+static void poll_meanwhile(void *arg, uint64_t seen)
+{
+    struct rounds *r = arg;
+    polls_keep(r->polls, POLL_MIN_S);
+    (void)neighbours_wait_news(r->with->neighbours, seen, clock_mono_us() + ROUND_EVERY_US);
+}
+
 /* The table of neighbours keeps the errors. */
 static void ask_for_news(struct rounds *r)
 {
+    struct downloads *d = r->with->downloads;
     if (!neighbours_is_sample(r->with->neighbours) ||
         clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US)
         ask_rs(r);
-    polls_keep(r->polls,
-               POLL_MIN_S); /* the partners' news must not wait for the slowest of the others */
-    const struct query query =
-        policy_query_news(downloads_count_idle(r->with->downloads), clock_mono_us());
+    polls_keep(r->polls, POLL_MIN_S);
+    struct query query =
+        policy_query_news(downloads_count_idle(d),
+                          downloads_wants_all(d) || downloads_pending(d) > 0, clock_mono_us());
+    query.meanwhile = poll_meanwhile;
+    query.arg = r;
     (void)query_many(r->with, &query);
 }
 

@@ -114,8 +114,8 @@ TEST(a_step_asks_these_neighbours)
         assert_ptr_equal(q.few, rows[i].kind & FEW ? &s.few : NULL);
         assert_int_equal(q.patience.first_us != 0, rows[i].is_brief);
     }
-    assert_int_equal(policy_query_news(1, NOW).whom.others, 1);
-    assert_true(policy_query_news(SIZE_MAX, NOW).whom.others < 100);
+    assert_int_equal(policy_query_news(1, false, NOW).whom.others, 1);
+    assert_true(policy_query_news(SIZE_MAX, false, NOW).whom.others < 100);
 }
 
 TEST(a_neighbour_that_failed_is_awaited_so_long)
@@ -199,21 +199,26 @@ TEST(pauses_grow_while_nothing_happens)
 /* ---- partners -------------------------------------------------------------------------------- */
 
 #define CLASS 40
+#define ODD 7 /* the peer that differs from the others */
+enum oddity { HAS_FAILED, IS_FIRST_HOLDER, IS_BEHIND, ODDITIES };
 
 /* Peer `self` hears of the others one by one. Adds 1 to polled[id] for each of its partners then. */
-static void choose_in_class(uint32_t self, uint32_t failed, struct prng *prng, unsigned *polled)
+static void choose_in_class(uint32_t self, enum oddity odd, struct prng *prng, unsigned *polled)
 {
     struct neighbour all[CLASS + 1] = {0}, *table = NULL;
 
     for (uint32_t id = 1; id <= CLASS; id++) {
-        all[id] = (struct neighbour){.addr = holder,
-                                     .row.peer = id,
-                                     .listed = id != self,
-                                     .lot = (uint32_t)prng_next(prng),
-                                     .outcome = id == failed ? DI_TIMEOUT : DI_OK,
-                                     .hh.next = table};
+        all[id] =
+            (struct neighbour){.addr = holder,
+                               .row.peer = id,
+                               .listed = id != self,
+                               .lot = (uint32_t)prng_next(prng),
+                               .outcome = id == ODD && odd == HAS_FAILED ? DI_TIMEOUT : DI_OK,
+                               .first_rows = id == ODD && odd == IS_FIRST_HOLDER ? 600 : id % 3,
+                               .is_behind = id == ODD && odd == IS_BEHIND,
+                               .hh.next = table};
         table = &all[id];
-        policy_choose_partners(table, self);
+        policy_choose_partners(table, self, 100);
     }
     for (uint32_t id = 1; id <= CLASS; id++)
         polled[id] += all[id].partner;
@@ -221,16 +226,28 @@ static void choose_in_class(uint32_t self, uint32_t failed, struct prng *prng, u
 
 TEST(all_peers_of_a_class_are_polled_by_equally_many)
 {
-    unsigned polled[CLASS + 1] = {0};
     struct prng prng;
 
     prng_seed(&prng, 1);
-    for (uint32_t self = 1; self <= CLASS; self++)
-        if (self != 7)
-            choose_in_class(self, 7, &prng, polled);
-    assert_in_range(polled[1], 2, CLASS / 4);
-    for (uint32_t id = 1; id <= CLASS; id++)
-        assert_int_equal(polled[id], id == 7 ? 0 : polled[1]);
+    for (enum oddity odd = 0; odd < ODDITIES; odd++) {
+        unsigned polled[CLASS + 1] = {0};
+
+        for (uint32_t self = 1; self <= CLASS; self++)
+            if (self != ODD)
+                choose_in_class(self, odd, &prng, polled);
+        assert_in_range(polled[1], 2, CLASS / 4);
+        assert_int_equal(polled[ODD], odd == HAS_FAILED ? 0 : 1);
+        for (uint32_t id = 1; id <= CLASS; id++)
+            assert_true(id == ODD || polled[id] == polled[1]);
+    }
+}
+
+TEST(a_neighbour_is_behind_only_in_a_download_that_is_well_under_way)
+{
+    assert_true(policy_is_behind(60, 300));
+    assert_false(policy_is_behind(200, 300));
+    assert_false(policy_is_behind(0, 5));
+    assert_false(policy_is_behind(0, NO_DOWNLOAD));
 }
 
 TEST(peers_without_an_id_do_not_all_poll_the_same)
@@ -240,7 +257,7 @@ TEST(peers_without_an_id_do_not_all_poll_the_same)
 
     prng_seed(&prng, 1);
     for (unsigned i = 0; i < CLASS; i++)
-        choose_in_class(0, 0, &prng, polled);
+        choose_in_class(0, HAS_FAILED, &prng, polled);
     for (uint32_t id = 1; id <= CLASS; id++)
         assert_true(polled[id] <= CLASS / 2);
 }
