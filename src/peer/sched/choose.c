@@ -158,14 +158,18 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
 
 /* ---- choosing a document --------------------------------------------------------------------- */
 
-/* A first holder needs no larger window: all receivers together keep its link busy. */
+/*
+ * A first holder needs no larger window: all receivers together keep its link busy. And of only a few
+ * documents, the link that is up first must leave some to the others.
+ */
 static unsigned window_of(const struct sched *s, const struct link *l)
 {
     const struct ready *r = &l->holder->ready;
     const bool passes_on =
         !l->holder->is_first && ready_count(r) > 0 && offer_of(r->at[0])->edition->live > 1;
 
-    if (!passes_on || s->neighbours.count == 0 || l->window >= WINDOW_PASSED_ON)
+    if (!passes_on || s->neighbours.count == 0 || plan_is_ending(s) ||
+        l->window >= WINDOW_PASSED_ON)
         return l->window;
     return s->cfg.window_max < WINDOW_PASSED_ON ? s->cfg.window_max : WINDOW_PASSED_ON;
 }

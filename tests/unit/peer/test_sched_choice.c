@@ -307,6 +307,23 @@ TEST(a_class_asks_its_first_holder_for_one_document_at_a_time_and_each_other_for
     assert_in_range(window_in_class(true), 3, 8);
 }
 
+TEST(the_first_link_that_is_up_leaves_some_of_a_few_documents_to_the_other_holder)
+{
+    struct sched *s = make_with(8, 1, false, 1);
+    unsigned asked = 0;
+
+    sched_set_neighbours(s, &(struct sched_neighbours){.count = 2});
+    for (uint32_t rfc = 1; rfc <= 4; rfc++) {
+        want(s, rfc);
+        offer(s, rfc, 1);
+        offer(s, rfc, 2);
+    }
+    for (struct opened o = up_at(s, 0); has_next(s, o, 0);)
+        asked++;
+    assert_int_equal(asked, 2);
+    sched_free(s);
+}
+
 TEST(towards_the_end_links_share_what_is_left)
 {
     struct sched *s = make_with(8, 1, false, 1);
