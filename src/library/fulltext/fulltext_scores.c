@@ -332,7 +332,7 @@ static void choose(struct survey *s)
     add_scores(s, &by_total, &told);
     const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
     add_scores(s, &by_others, &told);
-    uint32_t cited[2 * LISTED_MAX];
+    uint32_t cited[2 * LISTED_MAX] = {0};
     for (size_t i = 0; i < told.count; i++) /* in this order, a page of the file is read once */
         cited[i] = count_cited(s->f, told.at[i]);
     for (size_t i = 0; i < s->out->count; i++)
