@@ -188,12 +188,12 @@ void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progr
         if (e->first_rows / 2 > receivers.first_rows_max)
             receivers.first_rows_max = e->first_rows / 2;
     }
-    const bool is_class = count_ring(&ring) <= CLASS_MAX;
+    const size_t all = count_ring(&ring);
+    const bool is_class = all <= CLASS_MAX;
     struct neighbour *next = nearest(&ring, self, NULL);
     if (is_class && count_ring(&receivers) >= PARTNERS_MAX)
         ring = receivers;
-    const size_t count = count_ring(&ring);
-    const size_t spare = is_class && count > PARTNERS_MAX ? count - PARTNERS_IN_CLASS : 0;
+    const size_t spare = is_class && all > PARTNERS_MAX ? count_ring(&ring) - PARTNERS_IN_CLASS : 0;
     const size_t partners = spare > 0 ? PARTNERS_IN_CLASS : PARTNERS_MAX;
     for (size_t i = 0; i < partners; i++) {
         struct neighbour *e = nearest(&ring, is_class || i < PARTNERS_NEXT ? self : 0, NULL);

@@ -51,7 +51,10 @@ struct policy_facts {
 enum policy_step policy_next(struct policy_search *s, const struct policy_facts *f);
 /* The question for s->last, which is POLICY_ASK or POLICY_RETRY. It points into s. */
 struct query policy_query(const struct policy_search *s, int64_t now_us);
-/* The question of a round in which nothing lacks a holder. idle: threads that have no work. downloads: something is wanted, or sync is on. */
+/*
+ * The question of a round in which nothing lacks a holder. idle: threads that have no work.
+ * downloads: something is wanted, or sync is on.
+ */
 struct query policy_query_news(size_t idle, bool downloads, int64_t now_us);
 
 /* ---- partners -------------------------------------------------------------------------------- */

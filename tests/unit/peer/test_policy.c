@@ -242,6 +242,25 @@ TEST(all_peers_of_a_class_are_polled_by_equally_many)
     }
 }
 
+TEST(a_peer_of_the_smallest_class_polls_three_receivers_and_at_most_the_first_holder)
+{
+    struct neighbour all[7], *table = NULL;
+    unsigned partners = 0;
+
+    for (uint32_t i = 0; i < 7; i++) {
+        all[i] = (struct neighbour){.addr = holder,
+                                    .row.peer = i + 1,
+                                    .listed = true,
+                                    .first_rows = i == 0 ? 600 : 0,
+                                    .hh.next = table};
+        table = &all[i];
+    }
+    policy_choose_partners(table, 8, 100);
+    for (size_t i = 1; i < 7; i++)
+        partners += all[i].partner;
+    assert_int_equal(partners, 3);
+}
+
 TEST(a_neighbour_is_behind_only_in_a_download_that_is_well_under_way)
 {
     assert_true(policy_is_behind(60, 300));
