@@ -88,8 +88,8 @@ static void blame(struct sched *s, struct link *l, const struct request *r, enum
     case SCHED_ELSEWHERE:
         l->is_faulted = false;
         /* A first holder may have other documents that have not left it yet (slots.h). */
-        if (o != NULL && !o->is_redirected && r->edition->live == 1)
-            o->is_redirected = h->is_first = true;
+        if (o != NULL && !o->is_elsewhere && r->edition->live == 1)
+            o->is_elsewhere = h->is_first = true;
         else
             trouble_redirect(s, h, retry_after_us, now_us);
         break;

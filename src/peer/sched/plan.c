@@ -21,7 +21,7 @@ static unsigned bucket_of(const struct offer *o)
 {
     unsigned holders = o->edition->live;
 
-    if (o->failures > 0 || o->is_redirected || holders > RARE_MAX)
+    if (o->failures > 0 || o->is_elsewhere || holders > RARE_MAX)
         return READY_LAST;
     return (holders > 0 ? holders - 1 : 0) * (RANK_MAX + 1) + o->doc->rank;
 }

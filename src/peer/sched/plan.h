@@ -65,7 +65,7 @@ struct offer {
     struct edition *edition;
     struct ready_place ready;
     bool is_live;
-    bool is_redirected; /* the holder has named another peer, while no other one was known */
+    bool is_elsewhere;  /* the holder has named another peer, while no other one was known */
     enum sched_why why; /* if not */
     unsigned failures;
     uint64_t reached;                        /* the most bytes that the holder ever brought */
