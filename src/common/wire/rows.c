@@ -257,3 +257,12 @@ bool wire_numbers_end(struct slice rest, struct sha256 *editions)
 {
     return sha256_parse(slice_split(rest, '\n', &rest), editions) && rest.p != NULL && rest.n == 0;
 }
+
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_facts *facts)
+{
+    uint8_t size[8];
+    for (size_t i = 0; i < sizeof size; i++)
+        size[i] = (uint8_t)(facts->size_bytes >> 8 * (sizeof size - 1 - i));
+    sha256_add(editions, size, sizeof size);
+    sha256_add(editions, &facts->sha256, sizeof facts->sha256);
+}

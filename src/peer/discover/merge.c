@@ -148,7 +148,7 @@ static enum di_err read_numbers(const struct merge *m, struct slice body, struct
         are_numbers = wire_numbers_next(&body, &e->rfc);
         catalog_find(m->q->catalog, e->rfc, take_facts, e);
         are_known = are_known && e->ttl_s > 0;
-        sha256_add(&editions, &e->sha256, sizeof e->sha256);
+        wire_numbers_digest(&editions, &e->facts);
     }
     sha256_finish(&editions, &ours);
     if (!are_numbers || !wire_numbers_end(body, &theirs))

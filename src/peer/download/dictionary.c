@@ -135,6 +135,7 @@ enum di_err dictionary_fetch(struct session *s)
     buf_fini(&bytes);
     lock_acquire(&d->lock);
     d->next_dictionary_us = now_us + (err == DI_TIMEOUT ? LONG_GAP_US : GAP_US);
+    d->dictionary_holder = (struct addr){0}; /* by the next download it may have another one */
     lock_release(&d->lock);
     return err == DI_NOT_FOUND || err == DI_REMOTE ? DI_OK : err;
 }

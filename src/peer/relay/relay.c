@@ -20,6 +20,7 @@ struct receipt {
     const struct relay *with;
     const struct relayed *body;
     struct compressed *bytes;
+    struct pace pace; /* of all answers together */
     int64_t tell_us;  /* sink_tell_progress */
     int64_t begun_us; /* with the previous peer; 0 while the holder sends */
 };
@@ -51,21 +52,20 @@ static int64_t sooner(int64_t a_us, int64_t b_us)
 }
 
 /* When must the next bytes be here? The holder may be as slow as for any answer. */
-static int64_t due_us(const struct receipt *r, const struct pace *pace)
+static int64_t due_us(const struct receipt *r)
 {
     const int64_t sent_us = (int64_t)compressed_filled(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
     return sooner(r->begun_us != 0 ? r->begun_us + WAIT_S * CLOCK_US_PER_S + sent_us
-                                   : pace->deadline_us,
+                                   : r->pace.deadline_us,
                   r->body->end_us);
 }
 
 static enum di_err receive_piece(struct receipt *r, struct client *c)
 {
     struct sink *sink = r->with->sink;
-    struct pace pace = pace_begin(0);
     struct wire_response head;
     size_t at = compressed_filled(r->bytes);
-    enum di_err err = client_head(c, &head, due_us(r, &pace));
+    enum di_err err = client_head(c, &head, due_us(r));
     if (err != DI_OK)
         return err;
     if (head.status != 206) /* 404: the holder has dropped the body, and makes it anew if asked */
@@ -75,13 +75,13 @@ static enum di_err receive_piece(struct receipt *r, struct client *c)
         return DI_PROTOCOL;
     while (at <= head.range_last) {
         struct slice got;
-        err = client_bytes(c, head.range_last + 1 - at, &got.p, &got.n, due_us(r, &pace));
+        err = client_bytes(c, head.range_last + 1 - at, &got.p, &got.n, due_us(r));
         if (err != DI_OK)
             return err;
         compressed_fill(r->bytes, got);
         r->with->arrived(r->with->arg);
         at += got.n;
-        pace_on_bytes(&pace, got.n);
+        pace_on_bytes(&r->pace, got.n);
         sink->list_here += got.n;
         sink_tell_progress(sink, &r->body->holder, r->body->len, at, &r->tell_us);
     }
@@ -100,6 +100,7 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
         return err;
     client_limit(c, r->body->limit);
     err = ask_for_rest(r, c, piece);
+    r->pace = pace_begin(0);
     while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)
         err = receive_piece(r, c);
     client_close(c);

@@ -106,7 +106,7 @@ static bool write_number(void *arg, const struct rfc_entry *e)
     struct number_writer *w = arg;
     buf_append_u64(w->out, e->rfc);
     buf_append_char(w->out, '\n');
-    sha256_add(&w->editions, &e->sha256, sizeof e->sha256);
+    wire_numbers_digest(&w->editions, &e->facts);
     w->count++;
     w->is_possible = e->ttl_s > 0 && w->count <= WIRE_NUMBERS_MAX;
     return w->is_possible;

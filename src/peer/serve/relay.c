@@ -46,9 +46,12 @@ bool relay_announce(struct serve *s, const struct addr *peer, struct slice body,
     struct compressed *kept = compressed_get(s->compressed, &name, CODING_IDENTITY);
     if (kept == NULL && (kept = compressed_begin(s->compressed, &name, body.n)) != NULL)
         compressed_fill(kept, body);
-    if (kept == NULL)
-        return false;
+    /* What another peer is still sending under that name may be wrong, or never end. */
+    const bool is_kept = kept != NULL && compressed_filled(kept) == body.n &&
+                         slice_equal(compressed_bytes(kept), body);
     compressed_unref(kept);
+    if (!is_kept)
+        return false;
     const struct addr previous = join_chain(s, &name, peer);
     sha256_format(&name, hex);
     buf_printf(head, "Relay: %s %zu\r\nContent-Length: 0\r\n", hex, body.n);

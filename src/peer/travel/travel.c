@@ -99,9 +99,9 @@ static bool is_news(struct travel *t, struct slice cause)
 
 /* ---- one download ---------------------------------------------------------------------------- */
 
-/* out has the limit for that file. */
-static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
-                            struct net_waker *waker, struct buf *out)
+/* port: as for client_companion. */
+static enum di_err download_once(struct peer_env *env, const struct addr *holder, const char *name,
+                                 uint16_t port, struct net_waker *waker, struct buf *out)
 {
     const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
     struct client *client = NULL;
@@ -109,10 +109,23 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     if (err != DI_OK)
         return err;
     client_limit(client, env->down);
-    err = client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER,
-                           env_offered_port(env), deadline_us, INT64_MAX, out);
+    err = client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER, port,
+                           deadline_us, INT64_MAX, out);
     client_close(client);
     return err;
+}
+
+/* out has the limit for that file. */
+static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
+                            struct net_waker *waker, struct buf *out)
+{
+    const uint16_t port = env_offered_port(env);
+    const enum di_err err = download_once(env, holder, name, port, waker, out);
+    if (err != DI_BUSY || port == 0)
+        return err;
+    /* If the previous peer fails late, the holder has dropped the body that it offered for relaying. */
+    buf_clear(out);
+    return download_once(env, holder, name, 0, waker, out);
 }
 
 static enum di_err bring(struct peer_env *env, const struct addr *holder, enum companion c)

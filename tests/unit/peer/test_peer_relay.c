@@ -1,4 +1,5 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
+#include "../../../src/peer/parts.h"
 #include "../../support/test.h"
 #include "../peer_world.h"
 
@@ -148,6 +149,26 @@ TEST_WITH(the_next_peer_gets_the_index_from_the_previous_one, world_setup, world
     node_fini(&holder);
 }
 
+TEST_WITH(a_holder_does_not_relay_what_another_peer_has_put_under_that_name, world_setup,
+          world_teardown)
+{
+    struct node holder;
+    start_holder(&holder, DOCUMENTS);
+    struct compressed_cache *cache = holder.peer->compressed;
+    const struct wire_response first = ask_for_index(&holder, 4000);
+    struct compressed *body = compressed_get(cache, &first.relayed, CODING_IDENTITY);
+    compressed_drop(cache, body);
+    compressed_unref(body);
+
+    body = compressed_begin(cache, &first.relayed, first.relayed_len);
+    assert_int_equal(ask_for_index(&holder, 4001).content_length, first.relayed_len);
+    while (compressed_filled(body) < first.relayed_len)
+        compressed_fill(body, SLICE("x"));
+    assert_int_equal(ask_for_index(&holder, 4002).content_length, first.relayed_len);
+    compressed_unref(body);
+    node_fini(&holder);
+}
+
 /* A previous peer that sends these bytes to its first client, and then ends its side. */
 struct previous {
     int fd;
@@ -244,6 +265,18 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         (void)close(previous.fd);
     }
     node_fini(&holder);
+}
+
+TEST(the_digest_of_numbers_has_the_size_and_the_hash_of_each_edition)
+{
+    const uint8_t bytes[40] = {[6] = 1, [7] = 2};
+    struct sha256_stream editions;
+    struct sha256 got, wanted;
+    sha256_start(&editions);
+    wire_numbers_digest(&editions, &(struct rfc_facts){.size_bytes = 0x102});
+    sha256_finish(&editions, &got);
+    sha256_of(bytes, sizeof bytes, &wanted);
+    assert_true(sha256_equal(&got, &wanted));
 }
 
 struct holding_of {

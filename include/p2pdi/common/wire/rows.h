@@ -65,5 +65,7 @@ size_t wire_rows_count(struct slice body);
 /* These read a delta that has only numbers (PROTOCOL.md, "News as numbers"). false: it is wrong. */
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
+/* Adds the edition that a number means to the digest of such a delta. */
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_facts *facts);
 
 #endif
