@@ -46,7 +46,7 @@ AGAIN = --no-print-directory $(JOBS)
 # --- files ----------------------------------------------------------------------------------------
 
 MAIN_C     := src/front/cli/main.c
-LIB_C      := $(filter-out $(MAIN_C),$(sort $(wildcard src/*/*.c src/*/*/*.c)))
+LIB_C      := $(filter-out $(MAIN_C),$(sort $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c)))
 TEST_DIRS  := unit unit/* sim dialogue tui integration torture
 TEST_C     := $(sort $(foreach d,$(TEST_DIRS),$(wildcard tests/$(d)/test_*.c)))
 # Programs that scripts of tests/torture and tests/bench run as $BUILD/tests/<directory>/tool_<name>.
@@ -59,7 +59,7 @@ BENCH_C    := $(sort $(wildcard tests/bench/bench_*.c))
 ALL_C      := $(MAIN_C) $(LIB_C) $(TEST_C) $(TOOL_C) $(SHOT_C) $(HELPER_C) $(FUZZ_C) $(BENCH_C) $(wildcard tests/fuzz/replay.c)
 PYTHON      = $(sort $(shell grep -rlE '^\#!.*python' tests --exclude-dir=corpus; find tests -name '*.py'))
 TIDY_C      = $(MAIN_C) $(LIB_C) $(filter-out $(shell grep '^tests/' tests/linters/untidy),$(shell find tests -name '*.c' | sort))
-PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h))
+PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h include/p2pdi/*/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
 SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
 

@@ -9,9 +9,9 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
-#include "p2pdi/library/fulltext/indexer.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/library/store/prepared.h"
+#include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"

@@ -1,8 +1,8 @@
 /* Parses arbitrary bytes as batch commands and patterns. It must not crash, and ranges stay within their bounds. */
 #include "p2pdi/front/batch/batch.h"
 
-#include "p2pdi/common/rfc/pattern.h"
 #include "p2pdi/common/wire/message.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * Indexes a text, searches it, and reads the lines of context. The first line of the input is the
  * query, and the rest is the text. No text makes the index fail, and what a result shows is clean.
  */
-#include "p2pdi/library/fulltext/fulltext.h"
+#include "p2pdi/lookup/fulltext/fulltext.h"
 
 #include <ftw.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
  * Reads arbitrary bytes as an RFC, and their end as an erratum and an anchor. Lines are clean, and whatever is
  * found lies within the text and in its order.
  */
-#include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/common/rfc/blocks.h"
-#include "p2pdi/common/rfc/errata_place.h"
-#include "p2pdi/common/rfc/requirements.h"
+#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/blocks.h"
+#include "p2pdi/rfc/errata_place.h"
+#include "p2pdi/rfc/requirements.h"
 
 #include <stdlib.h>
 #include <string.h>

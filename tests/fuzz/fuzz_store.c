@@ -3,10 +3,10 @@
  * first byte says which. Titles are clean and bounded, whatever they came from.
  */
 #include "../../src/library/store/names.h"
-#include "p2pdi/common/rfc/head.h"
-#include "p2pdi/common/rfc/no_text.h"
-#include "p2pdi/common/rfc/rfc_index_txt.h"
 #include "p2pdi/library/companion/kind.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/no_text.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>

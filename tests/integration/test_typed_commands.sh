@@ -1,6 +1,6 @@
 #!/bin/bash
 # Commands are understood as people type them, `hold` makes a peer known to others, and a `get all` that could not ask
-# every peer is no success. tests/unit/common/test_rfc_set.c has the ways to write numbers.
+# every peer is no success. tests/unit/rfc/test_rfc_set.c has the ways to write numbers.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 

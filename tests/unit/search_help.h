@@ -2,7 +2,7 @@
 #ifndef P2PDI_TESTS_SEARCH_HELP_H
 #define P2PDI_TESTS_SEARCH_HELP_H
 
-#include "p2pdi/library/cards/cards.h"
+#include "p2pdi/lookup/cards/cards.h"
 
 struct shelf {
     char root[256], library[300], state[300];

@@ -5,8 +5,8 @@
 #include "p2pdi/front/console/table.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/rfc/pattern.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <inttypes.h>
 

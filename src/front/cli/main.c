@@ -1,7 +1,7 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
-#include "commands.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/help/help.h"

@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "p2pdi/front/mcp/tools.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/common/rfc/rfc_set.h"
+#include "p2pdi/rfc/rfc_set.h"
 
 #include <jansson.h>
 

@@ -4,8 +4,8 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/experiment.h"
-#include "p2pdi/library/answer/answer.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/lookup/answer/answer.h"
 
 #include <ctype.h>
 #include <pwd.h>

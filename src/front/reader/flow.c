@@ -3,9 +3,9 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/rfc/blocks.h"
-#include "p2pdi/common/rfc/notes.h"
 #include "p2pdi/front/widget/cells.h"
+#include "p2pdi/rfc/blocks.h"
+#include "p2pdi/rfc/notes.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* See reader.h. */
 #include "p2pdi/front/reader/reader.h"
 
-#include "p2pdi/common/rfc/changes.h"
 #include "p2pdi/front/widget/hints.h"
+#include "p2pdi/rfc/changes.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 #include "p2pdi/front/setup/membership.h"
 
 #include "p2pdi/common/net/keys.h"
-#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/common/service/gate.h"
+#include "p2pdi/rfc/no_text.h"
 
 #include <errno.h>
 #include <fcntl.h>

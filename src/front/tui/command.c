@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/typed.h"
-#include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdio.h>
 #include <stdlib.h>

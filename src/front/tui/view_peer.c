@@ -1,8 +1,8 @@
 /* The peers that a peer knows, its index of documents, and the list of a library. */
 #include "views.h"
 
-#include "p2pdi/common/rfc/pattern.h"
-#include "p2pdi/library/answer/briefs.h"
+#include "p2pdi/lookup/answer/briefs.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 
 #include "p2pdi/front/widget/plot.h"
 
-#include "p2pdi/common/rfc/pattern.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdio.h>
 

@@ -2,9 +2,9 @@
 #include "p2pdi/front/widget/grid.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/rfc/rfc_facts.h"
-#include "p2pdi/common/rfc/rfc_set.h"
+#include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/rfc/rfc_set.h"
 
 #include <stdio.h>
 #include <stdlib.h>

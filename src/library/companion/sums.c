@@ -2,12 +2,12 @@
 #include "p2pdi/library/companion/sums.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/common/rfc/no_text.h"
-#include "p2pdi/common/rfc/rfc_facts.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/rfc/no_text.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,11 +5,11 @@
 #include "hash_file.h"
 
 #include "names.h"
-#include "p2pdi/common/rfc/head.h"
+#include "p2pdi/rfc/head.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/rfc/no_text.h"
+#include "p2pdi/rfc/no_text.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 
 #include "hash_file.h"
 
-#include "p2pdi/common/rfc/head.h"
 #include "p2pdi/library/companion/sums.h"
+#include "p2pdi/rfc/head.h"
 
 #include "p2pdi/common/index/rfc_index.h"
 

@@ -7,8 +7,8 @@
 #define P2PDI_STORE_LISTING_H
 
 #include "names.h"
-#include "p2pdi/common/rfc/rfc_index_txt.h"
 #include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
 
 struct listed_file {
     const char *name; /* its path below the directory; in names */

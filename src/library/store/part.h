@@ -8,8 +8,8 @@
 #include "hash_file.h"
 #include "names.h"
 
-#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/rfc/no_text.h"
 
 struct library_part {
     struct library *lib;

@@ -1,9 +1,9 @@
 /* Reads a whole library for `sign` and `verify`. The caller's thread. */
 #include "p2pdi/library/store/survey.h"
 
-#include "p2pdi/common/rfc/no_text.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/rfc/no_text.h"
 
 #include <string.h>
 #include <unistd.h>

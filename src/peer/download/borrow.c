@@ -4,7 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/peer/sched/verdict.h"
+#include "p2pdi/rfc/verdict.h"
 
 #include <stdlib.h>
 

@@ -4,11 +4,11 @@
 #include "markup.h"
 #include "remarks.h"
 
-#include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/common/rfc/blocks.h"
-#include "p2pdi/common/rfc/errata_place.h"
-#include "p2pdi/common/rfc/requirements.h"
-#include "p2pdi/common/rfc/url.h"
+#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/blocks.h"
+#include "p2pdi/rfc/errata_place.h"
+#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/url.h"
 
 #include <stdlib.h>
 #include <string.h>

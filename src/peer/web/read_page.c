@@ -4,9 +4,9 @@
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/common/rfc/bibtex.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/rfc/bibtex.h"
 
 #include <stdio.h>
 #include <string.h>

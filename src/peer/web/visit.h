@@ -2,8 +2,8 @@
 #ifndef P2PDI_WEB_VISIT_H
 #define P2PDI_WEB_VISIT_H
 
-#include "p2pdi/common/rfc/anchor.h"
-#include "p2pdi/library/consult/consult.h"
+#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/rfc/anchor.h"
 
 #define ORIGIN_SIZE 512
 

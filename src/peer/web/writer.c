@@ -2,8 +2,8 @@
 #include "writer.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/fulltext/indexer.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/download/borrow.h"
 

@@ -42,7 +42,7 @@ TEST(every_verb_of_the_table_is_known)
     assert_int_equal(good("\u00a0PQUERY\u00a0").verb, BATCH_PQUERY);
 }
 
-/* tests/unit/common/test_rfc_set.c has the ways to write them. */
+/* tests/unit/rfc/test_rfc_set.c has the ways to write them. */
 TEST(get_and_cancel_take_numbers_and_ranges)
 {
     static const struct {

@@ -13,8 +13,8 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/common/index/changes.h"
-#include "p2pdi/common/rfc/rfc_facts.h"
 
 #include <stdbool.h>
 #include <stddef.h>

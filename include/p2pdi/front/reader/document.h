@@ -3,7 +3,7 @@
 #define P2PDI_READER_DOCUMENT_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/rfc/notes.h"
+#include "p2pdi/rfc/notes.h"
 
 struct document {
     uint32_t rfc; /* 0: it is the help */

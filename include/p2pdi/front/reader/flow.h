@@ -5,7 +5,7 @@
 #ifndef P2PDI_READER_FLOW_H
 #define P2PDI_READER_FLOW_H
 
-#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/rfc/text.h"
 
 /* All zero: it is empty. */
 struct flow {

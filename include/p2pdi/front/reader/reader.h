@@ -2,11 +2,11 @@
 #ifndef P2PDI_READER_READER_H
 #define P2PDI_READER_READER_H
 
-#include "p2pdi/common/rfc/anchor.h"
 #include "p2pdi/front/reader/document.h"
 #include "p2pdi/front/reader/flow.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
+#include "p2pdi/rfc/anchor.h"
 
 #include <stdbool.h>
 

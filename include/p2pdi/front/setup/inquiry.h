@@ -9,7 +9,7 @@
 #include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/consult/consult.h"
+#include "p2pdi/lookup/consult/consult.h"
 
 /* How a screen names a long wait, and learns that the user ends it. */
 struct inquiry_screen {

@@ -10,7 +10,7 @@
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/library/consult/consult.h"
+#include "p2pdi/lookup/consult/consult.h"
 
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);

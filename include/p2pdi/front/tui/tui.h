@@ -9,10 +9,10 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
-#include "p2pdi/common/rfc/notes.h"
-#include "p2pdi/common/rfc/rfc_set.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/library/consult/consult.h"
+#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/rfc/notes.h"
+#include "p2pdi/rfc/rfc_set.h"
 
 #include <stdbool.h>
 #include <stddef.h>

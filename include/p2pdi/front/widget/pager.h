@@ -2,7 +2,7 @@
 #ifndef P2PDI_WIDGET_PAGER_H
 #define P2PDI_WIDGET_PAGER_H
 
-#include "p2pdi/common/rfc/text.h"
+#include "p2pdi/rfc/text.h"
 
 #include <stdbool.h>
 

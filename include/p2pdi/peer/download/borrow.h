@@ -11,7 +11,7 @@ struct asker;
 
 /*
  * Asks one holder after another until the deadline. All offers are of one RFC. If they differ, the
- * edition is chosen as for a download (sched/verdict.h). The bytes that it appends have the
+ * edition is chosen as for a download (rfc/verdict.h). The bytes that it appends have the
  * SHA-256 of their offer. DI_NOT_FOUND: nobody offers a sound text that the signed list allows.
  * Otherwise the error of the last holder that was asked.
  */

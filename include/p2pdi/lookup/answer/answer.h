@@ -1,0 +1,69 @@
+/* What a search asks, what it finds, and what is known about one RFC. */
+#ifndef P2PDI_ANSWER_ANSWER_H
+#define P2PDI_ANSWER_ANSWER_H
+
+#include "p2pdi/lookup/fulltext/fulltext.h"
+
+#define SEARCH_LIMIT_DEFAULT 10
+
+struct search_request {
+    struct search_query query;
+    bool only_current; /* leaves out obsolete RFCs */
+    size_t limit;      /* at most SEARCH_LIMIT_MAX */
+};
+
+struct search_results {
+    struct search_hit *hits; /* for free(), also after a failure; the best comes first */
+    size_t count;
+    struct search_query query;         /* as it was searched: for marking its words */
+    bool is_corrected;                 /* that query has another spelling than the one asked for */
+    bool has_all_words;                /* false: no text has them all */
+    char remark[QUERY_BYTES_MAX + 32]; /* tells the user how the query was understood; may be "" */
+    bool has_searched;                 /* false: no library had any text */
+};
+
+/* X(name, its name in JSON) */
+#define INFO_LIST_MAP(X)                                                                           \
+    X(OBSOLETES, "obsoletes")                                                                      \
+    X(OBSOLETED_BY, "obsoleted_by")                                                                \
+    X(UPDATES, "updates")                                                                          \
+    X(UPDATED_BY, "updated_by")                                                                    \
+    X(CURRENT, "current") /* in force in its place; empty if it is not obsolete */                 \
+    X(NORMATIVE, "normative")                                                                      \
+    X(INFORMATIVE, "informative")                                                                  \
+    X(UNDIVIDED, "undivided") /* references that the text calls neither */                         \
+    X(CITED_BY, "cited_by")
+
+/* The first four are those of enum rfc_relation. */
+enum info_list {
+#define X(name, key) INFO_##name,
+    INFO_LIST_MAP(X)
+#undef X
+        INFO_LIST_COUNT
+};
+
+/* All strings are clean (text_clean). */
+struct rfc_info {
+    struct rfc_card card; /* for its relatives, see lists */
+    struct number_set lists[INFO_LIST_COUNT];
+    bool has_text;      /* false: sections and references are not known */
+    bool has_errata;    /* false: nobody has errata.json */
+    bool is_cut;        /* the text is too long: later sections and references are missing */
+    bool is_unchecked;  /* with --trust: the signed list does not vouch for all of this */
+    bool is_not_issued; /* rfc-index.txt says that there is no RFC with this number */
+    struct info_section {
+        char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
+    } * sections;
+    size_t section_count, section_cap;
+    struct info_erratum {
+        uint32_t id;
+        enum rfc_erratum_state state;
+        bool technical;
+        char section[64];
+    } * errata;
+    size_t erratum_count, erratum_cap;
+};
+
+void rfc_info_fini(struct rfc_info *info);
+
+#endif

@@ -1,0 +1,16 @@
+/* The other ways to write the terms of a query. Pure. */
+#ifndef P2PDI_QUERY_FORMS_H
+#define P2PDI_QUERY_FORMS_H
+
+#include "p2pdi/lookup/query/query.h"
+
+/* Adds a form, unless there is no room. */
+void query_add_form(struct search_query *q, const char *words, unsigned terms, bool is_prefix);
+/* Adds the other ways to write the terms. */
+void query_add_variants(struct search_query *q);
+/* Lets each long word stand for all that have its stem: "escape" for "escaped". Only for query_find. */
+void query_stem(struct search_query *q);
+/* Writes the American spelling of a folded word. false: no rule fits. The result may be no word. */
+bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1]);
+
+#endif

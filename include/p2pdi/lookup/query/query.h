@@ -1,0 +1,94 @@
+/*
+ * What somebody typed into a search (docs/SEARCH.md, "What to type"). No text is a syntax error. Pure.
+ *
+ * A *term* is what stands between blanks or in quotes. Its words must follow each other in the text.
+ * A *form* is one way to write a term: "http3" also has the form "http 3". A set of terms is a
+ * number with a bit for each.
+ */
+#ifndef P2PDI_QUERY_QUERY_H
+#define P2PDI_QUERY_QUERY_H
+
+#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/card.h"
+
+#define QUERY_BYTES_MAX 256
+#define QUERY_TERMS_MAX 16 /* later ones are not searched */
+#define QUERY_PREFIXES_MAX                                                                         \
+    3 /* each may take a tenth of a second; later ones count as whole words */
+#define QUERY_FORMS_MAX 80
+#define QUERY_RFCS_MAX 16
+#define QUERY_BARE_RFC_MIN                                                                         \
+    1000 /* a lower number among words is a status code or a size, not an RFC */
+
+/* A part of what was typed. */
+struct query_span {
+    uint16_t from, len;
+};
+
+struct query_term {
+    struct query_span typed;
+    uint8_t gap; /* words that do not count, between the term before and this one */
+    bool is_quoted;
+};
+
+struct query_form {
+    uint16_t at;    /* of its words in the pool; see query_words */
+    uint16_t terms; /* which it stands for: "keepalive" stands for "keep" and "alive" */
+    uint8_t length; /* in words */
+    bool is_prefix; /* its last word may go on */
+};
+
+struct search_query {
+    char typed[QUERY_BYTES_MAX + 1];
+    struct query_term terms[QUERY_TERMS_MAX]; /* without words such as "the" and "how" */
+    size_t count;
+    unsigned quoted;                          /* the terms that a text must have */
+    bool is_cut;                              /* it has too many terms, or prefixes */
+    bool asks_amount;                         /* as "how long" and "the maximum" do */
+    struct query_form forms[QUERY_FORMS_MAX]; /* the first `count` are the terms as typed */
+    size_t form_count;
+    char pool[8 * QUERY_BYTES_MAX];
+    size_t pool_bytes;
+
+    uint32_t rfcs[QUERY_RFCS_MAX]; /* the RFCs that it names */
+    size_t rfc_count;
+    /* Only these RFCs are searched. false: it is one number, and others follow that RFC. */
+    bool is_within;
+    char anchor[RFC_ANCHOR_SIZE]; /* the section of rfcs[0] that it names; "": none */
+    enum rfc_series series;       /* it names a series; see query_name_rfcs */
+    uint32_t series_number;
+    struct query_span series_typed;
+};
+
+/* DI_LIMIT: it is longer than QUERY_BYTES_MAX. */
+enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
+
+/* Returns the words of a form: folded, with one blank between two. */
+static inline const char *query_words(const struct search_query *q, size_t form)
+{
+    return q->pool + q->forms[form].at;
+}
+
+/* Has it neither a word nor an RFC? */
+bool query_is_empty(const struct search_query *q);
+/* Does it name that RFC? */
+bool query_names(const struct search_query *q, uint32_t rfc);
+/* Does it name RFCs or a section, and no words to look for in them? */
+bool query_is_place(const struct search_query *q);
+
+/* These make another query of q. They return false, and leave it alone, if it would be too long. */
+
+/* Puts the RFCs of its series in place of the name of the series. */
+bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count);
+/* Puts these texts in place of the terms. A term whose text is NULL stays. */
+bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
+/* Makes a term of each word: "audio/ogg" then also finds "ogg audio". false also if none has several. */
+bool query_loosen(struct search_query *q);
+
+/*
+ * Finds the next place in *rest where a term stands, and moves *rest behind it. Returns the terms
+ * that stand there, or 0 at the end. For marking the words of a result.
+ */
+unsigned query_find(const struct search_query *q, struct slice *rest, struct slice *found);
+
+#endif

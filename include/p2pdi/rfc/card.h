@@ -1,0 +1,69 @@
+/* An RFC's card: what the RFC Editor's index says about it. Pure. */
+#ifndef P2PDI_RFC_CARD_H
+#define P2PDI_RFC_CARD_H
+
+#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/text.h"
+
+/* X(name, as it is shown, in at most five letters). Stored by number: add new ones at the end. */
+#define RFC_STATUS_MAP(X)                                                                          \
+    X(UNKNOWN, "Unknown", "")                                                                      \
+    X(INTERNET_STANDARD, "Internet Standard", "STD")                                               \
+    X(DRAFT_STANDARD, "Draft Standard", "DS")                                                      \
+    X(PROPOSED_STANDARD, "Proposed Standard", "PS")                                                \
+    X(BEST_CURRENT_PRACTICE, "Best Current Practice", "BCP")                                       \
+    X(INFORMATIONAL, "Informational", "Info")                                                      \
+    X(EXPERIMENTAL, "Experimental", "Exp")                                                         \
+    X(HISTORIC, "Historic", "Hist")                                                                \
+    X(STANDARDS_TRACK, "Standards Track", "Track") /* all that the head of a text tells */
+
+enum rfc_status {
+#define X(name, text, brief) RFC_STATUS_##name,
+    RFC_STATUS_MAP(X)
+#undef X
+        RFC_STATUS_COUNT
+};
+
+const char *rfc_status_text(enum rfc_status status);
+const char *rfc_status_brief(enum rfc_status status);
+/* Reads a status in any case. Other words are RFC_STATUS_UNKNOWN. */
+enum rfc_status rfc_status_parse(struct slice words);
+
+enum rfc_series { RFC_SERIES_NONE, RFC_SERIES_BCP, RFC_SERIES_STD, RFC_SERIES_FYI };
+
+/* "BCP", "STD", "FYI"; "" for none. */
+const char *rfc_series_text(enum rfc_series series);
+/* Reads "BCP14", "std 97" or "STD0005". Returns RFC_SERIES_NONE for anything else. */
+enum rfc_series rfc_series_parse(struct slice word, uint32_t *number);
+
+/* "January" for 1; "" if there is no such month. */
+const char *rfc_month_text(unsigned month);
+/* 1 for "January", in any case; 0 for another word. */
+unsigned rfc_month_parse(struct slice word);
+
+enum rfc_relation {
+    RFC_OBSOLETES,
+    RFC_OBSOLETED_BY,
+    RFC_UPDATES,
+    RFC_UPDATED_BY,
+    RFC_RELATION_COUNT
+};
+
+#define RFC_AUTHORS_SIZE 512
+#define RFC_RELATIVES_MAX 128 /* the longest real list has about 30 */
+
+struct rfc_card {
+    uint32_t rfc;
+    char title[RFC_TITLE_SIZE];     /* clean (text_clean) */
+    char authors[RFC_AUTHORS_SIZE]; /* clean: "R. Fielding, Ed., J. Reschke" */
+    unsigned year, month, day;      /* 0: not told */
+    enum rfc_status status;
+    enum rfc_series series;
+    uint32_t series_number;
+    struct rfc_relatives {
+        uint32_t rfcs[RFC_RELATIVES_MAX];
+        size_t count;
+    } relatives[RFC_RELATION_COUNT];
+};
+
+#endif

@@ -1,0 +1,24 @@
+/* Selects RFCs by their numbers, or by words of their titles. Pure. */
+#ifndef P2PDI_RFC_PATTERN_H
+#define P2PDI_RFC_PATTERN_H
+
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/rfc/rfc_set.h"
+
+/*
+ * Does an RFC fit? The pattern is a set of RFCs (rfc_set.h), a bound such as ">8645", or words that
+ * the title has, in any order. A "*" in a word stands for any text.
+ * After "title" there are only words: "title 802" does not mean RFC 802.
+ */
+bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title);
+/* The pattern of a command: empty, which fits everything, if it is blank, "all" or "RFCs". */
+struct slice pattern_of_command(struct slice typed);
+/* Does it ask for what others have and this peer lacks? pattern_fits takes it for a word. */
+bool pattern_is_missing(struct slice pattern);
+/*
+ * Explains a pattern that nothing fits, if it looks like numbers but is none, and says how to write
+ * these. Otherwise false.
+ */
+bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE]);
+
+#endif

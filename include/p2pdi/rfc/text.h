@@ -1,0 +1,177 @@
+/*
+ * The text of an RFC as every reader needs it: lines without page breaks, sections, references and
+ * links. The terminal, the web pages and the search use this, and parse nothing themselves. Pure.
+ *
+ * Any peer can plant a text. So the work grows with its size and no faster, and parsing takes at
+ * most ten times its size in memory; a text below 1 MiB counts as 1 MiB. If a text has more lines,
+ * headings, references or links than fit, the rest is left out, and a note at its end says so.
+ */
+#ifndef P2PDI_RFC_TEXT_H
+#define P2PDI_RFC_TEXT_H
+
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/base/text.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define RFC_LINE_SIZE 1024  /* with the NUL; a longer line goes on in the next one */
+#define RFC_SECTION_SIZE 24 /* of a section's number, with the NUL */
+#define RFC_LABEL_SIZE 48
+
+/* What a line belongs to. The parts behind RFC_PART_ABSTRACT say nothing about the subject. */
+enum rfc_part {
+    RFC_PART_BODY,
+    RFC_PART_HEADING, /* of a section of the body */
+    RFC_PART_ABSTRACT,
+    RFC_PART_HEAD,        /* number, authors and title on the first page */
+    RFC_PART_BOILERPLATE, /* status, copyright, addresses, acknowledgements, index */
+    RFC_PART_CONTENTS,
+    RFC_PART_REFERENCES,
+};
+
+#define RFC_NOTE_MARK "!! " /* begins each line that is not the RFC's own */
+
+/* Whose words a line has. rfc_notes_insert adds the errata and the successors. */
+enum rfc_note {
+    RFC_NOTE_NONE,
+    RFC_NOTE_VERIFIED,
+    RFC_NOTE_EDITORIAL, /* verified, too */
+    RFC_NOTE_UNVERIFIED,
+    RFC_NOTE_SUCCESSORS,
+    RFC_NOTE_LIMIT,
+};
+
+struct rfc_line {
+    const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
+    uint32_t source;  /* its number in the file, from 1 */
+    uint16_t len;     /* in bytes */
+    uint16_t indent;
+    enum rfc_part part;
+    enum rfc_note note;
+};
+
+struct rfc_section {
+    char number[RFC_SECTION_SIZE]; /* "4.2", "A.1", "A"; "" if it has none, as "Abstract" */
+    char title[RFC_TITLE_SIZE];    /* without the number; may be "" */
+    bool is_appendix;
+    int depth;            /* 0: outermost */
+    size_t line;          /* of its heading */
+    size_t heading_lines; /* how many lines the heading takes */
+    uint16_t text_at; /* the byte where the text runs on in the heading's line; 0: it does not */
+    size_t end;       /* the first line behind it and its subsections */
+};
+
+/* A page whose footer has a number. It begins behind the footer before. */
+struct rfc_page {
+    char number[8];  /* "49", "iii" */
+    uint32_t footer; /* the number of that line in the file */
+};
+
+enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
+
+/* An entry of the lists of references. One that names several RFCs is here once for each. */
+struct rfc_reference {
+    char label[RFC_LABEL_SIZE]; /* without brackets: "HTTP", "RFC2119", "12"; "" if it has none */
+    uint32_t rfc;               /* 0: it is no RFC */
+    enum rfc_reference_kind kind;
+    size_t line, end; /* its first line, and the one behind its last */
+};
+
+enum rfc_link_kind {
+    RFC_LINK_CITATION, /* "RFC 793", "[RFC793]", "[HTTP]", "793" in "Obsoletes: 793" */
+    RFC_LINK_SECTION,  /* "Section 5.3", "Appendix A", a number in the table of contents */
+};
+
+/*
+ * "Section 2 of [HTTP]" gives a link of each kind, and both lead to that section. A link into the
+ * document itself is only made if its target exists.
+ */
+struct rfc_link {
+    size_t line;
+    uint16_t from, to; /* its bytes in that line */
+    enum rfc_link_kind kind;
+    uint32_t rfc;                          /* 0: it leads to target_line of this document */
+    char section[RFC_SECTION_SIZE];        /* "": the top, or an entry of the references */
+    size_t target_line;                    /* a heading, or an entry that is no RFC */
+    const struct rfc_reference *reference; /* the entry whose label it uses; NULL: none */
+};
+
+struct rfc_cancel {
+    bool (*is_cancelled)(void *arg); /* NULL: never */
+    void *arg;
+};
+
+/* The arrays are in the order of the text. */
+struct rfc_text {
+    uint32_t rfc;
+    size_t size_bytes; /* of the file */
+    struct rfc_cancel cancel;
+    struct rfc_line *lines;
+    size_t count;
+    struct rfc_section *sections;
+    size_t section_count;
+    uint16_t *by_number; /* the indexes of the sections that have a number, sorted by it */
+    size_t numbered_count;
+    struct rfc_page *pages;
+    size_t page_count;
+    struct rfc_reference *references;
+    size_t reference_count;
+    bool divides_references; /* into normative and informative; false: all are undivided */
+    struct rfc_link *links;
+    size_t link_count;
+    char *bytes; /* of the lines, one behind the other, each with its NUL */
+    char *note_bytes;
+    char *note_marks; /* one for each of those bytes (rfc_notes_marks) */
+};
+
+/*
+ * Reads the bytes of a file, which may come from outside: UTF-8, Windows-1252 or UTF-16, with any
+ * line ends. Copies them. DI_NOMEM.
+ */
+enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+/*
+ * Does the same, or ends with DI_CANCELLED. The text keeps `cancel`. Finding its blocks, placing its
+ * errata and writing its page ask it, too.
+ */
+enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
+                                     struct rfc_text **out) DI_MUST_CHECK;
+/* Reads only the lines, without the page breaks. It finds no pages, sections or links. DI_NOMEM. */
+enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+void rfc_text_free(struct rfc_text *t);
+
+#define RFC_CANCEL_STEPS 1024
+
+/* Should a loop over the text end? The loop counts its steps from 0; only few of them ask. */
+static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
+{
+    return step % RFC_CANCEL_STEPS == 0 && t->cancel.is_cancelled != NULL &&
+           t->cancel.is_cancelled(t->cancel.arg);
+}
+
+/* Finds a section by its number, such as "4.2" or "a.1". NULL: there is none. */
+const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
+/* Finds the innermost section that has a line. NULL: the line stands before the first. */
+const struct rfc_section *rfc_text_section_at(const struct rfc_text *t, size_t line);
+/* Returns the links of a line, from left to right: *count of them. */
+const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count);
+/* Finds the title that the lists of references have for an RFC. false: they have none. */
+bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE]);
+
+#define RFC_HEAD_NUMBERS_MAX 64
+
+/* What the first page says. What it does not say is "" or 0. */
+struct rfc_head {
+    char authors[256]; /* "R. Fielding, Ed., M. Nottingham, Ed." */
+    char category[48]; /* of its day: "Standards Track", "Informational" */
+    int year, month;   /* month: 1 to 12 */
+    uint32_t obsoletes[RFC_HEAD_NUMBERS_MAX], updates[RFC_HEAD_NUMBERS_MAX];
+    size_t obsoletes_count, updates_count;
+};
+
+/* For the title, see title_from_head. */
+void rfc_text_head(const struct rfc_text *t, struct rfc_head *out);
+
+#endif

@@ -1,0 +1,84 @@
+/* Sets of RFC numbers, as sorted arrays. Pure. */
+#include "p2pdi/common/base/number_set.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/rfc_facts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void number_set_fini(struct number_set *s)
+{
+    free(s->at);
+    *s = (struct number_set){0};
+}
+
+size_t number_set_place(const struct number_set *s, uint32_t rfc)
+{
+    size_t low = 0, high = s->count;
+    if (high > 0 && s->at[high - 1] < rfc)
+        return high;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->at[middle] < rfc)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool number_set_has(const struct number_set *s, uint32_t rfc)
+{
+    size_t i = number_set_place(s, rfc);
+    return i < s->count && s->at[i] == rfc;
+}
+
+bool number_set_add(struct number_set *s, uint32_t rfc)
+{
+    size_t i = number_set_place(s, rfc);
+    if (i < s->count && s->at[i] == rfc)
+        return false;
+    if (s->count == NUMBER_SET_MAX || !ARRAY_ROOM(s->at, s->count, s->cap)) {
+        s->failed = true;
+        return false;
+    }
+    memmove(s->at + i + 1, s->at + i, (s->count++ - i) * sizeof *s->at);
+    s->at[i] = rfc;
+    return true;
+}
+
+void number_set_add_all(struct number_set *s, const struct number_set *others)
+{
+    for (size_t i = 0; i < others->count; i++)
+        (void)number_set_add(s, others->at[i]);
+    s->failed |= others->failed;
+}
+
+void number_set_format(const struct number_set *s, struct buf *out)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        size_t first = i;
+        while (i + 1 < s->count && s->at[i + 1] == s->at[i] + 1)
+            i++;
+        buf_printf(out, "%s%u", first == 0 ? "" : ",", s->at[first]);
+        if (i > first)
+            buf_printf(out, "-%u", s->at[i]);
+    }
+}
+
+bool number_set_parse(struct number_set *s, struct slice text)
+{
+    uint32_t before = 0;
+    while (text.n > 0) {
+        struct slice end, begin = slice_split(slice_split(text, ',', &text), '-', &end);
+        uint32_t first = 0, last = 0;
+        if (!text_parse_u32(begin, RFC_NUMBER_MAX, &first) || first <= before ||
+            !text_parse_u32(end.p == NULL ? begin : end, RFC_NUMBER_MAX, &last) || last < first)
+            return false;
+        for (uint32_t rfc = first; rfc <= last && !s->failed; rfc++)
+            (void)number_set_add(s, rfc);
+        before = last;
+    }
+    return !s->failed;
+}

@@ -1,0 +1,36 @@
+/* The facts about a document as columns and as JSON. Pure, any thread. */
+#include "p2pdi/common/base/rfc_facts.h"
+
+#include "p2pdi/common/base/json.h"
+
+void rfc_facts_format(struct buf *out, const struct rfc_facts *f)
+{
+    char hex[SHA256_HEX_SIZE];
+
+    buf_append_u64(out, f->size_bytes);
+    buf_append_char(out, '\t');
+    sha256_format(&f->sha256, hex);
+    buf_append_str(out, hex);
+}
+
+const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out)
+{
+    struct slice size = slice_split(columns, '\t', &columns);
+    struct slice sha256 = slice_split(columns, '\t', &columns);
+
+    out->format = 0;
+    if (!text_parse_u64(size, INT64_MAX, &out->size_bytes))
+        return "Size is not a number of bytes";
+    if (!sha256_parse(sha256, &out->sha256))
+        return "SHA-256 is not 64 hexadecimal digits";
+    return NULL;
+}
+
+void rfc_facts_json(struct buf *out, const struct rfc_facts *f)
+{
+    char hex[SHA256_HEX_SIZE];
+
+    json_u64(out, "size", f->size_bytes);
+    sha256_format(&f->sha256, hex);
+    json_text(out, "sha256", hex);
+}

@@ -1,0 +1,414 @@
+/*
+ * `p2pdi doctor`: tries out what usually goes wrong, and says how to fix it. It joins as a peer of
+ * its own that shares nothing. It keeps its cookie, so the server has one record of it, however
+ * often it comes. Main thread; threads "ask N" ask several servers at once.
+ */
+#include "doctor.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/membership.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/peer/join/firewall.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <langinfo.h>
+#include <locale.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ASK_US (5 * CLOCK_US_PER_S)
+#define ALL_US CLOCK_US_PER_S /* for the other servers once one has answered */
+#define CLOCK_MOST_S 60
+#define SEARCH_PORT PEER_RS_PORT /* UDP, whatever TCP port the server has */
+#define USUAL_PORT 40001         /* that the documents name for a peer behind a firewall */
+
+static void check_key(struct doctor *d)
+{
+    char text[MEMBERSHIP_TEXT_SIZE];
+
+    if (membership_describe(text))
+        doctor_report(d, CLI_EXIT_OK, "key", "", "%s", text);
+}
+
+/* ---- the port -------------------------------------------------------------------------------- */
+
+/* Starts a peer. Its library is its state directory, which has no documents. */
+static void check_listen(struct doctor *d)
+{
+    struct peer_config cfg = {.library = d->state.path,
+                              .state = &d->state,
+                              .classic = options_flag(d->options, OPT_CLASSIC),
+                              .announced_port = (uint16_t)options_number(d->options, OPT_ANNOUNCE),
+                              .workers = 1,
+                              .downloads = 1,
+                              .trace = options_flag(d->options, OPT_TRACE) ? events_trace : NULL,
+                              .arg = d->events};
+    struct problem p;
+    char why[256] = "", name[ADDR_TEXT_SIZE];
+
+    if (d->state.lock_fd < 0) {
+        doctor_report(d, NOTE, "listen", "", "not tried: that needs a state directory");
+        return;
+    }
+    memcpy(cfg.rs, d->servers, sizeof(cfg.rs));
+    cfg.rs_count = d->server_count;
+    cfg.rs_names = options_text(d->options, OPT_RS);
+    enum cli_exit code = setup_listen(d->options, &cfg.listen, &p);
+    if (code == CLI_EXIT_OK) {
+        net_connect_from(&cfg.listen);
+        enum di_err err = peer_start(&cfg, &d->peer, why);
+        if (err != DI_OK)
+            code = setup_failed(d->options, err, why, &p);
+        if (err == DI_IN_USE)
+            problem_hint(&p, "ss -ltnp to see which process has it; if that is your peer, stop it "
+                             "while the doctor tries its port");
+    }
+    if (code != CLI_EXIT_OK) {
+        doctor_fail_problem(d, code, "listen", &p);
+        return;
+    }
+    addr_format(peer_addr(d->peer), name);
+    doctor_report(d, CLI_EXIT_OK, "listen", "", "%s", name);
+}
+
+/* ---- the server ------------------------------------------------------------------------------ */
+
+/* Counts active peers and looks for one of them. */
+struct census {
+    uint32_t peer; /* 0: none is looked for */
+    bool found;
+    size_t active;
+    int64_t last_registered_s;
+};
+
+static bool count_row(void *arg, const struct wire_peer_row *row)
+{
+    struct census *c = arg;
+
+    c->active++;
+    if (c->peer != 0 && row->peer == c->peer) {
+        c->found = true;
+        c->last_registered_s = row->last_registered_s;
+    }
+    return true;
+}
+
+/* One address of a server, and what it answers. */
+struct question {
+    struct doctor *d;
+    const struct addr *to;
+    int64_t deadline_us;
+    enum di_err err;
+    struct census seen;
+};
+
+static void ask_server(void *arg, size_t i)
+{
+    struct question *q = (struct question *)arg + i;
+    q->err = asker_peers(q->d->asker, q->to, q->deadline_us, count_row, &q->seen);
+}
+
+static void ask_servers(struct doctor *d, struct question all[PEER_RS_MAX], int64_t timeout_us)
+{
+    const int64_t deadline_us = clock_mono_us() + timeout_us;
+
+    for (size_t i = 0; i < d->server_count; i++)
+        all[i] = (struct question){.d = d, .to = &d->servers[i], .deadline_us = deadline_us};
+    at_once_run(&(struct at_once){.count = d->server_count, .ask = ask_server, .arg = all});
+    for (size_t i = d->server_count; i-- > 0;) {
+        if (all[i].err != DI_OK)
+            continue;
+        d->answered = &d->servers[i];
+        d->answer_count++;
+    }
+}
+
+/* Asks all at the same time. An address that does not answer is a fault only if no other does. */
+static void check_servers(struct doctor *d)
+{
+    struct question all[PEER_RS_MAX] = {0};
+    char name[ADDR_TEXT_SIZE];
+
+    if (d->server_count > 1)
+        ask_servers(d, all, ALL_US);
+    if (d->answered == NULL)
+        ask_servers(d, all, ASK_US);
+    for (size_t i = 0; i < d->server_count; i++) {
+        enum di_err err = all[i].err;
+        size_t active = all[i].seen.active;
+        addr_format(&d->servers[i], name);
+        if (err == DI_OK)
+            doctor_report(d, CLI_EXIT_OK, "server", "", "%s, %zu %s active", name, active,
+                          active == 1 ? "peer is" : "peers are");
+        else
+            doctor_report(d, d->answered != NULL ? NOTE : CLI_EXIT_RS, "server",
+                          setup_server_hint(err), "%s: %s", name, setup_server_trouble(err));
+    }
+}
+
+/* ---- who reaches whom ------------------------------------------------------------------------ */
+
+/* The port that the user has chosen for peers. 0: the system chooses. */
+static uint16_t chosen_port(const struct doctor *d)
+{
+    struct addr listen = {0};
+    struct problem p;
+
+    return setup_listen(d->options, &listen, &p) == CLI_EXIT_OK ? listen.port : 0;
+}
+
+/* The server could not connect to the peer. From here the reason cannot be seen. */
+static void fail_reachable(struct doctor *d, unsigned announced)
+{
+    const struct firewall_port port = {chosen_port(d) != 0 ? chosen_port(d) : USUAL_PORT, "tcp"};
+    struct problem p;
+
+    doctor_report(
+        d, CLI_EXIT_RS, "reachable", firewall_command(&port, 1).text,
+        "the server does not reach port %u here: a firewall or a NAT router is in the way",
+        announced);
+    problem_hint(&p, "p2pdi peer --listen :%u", port.number);
+    if (chosen_port(d) == 0)
+        doctor_report(d, NOTE, "port", p.hint, "the peer has to listen on the port that is opened");
+    problem_hint(&p, "p2pdi peer --listen :%u --announce OUTER-PORT", port.number);
+    doctor_report(d, NOTE, "router", p.hint, "a router or container has to forward a port to %u",
+                  port.number);
+}
+
+/* A server on this machine says nothing about the way from others to this machine. */
+static void check_reachable(struct doctor *d, const struct peer_server *rs)
+{
+    const struct addr *own = peer_addr(d->peer);
+    const unsigned announced = (unsigned)options_number(d->options, OPT_ANNOUNCE);
+    const unsigned port = announced != 0 ? announced : own->port;
+    char name[ADDR_TEXT_SIZE];
+
+    addr_format(own, name);
+    if (addr_is_loopback(own))
+        doctor_report(d, NOTE, "reachable", "p2pdi peer --listen :PORT",
+                      "%s: only for peers on this machine", name);
+    else if (net_is_here(&rs->addr))
+        doctor_report(d, NOTE, "reachable", "",
+                      "not known: the server runs on this machine, so no firewall lies between");
+    else if (rs->reachable == WIRE_REACHABLE_NO)
+        fail_reachable(d, port);
+    else if (rs->reachable == WIRE_REACHABLE_YES)
+        doctor_report(d, CLI_EXIT_OK, "reachable", "", "the server reaches port %u here", port);
+    else
+        doctor_report(d, NOTE, "reachable",
+                      "curl http://THIS-HOST:PORT/ of a running peer, from elsewhere",
+                      "the server does not say whether it reaches us");
+}
+
+/* If the server runs here for other machines too: says how to try that, and what to open for it. */
+static void advise_on_firewall(struct doctor *d, const struct addr *rs)
+{
+    const struct firewall_port ports[] = {
+        {rs->port, "tcp"}, {SEARCH_PORT, "udp"}, {chosen_port(d), "tcp"}};
+    char name[ADDR_TEXT_SIZE];
+    struct addr self = *rs;
+    struct problem p;
+
+    if (!net_is_here(rs) || (addr_is_loopback(rs) && !net_own_address(&self)))
+        return;
+    self.port = rs->port;
+    if (!net_prefer(&self, 1, clock_mono_us() + CLOCK_US_PER_S))
+        return;
+    addr_format(&self, name);
+    problem_hint(&p, "p2pdi ls --rs %s", name);
+    doctor_report(d, NOTE, "firewall", p.hint,
+                  "cannot be judged from here; ask from another machine");
+    doctor_report(d, NOTE, "ports", firewall_command(ports, ports[2].number != 0 ? 3 : 2).text,
+                  "if that fails, open TCP port %u, and UDP port %u for the search%s", rs->port,
+                  SEARCH_PORT, ports[2].number != 0 ? "" : "; peers need a port by --listen");
+}
+
+/*
+ * Compares our clock with the server's, which shows in the time of our registration. Only what is
+ * displayed depends on them.
+ */
+static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
+{
+    struct census c = {.peer = peer};
+
+    enum di_err err = asker_peers(d->asker, rs, clock_mono_us() + ASK_US, count_row, &c);
+    if (err != DI_OK || !c.found) {
+        doctor_report(d, NOTE, "clock", "", "the server does not tell its time");
+        return;
+    }
+    int64_t ahead_s = clock_wall_s() - c.last_registered_s;
+    if (ahead_s <= CLOCK_MOST_S && ahead_s >= -CLOCK_MOST_S)
+        doctor_report(d, CLI_EXIT_OK, "clock", "", "agrees with the server's");
+    else
+        doctor_report(d, NOTE, "clock", "timedatectl set-ntp true, here or there",
+                      "%" PRId64 " s %s the server's", ahead_s < 0 ? -ahead_s : ahead_s,
+                      ahead_s < 0 ? "behind" : "ahead of");
+}
+
+/* A peer without a tether (net/tether.h) notices late that its server has ended. */
+static void check_tethers(struct doctor *d, const struct addr *rs)
+{
+    struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},
+                               {.name = "p2pdi_tethers_possible{role=\"rs\"}"}};
+
+    if (asker_metrics(d->asker, rs, clock_mono_us() + ASK_US, m, 2) == DI_OK && m[1].is_told)
+        doctor_report(d, m[0].value < m[1].value ? CLI_EXIT_OK : NOTE, "tethers",
+                      m[0].value < m[1].value ? "" : "a higher ulimit -Hn for the server",
+                      "the server holds connections to peers: %u of %u possible", m[0].value,
+                      m[1].value);
+}
+
+/* Says where the peer is registered, if it should be with several servers. */
+static void check_registered(struct doctor *d, const struct peer_status *status)
+{
+    char names[PEER_RS_MAX * (ADDR_TEXT_SIZE + 2)] = "", name[ADDR_TEXT_SIZE];
+    bool all = status->registered_count == status->server_count;
+    size_t n = 0;
+
+    for (size_t i = 0; i < status->server_count && n < sizeof(names); i++) {
+        if (!all && status->servers[i].registered)
+            continue;
+        snprintf(name, sizeof(name), "one that does not resolve");
+        if (status->servers[i].addr.port != 0)
+            addr_format(&status->servers[i].addr, name);
+        n += (size_t)snprintf(names + n, sizeof(names) - n, "%s%s", n > 0 ? ", " : "", name);
+    }
+    if (status->server_count > 1)
+        doctor_report(d, all ? CLI_EXIT_OK : NOTE, "registered", "", "with %zu of %zu servers%s%s",
+                      status->registered_count, status->server_count, all ? ": " : ", not with ",
+                      names);
+}
+
+/* Registering would tell everybody who uses that server of this machine. */
+static void spare_stranger(struct doctor *d)
+{
+    struct problem p;
+    char name[ADDR_TEXT_SIZE];
+
+    addr_format(d->answered, name);
+    problem_hint(&p, "p2pdi doctor --rs %s", name);
+    doctor_report(d, NOTE, "reachable", p.hint, "not tried: that registers with the server");
+}
+
+static void check_as_peer(struct doctor *d)
+{
+    struct peer_status status;
+    size_t first = 0, expected;
+
+    enum di_err err = peer_register(d->peer, ASK_US);
+    if (err != DI_OK) {
+        doctor_report(d, CLI_EXIT_RS, "reachable", "p2pdi doctor --trace", "registering failed: %s",
+                      di_err_text(err));
+        return;
+    }
+    const int64_t until_us = clock_mono_us() + ALL_US;
+    do {
+        peer_status(d->peer, &status);
+        expected = d->answer_count < status.server_count ? d->answer_count : status.server_count;
+    } while (status.registered_count < expected && clock_mono_us() < until_us &&
+             poll(NULL, 0, 10) == 0);
+    check_registered(d, &status);
+    while (first + 1 < status.server_count && !status.servers[first].registered)
+        first++;
+    check_reachable(d, &status.servers[first]);
+    check_clock(d, &status.rs, status.peer_id);
+    check_tethers(d, &status.rs);
+}
+
+/* ---- the screen ------------------------------------------------------------------------------ */
+
+static void check_terminal(struct doctor *d)
+{
+    char why[256] = "";
+
+    if (!screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why)) {
+        doctor_report(d, NOTE, "terminal", "", "no dashboard here: %s", why);
+        return;
+    }
+    (void)setlocale(LC_CTYPE, "");
+    bool utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+    (void)setlocale(LC_CTYPE, "C");
+    doctor_report(d, utf8 ? CLI_EXIT_OK : NOTE, "terminal", utf8 ? "" : "export LC_ALL=C.UTF-8",
+                  "%s", utf8 ? getenv("TERM") : "no UTF-8: bars and plots in ASCII");
+}
+
+static void cancel(void *arg)
+{
+    struct doctor *d = arg;
+
+    asker_cancel(d->asker);
+    if (d->peer != NULL)
+        peer_cancel(d->peer);
+}
+
+enum cli_exit cmd_doctor(const struct options *o, struct events *e)
+{
+    struct doctor d = {.options = o, .events = e, .state = {.lock_fd = -1}};
+    struct nearby nearby;
+    struct problem p;
+
+    enum di_err err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &d.asker);
+    if (err == DI_OK)
+        asker_set_classic(d.asker, options_flag(o, OPT_CLASSIC));
+    if (err != DI_OK) {
+        enum cli_exit code = setup_failed(o, err, "", &p);
+        events_problem(e, &p);
+        return code;
+    }
+    if (e->level == EVENTS_NORMAL)
+        log_set_level(LOG_ERROR); /* the results tell the same */
+    check_key(&d);
+    doctor_check_list(&d);
+    doctor_check_state(&d);
+    doctor_check_library(&d);
+    d.options = nearby_server(o, e, &nearby);
+    d.is_stranger = d.options != o && !nearby_is_wanted(o);
+    const bool is_alone = nearby_is_alone(d.options);
+    enum cli_exit resolved = setup_servers(d.options, d.servers, &d.server_count, &p);
+    if (resolved != CLI_EXIT_OK)
+        doctor_fail_problem(&d, resolved, "server", &p);
+    check_listen(&d);
+    signals_notify(cancel, &d); /* from now on d.peer does not change */
+    if (is_alone)
+        doctor_report(&d, NOTE, "team", "p2pdi doctor --rs HOST, if it should be part of one",
+                      "none: this machine works alone");
+    else
+        check_servers(&d);
+    if (d.peer != NULL && d.answered != NULL && d.is_stranger)
+        spare_stranger(&d);
+    else if (d.answered != NULL && options_flag(o, OPT_CLASSIC))
+        doctor_report(&d, NOTE, "reachable", "",
+                      "not tried: the original's server does not connect back");
+    else if (d.peer != NULL && d.answered != NULL)
+        check_as_peer(&d);
+    if (d.answered != NULL && !d.is_stranger)
+        doctor_check_signers(&d);
+    if (d.answered != NULL)
+        advise_on_firewall(&d, d.answered);
+    check_terminal(&d);
+
+    signals_notify(NULL, NULL);
+    if (d.peer != NULL)
+        peer_stop(d.peer);
+    state_dir_close(&d.state);
+    asker_free(d.asker);
+    enum cli_exit code = signals_exit_or(d.code);
+    if (code == CLI_EXIT_OK)
+        events_say(e, "found nothing that stands in the way");
+    return code;
+}

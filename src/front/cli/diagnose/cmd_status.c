@@ -1,0 +1,294 @@
+/*
+ * `p2pdi status`: how the library, the running peer and the disk stand. It asks nobody. Each part
+ * writes a row for people, and members of one JSON object. Main thread.
+ */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/cli/network/mirror_report.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/inquiry.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/companions.h"
+#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/library/store/prepared.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define UNUSED_SHOWN 3
+
+struct sheet {
+    const struct options *options;
+    struct buf text, json;
+    char library[PATH_MAX];
+    struct consult_stock stock;
+    size_t unused; /* directories of the state */
+};
+
+static void row(struct sheet *s, const char *label, const char *fmt, ...) DI_PRINTF(3, 4);
+static void row(struct sheet *s, const char *label, const char *fmt, ...)
+{
+    char words[2 * PATH_MAX];
+    va_list values;
+
+    va_start(values, fmt);
+    (void)vsnprintf(words, sizeof(words), fmt, values);
+    va_end(values);
+    buf_printf(&s->text, "%-9s", label);
+    event_append_clean(&s->text, slice_of(words));
+    buf_append_char(&s->text, '\n');
+}
+
+/* ---- the library ----------------------------------------------------------------------------- */
+
+static void add_library(struct sheet *s, const char *state)
+{
+    const size_t count = s->stock.texts.count;
+    char home[STATE_PATH_SIZE];
+
+    json_text(&s->json, "library", s->library);
+    json_u64(&s->json, "rfcs", count);
+    if (count > 0)
+        row(s, "library", "%s, with %zu RFC%s", s->library, count, count == 1 ? "" : "s");
+    else
+        row(s, "library", "%s has no RFCs; `p2pdi update` fills it", s->library);
+    if (state == NULL || !state_home_load(state, home))
+        return;
+    json_text(&s->json, "remembered", home);
+    if (!home_has_rfcs(home))
+        row(s, "", "%s is remembered, but is not found or has no RFCs", home);
+    else if (strcmp(home, s->library) != 0)
+        row(s, "", "the remembered library is %s", home);
+}
+
+static void add_companions(struct sheet *s, int dir_fd)
+{
+    static const char *const labels[COMPANION_COUNT][2] = {
+        [COMPANION_INDEX] = {"index", "index_date"},
+        [COMPANION_ERRATA] = {"errata", "errata_date"}};
+    struct companions *all = NULL;
+    struct companion_file f;
+    char date[TEXT_RFC3339_SIZE];
+
+    if (companions_new(dir_fd, NULL, &all) != DI_OK)
+        return;
+    companions_look(all);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (companions_newest(all, c, &f)) {
+            text_format_rfc3339(f.edition.date_s, date);
+            date[strcspn(date, "T")] = '\0';
+            row(s, labels[c][0], "%s of %s", companion_name(c), date);
+            json_text(&s->json, labels[c][1], date);
+        } else {
+            companions_own(all, c, &f);
+            if (f.why == NULL && f.id.size_bytes > 0)
+                f.why = "it differs from the signed list";
+            row(s, labels[c][0], "no %s%s%s", companion_name(c), f.why ? " that counts: " : "",
+                f.why ? f.why : "");
+        }
+    }
+    companions_free(all);
+}
+
+/* Compares numbers only. Reading all texts is the work of `verify`. */
+static void add_list(struct sheet *s, int dir_fd)
+{
+    char date[SUMS_DATE_SIZE], signer[SSHSIG_SIGNER_SIZE];
+    struct sums *list = trust_is_on() ? trust_list() : NULL;
+    size_t listed = 0, here = 0;
+    uint64_t serial = 0;
+    const char *why = list == NULL ? sums_read(dir_fd, &list) : NULL;
+
+    json_bool(&s->json, "signed", why == NULL);
+    if (why != NULL) {
+        const bool is_there = sums_read_serial(dir_fd, &serial) == DI_OK;
+        row(s, "signed", "no%s%s", is_there ? ", " SUMS_FILE " does not hold: " : "",
+            is_there ? why : "");
+        return;
+    }
+    for (const struct sums_entry *e = list->entries; e < list->entries + list->count; e++) {
+        listed += e->file < SUMS_COMPANION(0);
+        here += number_set_has(&s->stock.texts, e->file);
+    }
+    sums_format_date(list->serial, date);
+    sshsig_format_signer(&list->signer, signer);
+    row(s, "signed", "list of %s, by a signer whom --trust %s", date,
+        trust_has_signer(&list->signer) ? "names" : "does not name");
+    row(s, "", "%s", signer);
+    if (here < listed || here < s->stock.texts.count)
+        row(s, "", "RFCs: %zu missing here, %zu here but not in the list", listed - here,
+            s->stock.texts.count - here);
+    json_text(&s->json, "signer", signer);
+    json_u64(&s->json, "serial", list->serial);
+    json_bool(&s->json, "trusted", trust_has_signer(&list->signer));
+    json_u64(&s->json, "missing", listed - here);
+    json_u64(&s->json, "unlisted", s->stock.texts.count - here);
+    sums_unref(list);
+}
+
+static void add_index(struct sheet *s)
+{
+    const size_t count = s->stock.texts.count, indexed = count - s->stock.unindexed;
+
+    if (!options_flag(s->options, OPT_SEARCH))
+        row(s, "search", "the texts are not indexed (--search=no)");
+    else if (indexed == count)
+        row(s, "search", "all texts are indexed");
+    else
+        row(s, "search", "%zu of %zu texts are indexed; %s", indexed, count,
+            s->stock.is_indexing ? "that work goes on" : "the next search does the rest");
+}
+
+/* ---- the peer -------------------------------------------------------------------------------- */
+
+static void add_work(struct sheet *s, size_t *count, const char *what)
+{
+    row(s, (*count)++ == 0 ? "work" : "", "%s", what);
+    json_text(&s->json, NULL, what);
+}
+
+static void add_peer(struct sheet *s, const char *state)
+{
+    char mirror[MIRROR_SENTENCE_SIZE + 16] = "the mirror ", names[KEYS_MAX][KEY_NAME_SIZE];
+    const size_t begun = strlen(mirror);
+    struct state_running peer;
+    size_t count = 0;
+
+    if (net_keys_names(names) > 0) {
+        row(s, "key", "%s", names[0]);
+        json_text(&s->json, "key", names[0]);
+    }
+    if (state == NULL || !state_running_find(state, &peer)) {
+        row(s, "peer", "none is running");
+        return;
+    }
+    const bool is_of_library = strcmp(peer.library, s->library) == 0;
+    row(s, "peer", "running%s%s%s%s", is_of_library ? "" : " on ",
+        is_of_library ? "" : peer.library, *peer.rs != '\0' ? ", for the server " : "", peer.rs);
+    if (*peer.site != '\0')
+        row(s, "web", "%s/", peer.site);
+    json_object_begin(&s->json, "peer");
+    json_text(&s->json, "library", peer.library);
+    json_text(&s->json, "rs", peer.rs);
+    json_text(&s->json, "web", peer.site);
+    json_array_begin(&s->json, "work");
+    if (state_note_load(peer.directory, MIRROR_NOTE, mirror + begun, sizeof(mirror) - begun))
+        add_work(s, &count, mirror);
+    if (is_of_library && s->stock.is_indexing)
+        add_work(s, &count, "indexing the texts");
+    char directory[STATE_PATH_SIZE];
+    if (state_library_directory(state, peer.library, directory) == DI_OK &&
+        state_is_locked(directory, PREPARED_FILE))
+        add_work(s, &count, "compressing the texts for slow links");
+    if (count == 0)
+        row(s, "work", "none in the background");
+    json_array_end(&s->json);
+    json_object_end(&s->json);
+}
+
+/* ---- the disk -------------------------------------------------------------------------------- */
+
+static void add_size(struct sheet *s, const char *label, const char *key, uint64_t bytes,
+                     const char *what, const char *where)
+{
+    char size[TEXT_HUMAN_SIZE];
+
+    text_human_bytes(bytes, size);
+    if (bytes > 0 || *label != '\0')
+        row(s, label, "%9s  %s%s", size, what, where);
+    json_u64(&s->json, key, bytes);
+}
+
+static void add_left(void *arg, const struct left_behind *l)
+{
+    struct sheet *s = arg;
+    char sentence[HOME_SENTENCE_SIZE];
+
+    home_describe_left(l, sentence);
+    if (s->unused++ < UNUSED_SHOWN) {
+        row(s, "unused", "%s", l->directory);
+        row(s, "", "%s", sentence);
+    }
+    json_object_begin(&s->json, NULL);
+    json_text(&s->json, "directory", l->directory);
+    json_text(&s->json, "library", l->library);
+    json_u64(&s->json, "bytes", disk_bytes(l->directory, NULL));
+    json_i64(&s->json, "used", l->used_s);
+    json_object_end(&s->json);
+}
+
+static void add_disk(struct sheet *s, const char *state)
+{
+    char replaced[PATH_MAX + 32];
+
+    (void)snprintf(replaced, sizeof(replaced), "%s/" HIDDEN_FOLDER "/replaced", s->library);
+    add_size(s, "disk", "library_bytes", disk_bytes(s->library, NULL), "in the library", "");
+    add_size(s, "", "replaced_bytes", disk_bytes(replaced, NULL),
+             "  of which replaced files, in .p2pdi/replaced", "");
+    if (state == NULL)
+        return;
+    json_text(&s->json, "state", state);
+    add_size(s, "", "state_bytes", disk_bytes(state, NULL), "in ", state);
+    add_size(s, "", "search_bytes", disk_bytes(state, "search.db"), "  of which for searching", "");
+    add_size(s, "", "compressed_bytes", disk_bytes(state, PREPARED_FILE),
+             "  of which compressed texts, for slow links", "");
+    json_array_begin(&s->json, "unused");
+    state_left_behind(state, s->library, add_left, s);
+    if (s->unused > UNUSED_SHOWN)
+        row(s, "", "and %zu more; `p2pdi doctor` names all", s->unused - UNUSED_SHOWN);
+    json_array_end(&s->json);
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
+
+static enum di_err fill(struct inquiry *q, void *arg)
+{
+    struct sheet *s = arg;
+    const char *library = options_text(s->options, OPT_SHARE);
+    const char *state = options_text(s->options, OPT_STATE);
+    const enum di_err err = consult_stock(q->consult, &s->stock);
+
+    if (err != DI_OK)
+        return err;
+    if (realpath(library, s->library) == NULL)
+        (void)snprintf(s->library, sizeof(s->library), "%s", library);
+    add_library(s, state);
+
+    const int dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (dir_fd >= 0) {
+        add_companions(s, dir_fd);
+        add_list(s, dir_fd);
+        (void)close(dir_fd);
+    }
+    json_u64(&s->json, "indexed", s->stock.texts.count - s->stock.unindexed);
+    if (s->stock.texts.count > 0)
+        add_index(s);
+    add_peer(s, state);
+    add_disk(s, state);
+    return DI_OK;
+}
+
+enum cli_exit cmd_status(const struct options *o, struct events *e)
+{
+    struct sheet s = {.options = o};
+
+    buf_init(&s.text, EVENTS_RESULT_MAX);
+    buf_init(&s.json, EVENTS_RESULT_MAX);
+    event_json_begin(&s.json, "overview", events_since_start_us(e));
+
+    enum cli_exit code = inquiry_run(o, e, fill, &s);
+
+    event_json_end(&s.json);
+    if (code == CLI_EXIT_OK)
+        code = events_table(e, e->json ? &s.json : &s.text, true);
+    number_set_fini(&s.stock.texts);
+    buf_fini(&s.json);
+    buf_fini(&s.text);
+    return code;
+}

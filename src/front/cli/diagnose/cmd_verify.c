@@ -1,0 +1,430 @@
+/*
+ * `p2pdi verify`: hashes the library anew, and compares it with the signed list, or else with what the
+ * other peers hold. Main thread; events come from the peer's threads.
+ */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/vouched.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/pace.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/survey.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* What differs and what was replaced is the command's result. Errors are told as always. */
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct events *e = arg;
+    struct buf text;
+
+    if (!e->json && (ev->kind == PEER_EV_DIFFERS || ev->kind == PEER_EV_REPLACED)) {
+        buf_init(&text, EVENTS_RESULT_MAX);
+        event_format_text(&text, ev);
+        events_result(e, &text);
+        buf_fini(&text);
+    } else if (e->json || e->level == EVENTS_VERBOSE || ev->kind == PEER_EV_ERROR ||
+               ev->kind == PEER_EV_FAILED || ev->kind == PEER_EV_RECEIVING) {
+        events_peer(e, ev);
+    }
+}
+
+/* What a file is that has an RFC's name, although the library does not count it as that RFC. */
+enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_NO_TEXT, OTHER_FORBIDDEN, OTHER_READ_ERROR };
+
+static enum other_file other_file(const struct options *o, uint32_t rfc)
+{
+    char path[STATE_PATH_SIZE], bytes[1 << 14];
+    struct stat st;
+    ssize_t got = 1;
+
+    snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", options_text(o, OPT_SHARE), rfc);
+    if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+        return OTHER_NONE;
+    if (st.st_size == 0)
+        return OTHER_EMPTY;
+
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno == EACCES ? OTHER_FORBIDDEN : OTHER_READ_ERROR;
+    for (off_t at = 0; got > 0; at += got)
+        got = pread(fd, bytes, sizeof(bytes), at);
+    (void)close(fd);
+    return got < 0 ? OTHER_READ_ERROR : OTHER_NO_TEXT;
+}
+
+/* The paths of the library that cannot be read. */
+struct unreadable {
+    struct events *events; /* NULL: nothing is printed */
+    size_t count;
+};
+
+static bool note_unreadable(void *arg, const struct surveyed *f)
+{
+    struct unreadable *u = arg;
+
+    if (f->err != DI_OK && u->events != NULL)
+        (void)events_fail(u->events, CLI_EXIT_INCOMPLETE, "",
+                          f->file == 0 && f->doubt != NULL ? f->doubt : di_err_text(f->err),
+                          "%.200s cannot be read", f->path);
+    u->count += f->err != DI_OK;
+    return signals_exit_code() == 0;
+}
+
+static enum cli_exit fail_unreadable(struct events *e, size_t count)
+{
+    return events_fail(e, CLI_EXIT_INCOMPLETE,
+                       "ls -ld on the paths above; after an input/output error, check the disk", "",
+                       "%zu %s of the library could not be compared", count,
+                       count == 1 ? "path" : "paths");
+}
+
+/* ---- with what the peers have ---------------------------------------------------------------- */
+
+/* Names the folders and files that the peer has left out because it cannot read them. */
+static size_t tell_unreadable(const struct options *o, struct events *e)
+{
+    const char *dir = options_text(o, OPT_SHARE);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct unreadable u = {.events = e};
+    const enum di_err err =
+        dir_fd >= 0 ? library_survey(dir, dir_fd, note_unreadable, &u) : di_err_from_errno(errno);
+
+    if (err != DI_CANCELLED)
+        (void)note_unreadable(&u, &(struct surveyed){.path = dir, .err = err});
+    if (dir_fd >= 0)
+        (void)close(dir_fd);
+    return u.count;
+}
+
+/* The RFC seems to be missing, but the user has a file that differs from what the others have. */
+static void check_other_file(const struct options *o, struct events *e, struct peer *peer,
+                             uint32_t rfc, enum other_file other, struct verified *v)
+{
+    const struct peer_get get = {.ranges = &(struct rfc_range){rfc, rfc}, .count = 1};
+    struct peer_result result;
+
+    if (options_flag(o, OPT_REPAIR) && peer_get(peer, &get, &result) == DI_OK && result.done == 1) {
+        v->copies.replaced++;
+    } else if (other == OTHER_READ_ERROR) {
+        return; /* tell_unreadable names it */
+    } else {
+        v->copies.differing++;
+        on_event(e, &(struct peer_event){.kind = PEER_EV_DIFFERS,
+                                         .at_us = clock_mono_us(),
+                                         .rfc = rfc,
+                                         .flaw = FLAW_NO_TEXT});
+    }
+    v->held++;
+    v->copies.compared++;
+}
+
+static void print_missing(struct events *e, const struct numbers *missing, struct buf *out)
+{
+    for (size_t i = 0; i < missing->count; i++) {
+        struct rfc_range r = {missing->n[i], missing->n[i]};
+        for (; i + 1 < missing->count && missing->n[i + 1] == r.last + 1; i++)
+            r.last++;
+        if (e->json)
+            event_format_missing(out, &r, events_since_start_us(e));
+        else if (r.first == r.last)
+            buf_printf(out, "RFC %" PRIu32 " is missing\n", r.first);
+        else
+            buf_printf(out, "RFCs %" PRIu32 "-%" PRIu32 " are missing\n", r.first, r.last);
+    }
+}
+
+/* Goes through what others have and the library does not offer, and prints the totals. */
+static enum cli_exit print_rest(const struct options *o, struct events *e, struct peer *peer,
+                                struct verified *v)
+{
+    struct numbers lacking = {0}, missing = {0};
+    struct buf out;
+
+    (void)select_known(peer_modules(peer).catalog, 1, WIRE_RFC_MAX, NULL, &lacking);
+    for (size_t i = 0; i < lacking.count; i++) {
+        const enum other_file other = other_file(o, lacking.n[i]);
+        if (other == OTHER_NONE)
+            numbers_add(&missing, lacking.n[i]);
+        else if (other != OTHER_FORBIDDEN)
+            check_other_file(o, e, peer, lacking.n[i], other, v);
+    }
+    v->missing = missing.count;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    print_missing(e, &missing, &out);
+    if (e->json)
+        event_format_verified(&out, v, events_since_start_us(e));
+    enum cli_exit code = events_table(e, &out, lacking.err == DI_OK && missing.err == DI_OK);
+    if (!e->json)
+        events_say(e, "%zu of %zu RFCs here compared: %zu different, %zu replaced; %zu missing",
+                   v->copies.compared, v->held, v->copies.differing, v->copies.replaced,
+                   v->missing);
+    buf_fini(&out);
+    numbers_fini(&missing);
+    numbers_fini(&lacking);
+    return code;
+}
+
+static enum cli_exit conclude(const struct options *o, struct events *e, struct peer *peer,
+                              const struct verified *v)
+{
+    struct sched_tried silent;
+    char name[ADDR_TEXT_SIZE];
+    const size_t unreadable = tell_unreadable(o, e);
+
+    if (v->copies.differing > 0)
+        return events_fail(e, CLI_EXIT_MISMATCH,
+                           options_flag(o, OPT_REPAIR)
+                               ? "p2pdi doctor, with the same options"
+                               : "p2pdi verify --repair, with the same options",
+                           "", "the library differs from what the others have");
+    if (unreadable > 0)
+        return fail_unreadable(e, unreadable);
+    if (v->copies.undecided > 0)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+                           "another edition is offered, but could not be had",
+                           "%zu of the RFCs could not be compared", v->copies.undecided);
+    if (peer_silent(peer, &silent, 1) > 0) {
+        addr_format(&silent.holder, name);
+        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+                           sched_why_text(silent.why), "nothing was compared with %s", name);
+    }
+    if (v->copies.compared == 0 && v->held > 0)
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers", "no other peer has any of these RFCs",
+                           "nothing was compared");
+    return CLI_EXIT_OK;
+}
+
+static enum cli_exit verify(const struct options *o, struct events *e, struct peer *peer)
+{
+    struct peer_status status;
+    struct verified v = {0};
+
+    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+        return CLI_EXIT_RS;
+    enum di_err err = peer_verify(peer, options_flag(o, OPT_REPAIR), &v.copies);
+    if (err == DI_CANCELLED)
+        return CLI_EXIT_INCOMPLETE;
+    if (err != DI_OK)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, setup_server_hint(err), di_err_text(err),
+                           "verify");
+    peer_status(peer, &status);
+    v.held = status.held;
+    enum cli_exit code = print_rest(o, e, peer, &v);
+    return code == CLI_EXIT_OK ? conclude(o, e, peer, &v) : code;
+}
+
+/* ---- with --trust ---------------------------------------------------------------------------- */
+
+/* The library, compared with the list. */
+struct comparison {
+    struct events *events;          /* NULL: nothing is printed */
+    struct numbers here, differing; /* ascending; see SUMS_COMPANION */
+    struct numbers unread;          /* ascending: files that are here, and cannot be read */
+    size_t unlisted;
+    struct unreadable unreadable;
+};
+
+static bool compare_file(void *arg, const struct surveyed *f)
+{
+    struct comparison *c = arg;
+
+    if (f->err != DI_OK)
+        return note_unreadable(&c->unreadable, f);
+
+    const enum trust_verdict verdict = trust_judge(f->file, &f->sha256);
+
+    numbers_add(&c->here, f->file);
+    if (verdict == TRUST_DIFFERS)
+        numbers_add(&c->differing, f->file);
+    c->unlisted += verdict == TRUST_UNLISTED;
+    if (verdict != TRUST_RIGHT && c->events != NULL)
+        vouched_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted", f->file,
+                           f->doubt);
+    return signals_exit_code() == 0;
+}
+
+static void comparison_fini(struct comparison *c)
+{
+    numbers_fini(&c->here);
+    numbers_fini(&c->differing);
+    numbers_fini(&c->unread);
+}
+
+static enum di_err sort_numbers(struct numbers *s)
+{
+    if (s->count > 0)
+        qsort(s->n, s->count, sizeof(*s->n), numbers_compare);
+    return s->err;
+}
+
+/* A listed RFC is not just missing if it has a file that is empty or cannot be read. */
+static enum di_err compare_other_files(const struct options *o, struct comparison *c)
+{
+    struct sums *list = trust_list();
+
+    for (size_t i = 0; i < list->count && list->entries[i].file < SUMS_COMPANION(0); i++) {
+        const uint32_t rfc = list->entries[i].file;
+        const bool is_here = c->here.count > 0 && bsearch(&rfc, c->here.n, c->here.count,
+                                                          sizeof(rfc), numbers_compare) != NULL;
+        const enum other_file other = is_here ? OTHER_NONE : other_file(o, rfc);
+        if (other == OTHER_EMPTY) {
+            (void)compare_file(c, &(struct surveyed){.file = rfc, .doubt = "it is empty"});
+            (void)sort_numbers(&c->here);
+        } else if (other != OTHER_NONE) {
+            numbers_add(&c->unread, rfc);
+        }
+    }
+    sums_unref(list);
+    return c->here.err != DI_OK ? c->here.err : sort_numbers(&c->differing);
+}
+
+static enum cli_exit compare(const struct options *o, struct events *e, struct comparison *c)
+{
+    const char *dir = options_text(o, OPT_SHARE);
+    uint64_t serial = 0;
+    int dir_fd = -1;
+    enum cli_exit code = vouched_open_library(o, e, &dir_fd);
+
+    if (code != CLI_EXIT_OK)
+        return code;
+    if (trust_serial() == 0) {
+        code = events_fail(
+            e,
+            sums_read_serial(dir_fd, &serial) == DI_NOT_FOUND ? CLI_EXIT_NOBODY : CLI_EXIT_MISMATCH,
+            "p2pdi verify --repair with the same options, which asks the peers for one; or copy "
+            "SHA256SUMS and SHA256SUMS.sig from the librarian",
+            "no list by a signer of --trust is here", "nothing was compared");
+    } else {
+        enum di_err err = library_survey(dir, dir_fd, compare_file, c);
+        if (err == DI_OK)
+            err = compare_other_files(o, c);
+        if (err != DI_OK)
+            code = events_fail(e, CLI_EXIT_INCOMPLETE, "p2pdi doctor, with the same options",
+                               di_err_text(err), "cannot read library %.150s", dir);
+    }
+    (void)close(dir_fd);
+    return code;
+}
+
+static enum cli_exit print_totals(struct events *e, const struct comparison *c, size_t replaced)
+{
+    struct sums *list = trust_list();
+    struct numbers missing = {0};
+    struct verified v = {.held = c->here.count,
+                         .copies = {.compared = c->here.count - c->unlisted,
+                                    .differing = c->differing.count,
+                                    .replaced = replaced}};
+    char date[SUMS_DATE_SIZE];
+    struct buf out;
+
+    for (size_t i = 0; i < list->count; i++)
+        numbers_add(&missing, list->entries[i].file);
+    numbers_remove(&missing, &c->here);
+    numbers_remove(&missing, &c->unread);
+    v.missing = missing.count;
+    while (missing.count > 0 && missing.n[missing.count - 1] >= SUMS_COMPANION(0))
+        vouched_print_file(e, "missing", missing.n[--missing.count], NULL);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    print_missing(e, &missing, &out);
+    if (e->json)
+        event_format_verified(&out, &v, events_since_start_us(e));
+    enum cli_exit code = events_table(e, &out, missing.err == DI_OK);
+    sums_format_date(list->serial, date);
+    if (!e->json)
+        events_say(e,
+                   "by the signed list of %s: %zu right, %zu different, %zu missing, %zu unlisted",
+                   date, v.copies.compared - v.copies.differing, v.copies.differing, v.missing,
+                   c->unlisted);
+    buf_fini(&out);
+    numbers_fini(&missing);
+    sums_unref(list);
+    return code;
+}
+
+/* Needs no network. replaced: what a repair has done before. */
+static enum cli_exit verify_by_list(const struct options *o, struct events *e, size_t replaced)
+{
+    struct comparison c = {.events = e, .unreadable.events = e};
+    enum cli_exit code = compare(o, e, &c);
+
+    if (code == CLI_EXIT_OK)
+        code = print_totals(e, &c, replaced);
+    if (code == CLI_EXIT_OK && c.differing.count > 0)
+        code = events_fail(e, CLI_EXIT_MISMATCH,
+                           options_flag(o, OPT_REPAIR)
+                               ? "the same command again, when the signer's peer runs"
+                               : "p2pdi verify --repair, with the same options",
+                           "", "the library differs from the signed list");
+    if (code == CLI_EXIT_OK && c.unreadable.count > 0)
+        code = fail_unreadable(e, c.unreadable.count);
+    comparison_fini(&c);
+    return code;
+}
+
+/* The peer does not count a text that differs as held, so a get replaces it. */
+static size_t replace(struct peer *peer, const struct numbers *files)
+{
+    struct rfc_range *ranges = calloc(files->count + 1, sizeof(*ranges));
+    struct peer_get get = {.ranges = ranges};
+    struct peer_result result = {0};
+
+    for (size_t i = 0; ranges != NULL && i < files->count && files->n[i] < SUMS_COMPANION(0); i++)
+        ranges[get.count++] = (struct rfc_range){files->n[i], files->n[i]};
+    if (get.count > 0)
+        (void)!peer_get(peer, &get, &result); /* the next comparison shows what has failed */
+    free(ranges);
+    return result.done;
+}
+
+static enum cli_exit repair_by_list(const struct options *o, struct events *e, struct peer *peer)
+{
+    struct copies_result unlisted = {0};
+    struct comparison c = {0};
+
+    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+        return CLI_EXIT_RS;
+    if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
+        return CLI_EXIT_INCOMPLETE;
+    enum cli_exit code = compare(o, e, &c);
+    if (code == CLI_EXIT_OK)
+        code = verify_by_list(o, e, unlisted.replaced + replace(peer, &c.differing));
+    comparison_fini(&c);
+    return code;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+enum cli_exit cmd_verify(const struct options *o, struct events *e)
+{
+    struct setup_peer own;
+    struct nearby nearby;
+    struct problem p;
+
+    if (trust_is_on() && !options_flag(o, OPT_REPAIR))
+        return signals_exit_or(verify_by_list(o, e, 0));
+    o = nearby_server(o, e, &nearby);
+    enum cli_exit code = setup_peer_open(o, on_event, events_trace, e, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(e, &p);
+        return code;
+    }
+    if (own.made != NULL)
+        code = events_fail(e, CLI_EXIT_OPEN, "p2pdi verify --share OTHER-DIR",
+                           di_err_text(DI_NOT_FOUND), "cannot open library %.150s", own.made);
+    else
+        code = trust_is_on() ? repair_by_list(o, e, own.peer) : verify(o, e, own.peer);
+    setup_peer_close(&own);
+    return signals_exit_or(code);
+}

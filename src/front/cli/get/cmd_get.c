@@ -1,0 +1,279 @@
+/* `p2pdi get`: joins, downloads, leaves. Main thread; events come from the peer's threads. */
+#include "p2pdi/front/batch/script.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/active_peers.h"
+#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/related.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/front/tui/tui.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct get {
+    struct events *events;
+    struct progress progress;
+    struct peer *_Atomic peer;
+    struct successors successors;
+    struct problem server;
+    const struct problem *no_server; /* see struct batch_session */
+    bool bar;
+    bool bell; /* rings when a long download ends */
+};
+
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct get *g = arg;
+
+    progress_on_event(&g->progress, ev);
+    if (ev->kind == PEER_EV_START)
+        successors_start(&g->successors, g->peer);
+    if (ev->kind == PEER_EV_COMPLETE && g->bell && ev->us >= TUI_BELL_US)
+        (void)!write(STDERR_FILENO, "\a", 1);
+    if (!g->events->json && g->events->level != EVENTS_VERBOSE) {
+        if (ev->kind == PEER_EV_LISTENING || ev->kind == PEER_EV_LIBRARY ||
+            ev->kind == PEER_EV_REGISTERED || ev->kind == PEER_EV_LEFT || ev->kind == PEER_EV_INDEX)
+            return; /* a user who only wants documents need not see these */
+        if (ev->kind == PEER_EV_DONE && g->bar)
+            return;
+    }
+    events_peer(g->events, ev);
+}
+
+static void on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
+                     size_t len)
+{
+    events_trace(((struct get *)arg)->events, received, remote, bytes, len);
+}
+
+/* Appends the lines of standard input, without their comments. */
+static enum di_err append_input(struct buf *text)
+{
+    enum input_event ev;
+    struct slice line, comment;
+    struct input in;
+
+    input_init(&in, true);
+    while ((ev = input_line(&in, &line)) == INPUT_LINE) {
+        line = slice_trim(slice_split(line, '#', &comment));
+        buf_append_char(text, ' ');
+        buf_append(text, line.p, line.n);
+    }
+    input_fini(&in);
+    if (ev == INPUT_END && memchr(buf_bytes(text), '\0', text->len) != NULL)
+        return DI_INVALID;
+    return ev == INPUT_END ? DI_OK : ev == INPUT_SIGNAL ? DI_CANCELLED : DI_LIMIT;
+}
+
+/* Is the word that was refused a directory, a file of numbers, or a wish for help? */
+static void hint_at_argument(const struct options *o, struct problem *p)
+{
+    for (int i = 0; i < o->arg_count; i++) {
+        const char *word = o->args[i];
+        struct stat st;
+
+        if (strcmp(word, "help") == 0)
+            problem_hint(p, "p2pdi get --help");
+        else if (word[strspn(word, "0123456789-")] == '\0' || stat(word, &st) != 0)
+            continue;
+        else if (S_ISDIR(st.st_mode))
+            problem_hint(p, "p2pdi get N... --share %c%.200s%c", quote_of(word), word,
+                         quote_of(word));
+        else
+            problem_hint(p, "p2pdi get - <%c%.200s%c", quote_of(word), word, quote_of(word));
+    }
+}
+
+/* Writes the arguments as a line of the batch language. */
+static enum di_err read_line(const struct options *o, struct buf *text)
+{
+    enum di_err err = DI_OK;
+
+    buf_append_str(text, "get");
+    for (int i = 0; i < o->arg_count && err == DI_OK; i++) {
+        /* Behind a number, a dash is that of a range: "8600 - 8610". */
+        if (i == 0 && strcmp(o->args[i], "-") == 0)
+            err = append_input(text);
+        else
+            buf_printf(text, " %s", o->args[i]);
+    }
+    return err;
+}
+
+/* Parses the line, unless reading it has failed with err. Slices of c point into text. */
+static enum cli_exit parse(const struct options *o, struct events *e, struct buf *text,
+                           enum di_err err, struct batch_command *c)
+{
+    char why[BATCH_WHY_SIZE] = "";
+    const char *hint = NULL;
+    struct problem p;
+
+    buf_append_char(text, '\0');
+    if (err == DI_CANCELLED)
+        return signals_exit_or(CLI_EXIT_USAGE);
+    if (err == DI_OK)
+        err = buf_status(text);
+    if (err == DI_OK)
+        err = batch_command_parse(slice_of(buf_bytes(text)), c, why, &hint);
+    /* It passes as the full stop of a sentence. */
+    if (err == DI_OK && strcmp(o->args[o->arg_count - 1], ".") == 0)
+        events_say(e, "the '.' is ignored: `--share .` downloads into this directory");
+    if (err == DI_OK)
+        return CLI_EXIT_OK;
+    problem_set(&p, "p2pdi get --help", *why != '\0' ? why : di_err_text(err), "get");
+    if (hint != NULL && strcmp(hint, BATCH_HINT) != 0)
+        problem_hint(&p, "p2pdi %s", hint);
+    hint_at_argument(o, &p);
+    events_problem(e, &p);
+    return CLI_EXIT_USAGE;
+}
+
+static enum cli_exit download(struct get *g, struct peer *peer, const struct batch_command *c)
+{
+    struct batch_session s = {.peer = peer, .events = g->events, .no_server = g->no_server};
+
+    bool is_shown = !g->events->json && g->events->level != EVENTS_QUIET &&
+                    progress_start(&g->progress, peer, g->bar) == DI_OK;
+    g->bar = g->bar && is_shown;
+    enum cli_exit code = batch_end(&s, batch_run(&s, c));
+    if (is_shown)
+        progress_stop(&g->progress);
+    if (signals_exit_code() != 0)
+        events_say(g->events, "interrupted: the same command goes on from here");
+    return code;
+}
+
+/* Gets what the RFCs of the command cite. What is lacking of that makes the result incomplete. */
+static enum cli_exit download_references(struct get *g, enum references which,
+                                         const struct batch_command *c)
+{
+    struct batch_command cited;
+    enum cli_exit code = CLI_EXIT_OK;
+    enum di_err err = related_references(g->peer, g->events, which, c, &cited);
+
+    if (err != DI_OK)
+        code = events_fail(g->events, CLI_EXIT_INCOMPLETE, "the same command again",
+                           di_err_text(err), "the references cannot be read");
+    else if (cited.count > 0 && signals_exit_code() == 0)
+        code = download(g, g->peer, &cited);
+    batch_command_fini(&cited);
+    return signals_exit_or(code == CLI_EXIT_NOBODY ? CLI_EXIT_INCOMPLETE : code);
+}
+
+/* In another network the remembered addresses are strangers, so nothing is offered to them. */
+static enum cli_exit open_without_server(const struct options *o, struct get *g,
+                                         const struct peer_table *peers, struct setup_peer *out,
+                                         struct problem *p)
+{
+    const enum cli_exit code = setup_peer_open_private(o, on_event, on_trace, g, out, p);
+    if (code != CLI_EXIT_OK)
+        return code;
+    const enum di_err err = peer_do_without_server(out->peer, peers->rows, peers->count);
+    if (err == DI_OK)
+        return CLI_EXIT_OK;
+    setup_peer_close(out);
+    return setup_failed(o, err, "", p);
+}
+
+/* In another folder than the library's, the user has no need to fill one. */
+static void hint_at_home(const struct options *o, struct problem *p)
+{
+    char home[STATE_PATH_SIZE];
+
+    if (o->set[OPT_SHARE].source == SOURCE_DEFAULT && options_text(o, OPT_STATE) != NULL &&
+        state_home_load(options_text(o, OPT_STATE), home) &&
+        !home_has_rfcs(options_text(o, OPT_SHARE)) && home_has_rfcs(home))
+        problem_hint(p, "p2pdi read, which finds your library %.150s from here", home);
+}
+
+/* Asks the server before the peer starts, since the answer decides what the peer may offer. */
+static enum cli_exit open_peer(const struct options *o, struct get *g, const struct nearby *n,
+                               const struct batch_command *c, struct setup_peer *out,
+                               struct problem *p)
+{
+    struct peer_table peers = {0};
+    enum peers_source source = PEERS_OF_SERVER;
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (c->from.n == 0 && !options_flag(o, OPT_CLASSIC))
+        source = active_peers(o, g->events,
+                              &(struct peers_question){.nearby = n, .purpose = PEERS_FOR_DOWNLOAD},
+                              &peers, &g->server);
+    if (source == PEERS_ALONE)
+        hint_at_home(o, &g->server);
+    if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {
+        g->no_server = &g->server;
+        code = open_without_server(o, g, &peers, out, p);
+    } else {
+        code = setup_peer_open(o, on_event, on_trace, g, out, p);
+    }
+    peer_table_fini(&peers);
+    return code;
+}
+
+static enum cli_exit run(const struct options *o, struct get *g, const struct nearby *n,
+                         const struct batch_command *c)
+{
+    const char *with = options_text(o, OPT_WITH_REFERENCES);
+    enum references which = REFERENCES_NONE;
+    struct setup_peer own;
+    struct problem p;
+
+    if (with != NULL && !c->all)
+        (void)options_parse_references(with, &which);
+    enum cli_exit code = open_peer(o, g, n, c, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(g->events, &p);
+        return code;
+    }
+    g->peer = own.peer;
+    code = download(g, own.peer, c);
+    if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
+        enum cli_exit second = download_references(g, which, c);
+        code = second != CLI_EXIT_OK ? second : code;
+    }
+    successors_tell(&g->successors, own.peer, g->events);
+    setup_peer_close(&own);
+    return code;
+}
+
+enum cli_exit cmd_get(const struct options *o, struct events *e)
+{
+    struct get g = {.events = e,
+                    .bell = options_flag(o, OPT_BELL) && isatty(STDERR_FILENO) == 1,
+                    .bar = !e->json && e->level == EVENTS_NORMAL && progress_is_wanted()};
+    struct batch_command c = {0};
+    struct nearby nearby;
+    struct buf typed, text;
+
+    progress_init(&g.progress, e);
+    buf_init(&typed, INPUT_MAX);
+    buf_init(&text, INPUT_MAX);
+    enum di_err err = read_line(o, &typed);
+    enum cli_exit code = CLI_EXIT_OK;
+    struct slice line = {buf_bytes(&typed), typed.len};
+    bool has_series = err == DI_OK && buf_status(&typed) == DI_OK && related_has_series(line);
+    if (has_series) { /* the peers may have to tell its parts */
+        o = nearby_server(o, e, &nearby);
+        code = related_expand_series(o, e, line, &text);
+    }
+    if (code == CLI_EXIT_OK)
+        code = parse(o, e, has_series ? &text : &typed, err, &c);
+    if (code == CLI_EXIT_OK) {
+        o = has_series ? o : nearby_server(o, e, &nearby);
+        successors_init(&g.successors, o, &c);
+        code = run(o, &g, &nearby, &c);
+        successors_fini(&g.successors);
+    }
+    buf_fini(&typed);
+    batch_command_fini(&c);
+    buf_fini(&text);
+    progress_fini(&g.progress);
+    return code;
+}

@@ -1,0 +1,279 @@
+/* `p2pdi update`: fills or refreshes a library, and says what is new. Main thread. */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/vouched.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/library/update/update.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
+#define NAMED_MAX 20  /* files that are lacking, and warnings; -v names all */
+#define EXAMPLE_RFC 9110
+#define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
+#define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* without a terminal */
+
+struct telling {
+    struct events *events;
+    const char *library;
+    char real[PATH_MAX]; /* its whole path */
+    bool has_bar;
+    int64_t shown_us;
+    size_t counts[UPDATE_CHANGE_KINDS];
+    size_t lacking, doubts;
+    size_t named[LOG_WARN + 1];  /* lines of each level */
+    size_t new_count;            /* of RFCs */
+    struct buf new_rfcs, others; /* lines for standard output */
+};
+
+static void on_progress(void *arg, size_t done, size_t total)
+{
+    struct telling *t = arg;
+    char line[64];
+    if (clock_mono_us() < t->shown_us + (t->has_bar ? BAR_EVERY_US : LINE_EVERY_US))
+        return;
+    t->shown_us = clock_mono_us();
+    if (total >= done)
+        (void)snprintf(line, sizeof line, "%zu of %zu files, %zu%%", done, total,
+                       100 * done / total);
+    else
+        (void)snprintf(line, sizeof line, "%zu files", done);
+    if (t->has_bar)
+        events_bar(t->events, slice_of(line));
+    else
+        events_say(t->events, "%s", line);
+}
+
+static void format_json(struct telling *t, const struct update_change *c)
+{
+    static const char *const words[] = {
+#define X(name, word) word,
+        UPDATE_CHANGE_MAP(X)
+#undef X
+    };
+    struct buf *out = &t->others;
+    event_json_begin(out, "change", events_since_start_us(t->events));
+    json_text(out, "change", words[c->kind]);
+    json_text(out, "file", c->file);
+    if (c->rfc != 0)
+        json_u64(out, "rfc", c->rfc);
+    if (c->title[0] != '\0')
+        json_text(out, "title", c->title);
+    if (c->kind != UPDATE_NEW)
+        json_text(out, c->kind == UPDATE_REPLACED ? "kept" : "why",
+                  c->kind == UPDATE_REPLACED ? c->kept : c->why);
+    if (c->is_lacking)
+        json_bool(out, "lacking", true);
+    event_json_end(out);
+}
+
+/* May one more file be named at that level? */
+static bool has_room(struct telling *t, enum log_level level)
+{
+    if (t->events->level == EVENTS_VERBOSE)
+        return true;
+    if (t->named[level] == NAMED_MAX)
+        log_write(level, "and so on; -v names all files");
+    return t->named[level]++ < NAMED_MAX;
+}
+
+static void on_doubted(void *arg, const char *file, const char *doubt)
+{
+    struct telling *t = arg;
+    t->doubts++;
+    if (has_room(t, LOG_WARN))
+        log_write(LOG_WARN, "%s %s", file, doubt);
+}
+
+static void on_changed(void *arg, const struct update_change *c)
+{
+    struct telling *t = arg;
+    const enum log_level level = c->is_lacking ? LOG_ERROR : LOG_WARN;
+    t->counts[c->kind]++;
+    t->lacking += c->is_lacking;
+    if (t->events->json) {
+        format_json(t, c);
+    } else if (c->kind == UPDATE_REFUSED || c->kind == UPDATE_ABSENT) {
+        if (has_room(t, level))
+            log_write(level, "%s is %s: %s", c->file,
+                      c->kind == UPDATE_REFUSED ? "not taken" : "lacking", c->why);
+    } else if (c->kind == UPDATE_REPLACED) {
+        buf_printf(&t->others, "replaced: %s; the old one is ", c->file);
+        event_append_clean(&t->others, slice_of(t->library));
+        buf_append_char(&t->others, '/');
+        event_append_clean(&t->others, slice_of(c->kept));
+        buf_append_char(&t->others, '\n');
+    } else if (c->rfc == 0) {
+        buf_printf(&t->others, "new: %s\n", c->file);
+    } else {
+        t->new_count++;
+        buf_printf(&t->new_rfcs, "new: RFC %u%s%s\n", c->rfc, c->title[0] != '\0' ? "  " : "",
+                   c->title);
+    }
+}
+
+static void say_totals(const struct telling *t, const struct update_result *r, bool is_whole)
+{
+    char rest[96] = "the rest is up to date";
+    if (!is_whole)
+        (void)snprintf(rest, sizeof rest, "the update is not complete");
+    else if (r->uncompared > 0)
+        (void)snprintf(rest, sizeof rest, "%zu %s here already, and not compared with the site's",
+                       r->uncompared, r->uncompared == 1 ? "text was" : "texts were");
+    else if (t->doubts > 0)
+        (void)snprintf(rest, sizeof rest, "the rest is as in the source, but see the warnings");
+    events_say(t->events, "%zu new, %zu replaced, %zu not taken; %s", t->counts[UPDATE_NEW],
+               t->counts[UPDATE_REPLACED], t->counts[UPDATE_REFUSED], rest);
+}
+
+static void tell_result(struct telling *t, const struct update_result *r, bool is_whole)
+{
+    struct events *e = t->events;
+    if (t->new_count > LISTED_MAX && e->level != EVENTS_VERBOSE) {
+        buf_clear(&t->new_rfcs);
+        buf_printf(&t->new_rfcs, "new: %zu RFCs\n", t->new_count);
+    }
+    if (e->json) {
+        event_json_begin(&t->others, "updated", events_since_start_us(e));
+        json_text(&t->others, "library", t->real);
+        json_u64(&t->others, "files", r->offered);
+        json_u64(&t->others, "new", t->counts[UPDATE_NEW]);
+        json_u64(&t->others, "replaced", t->counts[UPDATE_REPLACED]);
+        json_u64(&t->others, "refused", t->counts[UPDATE_REFUSED]);
+        json_u64(&t->others, "lacking", t->lacking);
+        json_u64(&t->others, "uncompared", r->uncompared);
+        event_json_end(&t->others);
+    }
+    events_result(e, &t->new_rfcs);
+    events_result(e, &t->others);
+    if (!e->json)
+        say_totals(t, r, is_whole);
+}
+
+static enum cli_exit tell_failure(const struct options *o, struct events *e, enum di_err err,
+                                  const struct update_result *r)
+{
+    struct problem p;
+    problem_set(&p, r->hint, r->why, "%s", r->what);
+    if (r->hint[0] == '\0' && err != DI_IN_USE && err != DI_REMOTE)
+        setup_hint_directory(o, OPT_SHARE, err, options_text(o, OPT_SHARE), &p);
+    events_problem(e, &p);
+    if (err == DI_REMOTE)
+        return CLI_EXIT_INCOMPLETE;
+    return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
+}
+
+/* With --trust alone an update brings nothing that is not signed. */
+static void remind_to_sign(const struct options *o)
+{
+    char what[VOUCHED_WHAT_SIZE];
+    if ((!trust_is_on() || options_flag(o, OPT_UNLISTED)) &&
+        vouched_has_unsigned(options_text(o, OPT_SHARE), what))
+        log_write(LOG_WARN, "%s; run " VOUCHED_SIGN_HINT, what);
+}
+
+/* ---- what follows ---------------------------------------------------------------------------- */
+
+struct stock {
+    size_t count;
+    uint32_t example;
+};
+
+static void count_text(void *arg, uint32_t rfc, const char *name)
+{
+    struct stock *s = arg;
+    (void)name;
+    if (s->count++ == 0 || rfc == EXAMPLE_RFC)
+        s->example = rfc;
+}
+
+/* The library is as good without the index, so a failure here does not change the exit code. */
+static enum di_err build_index(struct inquiry *q, void *arg)
+{
+    const enum di_err err = consult_prepare(q->consult);
+    (void)arg;
+    if (err == DI_CANCELLED)
+        events_say(q->events, "the first search will index the rest");
+    else if (err != DI_OK)
+        log_write(LOG_WARN, "the texts are not indexed for searching: %s; see p2pdi doctor",
+                  options_text(&q->options, OPT_STATE) != NULL ? di_err_text(err)
+                                                               : "there is no state directory");
+    return DI_OK;
+}
+
+static void say_next(const struct options *o, const struct telling *t, bool is_home, uint32_t rfc)
+{
+    const enum setting_source source = o->set[OPT_SHARE].source;
+    const bool is_configured = source == SOURCE_USER || source == SOURCE_SYSTEM;
+    const bool is_anywhere = is_home || (is_configured && !o->set[OPT_SHARE].for_command);
+    char share[PATH_MAX + 16] = "";
+    if (!is_anywhere)
+        (void)snprintf(share, sizeof share, " --share %c%s%c", quote_of(t->real), t->real,
+                       quote_of(t->real));
+    events_say(t->events, "next, in any directory:\n  p2pdi search%s WORDS\n  p2pdi read%s %u",
+               share, share, rfc);
+}
+
+/* Remembers the library, says where it is, and makes it ready for questions. */
+static enum cli_exit hand_over(const struct options *o, const struct telling *t, bool is_whole)
+{
+    const bool is_home = home_remember(o);
+    enum cli_exit code = signals_exit_or(CLI_EXIT_OK);
+    struct stock s = {0};
+    if (code != CLI_EXIT_OK || library_texts(t->library, count_text, NULL, &s) != DI_OK)
+        return code;
+    if (!t->events->json)
+        events_say(t->events, "the library is %s, with %zu RFC%s", t->real, s.count,
+                   s.count == 1 ? "" : "s");
+    if (s.count > 0 && options_flag(o, OPT_SEARCH))
+        code = inquiry_run(o, t->events, build_index, NULL);
+    if (s.count > 0 && code == CLI_EXIT_OK && is_whole && !t->events->json)
+        say_next(o, t, is_home, s.example);
+    return code;
+}
+
+enum cli_exit cmd_update(const struct options *o, struct events *e)
+{
+    struct telling t = {.events = e,
+                        .library = options_text(o, OPT_SHARE),
+                        .has_bar = !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
+                        .shown_us = clock_mono_us()};
+    const struct update_config cfg = {
+        .library = t.library,
+        .from = options_text(o, OPT_FROM),
+        .cancel_fd = signals_fd(),
+        .progress = on_progress,
+        .changed = on_changed,
+        .doubted = on_doubted,
+        .arg = &t,
+    };
+    struct update_result result;
+    buf_init(&t.new_rfcs, EVENTS_RESULT_MAX);
+    buf_init(&t.others, EVENTS_RESULT_MAX);
+    if (cfg.from == NULL && !e->json)
+        events_say(e, "updating from the RFC Editor, " UPDATE_EDITOR_RSYNC);
+    const enum di_err err = update_run(&cfg, &result);
+    events_bar(e, SLICE(""));
+    if (realpath(t.library, t.real) == NULL)
+        (void)snprintf(t.real, sizeof t.real, "%s", t.library);
+    if (result.offered > 0 || t.lacking > 0)
+        tell_result(&t, &result, err == DI_OK);
+    if (result.offered > 0 && err != DI_CANCELLED && e->level != EVENTS_QUIET)
+        remind_to_sign(o);
+    buf_fini(&t.new_rfcs);
+    buf_fini(&t.others);
+    const enum cli_exit code = result.offered > 0 ? hand_over(o, &t, err == DI_OK) : CLI_EXIT_OK;
+    if (err == DI_OK || err == DI_CANCELLED)
+        return signals_exit_or(code);
+    return signals_exit_or(tell_failure(o, e, err, &result));
+}

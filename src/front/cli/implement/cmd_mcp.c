@@ -1,0 +1,145 @@
+/*
+ * `p2pdi mcp`: serves an assistant on standard input and output. Main thread. It also reads the input
+ * during a call, whenever the work asks whether it is cancelled.
+ */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/mcp/answers.h"
+#include "p2pdi/front/mcp/session.h"
+#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/vouched.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define READ_BYTES 16384
+
+struct server {
+    struct events *events;
+    struct mcp_session session;
+    bool has_ended; /* the input has; the calls that have come are still answered */
+    bool is_gone;   /* nobody reads the answers, or a signal has come */
+
+    struct mcp_call call;
+    struct buf text;    /* its answer */
+    struct buf remarks; /* what a command would say on standard error */
+    enum cli_exit code;
+};
+
+/* Sends the answers that are ready. Then takes what the client has sent, or waits for it. */
+static void exchange(struct server *s, bool waits)
+{
+    struct buf *out = &s->session.out;
+    const bool reads = !s->has_ended && !mcp_session_is_full(&s->session);
+    struct pollfd fds[] = {{.fd = reads ? STDIN_FILENO : -1, .events = POLLIN},
+                           {.fd = STDOUT_FILENO}, /* tells when its reader goes */
+                           {.fd = signals_fd(), .events = POLLIN}};
+    if (buf_status(out) != DI_OK)
+        event_writer_break(&s->events->writer);
+    else if (out->len > 0)
+        event_writer_put(&s->events->writer, STDOUT_FILENO, buf_bytes(out), out->len, true);
+    s->is_gone |= buf_status(out) != DI_OK;
+    buf_clear(out);
+    if (s->is_gone || poll(fds, 3, waits && reads ? -1 : 0) <= 0)
+        return;
+    s->is_gone = fds[1].revents != 0 || fds[2].revents != 0;
+    if (fds[0].revents == 0)
+        return;
+    char bytes[READ_BYTES];
+    const ssize_t n = read(STDIN_FILENO, bytes, sizeof bytes);
+    if (n < 0 && (errno == EINTR || errno == EAGAIN))
+        return;
+    s->has_ended = n <= 0;
+    mcp_session_feed(&s->session, n > 0 ? (struct slice){bytes, (size_t)n} : SLICE("\n"));
+}
+
+static bool is_cancelled(void *arg)
+{
+    struct server *s = arg;
+    exchange(s, false);
+    return s->is_gone || s->session.running == NULL;
+}
+
+/* The lines of --trace and -v are for the user, all others for the assistant. */
+static void on_line(void *arg, enum log_level level, struct slice line)
+{
+    struct server *s = arg;
+    if (level != LOG_DEBUG) {
+        buf_printf(&s->remarks, "%.*s\n", (int)line.n, line.p);
+        return;
+    }
+    event_writer_put(&s->events->writer, STDERR_FILENO, line.p, line.n, false);
+    event_writer_put(&s->events->writer, STDERR_FILENO, "\n", 1, true);
+}
+
+static enum di_err ask(struct inquiry *in, void *arg)
+{
+    struct server *s = arg;
+    in->is_cancelled = is_cancelled;
+    in->cancelled_arg = s;
+    return mcp_answer(in, &s->call, &s->text, &s->code);
+}
+
+/*
+ * Each call begins as a command does. So it finds a library, a peer or a signed list that has come
+ * since the server started, and its words go to peers by the rules of `p2pdi search`.
+ */
+static enum cli_exit run_call(struct server *s, const struct options *given)
+{
+    struct options o = {.command = s->call.tool == MCP_SEARCH ? COMMAND_SEARCH : COMMAND_READ};
+    enum cli_exit code = CLI_EXIT_OK;
+    for (enum option_id id = 0; id < OPTION_COUNT && code == CLI_EXIT_OK; id++) {
+        o.set[id] = given->set[id];
+        if (o.set[id].value != NULL && (o.set[id].value = strdup(o.set[id].value)) == NULL)
+            code = events_fail(s->events, CLI_EXIT_OPEN, "", di_err_text(DI_NOMEM), "cannot start");
+    }
+    if (code == CLI_EXIT_OK)
+        code = home_choose(&o, NULL, s->events);
+    if (code == CLI_EXIT_OK) {
+        vouched_look(&o);
+        code = inquiry_run(&o, s->events, ask, s);
+    }
+    options_fini(&o);
+    return code != CLI_EXIT_OK ? code : s->code;
+}
+
+static void answer_call(struct server *s, const struct options *o)
+{
+    buf_init(&s->text, EVENTS_RESULT_MAX);
+    buf_init(&s->remarks, MCP_MESSAGE_MAX);
+    events_redirect(s->events, on_line, s);
+    const enum cli_exit code = run_call(s, o);
+    events_redirect(s->events, NULL, NULL);
+    if (code != CLI_EXIT_OK)
+        buf_clear(&s->text);
+    if (s->text.len > 0 && s->remarks.len > 0)
+        buf_append_str(&s->text, "\nNotes on this answer:\n");
+    buf_append(&s->text, buf_bytes(&s->remarks), s->remarks.len);
+    exchange(s, false); /* a late cancellation counts, too */
+    if (!s->is_gone)
+        mcp_session_finish(&s->session, &s->text, code != CLI_EXIT_OK);
+    exchange(s, false);
+    buf_fini(&s->remarks);
+    buf_fini(&s->text);
+}
+
+enum cli_exit cmd_mcp(const struct options *o, struct events *e)
+{
+    struct server s = {.events = e};
+    if (isatty(STDIN_FILENO) == 1)
+        events_say(e, "p2pdi mcp waits for an assistant's messages in JSON-RPC; Ctrl-D ends it");
+    events_configure(e, false, e->level); /* standard output has no room for events */
+    mcp_session_init(&s.session);
+    while (!s.is_gone) {
+        if (mcp_session_next(&s.session, &s.call))
+            answer_call(&s, o);
+        else if (s.has_ended && s.session.out.len == 0)
+            break;
+        else
+            exchange(&s, true);
+    }
+    mcp_session_fini(&s.session);
+    return signals_exit_or(CLI_EXIT_OK);
+}

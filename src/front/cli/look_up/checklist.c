@@ -1,0 +1,61 @@
+/* See checklist.h. */
+#include "checklist.h"
+
+#include "p2pdi/front/console/event_format.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/requirements.h"
+
+#include <stdio.h>
+
+struct checklist {
+    struct events *events;
+    struct buf out;
+    bool is_unchecked;
+};
+
+static void add(void *arg, const struct rfc_requirement *r)
+{
+    struct checklist *c = arg;
+
+    if (!c->events->json) {
+        rfc_requirement_markdown(&c->out, r);
+        return;
+    }
+    event_json_begin(&c->out, "requirement", events_since_start_us(c->events));
+    json_u64(&c->out, "rfc", r->rfc);
+    json_text(&c->out, "section", r->section == NULL ? "" : r->section->number);
+    json_text(&c->out, "level", r->level);
+    json_text(&c->out, "text", r->text);
+    json_numbers(&c->out, "errata", r->errata, r->erratum_count);
+    if (c->is_unchecked)
+        json_bool(&c->out, "unchecked", true);
+    event_json_end(&c->out);
+}
+
+enum cli_exit checklist_print(struct inquiry *in, const struct rfc_text *t,
+                              const struct rfc_section *s, const struct rfc_notes *notes)
+{
+    struct consult_gaps gaps;
+    char none[CONSULT_SENTENCE_SIZE];
+
+    consult_gaps(in->consult, &gaps);
+
+    struct checklist c = {.events = in->events, .is_unchecked = gaps.is_unchecked};
+
+    buf_init(&c.out, EVENTS_RESULT_MAX);
+
+    const enum di_err err = rfc_requirements_find(t, s, notes, add, &c);
+    const enum cli_exit code = events_table(in->events, &c.out, err == DI_OK);
+
+    snprintf(
+        none, sizeof(none),
+        "%sRFC %u has no key word of BCP 14 in capitals; it may state its rules in other words",
+        s != NULL ? "this section of " : "", t->rfc);
+    if (code == CLI_EXIT_OK && c.out.len == 0)
+        events_gap(in->events, none);
+    else if (!notes->has_errata)
+        events_gap(in->events, "something may be missing: there is no whole errata.json");
+    buf_fini(&c.out);
+    return code;
+}

@@ -1,0 +1,319 @@
+/* `p2pdi info`: what is known about RFCs. Main thread. */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/inquiry.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/rfc/bibtex.h"
+#include "p2pdi/rfc/rfc_set.h"
+
+#include <stdio.h>
+
+#define LABEL_COLUMNS 14
+#define COLUMNS_DEFAULT 80
+#define ITEMS_SHOWN 40 /* of a list, without --verbose */
+#define CITED_SHOWN                                                                                \
+    22 /* of references and citers on a terminal, so that the title stays in sight */
+#define CITED_LAST 4
+#define RFCS_MAX 100000
+
+struct asked {
+    struct number_set rfcs;
+    enum rfc_series series; /* instead of numbers */
+    uint32_t series_number;
+    size_t printed;
+    enum cli_exit code;
+};
+
+/* ---- as text --------------------------------------------------------------------------------- */
+
+struct sheet {
+    struct buf out;
+    struct consult *consult;
+    size_t columns, column;
+    bool is_whole; /* long lists, too */
+};
+
+static void begin_row(struct sheet *s, const char *label)
+{
+    buf_printf(&s->out, "%-*s", LABEL_COLUMNS - 1, label);
+    s->column = LABEL_COLUMNS - 1;
+}
+
+/* Appends words that stay on one line, behind a blank. */
+static void add_words(struct sheet *s, const char *fmt, ...) DI_PRINTF(2, 3);
+static void add_words(struct sheet *s, const char *fmt, ...)
+{
+    char words[RFC_AUTHORS_SIZE];
+    va_list values;
+    va_start(values, fmt);
+    (void)vsnprintf(words, sizeof words, fmt, values);
+    va_end(values);
+    if (s->column >= LABEL_COLUMNS && s->column + 1 + strlen(words) >= s->columns) {
+        buf_append_char(&s->out, '\n');
+        begin_row(s, "");
+    }
+    buf_printf(&s->out, " %s", words);
+    s->column += 1 + strlen(words);
+}
+
+static void add_row(struct sheet *s, const char *label, const char *text)
+{
+    if (*text == '\0')
+        return;
+    begin_row(s, label);
+    for (struct slice rest = slice_of(text); rest.n > 0;) {
+        struct slice word = slice_split(rest, ' ', &rest);
+        add_words(s, "%.*s", (int)word.n, word.p);
+    }
+    buf_append_char(&s->out, '\n');
+}
+
+/* Of a long list it shows the end: the newest. */
+static void add_list(struct sheet *s, const char *label, const struct number_set *list, size_t most,
+                     size_t last)
+{
+    size_t first = s->is_whole || list->count <= most ? 0 : list->count - last;
+    if (list->count == 0)
+        return;
+    begin_row(s, label);
+    if (first > 0)
+        add_words(s, "%zu RFCs; the last are", list->count);
+    for (size_t i = first; i < list->count; i++)
+        add_words(s, "%u%s", list->at[i], i + 1 < list->count ? "," : "");
+    if (first > 0)
+        add_words(s, "(-v shows all)");
+    buf_append_char(&s->out, '\n');
+}
+
+static void add_numbers(struct sheet *s, const char *label, const struct number_set *list)
+{
+    add_list(s, label, list, ITEMS_SHOWN, ITEMS_SHOWN / 2);
+}
+
+static void add_citations(struct sheet *s, const char *label, const struct number_set *list)
+{
+    if (output_columns() > 0)
+        add_list(s, label, list, CITED_SHOWN, CITED_LAST);
+    else
+        add_numbers(s, label, list);
+}
+
+static void add_successors(struct sheet *s, const struct rfc_info *info)
+{
+    const struct number_set *current = &info->lists[INFO_CURRENT];
+    if (info->lists[INFO_OBSOLETED_BY].count == 0)
+        return;
+    output_styled(&s->out, OUTPUT_BOLD, SLICE("This RFC is OBSOLETE."));
+    buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
+    for (size_t i = 0; i < current->count; i++) {
+        char title[RFC_TITLE_SIZE];
+        consult_any_title(s->consult, current->at[i], title);
+        const size_t start = s->out.len;
+        buf_printf(&s->out, "    RFC %u%s", current->at[i], title[0] != '\0' ? "  " : "");
+        output_wrap(&s->out, s->out.len - start, slice_of(title));
+        buf_append_char(&s->out, '\n');
+    }
+    buf_append_char(&s->out, '\n');
+}
+
+static void add_card(struct sheet *s, const struct rfc_card *card)
+{
+    add_row(s, "Authors", card->authors);
+    if (card->year != 0) {
+        begin_row(s, "Date");
+        if (card->day != 0)
+            add_words(s, "%u", card->day);
+        if (card->month != 0)
+            add_words(s, "%s", rfc_month_text(card->month));
+        add_words(s, "%u\n", card->year);
+    }
+    add_row(s, "Status", rfc_status_text(card->status));
+    if (card->series != RFC_SERIES_NONE) {
+        begin_row(s, "Part of");
+        add_words(s, "%s %u\n", rfc_series_text(card->series), card->series_number);
+    }
+}
+
+static void add_errata(struct sheet *s, const struct rfc_info *info)
+{
+    const char *label = "Errata";
+    if (info->erratum_count == 0)
+        add_row(s, label, info->has_errata ? "none" : "not known: no errata.json could be read");
+    for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++) {
+        size_t count = 0;
+        for (size_t i = 0; i < info->erratum_count; i++)
+            count += info->errata[i].state == state;
+        if (count == 0)
+            continue;
+        begin_row(s, label);
+        add_words(s, "%zu %s:", count, rfc_erratum_state_word(state));
+        for (size_t i = 0; i < info->erratum_count; i++)
+            if (info->errata[i].state == state)
+                add_words(s, "%u%s", info->errata[i].id, --count > 0 ? "," : "");
+        buf_append_char(&s->out, '\n');
+        label = "";
+    }
+}
+
+/* All but who cites it. */
+static void add_facts(struct sheet *s, const struct rfc_info *info)
+{
+    char name[RFC_TITLE_SIZE + 32];
+    (void)snprintf(name, sizeof name, "RFC %u  %s", info->card.rfc, info->card.title);
+    output_styled(&s->out, OUTPUT_BOLD, slice_trim(slice_of(name)));
+    buf_append_str(&s->out, "\n\n");
+    if (info->is_unchecked)
+        add_row(s, "Unchecked", "the signed list does not vouch for all of these facts");
+    add_successors(s, info);
+    add_card(s, &info->card);
+    add_numbers(s, "Obsoletes", &info->lists[INFO_OBSOLETES]);
+    add_numbers(s, "Obsoleted by", &info->lists[INFO_OBSOLETED_BY]);
+    add_numbers(s, "Updates", &info->lists[INFO_UPDATES]);
+    add_numbers(s, "Updated by", &info->lists[INFO_UPDATED_BY]);
+    add_citations(s, "Normative", &info->lists[INFO_NORMATIVE]);
+    add_citations(s, "Informative", &info->lists[INFO_INFORMATIVE]);
+    add_citations(s, "References", &info->lists[INFO_UNDIVIDED]);
+    if (info->lists[INFO_UNDIVIDED].count > 0)
+        add_row(s, "", "(the text does not say which of these are normative)");
+    if (!info->has_text)
+        add_row(s, "References", "not known without the text");
+    add_errata(s, info);
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static void flush(struct inquiry *in, struct asked *a, struct buf *out)
+{
+    enum cli_exit code = events_table(in->events, out, true);
+    a->code = code != CLI_EXIT_OK ? code : a->code;
+    buf_clear(out);
+}
+
+/* Only the full-text index knows who cites an RFC. So the rest is shown before that is made. */
+static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_info *info)
+{
+    struct events *e = in->events;
+    size_t columns = output_columns();
+    struct sheet s = {.consult = in->consult,
+                      .columns = columns > 0 ? columns : COLUMNS_DEFAULT,
+                      .is_whole = e->level == EVENTS_VERBOSE};
+    buf_init(&s.out, EVENTS_RESULT_MAX);
+    if (!e->json) {
+        buf_append_str(&s.out, a->printed++ > 0 ? "\n" : "");
+        add_facts(&s, info);
+        flush(in, a, &s.out);
+    }
+    enum di_err err = consult_citers(in->consult, info);
+    if (err == DI_OK && e->json) {
+        event_json_begin(&s.out, "info", events_since_start_us(e));
+        search_json_info(&s.out, info);
+        event_json_end(&s.out);
+    } else if (err == DI_OK) {
+        add_citations(&s, "Cited by", &info->lists[INFO_CITED_BY]);
+    }
+    flush(in, a, &s.out);
+    buf_fini(&s.out);
+    return err;
+}
+
+static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_info *info)
+{
+    struct buf entry, event;
+    buf_init(&entry, EVENTS_RESULT_MAX);
+    buf_init(&event, EVENTS_RESULT_MAX);
+    buf_append_str(&entry, a->printed++ > 0 && !in->events->json ? "\n" : "");
+    if (info->is_unchecked)
+        buf_append_str(&entry, "% unchecked: the signed list does not vouch for this entry\n");
+    rfc_bibtex(&entry, &info->card);
+    event_json_begin(&event, "bibtex", events_since_start_us(in->events));
+    json_u64(&event, "rfc", info->card.rfc);
+    json_slice(&event, "entry", (struct slice){buf_bytes(&entry), entry.len});
+    if (info->is_unchecked)
+        json_bool(&event, "unchecked", true);
+    event_json_end(&event);
+    flush(in, a, in->events->json && buf_status(&entry) == DI_OK ? &event : &entry);
+    buf_fini(&event);
+    buf_fini(&entry);
+}
+
+static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
+{
+    struct rfc_info info;
+    char what[48];
+    const bool is_cited = options_flag(&in->options, OPT_BIBTEX);
+    enum di_err err = consult_info(in->consult, rfc, !is_cited, &info);
+    if (err == DI_OK && is_cited && info.card.title[0] == '\0')
+        err = DI_NOT_FOUND;
+    if (signals_exit_code() != 0) {
+        err = DI_CANCELLED;
+    } else if (err == DI_OK && is_cited) {
+        print_entry(in, a, &info);
+    } else if (err == DI_OK) {
+        err = print_info(in, a, &info);
+    } else if (err == DI_NOT_FOUND && info.is_not_issued) {
+        a->code = inquiry_not_issued(in, rfc);
+        err = DI_OK;
+    } else if (err == DI_NOT_FOUND) {
+        (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
+        a->code = inquiry_nobody(in, what);
+        err = DI_OK;
+    }
+    rfc_info_fini(&info);
+    return err;
+}
+
+static enum di_err tell_all(struct inquiry *in, void *arg)
+{
+    struct asked *a = arg;
+    enum di_err err = DI_OK;
+    if (a->series != RFC_SERIES_NONE)
+        err = inquiry_series(in, a->series, a->series_number, &a->rfcs, &a->code);
+    for (size_t i = 0; i < a->rfcs.count && err == DI_OK; i++)
+        err = tell_one(in, a, a->rfcs.at[i]);
+    if (err == DI_OK)
+        inquiry_tell_gaps(in);
+    return err;
+}
+
+static enum cli_exit read_arguments(struct slice text, struct events *e, struct asked *a)
+{
+    enum rfc_set_part part = RFC_SET_END;
+    struct rfc_range range;
+    struct slice word = text;
+    char why[RFC_SET_WHY_SIZE] = "";
+    a->series = rfc_series_parse(slice_trim(text), &a->series_number);
+    if (a->series != RFC_SERIES_NONE)
+        return CLI_EXIT_OK;
+    while ((part = rfc_set_next(&text, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE &&
+           a->rfcs.count + (range.last - range.first) < RFCS_MAX)
+        for (uint32_t rfc = range.first; rfc <= range.last; rfc++)
+            (void)number_set_add(&a->rfcs, rfc);
+    if (part == RFC_SET_END && a->rfcs.count > 0)
+        return CLI_EXIT_OK;
+    struct slice name = word;
+    if (typed_take(&name, "bcp") || typed_take(&name, "std") || typed_take(&name, "fyi"))
+        (void)snprintf(why, sizeof why, "info takes a name such as bcp14 only by itself");
+    else if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
+        (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14");
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi info 9110, or p2pdi search WORDS", why,
+                       "cannot tell about `%.*s`", shown(word), word.p);
+}
+
+enum cli_exit cmd_info(const struct options *o, struct events *e)
+{
+    struct asked a = {0};
+    struct buf text;
+    buf_init(&text, EVENTS_RESULT_MAX);
+    for (int i = 0; i < o->arg_count; i++)
+        buf_printf(&text, "%s ", o->args[i]);
+    enum cli_exit code = read_arguments((struct slice){buf_bytes(&text), text.len}, e, &a);
+    if (code == CLI_EXIT_OK)
+        code = inquiry_run(o, e, tell_all, &a);
+    buf_fini(&text);
+    number_set_fini(&a.rfcs);
+    return code != CLI_EXIT_OK ? code : a.code;
+}

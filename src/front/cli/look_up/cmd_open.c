@@ -1,0 +1,143 @@
+/*
+ * `p2pdi open`: shows a page of the library in the browser. The pages come from the user's running
+ * peer, or else from a peer of this process that nobody else can reach. Main thread.
+ */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/browser.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/html/html.h"
+#include "p2pdi/common/service/gate.h"
+#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/rfc_set.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define TYPED_MAX 1024
+#define ADDRESS_MAX 4096 /* a byte may become three */
+
+/* Appends the page of "9110" or "9110#8.3". False: the text is something else. */
+static bool append_rfc(struct buf *out, const char *typed)
+{
+    const char *hash = strchr(typed, '#');
+    struct slice rest = {typed, hash != NULL ? (size_t)(hash - typed) : strlen(typed)}, word;
+    char section[RFC_SECTION_SIZE];
+    struct rfc_range range;
+
+    if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
+        range.first != range.last || typed_trim(rest).n > 0)
+        return false;
+    buf_printf(out, "/read/%" PRIu32 "%s", range.first, hash != NULL ? "#" : "");
+    if (hash != NULL && rfc_anchor_number(hash + 1, section))
+        buf_printf(out, "%s-%s", isdigit((unsigned char)section[0]) ? "section" : "appendix",
+                   section);
+    else if (hash != NULL)
+        html_url_part(out, slice_of(hash + 1));
+    return true;
+}
+
+static void append_page(struct buf *out, const char *typed)
+{
+    if (*typed == '\0') {
+        buf_append_char(out, '/');
+    } else if (!append_rfc(out, typed)) {
+        buf_append_str(out, "/search?q=");
+        html_url_part(out, slice_of(typed));
+    }
+}
+
+static void print_address(struct events *e, const char *address)
+{
+    struct buf line;
+
+    buf_init(&line, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&line, "page", events_since_start_us(e));
+        json_text(&line, "url", address);
+        event_json_end(&line);
+    } else {
+        buf_printf(&line, "%s\n", address);
+    }
+    events_result(e, &line);
+    buf_fini(&line);
+}
+
+/* With --json the caller is a program, and gets only the address. */
+static enum cli_exit show(struct events *e, const char *site, const char *typed)
+{
+    struct buf address;
+
+    buf_init(&address, ADDRESS_MAX);
+    buf_append_str(&address, site);
+    append_page(&address, typed);
+    buf_append_char(&address, '\0');
+    const enum di_err err = buf_status(&address);
+    if (err == DI_OK) {
+        print_address(e, buf_bytes(&address));
+        if (!e->json && !browser_show(buf_bytes(&address)))
+            events_say(e, "neither $BROWSER nor xdg-open has shown it: open this address yourself");
+    }
+    buf_fini(&address);
+    return err == DI_OK ? CLI_EXIT_OK
+                        : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "open");
+}
+
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct events *e = arg;
+
+    if (ev->kind == PEER_EV_ERROR || e->level == EVENTS_VERBOSE)
+        events_peer(e, ev);
+}
+
+static enum cli_exit serve(const struct options *o, struct events *e, const char *typed)
+{
+    char site[BROWSER_SITE_SIZE];
+    struct setup_peer own;
+    struct problem p;
+
+    if (access(options_text(o, OPT_SHARE), F_OK) != 0)
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi update fills one, and --share names one", "",
+                           "there is no library %.150s", options_text(o, OPT_SHARE));
+    gate_set_web(GATE_WEB_LOCAL);
+    enum cli_exit code = setup_peer_open(o, on_event, NULL, e, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(e, &p);
+        return code;
+    }
+    if (peer_wait_scanned(own.peer) == DI_OK && browser_site(peer_addr(own.peer), false, site)) {
+        events_say(e, "showing %s to this machine until Ctrl-C", options_text(o, OPT_SHARE));
+        code = show(e, site, typed);
+    }
+    if (code == CLI_EXIT_OK)
+        (void)input_sleep(INT64_MAX);
+    setup_peer_close(&own);
+    return signals_exit_or(code);
+}
+
+enum cli_exit cmd_open(const struct options *o, struct events *e)
+{
+    char typed[TYPED_MAX + 1] = "";
+    struct state_running peer;
+    size_t len = 0;
+
+    for (int i = 0; i < o->arg_count && len <= TYPED_MAX; i++)
+        len += (size_t)snprintf(typed + len, sizeof(typed) - len, "%s%s", i > 0 ? " " : "",
+                                o->args[i]);
+    if (len > TYPED_MAX)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi open 9110", "these words are too long",
+                           "open");
+    if (options_text(o, OPT_STATE) != NULL &&
+        state_running_find_site(options_text(o, OPT_STATE), options_text(o, OPT_SHARE), &peer))
+        return signals_exit_or(show(e, peer.site, typed));
+    return serve(o, e, typed);
+}

@@ -1,0 +1,459 @@
+/*
+ * `p2pdi read`: prints an RFC or a section of it, or opens the reader there. Without arguments it
+ * opens the list of the library. Main thread.
+ */
+#include "checklist.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/dashboard/librarian.h"
+#include "p2pdi/front/dashboard/top_screen.h"
+#include "p2pdi/front/setup/inquiry.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/rfc_set.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ARGUMENTS_SIZE 2048
+
+struct reading {
+    struct top_screen screen; /* first, since the screen's callbacks get its address */
+    struct inquiry *inquiry;
+    enum rfc_series series; /* the user has named one in place of an RFC */
+    uint32_t series_number;
+    char series_name[32];
+    struct number_set parts; /* of that series */
+    struct briefs briefs;    /* of these, until the screen takes them */
+    uint32_t rfc;
+    char anchor[RFC_ANCHOR_SIZE];
+    enum cli_exit code;
+    uint32_t last_rfc; /* the last text that was opened, which the reader asks for again: */
+    struct buf last;
+};
+
+static enum di_err load_text(struct reading *r, uint32_t rfc)
+{
+    if (r->last_rfc == rfc)
+        return DI_OK;
+    buf_clear(&r->last);
+
+    const enum di_err err = consult_text(r->inquiry->consult, rfc, &r->last);
+
+    r->last_rfc = err == DI_OK ? rfc : 0;
+    return err;
+}
+
+/* For the reader; *bytes are for free(). DI_NOT_FOUND: neither the library nor a peer has it. */
+static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+{
+    struct reading *r = ctx;
+    const enum di_err err = load_text(r, rfc);
+
+    inquiry_end_wait(r->inquiry);
+    if (err != DI_OK)
+        return err;
+    *len = r->last.len;
+    *bytes = malloc(*len + 1);
+    if (*bytes == NULL)
+        return DI_NOMEM;
+    memcpy(*bytes, buf_bytes(&r->last), *len);
+    return DI_OK;
+}
+
+static void find_notes(void *ctx, const struct rfc_text *t, struct rfc_notes *out,
+                       struct consult_gaps *gaps)
+{
+    const struct reading *r = ctx;
+
+    (void)!consult_notes(r->inquiry->consult, t->rfc, out); /* the text is shown in any case */
+    (void)!consult_findings(r->inquiry->consult, t, RFC_FINDINGS_ALL, out);
+    consult_gaps(r->inquiry->consult, gaps);
+    inquiry_end_wait(r->inquiry);
+}
+
+/* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", "bcp14", or a link. false: *word is wrong. */
+static bool parse_words(const char *all, struct reading *r, struct slice *word)
+{
+    struct slice rest = typed_trim(slice_of(all));
+    const char *digit = strpbrk(all, "0123456789"); /* "RFC #9111" has no anchor */
+    const char *hash = digit == NULL ? NULL : strchr(digit, '#');
+    struct rfc_range range = {0};
+
+    rest.n = hash == NULL ? rest.n : (size_t)(hash - rest.p);
+    r->series = rfc_series_parse(rest, &r->series_number);
+    if (r->series != RFC_SERIES_NONE)
+        rest.n = 0;
+    else if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, word) != RFC_SET_RANGE ||
+             range.first != range.last)
+        return false;
+    r->rfc = range.first;
+    typed_skip(&rest, TYPED_BLANKS ",");
+    text_clean(r->anchor, sizeof(r->anchor), typed_trim(hash == NULL ? rest : slice_of(hash + 1)));
+    return true;
+}
+
+bool cmd_read_takes(int argc, char *const *argv)
+{
+    char two[ARGUMENTS_SIZE]; /* "RFC 9110", "BCP 14" */
+    struct reading r;
+    struct slice word;
+
+    snprintf(two, sizeof(two), "%s %s", argv[0], argc > 1 ? argv[1] : "");
+    return argv[0][0] != '-' && (parse_words(argv[0], &r, &word) || parse_words(two, &r, &word));
+}
+
+static bool opens_screen(const struct options *o, const struct events *e)
+{
+    return !options_flag(o, OPT_REQUIREMENTS) && cmd_read_has_terminal(e);
+}
+
+static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
+{
+    char all[ARGUMENTS_SIZE] = "", why[160];
+    struct slice word = {all, 0};
+
+    for (int i = 0; i < o->arg_count; i++)
+        snprintf(all + strlen(all), sizeof(all) - strlen(all), " %s", o->args[i]);
+    if (o->arg_count == 0 ? opens_screen(o, e) : parse_words(all, r, &word))
+        return CLI_EXIT_OK;
+    snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(word), word.p);
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2",
+                       o->arg_count == 0 ? "an argument is missing" : why, "read");
+}
+
+/* Names the section above it, if there is one: "4" for "4.9". */
+static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, char *number)
+{
+    char hint[64], why[64], *dot;
+
+    snprintf(why, sizeof(why), "it has no section %s", number);
+    while (rfc_text_section(t, number) == NULL && (dot = strrchr(number, '.')) != NULL)
+        *dot = '\0';
+
+    bool has_above = rfc_text_section(t, number) != NULL;
+
+    snprintf(hint, sizeof(hint), "p2pdi read %u%s%s", t->rfc, has_above ? "#" : "",
+             has_above ? number : "");
+    return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read RFC %u", t->rfc);
+}
+
+/* ---- printing -------------------------------------------------------------------------------- */
+
+static void format_lines(struct buf *out, const struct rfc_text *t, const char *anchor,
+                         bool underlines)
+{
+    struct rfc_section place;
+
+    if (!rfc_anchor_lines(t, anchor, &place))
+        place = (struct rfc_section){.end = t->count};
+
+    size_t end = place.end;
+
+    while (end > 0 && t->lines[end - 1].len == 0)
+        end--;
+    for (size_t i = place.line; i < end; i++) {
+        buf_append(out, t->lines[i].text, t->lines[i].len);
+        buf_append_char(out, '\n');
+        if (underlines)
+            rfc_notes_underline(out, t, i);
+    }
+}
+
+static void format_event(struct buf *out, const struct reading *r, const struct rfc_text *t,
+                         const struct rfc_section *s, const struct buf *lines,
+                         const struct rfc_notes *notes)
+{
+    const struct rfc_finding *successor =
+        s == NULL ? NULL : rfc_notes_successor(notes, (size_t)(s - t->sections));
+    struct consult_gaps gaps;
+
+    consult_gaps(r->inquiry->consult, &gaps);
+    event_json_begin(out, "text", events_since_start_us(r->inquiry->events));
+    json_u64(out, "rfc", t->rfc);
+    json_text(out, "section", s == NULL ? "" : s->number);
+    json_text(out, "title", s == NULL ? "" : s->title);
+    json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
+    if (successor != NULL) {
+        json_object_begin(out, "successor");
+        json_u64(out, "rfc", successor->rfc);
+        json_text(out, "section", successor->section);
+        json_object_end(out);
+    }
+    if (gaps.is_unchecked)
+        json_bool(out, "unchecked", true);
+    event_json_end(out);
+}
+
+static void tell_successors(struct events *e, const struct rfc_text *t, const struct rfc_section *s,
+                            const struct rfc_notes *notes)
+{
+    struct buf said;
+
+    buf_init(&said, EVENTS_RESULT_MAX);
+    if (notes->current.count > 0) {
+        buf_printf(&said, "RFC %u is obsolete. In force in its place: ", t->rfc);
+        rfc_notes_list(&said, &notes->current);
+        buf_append_char(&said, '\n');
+    }
+    if (s != NULL)
+        rfc_notes_describe(&said, notes, t, s);
+    if (said.len > 0)
+        events_say(e, "%.*s", (int)said.len - 1, buf_bytes(&said));
+    buf_fini(&said);
+}
+
+static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text *t,
+                           const struct rfc_section *s)
+{
+    struct consult *c = r->inquiry->consult;
+    struct rfc_notes notes = {0};
+    enum cli_exit code = CLI_EXIT_OK;
+    struct buf lines, event;
+
+    buf_init(&lines, EVENTS_RESULT_MAX);
+    buf_init(&event, EVENTS_RESULT_MAX);
+    (void)!consult_notes(c, r->rfc, &notes); /* the text is shown in any case */
+
+    bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
+
+    format_lines(&lines, t, r->anchor, !e->json);
+    complete = complete && buf_status(&lines) == DI_OK;
+    if (!e->json) /* at once, since the findings may have to wait for other peers */
+        code = events_table(e, &lines, complete);
+    if (s != NULL && (e->json || e->level != EVENTS_QUIET))
+        (void)!consult_findings(c, t, RFC_FINDINGS_ALL, &notes);
+    if (e->json) {
+        format_event(&event, r, t, s, &lines, &notes);
+        code = events_table(e, &event, complete);
+    }
+    tell_successors(e, t, s, &notes);
+    buf_fini(&event);
+    buf_fini(&lines);
+    rfc_notes_fini(&notes);
+    return code;
+}
+
+static enum cli_exit print_checklist(struct inquiry *in, const struct rfc_text *t,
+                                     const struct rfc_section *s)
+{
+    struct rfc_notes notes = {0};
+
+    (void)!consult_notes(in->consult, t->rfc, &notes); /* the checklist says what it lacks */
+
+    const enum cli_exit code = checklist_print(in, t, s, &notes);
+
+    if (s != NULL && in->events->level != EVENTS_QUIET)
+        (void)!consult_findings(in->consult, t, RFC_FINDINGS_ALL, &notes);
+    tell_successors(in->events, t, s, &notes);
+    rfc_notes_fini(&notes);
+    return code;
+}
+
+/* ---- on a terminal --------------------------------------------------------------------------- */
+
+static const struct inquiry_screen waits = {screen_tell_wait, screen_ends_wait};
+
+bool cmd_read_has_terminal(const struct events *e)
+{
+    char why[256];
+
+    return !e->json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 &&
+           screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
+}
+
+/* Adds a row to the list on the screen. No other thread runs yet. */
+static bool add_row(void *arg, uint32_t rfc, const char *title)
+{
+    struct reading *r = arg;
+    struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
+
+    if (row == NULL)
+        r->code = inquiry_no_text(r->inquiry, r->rfc, DI_NOMEM);
+    else
+        *row = (struct snap_rfc){
+            .rfc = rfc, .state = SNAP_RFC_HELD, .title = shared_text_new(slice_of(title))};
+    return row != NULL;
+}
+
+static bool hand_over_briefs(void *library, size_t documents, struct briefs *out)
+{
+    struct reading *r = library;
+
+    (void)documents;
+    if (r->briefs.count == 0)
+        return false;
+    briefs_fini(out);
+    *out = r->briefs;
+    r->briefs = (struct briefs){0};
+    return true;
+}
+
+static void add_parts(struct reading *r)
+{
+    if (r->parts.count < 2)
+        return;
+    /* The list is shown also without years and statuses. */
+    (void)!consult_briefs(r->inquiry->consult, &(struct briefs_question){.rfcs = &r->parts},
+                          &r->briefs);
+    for (size_t i = 0; i < r->parts.count && r->code == CLI_EXIT_OK; i++) {
+        char title[RFC_TITLE_SIZE];
+
+        consult_any_title(r->inquiry->consult, r->parts.at[i], title);
+        (void)add_row(r, r->parts.at[i], title);
+    }
+}
+
+/* The parts of a series are listed behind the reader. */
+static enum cli_exit show(struct events *e, struct reading *r)
+{
+    struct tui_config cfg = {.kind = r->parts.count > 1 ? TUI_LIBRARY : TUI_PEER,
+                             .title = r->series_name,
+                             .open = open_text,
+                             .notes = find_notes,
+                             .briefs = hand_over_briefs,
+                             .library = r,
+                             .read_rfc = r->rfc,
+                             .read_section = r->anchor};
+
+    add_parts(r);
+    /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
+    inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
+    r->inquiry->screen = &waits;
+    return r->code != CLI_EXIT_OK ? r->code : top_screen_run(&r->screen, e, &cfg);
+}
+
+/* Shows the list of the library. It asks no other machine. */
+static enum di_err browse(struct inquiry *in, struct reading *r)
+{
+    const struct librarian_config with = {.state = options_text(&in->options, OPT_STATE),
+                                          .library = options_text(&in->options, OPT_SHARE),
+                                          .second = in->options.second_library,
+                                          .has_index = options_flag(&in->options, OPT_SEARCH),
+                                          .wake_fd = r->screen.wake};
+    struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
+    const enum di_err err = consult_titles(in->consult, add_row, r);
+    char why[256];
+
+    if (err != DI_OK || r->code != CLI_EXIT_OK)
+        return err;
+    if (r->screen.board.content.rfcs.count == 0) {
+        snprintf(why, sizeof(why), "%.200s has no RFCs", with.library);
+        r->code = events_fail(in->events, CLI_EXIT_USAGE,
+                              "p2pdi update, which fills one, or p2pdi --help", why,
+                              "there is no library to open");
+        return DI_OK;
+    }
+    in->has_looked = true;
+    in->screen = &waits;
+
+    struct librarian *librarian = librarian_new(&with, &cfg);
+
+    r->code = top_screen_run(&r->screen, in->events, &cfg);
+    librarian_free(librarian);
+    return DI_OK;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_text *t)
+{
+    const struct options *o = &r->inquiry->options;
+    const struct rfc_section *s = rfc_anchor_find(t, r->anchor);
+    char number[RFC_SECTION_SIZE];
+
+    if (s == NULL && rfc_anchor_number(r->anchor, number))
+        return fail_to_find(e, t, number);
+    if (opens_screen(o, e))
+        return show(e, r);
+
+    enum cli_exit code =
+        options_flag(o, OPT_REQUIREMENTS) ? print_checklist(r->inquiry, t, s) : print(e, r, t, s);
+
+    if (r->anchor[0] != '\0' && !rfc_anchor_lines(t, r->anchor, &(struct rfc_section){0}))
+        events_say(e, "#%s names no section, so this is the whole RFC", r->anchor);
+    return code;
+}
+
+static enum di_err read_rfc(struct inquiry *in, struct reading *r)
+{
+    struct rfc_text *t = NULL;
+    enum di_err err = load_text(r, r->rfc);
+
+    if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked &&
+        access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
+        return err; /* the whole library cannot be read */
+    if (err == DI_OK)
+        err = rfc_text_new(r->rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
+    r->code = err == DI_OK ? read_text(in->events, r, t) : inquiry_no_text(in, r->rfc, err);
+    rfc_text_free(t);
+    return DI_OK;
+}
+
+/* Prints all parts, one behind the other. The reader opens the first one that can be read. */
+static enum di_err read_series(struct inquiry *in, struct reading *r)
+{
+    enum di_err err = inquiry_series(in, r->series, r->series_number, &r->parts, &r->code);
+    enum cli_exit worst = r->code;
+    char hint[RFC_ANCHOR_SIZE + 32];
+
+    snprintf(r->series_name, sizeof(r->series_name), "%s %u", rfc_series_text(r->series),
+             r->series_number);
+    if (err == DI_OK && r->parts.count > 1 && r->anchor[0] != '\0') {
+        snprintf(hint, sizeof(hint), "p2pdi read %u#%s", r->parts.at[0], r->anchor);
+        r->code = events_fail(in->events, CLI_EXIT_USAGE, hint,
+                              "it has several RFCs, and each has its own sections",
+                              "cannot read a section of %s", r->series_name);
+        return DI_OK;
+    }
+    for (size_t i = 0;
+         i < r->parts.count && err == DI_OK && in->screen == NULL && signals_exit_code() == 0;
+         i++) {
+        r->rfc = r->parts.at[i];
+        r->code = CLI_EXIT_OK;
+        err = read_rfc(in, r);
+        worst = r->code != CLI_EXIT_OK ? r->code : worst;
+    }
+    r->code = worst;
+    return err;
+}
+
+static enum di_err read_any(struct inquiry *in, void *arg)
+{
+    struct reading *r = arg;
+
+    r->inquiry = in;
+    if (in->options.arg_count == 0)
+        return browse(in, r);
+
+    const enum di_err err = r->series != RFC_SERIES_NONE ? read_series(in, r) : read_rfc(in, r);
+
+    if (err == DI_OK)
+        inquiry_tell_gaps(in);
+    return err;
+}
+
+enum cli_exit cmd_read(const struct options *o, struct events *e)
+{
+    struct reading r = {0};
+    const enum di_err err = top_screen_init(&r.screen);
+    enum cli_exit code =
+        err == DI_OK ? parse(o, e, &r)
+                     : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
+
+    r.screen.filled = true;          /* no other thread fills it */
+    buf_init(&r.last, SIZE_MAX / 2); /* the library and the download have their limits */
+    if (code == CLI_EXIT_OK)
+        code = inquiry_run(o, e, read_any, &r);
+    top_screen_fini(&r.screen);
+    number_set_fini(&r.parts);
+    briefs_fini(&r.briefs);
+    buf_fini(&r.last);
+    return code != CLI_EXIT_OK ? code : r.code;
+}

@@ -1,0 +1,176 @@
+/* `p2pdi search`: the best RFCs for some words, each with its best sections. Main thread. */
+#include "hit_lines.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/inquiry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MARGIN "    "
+#define FURTHER "  - " /* before the second and third section */
+#define AROUND_ROWS 3  /* on a terminal: the command, what to type next, and the prompt */
+
+struct searched {
+    struct search_request request;
+    enum cli_exit code;
+};
+
+/* ---- for pipes and files --------------------------------------------------------------------- */
+
+static void append_context(struct buf *out, const char *text)
+{
+    if (text[0] != '\0')
+        buf_printf(out, MARGIN "%s\n", text);
+}
+
+/* Names the section as `read` takes it. */
+static void append_place(struct buf *out, uint32_t rfc, const struct hit_section *s)
+{
+    if (s->number[0] != '\0')
+        buf_printf(out, "%u#%s ", rfc, s->number);
+    buf_append_str(out, s->title);
+}
+
+static void append_hit(struct buf *out, const struct search_hit *hit)
+{
+    char name[RFC_TITLE_SIZE + 32];
+    (void)snprintf(name, sizeof name, "RFC %u  %s", hit->rfc, hit->title);
+    const struct slice trimmed = slice_trim(slice_of(name));
+    buf_append(out, trimmed.p, trimmed.n);
+    buf_append_str(out, "\n" MARGIN);
+    if (hit->is_obsolete) {
+        buf_append_str(out, "OBSOLETE");
+        for (size_t i = 0; i < hit->current_count; i++)
+            buf_printf(out, "%s%u", i == 0 ? ", see RFC " : ", ", hit->current[i]);
+        buf_append_str(out, "; ");
+    }
+    buf_append_str(out,
+                   hit->status == RFC_STATUS_UNKNOWN ? "No status" : rfc_status_text(hit->status));
+    if (hit->year != 0)
+        buf_printf(out, ", %u", hit->year);
+    if (hit->sections[0].number[0] != '\0' || hit->sections[0].title[0] != '\0')
+        buf_append_str(out, "; ");
+    append_place(out, hit->rfc, &hit->sections[0]);
+    if (hit->is_unchecked)
+        buf_append_str(out, " (unchecked)");
+    buf_append_char(out, '\n');
+    append_context(out, hit->sections[0].text);
+    for (size_t i = 1; i < hit->section_count; i++) {
+        buf_append_str(out, FURTHER);
+        append_place(out, hit->rfc, &hit->sections[i]);
+        buf_append_char(out, '\n');
+        append_context(out, hit->sections[i].text);
+    }
+}
+
+static enum cli_exit print_hits(struct events *e, const struct search_results *r)
+{
+    struct buf out;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    for (size_t i = 0; i < r->count; i++) {
+        if (e->json) {
+            event_json_begin(&out, "hit", events_since_start_us(e));
+            search_json_hit(&out, &r->hits[i]);
+            search_json_correction(&out, r);
+            event_json_end(&out);
+        } else {
+            buf_append_str(&out, i > 0 ? "\n" : "");
+            append_hit(&out, &r->hits[i]);
+        }
+    }
+    enum cli_exit code = events_table(e, &out, true);
+    buf_fini(&out);
+    return code;
+}
+
+/* ---- on a terminal --------------------------------------------------------------------------- */
+
+static size_t rows_of(size_t bytes)
+{
+    return (bytes + output_columns() - 1) / output_columns();
+}
+
+/* Returns the rows that are left for hits. Without a limit from the user, the screen is the limit. */
+static size_t rows_for_hits(struct inquiry *in, const struct search_results *r)
+{
+    struct consult_gaps gaps;
+    size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
+    if (in->options.set[OPT_LIMIT].source != SOURCE_DEFAULT)
+        return SIZE_MAX;
+    consult_gaps(in->consult, &gaps);
+    for (size_t i = 0; i < gaps.count; i++)
+        taken += rows_of(strlen("p2pdi: ") + strlen(gaps.sentences[i]));
+    return output_rows() > taken ? output_rows() - taken : 0;
+}
+
+static enum cli_exit show_hits(struct inquiry *in, const struct search_results *r)
+{
+    const char *section = r->hits[0].sections[0].number;
+    char more[48] = "";
+    struct buf out;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    const size_t shown = hit_lines_format(&out, r, rows_for_hits(in, r));
+    const enum cli_exit code = events_table(in->events, &out, true);
+    buf_fini(&out);
+    if (shown < r->count)
+        (void)snprintf(more, sizeof more, "; -n %zu shows more", r->count);
+    events_say(in->events, "To read: p2pdi %u%s%s%s", r->hits[0].rfc, section[0] != '\0' ? "#" : "",
+               section, more);
+    return code;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static enum di_err find(struct inquiry *in, void *arg)
+{
+    struct searched *s = arg;
+    struct search_results results = {0};
+    char what[QUERY_BYTES_MAX + 32];
+    enum di_err err = consult_search(in->consult, &s->request, &results);
+    if (err == DI_OK && signals_exit_code() == 0) {
+        (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
+        if (results.count == 0)
+            s->code = inquiry_nobody(in, what);
+        else if (in->events->json || output_columns() == 0)
+            s->code = print_hits(in->events, &results);
+        else
+            s->code = show_hits(in, &results);
+        if (results.remark[0] != '\0')
+            events_gap(in->events, results.remark);
+        inquiry_tell_gaps(in);
+    }
+    free(results.hits);
+    return err;
+}
+
+enum cli_exit cmd_search(const struct options *o, struct events *e)
+{
+    struct searched s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
+                                     .limit = (size_t)options_number(o, OPT_LIMIT)}};
+    struct buf typed;
+    buf_init(&typed, QUERY_BYTES_MAX);
+    /* The shell has taken the quotes off a phrase that stands among other words. */
+    for (int i = 0; i < o->arg_count; i++) {
+        const char *word = o->args[i];
+        bool is_phrase = o->arg_count > 1 && strchr(word, ' ') != NULL && strchr(word, '"') == NULL;
+        buf_append_str(&typed, i > 0 ? " " : "");
+        buf_append_str(&typed, is_phrase ? "\"" : "");
+        buf_append_str(&typed, word);
+        buf_append_str(&typed, is_phrase ? "\"" : "");
+    }
+    enum di_err err = buf_status(&typed);
+    if (err == DI_OK)
+        err = query_parse((struct slice){buf_bytes(&typed), typed.len}, &s.request.query);
+    buf_fini(&typed);
+    if (err != DI_OK)
+        return events_fail(e, CLI_EXIT_USAGE, "leave out some words", "",
+                           "the words have more than %d bytes", QUERY_BYTES_MAX);
+    if (query_is_empty(&s.request.query))
+        return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
+                           "nothing found");
+    enum cli_exit code = inquiry_run(o, e, find, &s);
+    return code != CLI_EXIT_OK ? code : s.code;
+}

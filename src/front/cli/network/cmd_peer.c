@@ -1,0 +1,204 @@
+/*
+ * `p2pdi peer` and `p2pdi mirror`: a peer that runs batch commands, or serves until a signal comes.
+ * Main thread.
+ */
+#include "p2pdi/front/batch/script.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/cli/network/mirror_report.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/screen.h"
+#include "p2pdi/front/setup/browser.h"
+#include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/lab/lab.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+/* Where the commands come from. */
+struct source {
+    const char *name;
+    const char *text; /* NULL: there are none, or they come from standard input */
+    char *path;       /* the argument, without "~" */
+    char *owned;      /* the contents of a file */
+    bool input;       /* standard input */
+};
+
+/* Reads a file of commands. */
+static enum cli_exit read_file(const struct options *o, struct events *e, const char *file,
+                               struct source *out)
+{
+    struct problem p;
+
+    enum di_err err = text_file_read(file, INPUT_MAX, &out->owned);
+    out->name = file;
+    out->text = out->owned;
+    if (err == DI_OK)
+        return CLI_EXIT_OK;
+    problem_set(&p, "p2pdi peer --batch FILE", cli_unreadable(err), "cannot read %.200s", file);
+    if (err != DI_DIRECTORY && err != DI_NOT_FOUND)
+        problem_hint(&p, "ls -l %c%.200s%c", quote_of(file), file, quote_of(file));
+    else if (options_text(o, OPT_BATCH) == NULL)
+        option_hint_argument(o, file, &p);
+    events_problem(e, &p);
+    return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
+}
+
+static enum cli_exit choose_source(const struct options *o, struct events *e, struct source *out)
+{
+    const char *file = o->arg_count > 0 ? o->args[0] : NULL;
+    const char *batch = options_text(o, OPT_BATCH);
+    bool input = false; /* --batch alone: the file, or else standard input */
+
+    *out = (struct source){.name = SCRIPT_OPTION, .text = options_text(o, OPT_COMMAND)};
+    bool named = batch != NULL && !options_parse_flag(batch, &input);
+    if ((out->text != NULL) + (file != NULL) + named > 1)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi peer --help", "each of them gives commands",
+                           "%s and a file together", out->text != NULL ? "-c" : "--batch=FILE");
+    if (named)
+        file = batch;
+    else if (file != NULL && option_value_copy(KIND_FILE, file, &out->path) == DI_OK)
+        file = out->path;
+    if (out->text != NULL || (file == NULL && !input))
+        return CLI_EXIT_OK;
+    if (file != NULL && strcmp(file, "-") != 0)
+        return read_file(o, e, file, out);
+    out->input = true;
+    return CLI_EXIT_OK;
+}
+
+/* A configuration that makes peers mirrors does not change what a script does. */
+static bool is_mirror(const struct options *o, const struct source *source)
+{
+    bool has_script = source->input || source->text != NULL;
+    return o->command == COMMAND_MIRROR ||
+           (options_flag(o, OPT_MIRROR) &&
+            (!has_script || o->set[OPT_MIRROR].source == SOURCE_LINE));
+}
+
+static enum cli_exit run_script(struct batch_session *s, const struct source *source)
+{
+    struct peer_status status;
+    enum cli_exit code = source->input
+                             ? script_run_input(s)
+                             : script_run_text(s, source->name, 1, slice_of(source->text));
+
+    peer_status(s->peer, &status);
+    if (code == CLI_EXIT_OK && status.syncing && !s->quit && signals_exit_code() == 0)
+        events_say(s->events, "sync ends with the commands; `p2pdi mirror` goes on");
+    return code;
+}
+
+/* Does a file or pipe wait to be read? */
+static bool has_input(void)
+{
+    int bytes = 0;
+    return isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+/* Those who hear what the peer reports. */
+struct audience {
+    struct screen *screen;
+    struct mirror_report report;
+};
+
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct audience *a = arg;
+
+    screen_on_event(a->screen, ev);
+    mirror_report_on_news(&a->report);
+}
+
+static void on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
+                     size_t len)
+{
+    screen_on_trace(((struct audience *)arg)->screen, received, remote, bytes, len);
+}
+
+static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
+                         struct audience *a)
+{
+    struct screen *screen = a->screen;
+    struct setup_peer own;
+    struct problem p;
+    struct input input;
+    char site[BROWSER_SITE_SIZE];
+    const bool mirrors = is_mirror(o, source);
+
+    e->is_mirror = mirrors;
+    enum cli_exit code = setup_peer_open(o, on_event, on_trace, a, &own, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(e, &p);
+        return code;
+    }
+    if (own.made != NULL && screen_is_hidden(screen))
+        events_say(e, "made the library %s, it is empty", own.made);
+    if (source->text == NULL && browser_site(peer_addr(own.peer), true, site))
+        events_say(e, "in a browser: %s/", site);
+    if (screen_is_hidden(screen))
+        screen_serve_peer(screen, own.peer, own.state.path, options_text(o, OPT_SHARE));
+    input_init(&input, source->input);
+    struct batch_command hold = {.verb = BATCH_HOLD};
+    state_note_forget(own.state.path, MIRROR_NOTE);
+    if (mirrors) {
+        peer_mirror(own.peer, LAB_RFC_FIRST - 1); /* without generated samples */
+        mirror_report_start(&a->report, &own);
+    }
+    struct batch_session s = {
+        .peer = own.peer, .events = e, .input = &input, .manual = options_flag(o, OPT_MANUAL)};
+    if (source->input || source->text != NULL)
+        code = run_script(&s, source);
+    else if (!screen_is_hidden(screen))
+        code = screen_run_peer(screen, own.peer, own.state.path,
+                               options_flag(o, OPT_MANUAL) ? NULL : "register; pquery; rfcquery");
+    else {
+        if (!mirrors && has_input())
+            events_say(e, "standard input is not read: `p2pdi peer --batch` runs its commands");
+        s.input = NULL;
+        code = batch_run(&s, &hold);
+    }
+    input_fini(&input);
+    mirror_report_stop(&a->report);
+    if (screen_is_hidden(screen))
+        screen_serve_end(screen);
+    setup_peer_close(&own);
+    return signals_exit_or(batch_end(&s, code));
+}
+
+enum cli_exit cmd_peer(const struct options *o, struct events *e)
+{
+    struct source source;
+    struct audience a = {0};
+    struct batch_session check = {.events = e}; /* without a peer */
+    struct nearby nearby;
+
+    enum cli_exit code = choose_source(o, e, &source);
+    /* An error in a script is reported before anything starts. */
+    if (code == CLI_EXIT_OK && source.text != NULL)
+        code = script_run_text(&check, source.name, 1, slice_of(source.text));
+    if (code == CLI_EXIT_OK) {
+        o = nearby_server(o, e, &nearby);
+        code = signals_exit_or(CLI_EXIT_OK);
+    }
+    if (code == CLI_EXIT_OK)
+        code = screen_open(o, e, source.text == NULL && !source.input, &a.screen);
+    if (code == CLI_EXIT_OK) {
+        mirror_report_init(&a.report, o, e);
+        code = run(o, e, &source, &a);
+        mirror_report_fini(&a.report);
+    }
+    screen_free(a.screen);
+    free(source.owned);
+    free(source.path);
+    return code;
+}
+
+enum cli_exit cmd_mirror(const struct options *o, struct events *e)
+{
+    return cmd_peer(o, e);
+}

@@ -1,0 +1,122 @@
+/* `p2pdi rs`: a registration server until a signal comes. Main thread. */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/screen.h"
+#include "p2pdi/front/setup/browser.h"
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/peer/peer.h"
+#include "p2pdi/rs/finder.h"
+#include "p2pdi/rs/rs.h"
+
+#include <stdio.h>
+
+/* The address by which other machines reach the server. false: they cannot. */
+static bool address_for_others(const struct addr *listens, struct addr *out)
+{
+    *out = *listens;
+    if (!addr_is_any(listens))
+        return !addr_is_loopback(listens);
+    bool found = net_own_address(out);
+    out->port = listens->port;
+    return found;
+}
+
+/* Tells what to type on other machines. */
+static void tell_command(struct events *e, struct rs *rs, bool on_screen)
+{
+    char server[ADDR_TEXT_SIZE], line[128];
+    struct addr at;
+
+    if (!address_for_others(rs_addr(rs), &at))
+        return;
+    if (at.port == PEER_RS_PORT)
+        addr_format_host(&at, server);
+    else
+        addr_format(&at, server);
+    int len = snprintf(line, sizeof(line), "on other machines: p2pdi peer --rs %s", server);
+    events_say(e, "%s", line);
+    if (on_screen) /* A server's dashboard shows nothing below a warning in its last line. */
+        rs_view_log(rs, SNAP_WARN, (struct slice){line, (size_t)len});
+}
+
+/* Lets programs of this network find the server, unless the user does not want that. */
+static struct finder *answer_finders(const struct options *o, const struct rs *rs)
+{
+    struct finder *f = NULL;
+    bool wanted = options_text(o, OPT_DISCOVER) == NULL || options_flag(o, OPT_DISCOVER);
+
+    if (!wanted || addr_is_loopback(rs_addr(rs)))
+        return NULL;
+    enum di_err err = finder_start(rs_addr(rs), &f);
+    if (err != DI_OK)
+        log_write(LOG_WARN, "other machines need --rs to find this server: %s", di_err_text(err));
+    return f;
+}
+
+/* Serves in the opened state directory. */
+static enum cli_exit serve(const struct options *o, struct events *e, struct screen *screen,
+                           struct rs_config *cfg)
+{
+    struct problem p;
+    struct rs *rs = NULL;
+    char why[256] = "", site[BROWSER_SITE_SIZE];
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (e->level == EVENTS_NORMAL)
+        log_set_level(LOG_INFO);
+    enum di_err err = rs_start(cfg, &rs, why);
+    if (err != DI_OK) {
+        code = setup_failed(o, err, why, &p);
+        events_problem(e, &p);
+        return code;
+    }
+    if (screen_is_hidden(screen)) /* who reads the next line may want to see it */
+        screen_serve_rs(screen, rs, cfg->state);
+    events_listening(e, rs_addr(rs));
+    if (browser_site(rs_addr(rs), true, site))
+        events_say(e, "in a browser: %s/library", site);
+    tell_command(e, rs, !screen_is_hidden(screen));
+    struct finder *finder = answer_finders(o, rs);
+    if (screen_is_hidden(screen)) {
+        (void)input_sleep(INT64_MAX);
+        screen_serve_end(screen);
+    } else {
+        code = screen_run_rs(screen, rs, cfg->state);
+    }
+    finder_stop(finder);
+    rs_stop(rs);
+    return signals_exit_or(code);
+}
+
+enum cli_exit cmd_rs(const struct options *o, struct events *e)
+{
+    struct problem p;
+    struct state_dir state = {.lock_fd = -1};
+    struct screen *screen = NULL;
+    struct rs_config cfg = {.workers = (unsigned)options_number(o, OPT_WORKERS),
+                            .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
+                            .trace_arg = e};
+
+    enum cli_exit code = screen_open(o, e, true, &screen);
+    if (code != CLI_EXIT_OK)
+        return code;
+    cfg.news = screen_on_news;
+    cfg.news_arg = screen;
+    code = setup_listen(o, &cfg.listen, &p);
+    if (code == CLI_EXIT_OK)
+        code = setup_state(o, "rs", &state, &p);
+    if (code == CLI_EXIT_OK) {
+        cfg.state = state.path;
+        code = serve(o, e, screen, &cfg);
+    } else {
+        events_problem(e, &p);
+    }
+    screen_free(screen);
+    state_dir_close(&state);
+    return code;
+}

@@ -1,0 +1,136 @@
+/* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/top/daemons.h"
+#include "p2pdi/front/top/top.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/front/widget/terminal.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+static void format_json(struct buf *out, const struct events *e, const struct daemon *d)
+{
+    char host[ADDR_HOST_SIZE];
+
+    event_json_begin(out, "service", events_since_start_us(e));
+    if (d->understood) {
+        addr_format_host(&d->addr, host);
+        json_text(out, "kind", d->is_rs ? "rs" : "peer");
+        json_text(out, "host", host);
+        json_u64(out, "port", d->addr.port);
+        json_text(out, "directory", d->place);
+    }
+    json_text(out, "version", d->version);
+    event_json_end(out);
+}
+
+static void format_text(struct buf *out, const struct daemon *d)
+{
+    if (d->understood)
+        buf_printf(out, "%-6u  %-6s  %s\n", (unsigned)d->addr.port, d->is_rs ? "server" : "peer",
+                   d->place);
+    else
+        buf_printf(out, "?       ?       (it runs p2pdi %s: restart it)\n", d->version);
+}
+
+/* Lists them, so that the user can name one by its port. */
+static enum cli_exit list(struct events *e, const struct daemons *all)
+{
+    struct buf out;
+
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (!e->json)
+        buf_append_str(&out, "port    what    directory\n");
+    for (size_t i = 0; i < all->count; i++)
+        if (e->json)
+            format_json(&out, e, &all->list[i]);
+        else
+            format_text(&out, &all->list[i]);
+    enum cli_exit code = events_table(e, &out, true);
+    buf_fini(&out);
+    if (code == CLI_EXIT_OK && !e->json)
+        events_say(e, "`p2pdi top PORT` shows one of them");
+    return code;
+}
+
+/* Nothing runs here that could be shown. */
+static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
+{
+    const char *why = "nothing runs that this user may see", *hint = "p2pdi peer </dev/null &";
+
+    if (all->silent > 0)
+        why = "the one that runs does not answer";
+    else if (all->foreign > 0) {
+        why = "those that run belong to other users";
+        hint = "sudo p2pdi top";
+    } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
+        why = "none has its state in the directory of --state";
+    return events_fail(e, CLI_EXIT_OPEN, hint, why,
+                       "there is no peer or server without a terminal");
+}
+
+static bool has_terminal(struct events *e)
+{
+    char why[256] = "";
+
+    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
+        return true;
+    (void)events_fail(e, CLI_EXIT_USAGE, "p2pdi peers", why, "the dashboard cannot be shown");
+    return false;
+}
+
+static enum cli_exit show(const struct options *o, struct events *e, const struct daemon *d)
+{
+    if (d->understood)
+        return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
+    return events_fail(e, CLI_EXIT_OPEN, "restart it, or use the program that it was started with",
+                       "only the same version can show it", "it runs p2pdi %s, and this is %s",
+                       d->version, p2pdi_version());
+}
+
+/* Without an argument: the only one, or a list, which programs get in any case. */
+static enum cli_exit show_any(const struct options *o, struct events *e, const struct daemons *all)
+{
+    if (all->count == 0)
+        return fail_none(o, e, all);
+    return all->count == 1 && !e->json ? show(o, e, &all->list[0]) : list(e, all);
+}
+
+/* A port alone means one of this machine, which shows its owner more than others. */
+static const struct daemon *find_port(const struct daemons *all, uint16_t port)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (all->list[i].understood && all->list[i].addr.port == port)
+            return &all->list[i];
+    return NULL;
+}
+
+enum cli_exit cmd_top(const struct options *o, struct events *e)
+{
+    struct daemons all = {0};
+    struct slice host = {0};
+    uint16_t port = PEER_RS_PORT;
+    const struct daemon *d = NULL;
+    enum di_err err = DI_OK;
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (o->arg_count > 0 && (!addr_split(slice_of(o->args[0]), &host, &port) || port == 0))
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi top HOST:PORT", "it is no address", "%.200s",
+                           o->args[0]);
+    if (host.n == 0)
+        err = daemons_find(o, &all);
+    if (o->arg_count > 0)
+        d = find_port(&all, port);
+    if (err != DI_OK)
+        code = events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "top");
+    else if (o->arg_count == 0)
+        code = show_any(o, e, &all);
+    else if (d != NULL)
+        code = show(o, e, d);
+    else
+        code = has_terminal(e) ? top_far_show(o, e, host, port) : CLI_EXIT_USAGE;
+    daemons_fini(&all);
+    return code;
+}

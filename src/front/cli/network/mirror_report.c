@@ -1,0 +1,194 @@
+/*
+ * The thread "report" looks at the mirror after each event, and goes on looking while something is
+ * lacking. It says only what it has seen twice in a row: a document is offered a moment before its
+ * download begins.
+ */
+#include "p2pdi/front/cli/network/mirror_report.h"
+
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/setup/home.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/peer/standing.h"
+
+#include <string.h>
+
+#define LOOK_US (300 * CLOCK_US_PER_MS)
+#define PROGRESS_US (10 * CLOCK_US_PER_S) /* also between looks at what stays lacking */
+
+enum phase { PHASE_WORKING, PHASE_LACKING, PHASE_COMPLETE };
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static void append_lacking(struct buf *out, const struct peer_standing *s)
+{
+    const char *gap = " ";
+    if (s->lacking > 0) {
+        buf_printf(out, " %zu RFC%s (", s->lacking, plural(s->lacking));
+        for (size_t i = 0; i < s->range_count && i < STANDING_RANGES_MAX; i++) {
+            buf_printf(out, "%s%u", i > 0 ? ", " : "", s->ranges[i].first);
+            if (s->ranges[i].last != s->ranges[i].first)
+                buf_printf(out, "-%u", s->ranges[i].last);
+        }
+        buf_append_str(out, s->range_count > STANDING_RANGES_MAX ? " and more)" : ")");
+        gap = " and ";
+    }
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if ((s->companions & 1U << c) != 0) {
+            buf_printf(out, "%s%s", gap, companion_name(c));
+            gap = " and ";
+        }
+    }
+}
+
+/* Appends what follows "the mirror". With --trust alone, other peers add nothing to the goal. */
+static enum phase describe(const struct peer_standing *s, bool takes_unlisted, struct buf *out)
+{
+    const bool needs_peers = !trust_is_on() || takes_unlisted;
+    char date[SUMS_DATE_SIZE];
+
+    if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
+        if (s->pending > 0)
+            buf_printf(out, "still has %zu RFC%s to get", s->pending, plural(s->pending));
+        else
+            buf_append_str(out, "is finding out what there is to get");
+        return PHASE_WORKING;
+    }
+    sums_format_date(s->serial, date);
+    if (trust_is_on() && s->serial == 0) {
+        buf_append_str(out, "waits for a signed list: no peer that answers has one");
+    } else if (s->lacking > 0 || s->companions != 0) {
+        buf_append_str(out, "still lacks");
+        append_lacking(out, s);
+        if (!needs_peers)
+            buf_printf(out, " of the signed list of %s", date);
+    } else if (needs_peers && s->silent > 0) {
+        buf_printf(out, "may lack RFCs: no answer from %zu peer%s", s->silent, plural(s->silent));
+    } else if (needs_peers && (!s->has_heard || s->held == 0)) {
+        buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some", s->held,
+                   plural(s->held));
+    } else {
+        buf_printf(out, "has everything %s%s: %zu RFC%s",
+                   needs_peers ? "that the peers offer" : "in the signed list of ",
+                   needs_peers ? "" : date, s->held, plural(s->held));
+        return PHASE_COMPLETE;
+    }
+    return PHASE_LACKING;
+}
+
+static void tell(const struct mirror_report *r, const struct peer_standing *s, enum phase phase,
+                 const char *sentence)
+{
+    struct buf line;
+
+    (void)home_remember(r->options);
+    (void)!state_note_save(r->own->state.path, MIRROR_NOTE, sentence); /* status does without */
+    if (!r->events->json) {
+        events_say(r->events, "the mirror %s", sentence);
+        return;
+    }
+    buf_init(&line, EVENTS_RESULT_MAX);
+    event_json_begin(&line, "mirror", events_since_start_us(r->events));
+    json_bool(&line, "has_all", phase == PHASE_COMPLETE);
+    json_u64(&line, "held", s->held);
+    json_u64(&line, "lacking", s->pending + s->lacking);
+    json_text(&line, "what", sentence);
+    event_json_end(&line);
+    events_result(r->events, &line);
+    buf_fini(&line);
+}
+
+/* Waits a moment, and then for news until that time. False: the thread has to end. */
+static bool rest(struct mirror_report *r, int64_t until_us)
+{
+    const int64_t soonest_us = clock_mono_us() + LOOK_US;
+
+    lock_acquire(&r->lock);
+    while (!r->stop && cond_wait_until(&r->wake, &r->lock, soonest_us))
+        continue;
+    while (!r->stop && !r->has_news && until_us == INT64_MAX)
+        cond_wait(&r->wake, &r->lock);
+    while (!r->stop && !r->has_news && cond_wait_until(&r->wake, &r->lock, until_us))
+        continue;
+    r->has_news = false;
+    const bool goes_on = !r->stop;
+    lock_release(&r->lock);
+    return goes_on;
+}
+
+static void run(void *arg)
+{
+    struct mirror_report *r = arg;
+    char seen[MIRROR_SENTENCE_SIZE] = "", told[MIRROR_SENTENCE_SIZE] = "";
+    int64_t until_us = 0, progress_us = clock_mono_us() + PROGRESS_US;
+    struct peer_standing s;
+    struct buf text;
+
+    buf_init(&text, MIRROR_SENTENCE_SIZE);
+    while (rest(r, until_us)) {
+        const int64_t now_us = clock_mono_us();
+        peer_standing(r->own->peer, &s);
+        buf_clear(&text);
+        const enum phase phase = describe(&s, options_flag(r->options, OPT_UNLISTED), &text);
+        const struct slice sentence = {buf_bytes(&text), text.len};
+        const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
+
+        (void)text_clean(seen, sizeof(seen), sentence);
+        if (buf_status(&text) == DI_OK && strcmp(seen, told) != 0 &&
+            (is_steady || (phase == PHASE_WORKING && now_us >= progress_us))) {
+            tell(r, &s, phase, seen);
+            memcpy(told, seen, sizeof(told));
+        }
+        if (now_us >= progress_us || is_steady)
+            progress_us = now_us + PROGRESS_US;
+        until_us = is_steady ? progress_us : 0;
+        if (is_steady && phase == PHASE_COMPLETE)
+            until_us = INT64_MAX;
+    }
+    buf_fini(&text);
+}
+
+void mirror_report_init(struct mirror_report *r, const struct options *o, struct events *e)
+{
+    *r = (struct mirror_report){.options = o, .events = e};
+    lock_init(&r->lock);
+    cond_init(&r->wake);
+}
+
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own)
+{
+    r->own = own;
+    if (thread_start(&r->thread, "report", run, r) != DI_OK)
+        log_write(LOG_WARN, "the mirror cannot say how far it is: no thread could be started");
+}
+
+void mirror_report_on_news(struct mirror_report *r)
+{
+    lock_acquire(&r->lock);
+    if (!r->has_news)
+        cond_signal(&r->wake);
+    r->has_news = true;
+    lock_release(&r->lock);
+}
+
+void mirror_report_stop(struct mirror_report *r)
+{
+    lock_acquire(&r->lock);
+    r->stop = true;
+    cond_signal(&r->wake);
+    lock_release(&r->lock);
+    thread_join(&r->thread);
+    if (r->own != NULL)
+        (void)home_remember(r->options);
+}
+
+void mirror_report_fini(struct mirror_report *r)
+{
+    cond_fini(&r->wake);
+    lock_fini(&r->lock);
+}

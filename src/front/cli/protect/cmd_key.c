@@ -1,0 +1,351 @@
+/* `p2pdi key`: makes, adds, shows and drops the keys in the user's file. Main thread. */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/membership.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/key.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/common/state/state.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct key_command {
+    struct events *events;
+    const char *path;
+    char target[PATH_MAX]; /* the same, or where its link leads: a link stays a link */
+    const char *name;      /* of the key to drop */
+    struct key_list list;
+};
+
+/* ---- the file -------------------------------------------------------------------------------- */
+
+/* Makes the directories above a file, as far as they are missing. */
+static void make_directories(char *path)
+{
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        enum di_err ignored = state_make_directory(path, 0700); /* making the file reports it */
+        (void)ignored;
+        *slash = '/';
+    }
+}
+
+/* Fills the new file. It gets the owner, group and mode of the old one: a service may read it. */
+static bool fill(int fd, const char *old, const struct buf *text)
+{
+    struct stat st;
+
+    if (stat(old, &st) == 0 &&
+        (fchown(fd, st.st_uid, st.st_gid) != 0 || fchmod(fd, st.st_mode & 0660) != 0))
+        return false;
+    errno = ENOSPC; /* what a short write means */
+    return write(fd, buf_bytes(text), text->len) == (ssize_t)text->len &&
+           disk_sync(fd, fsync, NULL) == DI_OK;
+}
+
+/* Replaces the file in one step, since running programs read it at any time. */
+static enum di_err replace(const char *path, const char *unfinished, const struct buf *text)
+{
+    const int fd = open(unfinished, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return di_err_from_errno(errno);
+
+    const bool is_done = fill(fd, path, text) && rename(unfinished, path) == 0;
+    const enum di_err err = is_done ? DI_OK : di_err_from_errno(errno);
+
+    close(fd);
+    if (!is_done)
+        (void)unlink(unfinished);
+    return err;
+}
+
+/*
+ * Replaces the file, or removes it if the text is empty. The new file always
+ * has the same name at first, so the next change deletes the keys that a killed program left there. The
+ * lock on the directory keeps it from deleting the file of a program that still runs.
+ */
+static enum di_err change(const struct key_command *k, const struct buf *text)
+{
+    char unfinished[PATH_MAX + 16], dir[PATH_MAX];
+    enum di_err err = DI_OK;
+
+    snprintf(unfinished, sizeof(unfinished), "%s.unfinished", k->target);
+    snprintf(dir, sizeof(dir), "%s", k->target);
+    make_directories(dir);
+
+    const int dir_fd = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (dir_fd >= 0)
+        (void)flock(dir_fd, LOCK_EX); /* some disks have no locks */
+    (void)unlink(unfinished);
+    if (text->len > 0)
+        err = replace(k->target, unfinished, text);
+    else if (unlink(k->path) != 0)
+        err = di_err_from_errno(errno);
+    if (dir_fd >= 0) {
+        if (err == DI_OK)
+            err = disk_sync(dir_fd, fsync, NULL);
+        close(dir_fd);
+    }
+    return err;
+}
+
+/* Writes the list. An empty one removes the file. */
+static enum cli_exit save(const struct key_command *k)
+{
+    struct buf text;
+
+    buf_init(&text, KEY_FILE_MAX);
+    key_list_format(&k->list, &text);
+
+    enum di_err err = buf_status(&text);
+
+    if (err == DI_OK)
+        err = change(k, &text);
+    buf_fini(&text);
+    return err == DI_OK ? CLI_EXIT_OK
+                        : events_fail(k->events, CLI_EXIT_OPEN, "--key OTHER-FILE",
+                                      di_err_text(err), "cannot write %.200s", k->path);
+}
+
+/* ---- what is printed ------------------------------------------------------------------------- */
+
+enum shown { NAMES, SECRETS };
+
+static void print(struct events *e, const struct key_list *list, enum shown what)
+{
+    char text[KEY_TEXT_SIZE];
+    struct buf out;
+
+    buf_init(&out, KEY_FILE_MAX);
+    if (!e->json && what == SECRETS)
+        key_list_format(list, &out);
+    for (size_t i = 0; i < list->count; i++) {
+        if (e->json) {
+            key_format(&list->key[i], text);
+            event_json_begin(&out, "key", events_since_start_us(e));
+            json_text(&out, "name", list->key[i].name);
+            if (what == SECRETS)
+                json_text(&out, "key", text);
+            event_json_end(&out);
+        } else if (what == NAMES) {
+            buf_printf(&out, "%s\n", list->key[i].name);
+        }
+    }
+    events_result(e, &out);
+    buf_fini(&out);
+}
+
+static enum cli_exit fail_none(const struct key_command *k)
+{
+    return events_fail(k->events, CLI_EXIT_OPEN,
+                       "p2pdi key new to begin a network, or p2pdi key add to join one", "",
+                       "there is no key in %.200s", k->path);
+}
+
+static enum cli_exit run_names(struct key_command *k)
+{
+    print(k->events, &k->list, NAMES);
+    return k->list.count > 0 ? CLI_EXIT_OK : fail_none(k);
+}
+
+static enum cli_exit run_show(struct key_command *k)
+{
+    print(k->events, &k->list, SECRETS);
+    return k->list.count > 0 ? CLI_EXIT_OK : fail_none(k);
+}
+
+/* ---- changes --------------------------------------------------------------------------------- */
+
+/* Puts those of the keys in front that are not in the list, and saves it. */
+static enum cli_exit put(struct key_command *k, const struct key_list *more)
+{
+    struct key_list *list = &k->list;
+    const size_t had = list->count;
+
+    for (size_t i = more->count; i-- > 0;) {
+        if (key_list_find(list, slice_of(more->key[i].name)) != NULL)
+            continue;
+        if (list->count == KEYS_MAX)
+            return events_fail(k->events, CLI_EXIT_USAGE, "p2pdi key drop NAME",
+                               "a file holds at most 4 keys", "%.200s is full", k->path);
+        memmove(list->key + 1, list->key, list->count++ * sizeof(list->key[0]));
+        list->key[0] = more->key[i];
+    }
+
+    enum cli_exit code = list->count > had ? save(k) : CLI_EXIT_OK;
+
+    if (code != CLI_EXIT_OK)
+        return code;
+    events_say(k->events, "key %s is in %s%s", more->key[0].name, k->path,
+               list->count == had ? " already" : "");
+    if (had == 0)
+        events_say(k->events, "p2pdi uses it from its next start on");
+    else if (list->count > had)
+        events_say(k->events, "when all members have it, on each of them: p2pdi key drop %s",
+                   list->key[list->count - 1].name);
+    return CLI_EXIT_OK;
+}
+
+static enum cli_exit run_new(struct key_command *k)
+{
+    struct key_list made = {.count = 1};
+    enum di_err err = key_make(&made.key[0]);
+
+    if (err != DI_OK)
+        return events_fail(k->events, CLI_EXIT_OPEN, "", di_err_text(err), "cannot make a key");
+
+    enum cli_exit code = put(k, &made);
+
+    if (code == CLI_EXIT_OK) {
+        events_say(k->events, "on the other machines, run `p2pdi key add` and type:");
+        print(k->events, &made, SECRETS);
+    }
+    return code;
+}
+
+/* Reads one line from a terminal, or all that a pipe or file has. */
+static void read_input(struct events *e, struct buf *out)
+{
+    const bool is_typed = isatty(STDIN_FILENO) == 1;
+    struct input in;
+    struct slice line;
+
+    if (is_typed)
+        events_say(e, "type the key that `p2pdi key show` prints on a member's machine:");
+    input_init(&in, true);
+    while (buf_status(out) == DI_OK && !(is_typed && out->len > 0) &&
+           input_line(&in, &line) == INPUT_LINE) {
+        buf_append(out, line.p, line.n);
+        buf_append_char(out, '\n');
+    }
+    input_fini(&in);
+}
+
+static enum cli_exit run_add(struct key_command *k)
+{
+    struct key_list given;
+    struct buf text;
+    char why[KEY_WHY_SIZE] = "it is too long";
+
+    buf_init(&text, KEY_FILE_MAX);
+    read_input(k->events, &text);
+
+    enum di_err err = buf_status(&text);
+
+    if (err == DI_OK)
+        err = key_list_parse((struct slice){buf_bytes(&text), text.len}, &given, why);
+    buf_fini(&text);
+    if (signals_exit_code() != 0)
+        return signals_exit_or(CLI_EXIT_OK);
+    if (err != DI_OK)
+        return events_fail(k->events, CLI_EXIT_USAGE, "compare it with p2pdi key show there", why,
+                           "that is not a key");
+
+    enum cli_exit code = put(k, &given);
+
+    if (code == CLI_EXIT_OK && k->events->json)
+        print(k->events, &given, NAMES);
+    return code;
+}
+
+/*
+ * Names the files beside the key file that still have the dropped key. An editor or an earlier release
+ * may have left them, but so may the user: they are not deleted.
+ */
+static void tell_of_copies(const struct key_command *k)
+{
+    char pattern[PATH_MAX + 1], why[KEY_WHY_SIZE];
+    struct key_list copy;
+    glob_t found;
+
+    snprintf(pattern, sizeof(pattern), "%s*", k->target);
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        if (key_list_load(found.gl_pathv[i], &copy, why) == DI_OK &&
+            key_list_find(&copy, slice_of(k->name)) != NULL)
+            log_write(LOG_WARN, "%.200s still has that key: delete it unless you need it",
+                      found.gl_pathv[i]);
+    globfree(&found);
+}
+
+static enum cli_exit run_drop(struct key_command *k)
+{
+    const struct key *found = key_list_find(&k->list, slice_of(k->name));
+
+    if (found == NULL)
+        return events_fail(k->events, CLI_EXIT_USAGE, "p2pdi key, which lists the names", "",
+                           "no key in %.200s has that name", k->path);
+
+    size_t at = (size_t)(found - k->list.key);
+
+    memmove(k->list.key + at, found + 1, (--k->list.count - at) * sizeof(*found));
+
+    enum cli_exit code = save(k);
+
+    if (code == CLI_EXIT_OK)
+        events_say(k->events, "key %s is dropped: %s", k->name,
+                   k->list.count > 0
+                       ? "running programs end its connections"
+                       : "it was the last one, so p2pdi is open to anybody from its next start on");
+    if (code == CLI_EXIT_OK)
+        tell_of_copies(k);
+    return code;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static const struct action {
+    const char *word;
+    int arg_count;
+    enum cli_exit (*run)(struct key_command *k);
+    const char *misused; /* what is said if the arguments are more or fewer */
+} actions[] = {
+    {"", 0, run_names, "the word behind `key` is empty"},
+    {"new", 1, run_new, "a key is always random: `key new` takes nothing more"},
+    {"add", 1, run_add, "it asks for the key: other users could read it on the command line"},
+    {"show", 1, run_show, "`key show` takes nothing more"},
+    {"drop", 2, run_drop, "it takes the name of one key, which `p2pdi key` lists"},
+};
+
+/* No message repeats an argument: it may be a key. */
+enum cli_exit cmd_key(const struct options *o, struct events *e)
+{
+    struct key_command k = {.events = e, .path = options_text(o, OPT_KEY)};
+    const struct action *a = NULL;
+    char why[KEY_WHY_SIZE];
+
+    for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
+        if (strcmp(o->arg_count > 0 ? o->args[0] : "", actions[i].word) == 0)
+            a = &actions[i];
+    if (a == NULL || o->arg_count != a->arg_count)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help",
+                           a != NULL ? a->misused : "it knows new, add, show and drop", "key%s%s",
+                           a != NULL ? " " : "", a != NULL ? a->word : "");
+    if (k.path == NULL || strcmp(k.path, OPTION_NO_KEY) == 0)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
+                           k.path == NULL ? "HOME is not set" : "the setting `key` is none",
+                           "no place to keep keys");
+    if (realpath(k.path, k.target) == NULL)
+        snprintf(k.target, sizeof(k.target), "%s", k.path);
+    k.name = o->arg_count > 1 ? o->args[1] : NULL;
+
+    enum di_err err = key_list_load(k.path, &k.list, why);
+
+    return err == DI_OK || err == DI_NOT_FOUND ? a->run(&k) : membership_fail(e, k.path, err, why);
+}

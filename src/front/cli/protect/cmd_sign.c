@@ -1,0 +1,280 @@
+/*
+ * `p2pdi sign`: lists the library's files with their SHA-256, has that signed (sign_key.h), and asks
+ * before it writes a list that may surprise the peers that follow it. Main thread.
+ */
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/vouched.h"
+#include "sign_key.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/library/store/survey.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define REMOVED_MAX 100 /* texts that may go without a question, unless that is most of them */
+
+struct signing {
+    struct events *events;
+    struct sign_key key;
+    int dir_fd;
+    struct sums last; /* the list that the library has; without entries if there is none */
+    struct sums next;
+    size_t cap;
+    size_t added, changed, removed, doubted;
+    bool drops_many, is_last_damaged;
+    size_t elsewhere;   /* files that have another path than the list says */
+    enum cli_exit code; /* of the survey */
+};
+
+/* ---- what is to be signed -------------------------------------------------------------------- */
+
+static bool on_file(void *arg, const struct surveyed *f)
+{
+    struct signing *s = arg;
+    const struct sha256 *last = sums_find(&s->last, f->file);
+    const bool is_companion = f->file >= SUMS_COMPANION(0);
+    char name[SUMS_NAME_SIZE];
+
+    if (is_companion && f->doubt != NULL) { /* no peer would pass it on */
+        log_write(LOG_WARN, "%s is not listed: %s", f->path, f->doubt);
+        return true;
+    }
+    if (f->err != DI_OK || !ARRAY_ROOM(s->next.entries, s->next.count, s->cap)) {
+        s->code =
+            events_fail(s->events, CLI_EXIT_OPEN, "p2pdi library, with the same --share",
+                        f->file == 0 ? f->doubt : di_err_text(f->err != DI_OK ? f->err : DI_NOMEM),
+                        "cannot read %.150s", f->path);
+        return false;
+    }
+    s->next.entries[s->next.count++] = (struct sums_entry){f->file, f->sha256};
+    if (is_companion)
+        s->next.editions[f->file - SUMS_COMPANION(0)] = f->edition;
+    sums_format_name(f->file, name);
+    s->elsewhere += strcmp(name, f->path) != 0;
+    if (last == NULL || !sha256_equal(last, &f->sha256)) {
+        s->added += last == NULL;
+        s->changed += last != NULL && !is_companion; /* those change every week */
+        s->doubted += f->doubt != NULL;
+        if (s->last.count > 0 || f->doubt != NULL) /* a first list would name all */
+            vouched_print_file(s->events, last == NULL ? "added" : "changed", f->file, f->doubt);
+    }
+    return signals_exit_code() == 0;
+}
+
+static void tell_removed(struct signing *s)
+{
+    size_t texts = 0, texts_gone = 0;
+
+    for (size_t i = 0; i < s->last.count; i++) {
+        const uint32_t file = s->last.entries[i].file;
+
+        texts += file < SUMS_COMPANION(0);
+        if (sums_find(&s->next, file) == NULL) {
+            vouched_print_file(s->events, "removed", file, NULL);
+            s->removed++;
+            texts_gone += file < SUMS_COMPANION(0);
+        }
+    }
+    s->drops_many = texts_gone > texts / 2 || texts_gone > REMOVED_MAX;
+    if (s->drops_many)
+        log_write(LOG_WARN,
+                  "%zu of the %zu texts of the last list are gone, and peers that trust you will "
+                  "no longer take them; is a disk not mounted?",
+                  texts_gone, texts);
+}
+
+/* Reads the last list. Its signature must be right, or a forged line would hide a change. */
+static enum cli_exit read_last(const char *dir, struct signing *s, struct sums **last)
+{
+    uint64_t serial = 0;
+    enum di_err err = sums_read_serial(s->dir_fd, &serial);
+    const char *why = err == DI_OK ? sums_read(s->dir_fd, last) : NULL;
+
+    if (err != DI_OK && err != DI_NOT_FOUND)
+        return events_fail(s->events, CLI_EXIT_OPEN,
+                           err == DI_INVALID ? "give it another name"
+                                             : "ls -l, for its owner and mode",
+                           err == DI_INVALID ? "p2pdi sign has not made it" : di_err_text(err),
+                           "%.150s/" SUMS_FILE " is not replaced", dir);
+    if (why != NULL) {
+        log_write(LOG_WARN, "the last " SUMS_FILE " cannot tell what has changed: %s", why);
+        s->is_last_damaged = true;
+    }
+    s->last.serial = serial;
+    if (*last != NULL) {
+        s->last = (struct sums){
+            .serial = (*last)->serial, .entries = (*last)->entries, .count = (*last)->count};
+        s->key.usual = &(*last)->signer;
+    }
+    const uint64_t now_s = (uint64_t)clock_wall_s();
+    s->next.serial = now_s > s->last.serial ? now_s : s->last.serial + 1;
+    return CLI_EXIT_OK;
+}
+
+/* Is it another signer than the last list's? Then it warns, also with --yes. */
+static bool is_other_signer(const struct signing *s, const struct sha256 *signer)
+{
+    char usual[SSHSIG_SIGNER_SIZE], other[SSHSIG_SIGNER_SIZE];
+
+    if (s->key.usual == NULL || sha256_equal(s->key.usual, signer))
+        return false;
+    sshsig_format_signer(s->key.usual, usual);
+    sshsig_format_signer(signer, other);
+    log_write(LOG_WARN, "the last list has another signer, %s; this key is %s", usual, other);
+    log_write(LOG_WARN, "peers that trust only the last signer will take nothing new");
+    return true;
+}
+
+/* Only the signature tells for certain whose key it is, so the question comes after it. */
+static enum cli_exit ask(const struct options *o, const struct signing *s, const struct sums *list)
+{
+    const char *why = "some texts have changed, or are doubtful";
+    const char *hint = "look at them, then p2pdi sign --yes, with the same options";
+    struct input in;
+    struct slice line;
+    bool yes = options_flag(o, OPT_YES);
+
+    if (is_other_signer(s, &list->signer)) {
+        why = "it is another key than that of the last list";
+        hint = "--with the usual key; or --yes, and give all peers the new fingerprint";
+    } else if (s->drops_many) {
+        why = "many texts of the last list are gone";
+        hint = "bring them back; or p2pdi sign --yes, with the same options";
+    } else if (s->is_last_damaged) {
+        why = "the last list is damaged, so changed texts or another key would go unnoticed";
+        hint = "copy " SUMS_FILE " and " SUMS_SIGNATURE_FILE
+               " back from a mirror; or p2pdi sign --yes, with the same options";
+    } else if (s->changed + s->doubted == 0) {
+        yes = true;
+    }
+    if (!yes && isatty(STDIN_FILENO) == 1) {
+        if (s->changed + s->doubted > 0)
+            events_say(s->events, "peers that trust this key will replace their copies with these");
+        events_say(s->events, "%s. Sign? [y/N]", why);
+        input_init(&in, true);
+        if (input_line(&in, &line) == INPUT_LINE)
+            (void)options_parse_typed_flag(line, &yes);
+        input_fini(&in);
+    }
+    return yes ? CLI_EXIT_OK
+               : events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, why, "nothing is signed");
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static enum cli_exit print_signed(const struct signing *s, const struct sums *list)
+{
+    struct events *e = s->events;
+    char signer[SSHSIG_SIGNER_SIZE], date[SUMS_DATE_SIZE];
+    struct buf out;
+
+    sshsig_format_signer(&list->signer, signer);
+    sums_format_date(list->serial, date);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&out, "signed", events_since_start_us(e));
+        json_u64(&out, "serial", list->serial);
+        json_text(&out, "signer", signer);
+        json_u64(&out, "files", list->count);
+        event_json_end(&out);
+    } else {
+        buf_printf(&out, "signed at %s: %zu %s, %zu added, %zu RFCs changed, %zu removed\n", date,
+                   list->count, list->count == 1 ? "file" : "files", s->added, s->changed,
+                   s->removed);
+        buf_printf(&out, "peers follow this list with --trust %s\n", signer);
+    }
+
+    enum cli_exit code = events_table(e, &out, true);
+
+    if (s->elsewhere > 0)
+        events_say(e,
+                   "the list names each file as a download would be named, so sha256sum -c will "
+                   "not find %zu of them here",
+                   s->elsewhere);
+    buf_fini(&out);
+    return code;
+}
+
+static enum cli_exit write_list(const struct signing *s, const struct sums *list)
+{
+    const enum di_err err = sums_write(s->dir_fd, list);
+
+    if (err == DI_OK)
+        return print_signed(s, list);
+    return events_fail(s->events, CLI_EXIT_OPEN,
+                       err == DI_IN_USE ? "the same command again"
+                                        : "p2pdi doctor, with the same --share",
+                       err == DI_IN_USE ? "another program is writing it" : di_err_text(err),
+                       "cannot write " SUMS_FILE);
+}
+
+static enum cli_exit sign_and_write(const struct options *o, const struct signing *s)
+{
+    enum cli_exit code = CLI_EXIT_OPEN;
+    struct sums *list = NULL;
+    struct problem p;
+    struct buf text;
+
+    buf_init(&text, SUMS_MAX - SSHSIG_MAX);
+    sums_format(&s->next, &text);
+    if (buf_status(&text) == DI_OK)
+        list = sign_key_sign(&s->key, (struct slice){buf_bytes(&text), text.len}, &p);
+    else
+        problem_set(&p, "", di_err_text(buf_status(&text)), "cannot make the list");
+    if (list == NULL)
+        events_problem(s->events, &p);
+    else if ((code = ask(o, s, list)) == CLI_EXIT_OK)
+        code = write_list(s, list);
+    sums_unref(list);
+    buf_fini(&text);
+    return code;
+}
+
+static enum cli_exit sign(const struct options *o, struct signing *s)
+{
+    const char *dir = options_text(o, OPT_SHARE);
+    const enum di_err err = library_survey(dir, s->dir_fd, on_file, s);
+
+    if (err == DI_CANCELLED)
+        return s->code;
+    if (err != DI_OK || s->next.count == 0)
+        return events_fail(s->events, CLI_EXIT_OPEN, "p2pdi sign --share OTHER-DIR",
+                           err != DI_OK ? di_err_text(err) : "it has no RFC",
+                           "cannot sign library %.150s", dir);
+    tell_removed(s);
+    return sign_and_write(o, s);
+}
+
+enum cli_exit cmd_sign(const struct options *o, struct events *e)
+{
+    struct signing s = {.events = e, .key.path = options_text(o, OPT_WITH)};
+    struct sums *last = NULL;
+    struct problem p;
+
+    if (s.key.path == NULL)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi sign --with ~/.ssh/id_ed25519",
+                           "--with must name an SSH key", "sign");
+
+    enum cli_exit code = vouched_open_library(o, e, &s.dir_fd);
+
+    if (code != CLI_EXIT_OK)
+        return code;
+    code = read_last(options_text(o, OPT_SHARE), &s, &last);
+    if (code == CLI_EXIT_OK && !sign_key_is_readable(&s.key, &p)) {
+        events_problem(e, &p);
+        code = CLI_EXIT_USAGE;
+    }
+    if (code == CLI_EXIT_OK)
+        code = sign(o, &s);
+    sums_unref(last);
+    free(s.next.entries);
+    (void)close(s.dir_fd);
+    return signals_exit_or(code);
+}

@@ -1,0 +1,187 @@
+/*
+ * Has ssh-keygen sign a list, and finds out why it could not. p2pdi reads only the first bytes of the
+ * key's file, which have no secret. Main thread.
+ */
+#include "sign_key.h"
+
+#include "p2pdi/common/state/state.h"
+#include "p2pdi/rfc/no_text.h"
+
+#include "p2pdi/common/base/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define HEAD_BYTES 80
+#define SECRET_KEY "-----BEGIN OPENSSH PRIVATE KEY-----"
+#define NO_CIPHER "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU" /* how a key without a passphrase begins */
+
+/* ---- causes and advice ----------------------------------------------------------------------- */
+
+static void fail(const struct sign_key *key, const char *why, const char *hint, struct problem *p)
+{
+    problem_set(p, hint, why, "cannot sign with %.150s", key->path);
+}
+
+/* The advice is to run that command on the key's file. */
+static void fail_mend(const struct sign_key *key, const char *why, const char *command,
+                      struct problem *p)
+{
+    const char q = quote_of(key->path);
+
+    fail(key, why, "", p);
+    problem_hint(p, "%s %c%.180s%c", command, q, key->path, q);
+}
+
+/* A new key cuts off the peers that trust the usual one, so it is advised only for a first list. */
+static void fail_other_key(const struct sign_key *key, const char *why, struct problem *p)
+{
+    char signer[SSHSIG_SIGNER_SIZE];
+
+    fail(key, why, "ssh-keygen -t ed25519 -f FILE, then p2pdi sign --with FILE", p);
+    if (key->usual == NULL)
+        return;
+    sshsig_format_signer(key->usual, signer);
+    problem_hint(p, "--with the key of the last list: for that one ssh-keygen -lf FILE prints %s",
+                 signer);
+}
+
+bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
+{
+    if (access(key->path, R_OK) == 0)
+        return true;
+    if (errno == ENOENT)
+        fail_other_key(key, strerror(errno), p);
+    else
+        fail_mend(key, strerror(errno), "ls -l", p);
+    return false;
+}
+
+static bool has(struct slice s, const char *text)
+{
+    return memmem(s.p, s.n, text, strlen(text)) != NULL;
+}
+
+/* ssh-keygen ends with the same status for all causes, so the file has to tell. */
+static void find_cause(const struct sign_key *key, struct problem *p)
+{
+    char bytes[HEAD_BYTES];
+    struct no_text seen = {0};
+    struct stat st = {0};
+    const int fd = open(key->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    const ssize_t len = fd >= 0 && fstat(fd, &st) == 0 ? pread(fd, bytes, sizeof(bytes), 0) : 0;
+    const struct slice raw = {bytes, len > 0 ? (size_t)len : 0};
+
+    if (fd >= 0)
+        (void)close(fd);
+    no_text_add(&seen, raw);
+
+    const struct slice head = {seen.head, seen.head_len}; /* also of UTF-16 */
+
+    if (S_ISDIR(st.st_mode))
+        fail_mend(key, "it is a directory, and --with needs the key's file", "ls", p);
+    else if (has(head, "PuTTY-User-Key-File"))
+        fail_mend(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
+    else if (has(head, "ssh-ed25519 "))
+        fail(key, "it is the public key, and no agent has signed for it",
+             "--with the secret key, whose name lacks .pub; or ssh-add that one", p);
+    else if (strncmp(seen.head, SECRET_KEY, strlen(SECRET_KEY)) != 0)
+        fail_other_key(key,
+                       no_text_why(&seen) != NULL ? no_text_why(&seen)
+                                                  : "it is no secret key in OpenSSH's format",
+                       p);
+    else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+        fail_mend(key, "other users may read or change it", "chmod 600", p);
+    else if (memchr(raw.p, '\0', raw.n) != NULL)
+        fail_mend(key, "it was saved as UTF-16", "dos2unix", p);
+    else if (has(raw, "\r"))
+        fail_mend(key, "it has CRLF line ends", "dos2unix", p);
+    else if (has(raw, "\xef\xbb\xbf"))
+        fail_mend(key, "it has a byte order mark", "dos2unix", p);
+    else if (has(head, NO_CIPHER))
+        fail(key, "ssh-keygen refuses it; it may be cut off, or lack its last line end",
+             "a new copy of that file", p);
+    else
+        fail(key, "the passphrase was wrong or not given, or the file is damaged",
+             "the same command again, on a terminal; or ssh-add the key first", p);
+}
+
+/* ---- ssh-keygen ------------------------------------------------------------------------------ */
+
+/* It keeps the terminal, to ask for a passphrase. Has it signed? */
+static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct problem *p)
+{
+    const char *const words[] = {"ssh-keygen", "-q",      "-Y", "sign", "-n", SUMS_NAMESPACE,
+                                 "-f",         key->path, "--", file,   NULL};
+    pid_t pid = 0;
+    int status = 0;
+
+    const int errnum = program_start(words, &(struct program_setup){0}, &pid);
+    if (errnum != 0) {
+        problem_set(p, errnum == ENOENT ? "install OpenSSH's client" : "ssh-keygen -l, by hand",
+                    errnum == ENOENT ? "it is not installed" : strerror(errnum),
+                    "cannot run ssh-keygen");
+        return false;
+    }
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        continue;
+    if (!WIFEXITED(status))
+        fail(key, "a signal has ended ssh-keygen", "the same command again", p);
+    else if (WEXITSTATUS(status) != 0)
+        find_cause(key, p);
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+static void fail_temporary(const char *tmp, enum di_err err, struct problem *p)
+{
+    problem_set(p, "TMPDIR=OTHER-DIR before the same command", di_err_text(err),
+                "cannot write into %.150s", tmp);
+}
+
+static enum di_err write_file(const char *path, struct slice text)
+{
+    FILE *f = fopen(path, "wxe");
+
+    if (f == NULL)
+        return di_err_from_errno(errno);
+
+    const bool is_written = fwrite(text.p, 1, text.n, f) == text.n;
+
+    return fclose(f) == 0 && is_written ? DI_OK : di_err_from_errno(errno);
+}
+
+/* Signs in a private directory, where nobody can swap the text. */
+struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct problem *p)
+{
+    const char *tmp = getenv("TMPDIR"), *why = NULL;
+    char dir[STATE_PATH_SIZE], file[sizeof(dir) + sizeof(SUMS_FILE)];
+    struct sums *list = NULL;
+
+    if (tmp == NULL || *tmp == '\0')
+        tmp = "/tmp";
+    snprintf(dir, sizeof(dir), "%s/p2pdi-sign.XXXXXX", tmp);
+    if (mkdtemp(dir) == NULL) {
+        fail_temporary(tmp, di_err_from_errno(errno), p);
+        return NULL;
+    }
+    snprintf(file, sizeof(file), "%s/" SUMS_FILE, dir);
+
+    const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const enum di_err err = write_file(file, text);
+
+    if (err != DI_OK)
+        fail_temporary(tmp, err, p);
+    else if (run_ssh_keygen(key, file, p) && (why = sums_read(fd, &list)) != NULL)
+        fail_other_key(key, why, p);
+    (void)unlinkat(fd, SUMS_FILE, 0);
+    (void)unlinkat(fd, SUMS_SIGNATURE_FILE, 0);
+    (void)close(fd);
+    (void)rmdir(dir);
+    return list;
+}

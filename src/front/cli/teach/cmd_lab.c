@@ -1,0 +1,419 @@
+/* `p2pdi experiment` and `p2pdi demo`: run the experiment and print its report. Main thread. */
+#include "classroom.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/progress.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/demo.h"
+
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/lab/lab.h"
+#include "p2pdi/lab/report/report.h"
+
+#include <errno.h> /* program_invocation_name */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define BARS_MAX ((size_t)64 << 10)
+
+/* What one of these commands has to show, and where. */
+struct session {
+    const struct options *o;
+    struct events *e;
+    struct lab *lab;
+    char why[512];
+    char step[REPORT_STEP_SIZE]; /* that was printed last */
+    bool has_joined;
+};
+
+/* Shows a progress bar for each peer, as far as the terminal has lines. */
+static void draw_bars(struct events *e, const struct experiment_progress *progress)
+{
+    struct buf text;
+    size_t columns = 0, rows = 0;
+
+    buf_init(&text, BARS_MAX);
+    progress_terminal_size(&columns, &rows);
+    report_progress(&text, progress, columns, rows - 1);
+    if (buf_status(&text) == DI_OK)
+        events_bar(e,
+                   (struct slice){buf_bytes(&text), text.len - 1}); /* without the last newline */
+    buf_fini(&text);
+}
+
+/* Draws bars, or without a terminal prints a line for each step. */
+static void show_progress(void *arg, const struct experiment_progress *progress)
+{
+    struct session *s = arg;
+    char step[REPORT_STEP_SIZE];
+
+    if (s->e->json || s->e->level == EVENTS_QUIET)
+        return;
+    report_step(step, progress);
+    if (progress_is_wanted())
+        draw_bars(s->e, progress);
+    else if (strcmp(step, s->step) != 0)
+        events_say(s->e, "%s", step);
+    memcpy(s->step, step, sizeof(step));
+}
+
+static enum cli_exit code_of(enum di_err err)
+{
+    switch (err) {
+    case DI_OK:
+        return CLI_EXIT_OK;
+    case DI_INVALID:
+    case DI_NOT_FOUND:
+        return CLI_EXIT_USAGE;
+    case DI_MISMATCH:
+        return CLI_EXIT_MISMATCH;
+    case DI_ACCESS:
+    case DI_READ_ONLY:
+    case DI_IN_USE:
+    case DI_NO_SPACE:
+    case DI_IO:
+    case DI_DIRECTORY:
+        return CLI_EXIT_OPEN;
+    default:
+        return CLI_EXIT_INCOMPLETE;
+    }
+}
+
+/* Sets a hint about the temporary directory (lab/workplace.c) if that is full, missing or read-only. */
+static void hint_at_directory(const struct options *o, enum di_err err, const char *why,
+                              struct problem *p)
+{
+    static const char unmade[] = "cannot make a temporary directory";
+    const char *command = command_info(o->command)->name;
+    const char *dir = getenv("TMPDIR");
+
+    /* A peer that runs out of space says so in its own words. */
+    if (err == DI_NO_SPACE || strstr(why, LAB_UNSTORED) != NULL)
+        problem_hint(p, "df -h '%.150s', or TMPDIR=OTHER-DIR p2pdi %s",
+                     dir != NULL && *dir == '/' ? dir : "/tmp", command);
+    else if (err == DI_READ_ONLY || strncmp(why, unmade, strlen(unmade)) == 0)
+        problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
+    else
+        problem_hint(p, "p2pdi %s --help", command);
+}
+
+static enum cli_exit fail(struct session *s, enum di_err err)
+{
+    struct problem p;
+
+    problem_set(&p, "", *s->why != '\0' ? s->why : di_err_text(err), "the %s failed",
+                command_info(s->o->command)->name);
+    if (err != DI_REMOTE)
+        hint_at_directory(s->o, err, s->why, &p);
+    events_problem(s->e, &p);
+    return signals_exit_or(code_of(err));
+}
+
+/* Opens the lab with the defaults in cfg, changed as the options say. */
+static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
+{
+    const struct options *o = s->o;
+
+    if (options_text(o, OPT_RFCS) != NULL)
+        cfg->rfcs = options_text(o, OPT_RFCS);
+    if (options_text(o, OPT_PEERS) != NULL)
+        cfg->peers = (size_t)options_number(o, OPT_PEERS);
+    if (options_text(o, OPT_FILES) != NULL)
+        cfg->files = (size_t)options_number(o, OPT_FILES);
+    cfg->machines = (size_t)options_number(o, OPT_MACHINES);
+    cfg->repeat = (size_t)options_number(o, OPT_REPEAT);
+    cfg->seed = options_number(o, OPT_SEED);
+    cfg->up_bps = options_number(o, OPT_UP);
+
+    enum di_err err = lab_open(cfg, &s->lab, s->why);
+
+    return err == DI_OK ? CLI_EXIT_OK : fail(s, err);
+}
+
+/* Is there a terminal that can show the race? Otherwise it is printed as text. */
+static bool is_shown(const struct events *e)
+{
+    char why[256];
+
+    return !e->json && e->level != EVENTS_QUIET &&
+           screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
+}
+
+/* Runs the tasks. The demo and a leader take the whole screen, if there is one. */
+static enum di_err run(struct session *s, struct experiment *x)
+{
+    bool is_demo = s->o->command == COMMAND_DEMO;
+
+    if ((is_demo || options_number(s->o, OPT_MACHINES) > 1) && is_shown(s->e))
+        return demo_show(s->lab, is_demo ? DEMO_ALONE : DEMO_LEADING, x, s->why);
+    lab_observe(s->lab, signals_fd(), show_progress, s);
+
+    enum di_err err = lab_run(s->lab, x, s->why);
+
+    events_bar(s->e, SLICE(""));
+    return err;
+}
+
+/* Says how the tasks ended, unless they ended well or by a signal. */
+static enum cli_exit conclude(struct session *s, enum di_err err, const struct experiment *x)
+{
+    if (err == DI_OK || signals_exit_code() != 0)
+        return signals_exit_or(code_of(err));
+    if (err != DI_CANCELLED)
+        return fail(s, x->lost != 0 && err != DI_MISMATCH ? DI_REMOTE : err);
+    /* The user has quit the screen. The report has the tasks that were finished. */
+    events_say(s->e, "left before the end; tasks done: %zu", experiment_runs(x));
+    return CLI_EXIT_OK;
+}
+
+static void print_report(struct events *e, const struct experiment *x, bool is_demo)
+{
+    struct buf out;
+
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&out, "experiment", events_since_start_us(e));
+        report_json_members(&out, x);
+        event_json_end(&out);
+    } else if (is_demo) {
+        report_demo(&out, x, program_invocation_name);
+    } else {
+        report_text(&out, x, e->level == EVENTS_VERBOSE);
+    }
+    events_result(e, &out);
+    buf_fini(&out);
+}
+
+/* Leaves what an interrupted experiment has measured on the terminal. Scripts get no half results. */
+static void print_rest(struct events *e, const struct experiment *x, bool is_demo)
+{
+    if (x->interrupted == NULL && signals_exit_code() == 0 && experiment_runs(x) == 0)
+        return;
+    if (x->interrupted == NULL && experiment_runs(x) == 0)
+        events_say(e, "interrupted before the first document came");
+    else if (!e->json)
+        print_report(e, x, is_demo);
+}
+
+static enum cli_exit fail_report(struct events *e, const char *why)
+{
+    return events_fail(e, CLI_EXIT_OPEN, "p2pdi experiment --out DIR", why,
+                       "the report could not be written");
+}
+
+/* Writes the report into --out, or with an attempt above 0 into a directory of its own in there. */
+static enum cli_exit write_report(struct session *s, const struct experiment *x, unsigned attempt)
+{
+    const char *out = options_text(s->o, OPT_OUT);
+    char dir[PATH_MAX], why[512];
+
+    if (out == NULL)
+        return CLI_EXIT_OK;
+    if (attempt > 0)
+        snprintf(dir, sizeof(dir), "%s/incomplete-%u", out, attempt);
+    else
+        snprintf(dir, sizeof(dir), "%s", out);
+    if (report_write(x, dir, why) != DI_OK)
+        return fail_report(s->e, why);
+    events_say(s->e, "report, tables and plots are in %s; open report.html there", dir);
+    return CLI_EXIT_OK;
+}
+
+static void tell_guests(struct session *s, const struct experiment *x)
+{
+    struct buf text;
+
+    buf_init(&text, EVENTS_RESULT_MAX);
+    if (x->lost != 0)
+        buf_printf(&text, "The experiment is incomplete: %s.\n", x->failure);
+    report_result(&text, x);
+    if (x->lost != 0)
+        buf_append_str(&text, "\nWaiting for the leader, who may repeat it. Ctrl-C leaves.\n");
+    lab_announce(s->lab, (struct slice){buf_bytes(&text), text.len});
+    buf_fini(&text);
+}
+
+/* Runs the tasks, and shows and keeps what was measured. */
+static enum cli_exit attempt(struct session *s, struct experiment *x, unsigned number)
+{
+    enum di_err err = run(s, x);
+
+    if (err == DI_OK || x->lost != 0)
+        tell_guests(s, x);
+    if (err == DI_OK) {
+        print_report(s->e, x, false);
+        return signals_exit_or(write_report(s, x, 0));
+    }
+    print_rest(s->e, x, false);
+    if (err == DI_CANCELLED)
+        snprintf(s->why, sizeof(s->why), "the leader has interrupted it");
+
+    enum cli_exit code = conclude(s, err, x);
+
+    if (x->lost != 0)
+        (void)write_report(s, x, number); /* it says what failed, and code is a failure already */
+    return code;
+}
+
+/* Waits for the other computers, if there are to be any, and goes on without those that fail. */
+static enum cli_exit lead(struct session *s, size_t machines)
+{
+    enum cli_exit code = CLI_EXIT_OK;
+    struct input in;
+
+    input_init(&in, true);
+    in.decoder.form = TEXT_FORM_BYTES; /* a lone Enter is too short to tell an encoding by */
+
+    bool goes_on = machines <= 1 || classroom_wait(s->lab, machines, s->e, &in);
+
+    if (!goes_on)
+        snprintf(s->why, sizeof(s->why), "the leader has called it off");
+    for (unsigned number = 1; goes_on; number++) {
+        struct experiment x = {0};
+
+        code = attempt(s, &x, number);
+        goes_on = x.lost != 0 && classroom_ask_to_repeat(x.computer[x.lost].name, s->e, &in);
+        experiment_fini(&x);
+    }
+    input_fini(&in);
+    return signals_exit_or(code);
+}
+
+/* ---- a computer that joins ------------------------------------------------------------------- */
+
+static void on_joined(void *arg, const char *dir, uint64_t bytes)
+{
+    struct session *s = arg;
+    char size[TEXT_HUMAN_SIZE];
+
+    s->has_joined = true;
+    text_human_bytes(bytes, size);
+    events_say(s->e,
+               "Joined. This computer offers no file of yours. It uses at most %s of its disk,\n"
+               "and removes that afterwards: %s\nWaiting for the start. Ctrl-C leaves.",
+               size, dir);
+}
+
+static void on_result(void *arg, const char *line)
+{
+    struct session *s = arg;
+    struct buf out;
+
+    events_bar(s->e, SLICE(""));
+    buf_init(&out, EVENTS_RESULT_MAX);
+    buf_printf(&out, "%s\n", line);
+    if (!s->e->json)
+        events_result(s->e, &out);
+    buf_fini(&out);
+}
+
+static void on_signal(void *arg)
+{
+    net_waker_wake(arg);
+}
+
+static enum di_err take_part(struct session *s, bool *was_dropped)
+{
+    struct lab_join_config cfg = {.invitation = options_text(s->o, OPT_JOIN),
+                                  .on_joined = on_joined,
+                                  .on_progress = show_progress,
+                                  .on_result = on_result,
+                                  .arg = s};
+    enum di_err err = net_waker_new(&cfg.cancel);
+
+    s->has_joined = *was_dropped = false;
+    if (err != DI_OK)
+        return err;
+    signals_notify(on_signal, cfg.cancel);
+    err = lab_join(&cfg, was_dropped, s->why);
+    signals_notify(NULL, NULL);
+    net_waker_free(cfg.cancel);
+    return err;
+}
+
+static enum cli_exit join(struct session *s)
+{
+    struct slice host, code;
+    uint16_t port;
+    bool was_dropped;
+
+    if (!lab_split_invitation(options_text(s->o, OPT_JOIN), &host, &port, &code) ||
+        s->o->set[OPT_MACHINES].source == SOURCE_LINE)
+        return events_fail(s->e, CLI_EXIT_USAGE, "p2pdi experiment --join 192.0.2.7:40001/k7m2x9",
+                           "the leader, which has --machines, prints the whole command",
+                           "--join needs HOST:PORT/CODE, and no --machines");
+
+    enum di_err err = take_part(s, &was_dropped);
+    bool joins_again = was_dropped;
+
+    while (was_dropped) {
+        events_say(s->e, "This computer has slept, or has lost the leader. Trying to join again.");
+        err = take_part(s, &was_dropped);
+    }
+    events_bar(s->e, SLICE(""));
+    if (err == DI_OK || signals_exit_code() != 0)
+        return signals_exit_or(CLI_EXIT_OK);
+    if (!s->has_joined && joins_again)
+        return events_fail(s->e, CLI_EXIT_INCOMPLETE, "", s->why, "this computer is out");
+    if (!s->has_joined && strstr(s->why, "TMPDIR") == NULL)
+        return events_fail(s->e, err == DI_ACCESS ? CLI_EXIT_USAGE : CLI_EXIT_INCOMPLETE,
+                           err == DI_ACCESS ? "ask the leader for the command"
+                                            : "check the address, and the leader's firewall",
+                           s->why, "cannot join %.*s", shown(host), host.p);
+    return fail(s, code_of(err) == CLI_EXIT_INCOMPLETE ? DI_REMOTE : err);
+}
+
+/* ---- the commands ---------------------------------------------------------------------------- */
+
+enum cli_exit cmd_experiment(const struct options *o, struct events *e)
+{
+    struct session s = {.o = o, .e = e};
+    struct lab_config cfg;
+    const char *dir = options_text(o, OPT_OUT);
+    bool made = false;
+
+    if (options_text(o, OPT_JOIN) != NULL)
+        return join(&s);
+    lab_config_init(&cfg);
+    if (!experiment_parse_tasks(slice_of(options_text(o, OPT_TASK)), &cfg.tasks))
+        return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
+    if (dir != NULL && report_prepare(dir, &made, s.why) != DI_OK)
+        return fail_report(e, s.why);
+
+    enum cli_exit code = open_lab(&s, &cfg);
+
+    if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
+        events_say(e, "No link is limited, so this compares little: only processors and the disk.\n"
+                      "--up 1m gives each peer a slow link; --machines 6 uses six computers.");
+    if (code == CLI_EXIT_OK)
+        code = lead(&s, cfg.machines);
+    lab_close(s.lab, s.why);
+    if (made)
+        (void)rmdir(dir); /* if no report has come */
+    return code;
+}
+
+enum cli_exit cmd_demo(const struct options *o, struct events *e)
+{
+    struct session s = {.o = o, .e = e};
+    struct experiment x = {0};
+    struct lab_config cfg;
+
+    lab_config_init_demo(&cfg);
+
+    enum cli_exit code = open_lab(&s, &cfg);
+
+    if (code != CLI_EXIT_OK)
+        return code;
+    code = conclude(&s, run(&s, &x), &x);
+    lab_close(s.lab, "");
+    if (code == CLI_EXIT_OK && experiment_runs(&x) > 0)
+        print_report(e, &x, true);
+    else
+        print_rest(e, &x, true);
+    experiment_fini(&x);
+    return code;
+}

@@ -1,0 +1,269 @@
+/*
+ * Fetches by the system's rsync. It leaves out what the library has with the same size and date, and
+ * never writes there. The caller's thread.
+ */
+#include "tool.h"
+
+#include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/folder/beneath.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Its exit statuses. */
+#define RSYNC_SOCKET 10
+#define RSYNC_PARTIAL 23
+#define RSYNC_VANISHED 24 /* a file was deleted at the source meanwhile */
+#define RSYNC_NO_ANSWER 35
+
+#define COMPARED_MAX 20       /* directories; rsync takes no more */
+#define GREETING_MS 15000     /* a firewall may accept the connection, and then say nothing */
+#define NAMES_FILE ".include" /* in "incoming": what rsync shall bring */
+#define DIGIT "[0-9]"
+#define SKIPS "skipping non-regular file \""
+
+enum pass { PASS_LIST, PASS_ALL, PASS_DOUBTED };
+
+struct rsync {
+    struct update *update;
+    bool only_ipv4, no_compression; /* an earlier run has failed without that */
+    char *compared[COMPARED_MAX];   /* --compare-dest=... */
+    size_t compared_count;
+    bool has_skipped_list;
+
+    /* Of one run. */
+    size_t done, total;  /* files */
+    char complaint[200]; /* its first line that is no progress */
+};
+
+/* ---- what it says ---------------------------------------------------------------------------- */
+
+static bool take_prefix(struct slice *s, struct slice prefix)
+{
+    if (s->n < prefix.n || memcmp(s->p, prefix.p, prefix.n) != 0)
+        return false;
+    *s = (struct slice){s->p + prefix.n, s->n - prefix.n};
+    return true;
+}
+
+static struct item *find_item(struct update *u, struct slice name)
+{
+    enum companion c = COMPANION_INDEX;
+    uint32_t rfc = 0;
+    (void)take_prefix(&name, SLICE(HIDDEN_FOLDER "/"));
+    if (companion_find(name, &c))
+        return items_get(u, SUMS_COMPANION(c));
+    const bool is_text = take_prefix(&name, SLICE("rfc")) &&
+                         text_parse_u32(slice_split(name, '.', &name), RFC_NUMBER_MAX, &rfc);
+    return is_text && rfc != 0 ? items_get(u, rfc) : NULL;
+}
+
+static void on_file(struct rsync *r, struct slice name, bool is_skipped)
+{
+    struct update *u = r->update;
+    struct item *item = find_item(u, name);
+    if (item != NULL) {
+        item->is_offered = true;
+        item->is_skipped |= is_skipped;
+    } else if (take_prefix(&name, SLICE(SUMS_FILE))) {
+        r->has_skipped_list |= is_skipped;
+    }
+    u->cfg->progress(u->cfg->arg, ++r->done, r->total);
+}
+
+/* It says "9825 files to consider", then "/>f+++++++++ rfc1.txt" for a file that it brings. */
+static void on_line(void *arg, struct slice line)
+{
+    struct rsync *r = arg;
+    struct slice rest;
+    const struct slice first = slice_split(line, ' ', &rest);
+    uint32_t count = 0;
+    if (line.n > 2 && line.p[0] == '/') {
+        if (line.p[2] == 'f' && rest.p != NULL)
+            on_file(r, slice_trim(rest), line.p[1] != '>');
+    } else if (text_parse_u32(first, UINT32_MAX, &count)) {
+        r->total = count > 0 ? count - 1 : 0; /* without the directory */
+    } else if (take_prefix(&line, SLICE(SKIPS))) {
+        struct item *item = find_item(r->update, slice_split(line, '"', &rest));
+        if (item != NULL && item_is_text(item))
+            item_refuse(r->update, item, "it is a link, or no regular file", HINT_COPY_AGAIN);
+    } else if (r->complaint[0] == '\0' && memchr(line.p, ':', line.n) != NULL) {
+        (void)text_clean(r->complaint, sizeof r->complaint, line);
+    }
+}
+
+/* ---- what it is asked for -------------------------------------------------------------------- */
+
+/* Lets rsync compare with the library's directory, and with those below it that have texts. */
+static void choose_compared(struct rsync *r)
+{
+    const struct update *u = r->update;
+    char option[2 * PATH_MAX];
+    for (size_t i = 0; i <= u->count && r->compared_count < COMPARED_MAX; i++) {
+        const char *path = i > 0 ? u->items[i - 1].ours : NULL;
+        const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+        (void)snprintf(option, sizeof option, "--compare-dest=%s/%.*s", u->library,
+                       slash != NULL ? (int)(slash - path) : 0, slash != NULL ? path : "");
+        size_t at = 0;
+        while (at < r->compared_count && strcmp(r->compared[at], option) != 0)
+            at++;
+        if (at == r->compared_count && (r->compared[at] = strdup(option)) != NULL)
+            r->compared_count++;
+    }
+}
+
+/* Size and date prove nothing if the library's file is wrong, or is not the one that counts. */
+static bool is_doubted(const struct item *item)
+{
+    if (!item->is_skipped || !trust_allows(item->file, NULL))
+        return false;
+    return !item_is_right(item) ||
+           (!item_is_text(item) && item->ours != NULL && strcmp(item->ours, item->name) != 0);
+}
+
+static enum di_err write_names(const struct update *u, enum pass pass)
+{
+    static const char texts[] = "rfc" DIGIT ".txt\n"
+                                "rfc" DIGIT DIGIT ".txt\n"
+                                "rfc" DIGIT DIGIT DIGIT ".txt\n"
+                                "rfc" DIGIT DIGIT DIGIT DIGIT ".txt\n"
+                                "rfc" DIGIT DIGIT DIGIT DIGIT DIGIT ".txt\n";
+    struct buf names;
+    buf_init(&names, SUMS_MAX);
+    if (pass != PASS_DOUBTED)
+        buf_append_str(&names, "/" SUMS_FILE "\n/" SUMS_SIGNATURE_FILE "\n");
+    if (pass != PASS_LIST) /* a mirror has the companions there */
+        buf_append_str(&names, "/" HIDDEN_FOLDER "/\n");
+    if (pass == PASS_ALL)
+        buf_append_str(&names, texts);
+    for (enum companion c = 0; pass == PASS_ALL && c < COMPANION_COUNT; c++)
+        buf_printf(&names, "%s\n", companion_name(c));
+    for (size_t i = 0; pass == PASS_DOUBTED && i < u->count; i++)
+        if (is_doubted(&u->items[i]))
+            buf_printf(&names, "%s\n", u->items[i].name);
+    const int fd =
+        openat(u->incoming_fd, NAMES_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    enum di_err err = fd < 0 ? di_err_from_errno(errno) : buf_status(&names);
+    if (err == DI_OK)
+        err = file_write(fd, 0, buf_bytes(&names), names.len);
+    if (fd >= 0)
+        (void)close(fd);
+    buf_fini(&names);
+    return err == DI_OK ? err
+                        : update_fail(u, err, "cannot store files in", u->cfg->library, NULL, "");
+}
+
+/* ---- running it ------------------------------------------------------------------------------ */
+
+static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
+{
+    const struct update *u = r->update;
+    const bool has_fallback = u->cfg->from == NULL;
+    struct tool t = {.on_line = on_line, .arg = r, .patience_ms = has_fallback ? GREETING_MS : 0};
+    char source[PATH_MAX], names[sizeof u->incoming + 32];
+    (void)snprintf(source, sizeof source, "%s%s", u->from,
+                   u->from[strlen(u->from) - 1] == '/' ? "" : "/");
+    (void)snprintf(names, sizeof names, "--include-from=%s/" NAMES_FILE, u->incoming);
+    /* clang-format off */
+    const char *argv[24 + COMPARED_MAX] = {
+        "rsync", "--recursive", "--no-inc-recursive", "--times", "--omit-dir-times",
+        "--chmod=ugo=rwX", "--no-motd", "--timeout=120", "--max-size=256m", "-ii",
+        "--out-format=/%i %n", "--info=flist2", names, "--exclude=*"};
+    /* clang-format on */
+    size_t n = 0;
+    while (argv[n] != NULL)
+        n++;
+    if (strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0)
+        argv[n++] = has_fallback ? "--contimeout=4" : "--contimeout=10";
+    if (r->only_ipv4)
+        argv[n++] = "--ipv4";
+    if (!r->no_compression)
+        argv[n++] = "--compress";
+    for (size_t i = 0; pass == PASS_ALL && i < r->compared_count; i++)
+        argv[n++] = r->compared[i];
+    argv[n++] = "--";
+    argv[n++] = source;
+    argv[n] = u->incoming;
+    r->done = r->total = 0;
+    r->complaint[0] = '\0';
+    const enum di_err err = tool_start(u, &t, argv);
+    if (err != DI_OK)
+        return err;
+    (void)tool_wait(u, &t, 1);
+    tool_stop(&t);
+    *status = t.status;
+    return update_is_cancelled(u) ? DI_CANCELLED : DI_OK;
+}
+
+static enum di_err explain(const struct rsync *r, int status)
+{
+    const char *why = r->complaint[0] != '\0' ? r->complaint : "rsync got no answer";
+    const char *hint = r->done > 0 ? HINT_LATER : HINT_OTHER_SOURCE;
+    if (status == RSYNC_NO_ANSWER)
+        why = "the server does not answer";
+    if (status == RSYNC_PARTIAL && r->total > 0)
+        hint = HINT_UNREAD;
+    if (r->done == 0 && (status == RSYNC_NO_ANSWER || status == RSYNC_SOCKET))
+        hint = "if a firewall closes rsync's port (873): RSYNC_PROXY=HOST:PORT before the same "
+               "command, or --from " UPDATE_EDITOR_SITE;
+    return update_fail(r->update, DI_REMOTE, "cannot download from", r->update->from, why, hint);
+}
+
+static enum di_err run(struct rsync *r, enum pass pass)
+{
+    int status = -1;
+    enum di_err err = write_names(r->update, pass);
+    while (err == DI_OK && (err = run_once(r, pass, &status)) == DI_OK) {
+        if (status == 0 || status == RSYNC_VANISHED)
+            return DI_OK;
+        /* After a timeout rsync tries no further address, and some networks swallow IPv6. */
+        if (status == RSYNC_NO_ANSWER && !r->only_ipv4)
+            r->only_ipv4 = true;
+        else if (strstr(r->complaint, "--compress") != NULL && !r->no_compression)
+            r->no_compression = true;
+        else
+            return explain(r, status);
+    }
+    return err;
+}
+
+static bool has_doubted(const struct update *u)
+{
+    for (size_t i = 0; i < u->count; i++)
+        if (is_doubted(&u->items[i]))
+            return true;
+    return false;
+}
+
+static enum di_err fetch(struct rsync *r)
+{
+    struct update *u = r->update;
+    enum di_err err = DI_OK;
+    /* Without a list every text would be refused, so no text is fetched before there is one. */
+    if (trust_is_on() && trust_serial() == 0 &&
+        ((err = run(r, PASS_LIST)) != DI_OK || (err = goal_take_list(u)) != DI_OK))
+        return err;
+    err = run(r, PASS_ALL);
+    if (err == DI_OK && r->has_skipped_list) /* two lists can have the same size and date */
+        err = run(r, PASS_LIST);
+    if (err == DI_OK || r->done > 0) {
+        const enum di_err listed = goal_take_list(u);
+        err = listed != DI_OK ? listed : err;
+    }
+    return err == DI_OK && has_doubted(u) ? run(r, PASS_DOUBTED) : err;
+}
+
+enum di_err update_by_rsync(struct update *u)
+{
+    struct rsync r = {.update = u};
+    choose_compared(&r);
+    const enum di_err fetched = fetch(&r);
+    for (size_t i = 0; i < r.compared_count; i++)
+        free(r.compared[i]);
+    const enum di_err read = items_read_source(u); /* also what came before a failure */
+    return read != DI_OK ? read : fetched;
+}

@@ -1,0 +1,324 @@
+/* Checks the files of a source, and puts those that differ into the library. The caller's thread. */
+#include "run.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/no_text.h"
+#include "p2pdi/rfc/verdict.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NS_PER_S INT64_C(1000000000)
+#define UTF16 "was saved as UTF-16, as on Windows"
+#define HINT_BINARY                                                                                \
+    "the same command, once the files are copied to the source as they are: in binary mode, or "   \
+    "as an archive"
+
+/* A whole file in memory. */
+struct content {
+    char *owned;
+    struct slice bytes; /* p NULL: there is no such file */
+    struct file_id id;
+};
+
+static enum di_err load(int dir_fd, const char *path, struct content *out)
+{
+    int fd = -1;
+    size_t len = 0;
+    enum di_err err = linked_open(dir_fd, path, &fd, &out->id);
+    if (err != DI_OK)
+        return err;
+    if (out->id.size_bytes > BENEATH_FILE_MAX)
+        err = DI_LIMIT;
+    else if ((out->owned = malloc((size_t)out->id.size_bytes + 1)) == NULL)
+        err = DI_NOMEM;
+    else if ((err = file_read(fd, 0, out->owned, (size_t)out->id.size_bytes, &len)) == DI_OK)
+        out->bytes = (struct slice){out->owned, len};
+    (void)close(fd);
+    return err;
+}
+
+/* ---- what is refused ------------------------------------------------------------------------- */
+
+/* Tells what Windows or an editor has done to a text. NULL: nothing that shows. */
+static const char *how_resaved(struct slice bytes)
+{
+    if (no_text_is_utf16(bytes))
+        return UTF16;
+    if (memmem(bytes.p, bytes.n, "\r\n", 2) != NULL)
+        return "has CRLF line ends, as on Windows";
+    return NULL;
+}
+
+/* Many RFCs begin with a byte order mark, so only the list can tell that one was added. */
+static bool has_gained_mark(const struct item *item, struct slice bytes)
+{
+    struct sha256 digest;
+    if (!slice_starts_with(bytes, TEXT_BOM))
+        return false;
+    sha256_of(bytes.p + TEXT_BOM.n, bytes.n - TEXT_BOM.n, &digest);
+    return trust_judge(item->file, &digest) == TRUST_RIGHT;
+}
+
+static void refuse_unlike_list(struct update *u, struct item *item, struct slice theirs)
+{
+    char why[200];
+    const char *how =
+        has_gained_mark(item, theirs) ? "was saved with a byte order mark" : how_resaved(theirs);
+    const char *cause = item_is_text(item) || theirs.n == 0 ? no_text_of(theirs) : NULL;
+    if (cause == NULL && item_is_text(item) && strchr("\n\f", theirs.p[theirs.n - 1]) == NULL)
+        cause = "it seems to be cut off";
+    if (how != NULL) {
+        (void)snprintf(why, sizeof why, "it differs from the signed list: it %s", how);
+        item_refuse(u, item, why, HINT_BINARY);
+    } else if (cause != NULL) {
+        (void)snprintf(why, sizeof why, "it differs from the signed list: %s", cause);
+        item_refuse(u, item, why, HINT_COPY_AGAIN);
+    } else {
+        item_refuse(u, item, "it differs from the signed list",
+                    "a source with the signed copies; or ask the librarian to sign the new ones");
+    }
+}
+
+/* Would a clock that is further on find a later date in it than that of the edition? */
+static bool has_later_date(enum companion c, struct slice bytes, struct companion_edition edition)
+{
+    struct companion_edition later;
+    return companion_judge(c, bytes, ANY_TIME_S, &later) == NULL && later.date_s > edition.date_s;
+}
+
+/* The RFC Editor's own edition wins whatever its date is: errata can be withdrawn. */
+static void judge_companion(struct update *u, struct item *item, struct slice theirs)
+{
+    const enum companion c = item->file - SUMS_COMPANION(0);
+    struct companion_edition edition;
+    const char *why = companion_judge(c, theirs, clock_wall_s(), &edition);
+    const bool looks_older = why == NULL && companion_is_newer(item->edition, edition);
+    const bool is_early =
+        (why != NULL || (looks_older && !u->is_editor)) && has_later_date(c, theirs, edition);
+    if (is_early && u->is_editor) {
+        u->cfg->doubted(
+            u->cfg->arg, item->name,
+            "is dated in the future, and does not count yet; is this computer's clock right?");
+    } else if (is_early) {
+        item_refuse(u, item, "it is dated in the future; is this computer's clock right?",
+                    "date, to check the clock; then the same command");
+        item->is_unknown = true;
+    } else if (why != NULL) {
+        item_refuse(u, item, no_text_of(theirs) != NULL ? no_text_of(theirs) : why,
+                    item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
+        item->is_unknown = item->is_asked; /* the site's real file may be newer */
+    } else if (looks_older && !u->is_editor) {
+        item_refuse(u, item, "the library has a newer edition", "");
+    } else {
+        item->overrules = looks_older && strcmp(item->ours, item->name) != 0;
+    }
+}
+
+/* The source is trusted, unless the two texts, or its own list, prove that its copy is damaged. */
+static const char *why_worse(const struct update *u, const struct item *item, struct slice theirs,
+                             struct slice ours)
+{
+    const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;
+    struct candidate both[2] = {{.size_bytes = ours.n, .sha256 = item->sha256},
+                                {.size_bytes = theirs.n}};
+    sha256_of(theirs.p, theirs.n, &both[1].sha256);
+    verdict_read(both, 2, 0, ours);
+    verdict_read(both, 2, 1, theirs);
+    if (both[1].evidence.flaw == FLAW_CUT ||
+        (listed != NULL && sha256_equal(listed, &item->sha256) && theirs.n < ours.n &&
+         memcmp(theirs.p, ours.p, theirs.n) == 0))
+        return "it is only the beginning of the library's copy";
+    if (both[1].evidence.flaw == FLAW_CRLF)
+        return "it is the library's copy with CRLF line ends";
+    if (no_text_is_utf16(theirs) && !no_text_is_utf16(ours) && item->is_sound)
+        return "it " UTF16;
+    return NULL;
+}
+
+static void judge_text(struct update *u, struct item *item, struct slice theirs)
+{
+    struct content ours = {0};
+    const char *why = no_text_of(theirs);
+    if (why == NULL && item->ours != NULL) {
+        const enum di_err err = load(u->library_fd, item->ours, &ours);
+        if (err == DI_OK)
+            why = why_worse(u, item, theirs, ours.bytes);
+        else if ((item->is_unknown = err == DI_NOMEM))
+            why = di_err_text(err);
+    }
+    free(ours.owned);
+    if (why != NULL)
+        item_refuse(u, item, why, HINT_COPY_AGAIN);
+    else if (how_resaved(theirs) != NULL)
+        u->cfg->doubted(u->cfg->arg, item->name, how_resaved(theirs));
+}
+
+/* Refuses the item if it has to. With --trust the signed list decides on the files that it names. */
+static void judge(struct update *u, struct item *item, struct slice theirs,
+                  const struct sha256 *digest)
+{
+    const enum trust_verdict verdict = trust_judge(item->file, digest);
+    if (trust_is_on() && verdict == TRUST_RIGHT)
+        return;
+    if (verdict == TRUST_DIFFERS)
+        refuse_unlike_list(u, item, theirs);
+    else if (!trust_allows(item->file, digest))
+        item_refuse(u, item, "it is not in the signed list", "");
+    else if (item_is_text(item))
+        judge_text(u, item, theirs);
+    else
+        judge_companion(u, item, theirs);
+}
+
+/* ---- into "incoming" ------------------------------------------------------------------------- */
+
+static void set_date(int dir_fd, const char *name, const struct file_id *of)
+{
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+                                      {of->mtime_ns / NS_PER_S, (long)(of->mtime_ns % NS_PER_S)}};
+    (void)utimensat(dir_fd, name, times, AT_SYMLINK_NOFOLLOW);
+}
+
+static enum di_err copy_in(const struct update *u, const char *name, const struct content *c)
+{
+    const int fd = openat(u->incoming_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return di_err_from_errno(errno);
+    enum di_err err = file_write(fd, 0, c->bytes.p, c->bytes.n);
+    if (close(fd) != 0 && err == DI_OK)
+        err = di_err_from_errno(errno);
+    set_date(u->incoming_fd, name, &c->id);
+    return err;
+}
+
+static bool is_folder(int dir_fd, const char *name)
+{
+    struct stat st;
+    return fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* Decides on one file. An error means that nothing more can be stored. */
+static enum di_err consider(struct update *u, struct item *item)
+{
+    struct content theirs = {0};
+    struct sha256 digest;
+    char title[RFC_TITLE_SIZE];
+    enum di_err err = load(u->source_fd, item->theirs, &theirs);
+    if (err != DI_OK) {
+        item_refuse(u, item, di_err_text(err), HINT_UNREAD);
+        item->is_unknown = true;
+        free(theirs.owned);
+        return DI_OK;
+    }
+    sha256_of(theirs.bytes.p, theirs.bytes.n, &digest);
+    const bool is_here = sha256_equal(&digest, &item->sha256);
+    if (!is_here || (!item_is_right(item) && trust_allows(item->file, NULL)))
+        judge(u, item, theirs.bytes, &digest);
+    if (!item->is_refused && is_here) {
+        item->is_sound = true;
+        if (u->kind == FROM_RSYNC && item_is_text(item) && strstr(item->ours, item->theirs) != NULL)
+            set_date(u->library_fd, item->ours, &theirs.id); /* then rsync skips it next time */
+    } else if (!item->is_refused && is_folder(u->library_fd, item->name)) {
+        item_refuse(u, item, "the library has a directory of that name",
+                    "the same command, once that directory has another name");
+        item->is_unknown = true;
+    } else if (!item->is_refused) {
+        if (u->kind == FROM_DIRECTORY)
+            err = copy_in(u, item->name, &theirs);
+        item->is_due = item->is_sound = err == DI_OK;
+        item->sha256 = digest;
+        if (item_is_text(item) && title_from_head(theirs.bytes, title))
+            item->title = strdup(title);
+    }
+    free(theirs.owned);
+    return err;
+}
+
+/* ---- into the library ------------------------------------------------------------------------ */
+
+static const char *path_in_incoming(const struct update *u, const struct item *item)
+{
+    return u->kind == FROM_DIRECTORY ? item->name : item->theirs;
+}
+
+/* Where one call cannot sync all files, each is synced. */
+static enum di_err sync_due(const struct update *u)
+{
+    enum di_err err = DI_OK;
+    if (disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN && syncfs(u->incoming_fd) == 0)
+        return DI_OK;
+    for (const struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++) {
+        int fd = -1;
+        if (!item->is_due ||
+            (err = beneath_open(u->incoming_fd, path_in_incoming(u, item), &fd, NULL)) != DI_OK)
+            continue;
+        err = disk_sync(fd, fdatasync, NULL);
+        (void)close(fd);
+    }
+    return err;
+}
+
+static enum di_err name_item(const struct update *u, struct item *item)
+{
+    char from[HIDDEN_PATH_SIZE];
+    (void)snprintf(from, sizeof from, HIDDEN_INCOMING "/%.40s", path_in_incoming(u, item));
+    if (item_is_text(item))
+        return hidden_replace(u->library_fd, from, item->name, item->kept);
+    const enum di_err err = hidden_replace_edition(u->library_fd, from, item->name, item->kept);
+    return err == DI_OK && item->overrules
+               ? hidden_retire_edition(u->library_fd, item->name, item->kept)
+               : err;
+}
+
+static bool has_replaced(const struct item *item)
+{
+    return item->kept[0] != '\0' || (item->ours != NULL && strcmp(item->ours, item->name) != 0);
+}
+
+static enum di_err name_due(struct update *u)
+{
+    size_t due = 0;
+    for (size_t i = 0; i < u->count; i++)
+        due += u->items[i].is_due;
+    if (due == 0)
+        return DI_OK;
+    enum di_err err = sync_due(u);
+    for (struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++)
+        item->is_done = item->is_due && (err = name_item(u, item)) == DI_OK;
+    const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
+    for (const struct item *item = u->items; item < u->items + u->count && synced == DI_OK; item++)
+        if (item->is_done)
+            item_tell(u, item, has_replaced(item) ? UPDATE_REPLACED : UPDATE_NEW, false);
+    return err != DI_OK ? err : synced;
+}
+
+enum di_err update_take(struct update *u)
+{
+    const bool copies = u->kind == FROM_DIRECTORY;
+    enum di_err err = DI_OK;
+    size_t done = 0, total = 0;
+    for (size_t i = 0; i < u->count; i++)
+        total += u->items[i].theirs != NULL;
+    for (size_t i = 0; i < u->count && err == DI_OK; i++) {
+        if (u->items[i].theirs == NULL)
+            continue;
+        err = copies && update_is_cancelled(u) ? DI_CANCELLED : consider(u, &u->items[i]);
+        if (copies)
+            u->cfg->progress(u->cfg->arg, ++done, total);
+    }
+    const enum di_err named = name_due(u); /* also what came before a failure */
+    if (named != DI_OK)
+        err = named;
+    if (err == DI_OK || err == DI_CANCELLED)
+        return err;
+    return update_fail(u, err, "cannot store files in", u->cfg->library, NULL, "");
+}

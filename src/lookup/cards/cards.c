@@ -1,0 +1,378 @@
+/* Stores single cards, and answers questions about them. Run by the thread that opened them. */
+#include "cards_impl.h"
+
+#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/lookup/cards/words.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/no_text.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define RELATIONS "SELECT older, newer, is_listed FROM relation"
+
+/* A row of the table `relation` is what one card says: `newer` obsoletes or updates `older`. */
+static bool is_obsoleting(enum rfc_relation r)
+{
+    return r == RFC_OBSOLETES || r == RFC_OBSOLETED_BY;
+}
+
+static bool is_by_newer(enum rfc_relation r)
+{
+    return r == RFC_OBSOLETED_BY || r == RFC_UPDATED_BY;
+}
+
+void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed)
+{
+    c->is_changed = true;
+    (void)db_run(&c->db, "REPLACE INTO card VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", "ussuuuuuuu",
+                 card->rfc, card->title, card->authors, card->year, card->month, card->day,
+                 card->status, card->series, card->series_number, is_listed);
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        for (size_t i = 0; i < card->relatives[r].count; i++) {
+            uint32_t other = card->relatives[r].rfcs[i];
+            (void)db_run(&c->db,
+                         "INSERT OR IGNORE INTO relation SELECT ?1, ?2, ?3, ?4 WHERE ?2 != ?3",
+                         "uuuu", is_obsoleting(r), is_by_newer(r) ? card->rfc : other,
+                         is_by_newer(r) ? other : card->rfc, is_listed);
+        }
+}
+
+enum di_err cards_status(const struct cards *c)
+{
+    return c->db.err;
+}
+
+bool cards_are_stale(const struct cards *c)
+{
+    return c->is_stale;
+}
+
+struct cards_edition cards_edition(struct cards *c, enum cards_part part)
+{
+    struct cards_edition e = {0};
+    sqlite3_stmt *row = db_ask(
+        &c->db, "SELECT stamp, chosen_by, verdict, sha256 FROM edition WHERE part = ?", "u", part);
+    while (db_next(&c->db, row)) {
+        e.stamp = sqlite3_column_int64(row, 0);
+        e.chosen_by = sqlite3_column_int64(row, 1);
+        e.verdict = (enum rfc_list_verdict)db_u32(row, 2);
+        e.is_read = sha256_parse(slice_of(db_text(row, 3)), &e.sha256);
+    }
+    return e;
+}
+
+bool cards_are_signed(struct cards *c, enum cards_part part)
+{
+    if (!trust_is_on())
+        return false;
+    const struct cards_edition e = cards_edition(c, part);
+    const enum companion file = part == CARDS_INDEX ? COMPANION_INDEX : COMPANION_ERRATA;
+    return e.is_read && trust_judge(SUMS_COMPANION(file), &e.sha256) == TRUST_RIGHT;
+}
+
+enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text)
+{
+    struct sha256 digest;
+    if (!trust_is_on())
+        return TRUST_RIGHT;
+    sha256_of(buf_bytes(text), text->len, &digest);
+    return trust_judge(rfc, &digest);
+}
+
+enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc)
+{
+    struct buf text;
+    enum trust_verdict verdict = trust_judge(rfc, NULL);
+    if (!trust_is_on() || verdict != TRUST_RIGHT)
+        return verdict;
+    buf_init(&text, SIZE_MAX / 2);
+    verdict =
+        cards_read_text(c, rfc, &text) == DI_OK ? cards_judge_bytes(rfc, &text) : TRUST_UNLISTED;
+    buf_fini(&text);
+    return verdict;
+}
+
+bool cards_is_unchecked(struct cards *c, uint32_t rfc)
+{
+    enum { NO_CARD, FROM_TEXT, FROM_INDEX };
+    if (!trust_is_on())
+        return false;
+    switch (db_run(&c->db, "SELECT 1 + is_listed FROM card WHERE rfc = ?", "u", rfc)) {
+    case NO_CARD:
+        return false;
+    case FROM_TEXT:
+        return cards_judge_text(c, rfc) != TRUST_RIGHT;
+    default:
+        return !cards_are_signed(c, CARDS_INDEX);
+    }
+}
+
+/* Does a row of `relation` count? Only a signed text may add to what the signed index says. */
+static bool relation_counts(struct cards *c, sqlite3_stmt *row)
+{
+    return db_u32(row, 2) != 0 || !cards_are_signed(c, CARDS_INDEX) ||
+           !cards_is_unchecked(c, db_u32(row, 1));
+}
+
+const char *cards_trouble(struct cards *c, enum cards_part part)
+{
+    static const char *const sentences[][2] = {
+        [RFC_LIST_OTHER] = {"rfc-index.txt is not the RFC Editor's index, or cannot be read",
+                            "errata.json is not the RFC Editor's list, or cannot be read"},
+        [RFC_LIST_CUT_OFF] = {"rfc-index.txt is cut off: later RFCs are known by their texts alone",
+                              "errata.json is cut off or damaged: some errata are missing"},
+        [RFC_LIST_FUTURE] =
+            {"rfc-index.txt is dated in the future: is this machine's clock right?"},
+    };
+    bool is_errata = part == CARDS_ERRATA;
+    const struct cards_edition e = cards_edition(c, part);
+    if (!e.is_read && e.chosen_by != 0 && e.verdict == RFC_LIST_WHOLE)
+        return is_errata ? "errata.json differs from the signed list, and is not used"
+                         : "rfc-index.txt differs from the signed list, and is not used";
+    return e.verdict > 0 && e.verdict <= RFC_LIST_FUTURE ? sentences[e.verdict][is_errata] : NULL;
+}
+
+static void read_relatives(struct cards *c, uint32_t rfc, enum rfc_relation r,
+                           struct rfc_relatives *out)
+{
+    static const char newer[] = RELATIONS " WHERE obsoletes = ? AND older = ? ORDER BY 2";
+    /* Without the hint SQLite reads all relations. */
+    static const char older[] =
+        RELATIONS " INDEXED BY relation_newer WHERE obsoletes = ? AND newer = ? ORDER BY 1";
+    sqlite3_stmt *rows =
+        db_ask(&c->db, is_by_newer(r) ? newer : older, "uu", is_obsoleting(r), rfc);
+    while (db_next(&c->db, rows))
+        if (out->count < RFC_RELATIVES_MAX && relation_counts(c, rows))
+            out->rfcs[out->count++] = db_u32(rows, is_by_newer(r) ? 1 : 0);
+}
+
+bool cards_get(struct cards *c, uint32_t rfc, struct rfc_card *out)
+{
+    *out = (struct rfc_card){.rfc = rfc};
+    sqlite3_stmt *row = db_ask(&c->db, "SELECT * FROM card WHERE rfc = ?", "u", rfc);
+    bool is_known = false;
+    while (db_next(&c->db, row)) {
+        is_known = true;
+        (void)text_clean(out->title, sizeof out->title, slice_of(db_text(row, 1)));
+        (void)text_clean(out->authors, sizeof out->authors, slice_of(db_text(row, 2)));
+        out->year = db_u32(row, 3);
+        out->month = db_u32(row, 4);
+        out->day = db_u32(row, 5);
+        out->status = (enum rfc_status)db_u32(row, 6);
+        out->series = (enum rfc_series)db_u32(row, 7);
+        out->series_number = db_u32(row, 8);
+    }
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++) {
+        read_relatives(c, rfc, r, &out->relatives[r]);
+        is_known |= out->relatives[r].count > 0;
+    }
+    return is_known;
+}
+
+void cards_each(struct cards *c, uint32_t first, uint32_t last,
+                bool (*visit)(void *arg, const struct card_brief *brief), void *arg)
+{
+    const struct lineage *lineage = cards_lineage(c);
+    sqlite3_stmt *rows = db_ask(
+        &c->db, "SELECT rfc, title, year, status FROM card WHERE rfc BETWEEN ? AND ? ORDER BY rfc",
+        "uu", first, last);
+    while (db_next(&c->db, rows)) {
+        struct card_brief brief = {db_u32(rows, 0), db_text(rows, 1), db_u32(rows, 2),
+                                   (enum rfc_status)db_u32(rows, 3),
+                                   lineage_is_obsolete(lineage, db_u32(rows, 0))};
+        if (!visit(arg, &brief))
+            break;
+    }
+    (void)sqlite3_reset(rows);
+}
+
+void cards_hold(struct cards *c, bool on)
+{
+    db_script(&c->db, on ? "SAVEPOINT reading" : "RELEASE reading");
+}
+
+void cards_each_of(struct cards *c, const struct number_set *rfcs,
+                   bool (*visit)(void *arg, const struct card_brief *brief), void *arg)
+{
+    cards_hold(c, true);
+    for (size_t i = 0; i < rfcs->count; i++)
+        cards_each(c, rfcs->at[i], rfcs->at[i], visit, arg);
+    cards_hold(c, false);
+}
+
+void cards_series(struct cards *c, enum rfc_series series, uint32_t number, struct number_set *out)
+{
+    db_numbers(&c->db,
+               db_ask(&c->db, "SELECT rfc FROM card WHERE series = ? AND series_number = ?", "uu",
+                      series, number),
+               out);
+}
+
+static void read_lineage(struct cards *c, bool takes_all, struct lineage *out)
+{
+    sqlite3_stmt *rows = db_ask(&c->db, RELATIONS " WHERE obsoletes = 1 ORDER BY 1, 2", "");
+    while (db_next(&c->db, rows))
+        if (takes_all || relation_counts(c, rows))
+            lineage_add(out, db_u32(rows, 0), db_u32(rows, 1));
+}
+
+void cards_pack_lineage(struct cards *c)
+{
+    struct lineage l = {0};
+    read_lineage(c, true, &l);
+    db_script(&c->db, "DELETE FROM lineage");
+    if (!l.failed && l.count > 0)
+        (void)db_run(&c->db, "INSERT INTO lineage VALUES (?, ?)", "bb",
+                     lineage_packed(&l, LINEAGE_LATER), lineage_packed(&l, LINEAGE_EARLIER));
+    lineage_fini(&l);
+}
+
+const struct lineage *cards_lineage(struct cards *c)
+{
+    if (c->has_lineage)
+        return &c->lineage;
+    sqlite3_stmt *row = db_ask(&c->db, "SELECT later, earlier FROM lineage", "");
+    while (!trust_is_on() && c->lineage.count == 0 && db_next(&c->db, row))
+        db_fail(&c->db, lineage_unpack(&c->lineage, db_blob(row, 0), db_blob(row, 1)));
+    (void)sqlite3_reset(row);
+    if (c->lineage.count == 0)
+        read_lineage(c, false, &c->lineage);
+    c->has_lineage = true;
+    return &c->lineage;
+}
+
+bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *arg)
+{
+    sqlite3_stmt *rows =
+        db_ask(&c->db, "SELECT * FROM erratum WHERE rfc = ? ORDER BY id", "u", rfc);
+    while (db_next(&c->db, rows)) {
+        struct rfc_erratum e = {.id = db_u32(rows, 0),
+                                .rfc = rfc,
+                                .state = db_u32(rows, 2) % RFC_ERRATUM_STATE_COUNT,
+                                .technical = db_u32(rows, 3) != 0,
+                                .section = db_text(rows, 4),
+                                .original = db_text(rows, 5),
+                                .corrected = db_text(rows, 6),
+                                .notes = db_text(rows, 7),
+                                .submitted = db_text(rows, 8),
+                                .submitter = db_text(rows, 9)};
+        if (!visit(arg, &e))
+            break;
+    }
+    (void)sqlite3_reset(rows);
+    return db_run(&c->db, "SELECT 1 FROM erratum LIMIT 1", "") != 0;
+}
+
+bool cards_has_texts(struct cards *c)
+{
+    return db_run(&c->db, "SELECT 1 FROM text LIMIT 1", "") != 0;
+}
+
+void cards_texts(struct cards *c, struct number_set *out)
+{
+    db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);
+}
+
+const struct search_place *cards_place(const struct cards *c)
+{
+    return &c->db.place;
+}
+
+int64_t cards_stamp(struct cards *c)
+{
+    const struct cards_edition index = cards_edition(c, CARDS_INDEX);
+    return db_note(&c->db, NOTE_TEXTS) ^ index.stamp ^ index.chosen_by;
+}
+
+int64_t cards_text_stamp(struct cards *c, uint32_t rfc, char title[RFC_TITLE_SIZE])
+{
+    sqlite3_stmt *row = db_ask(
+        &c->db, "SELECT stamp, title FROM text LEFT JOIN card USING (rfc) WHERE rfc = ?", "u", rfc);
+    int64_t stamp = 0;
+    while (db_next(&c->db, row)) {
+        stamp = sqlite3_column_int64(row, 0);
+        (void)text_clean(title, RFC_TITLE_SIZE, slice_of(db_text(row, 1)));
+    }
+    return stamp;
+}
+
+/* Has the text the heading of an RFC, or else the title of its card? Early RFCs have no heading. */
+static bool is_an_rfc(struct slice text, const char *card_title)
+{
+    struct slice head = {text.p, text.n < TITLE_HEAD_BYTES ? text.n : TITLE_HEAD_BYTES};
+    char title[RFC_TITLE_SIZE], own[RFC_TITLE_SIZE + 1], listed[RFC_TITLE_SIZE + 1];
+    uint32_t n = 0;
+    if (head_is_of_rfc(head, &n))
+        return true;
+    if (!title_from_head(head, title) || strlen(card_title) >= RFC_TITLE_SIZE ||
+        *card_title == '\0')
+        return false;
+    const size_t own_len = words_fold(slice_of(title), own, &n);
+    const size_t listed_len = words_fold(slice_of(card_title), listed, &n);
+    return slice_equal((struct slice){own, own_len}, (struct slice){listed, listed_len});
+}
+
+static enum di_err read_file(int dir_fd, const char *name, const char *title, struct buf *out)
+{
+    struct file_id id;
+    int fd = -1;
+    size_t got = 0;
+    enum di_err err = beneath_open(dir_fd, name, &fd, &id);
+    bool is_link = err == DI_INVALID;
+    if (is_link)
+        err = linked_open(dir_fd, name, &fd, &id);
+    if (err != DI_OK)
+        return err;
+    size_t want = id.size_bytes < out->max - out->len ? (size_t)id.size_bytes : out->max - out->len;
+    char *bytes = buf_reserve(out, want);
+    err = want == 0 ? DI_OK : bytes == NULL ? DI_NOMEM : file_read(fd, 0, bytes, want, &got);
+    (void)close(fd);
+    /* A link may lead to any other file since the library was listed. */
+    if (err == DI_OK && is_link && !is_an_rfc((struct slice){bytes, got}, title))
+        err = DI_NOT_FOUND;
+    /* The library does not offer such a file either. */
+    if (err == DI_OK && no_text_of((struct slice){bytes, got}) != NULL)
+        err = DI_NOT_FOUND;
+    if (err == DI_OK)
+        buf_commit(out, got);
+    return err;
+}
+
+enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
+{
+    enum di_err err = DI_NOT_FOUND;
+    sqlite3_stmt *row = db_ask(
+        &c->db, "SELECT name, title FROM text LEFT JOIN card USING (rfc) WHERE rfc = ?", "u", rfc);
+    while (db_next(&c->db, row))
+        err = read_file(c->dir_fd, db_text(row, 0), db_text(row, 1), out);
+    return err;
+}
+
+static bool has_mark(int fd)
+{
+    char start[3];
+    size_t got = 0;
+    return file_read(fd, 0, start, sizeof start, &got) == DI_OK &&
+           slice_equal((struct slice){start, got}, TEXT_BOM);
+}
+
+enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, int *out_fd,
+                            size_t *start)
+{
+    struct file_id id;
+    int fd = -1;
+    enum di_err err = DI_NOT_FOUND;
+    sqlite3_stmt *row = db_ask(&c->db, "SELECT name FROM text WHERE rfc = ?", "u", rfc);
+    while (db_next(&c->db, row))
+        err = beneath_open(c->dir_fd, db_text(row, 0), &fd, &id);
+    if (err != DI_OK)
+        return err;
+    *start = id.size_bytes > text_bytes && has_mark(fd) ? TEXT_BOM.n : 0;
+    if (id.size_bytes - *start != text_bytes) {
+        (void)close(fd);
+        return DI_INVALID;
+    }
+    *out_fd = fd;
+    return DI_OK;
+}

@@ -1,0 +1,393 @@
+/* Opens the cards of a library, and brings them up to date. Run by the thread that opens them. */
+#include "cards_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/library/companion/companions.h"
+#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FEW_TEXTS 1000 /* a library with no more is listed every time */
+#define LIST_AGAIN_US (60 * CLOCK_US_PER_S)
+#define WRITER_US (300 * CLOCK_US_PER_MS) /* so long CARDS_NO_WAIT waits */
+#define DISK_STEP_US (2 * CLOCK_US_PER_S) /* some disks tell time in such steps */
+
+static const struct sqlite_schema schema = {
+    .application_id = 0x50324443, /* "P2DC" */
+    .version = 3,
+    .is_cache = true,
+    .is_shared = true,
+    .create = DB_NOTES
+    "CREATE TABLE edition (part INTEGER PRIMARY KEY, stamp, chosen_by, verdict, sha256);"
+    "CREATE TABLE card (rfc INTEGER PRIMARY KEY, title, authors, year, month, day, status,"
+    " series, series_number, is_listed);"
+    "CREATE TABLE relation (obsoletes, older, newer, is_listed,"
+    " PRIMARY KEY (obsoletes, older, newer)) WITHOUT ROWID;"
+    "CREATE INDEX relation_newer ON relation (newer, obsoletes, older);"
+    "CREATE TABLE lineage (later, earlier);"
+    "CREATE TABLE erratum (id INTEGER PRIMARY KEY, rfc, state, technical, section, original,"
+    " corrected, notes, submitted, submitter);"
+    "CREATE INDEX erratum_rfc ON erratum (rfc);"
+    "CREATE TABLE text (rfc INTEGER PRIMARY KEY, name, stamp);"
+    "CREATE TABLE folder (name PRIMARY KEY) WITHOUT ROWID;",
+};
+
+/* Never returns 0. */
+static int64_t stamp_bytes(const void *bytes, size_t len)
+{
+    return (int64_t)(hash_sip13((const uint64_t[2]){0}, bytes, len) >> 2 | 1);
+}
+
+/* Returns 0 if there is no such file. */
+static int64_t stamp_of(const struct cards *c, const char *name)
+{
+    struct file_id id;
+    bool is_link = false;
+    if (linked_stat(c->dir_fd, name, &id, &is_link) != DI_OK)
+        return 0;
+    id.inode = 0;
+    return stamp_bytes(&id, sizeof id);
+}
+
+/* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
+
+static bool put_listed(void *ctx, const struct rfc_card *card)
+{
+    cards_put(ctx, card, true);
+    return db_goes_on(&((struct cards *)ctx)->db);
+}
+
+static bool put_erratum(void *ctx, const struct rfc_erratum *e)
+{
+    struct db *db = &((struct cards *)ctx)->db;
+    (void)db_run(db, "REPLACE INTO erratum VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", "uuuussssss",
+                 e->id, e->rfc, e->state, e->technical, e->section, e->original, e->corrected,
+                 e->notes, e->submitted, e->submitter);
+    return db_goes_on(db);
+}
+
+static const struct list {
+    enum cards_part part;
+    enum companion companion;
+    const char *forget;
+} lists[] = {
+    {CARDS_INDEX, COMPANION_INDEX, "DELETE FROM card; DELETE FROM relation"},
+    {CARDS_ERRATA, COMPANION_ERRATA, "DELETE FROM erratum"},
+};
+
+#define LIST_COUNT (sizeof lists / sizeof lists[0])
+
+static int64_t received_stamp(const struct cards *c, const struct list *l)
+{
+    char path[HIDDEN_PATH_SIZE];
+    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/%s", companion_name(l->companion));
+    return stamp_of(c, path);
+}
+
+static int64_t list_stamp(const struct cards *c, const struct list *l)
+{
+    return stamp_of(c, companion_name(l->companion)) + received_stamp(c, l) / 2;
+}
+
+/* Returns a stamp of the digest that the signed list has for that file; 0 if there is none. */
+static int64_t signed_stamp(const struct list *l)
+{
+    struct sums *sums = trust_is_on() ? trust_list() : NULL;
+    const struct sha256 *digest =
+        sums != NULL ? sums_find(sums, SUMS_COMPANION(l->companion)) : NULL;
+    const int64_t stamp = digest != NULL ? stamp_bytes(digest, sizeof *digest) : 0;
+    sums_unref(sums);
+    return stamp;
+}
+
+static bool is_refused(const struct list *l, const struct cards_edition *e)
+{
+    return e->is_read && trust_judge(SUMS_COMPANION(l->companion), &e->sha256) == TRUST_DIFFERS;
+}
+
+static bool list_is_stale(struct cards *c, const struct list *l)
+{
+    const struct cards_edition e = cards_edition(c, l->part);
+    return e.stamp != list_stamp(c, l) || is_refused(l, &e) ||
+           (e.chosen_by != 0 && e.chosen_by != signed_stamp(l));
+}
+
+/*
+ * Lets `companions` choose between the library's own file and a received one. If neither counts, out
+ * stays as it is. Returns false if a file could not be read, so that the choice may be wrong.
+ */
+static bool choose_file(struct cards *c, const struct list *l, struct companion_file *out)
+{
+    struct companions *both = NULL;
+    struct companion_file newest;
+    db_fail(&c->db, companions_new(c->dir_fd, NULL, &both));
+    if (both == NULL)
+        return false;
+    companions_look(both);
+    if (companions_newest(both, l->companion, &newest))
+        *out = newest;
+    const bool is_sure = !companions_is_unread(both, l->companion);
+    companions_free(both);
+    return is_sure;
+}
+
+static void store_list(struct cards *c, const struct list *l, struct slice text,
+                       struct cards_edition *e)
+{
+    sha256_of(text.p, text.n, &e->sha256);
+    e->is_read = true;
+    if (is_refused(l, e)) {
+        e->is_read = false;
+        e->chosen_by = signed_stamp(l);
+    } else if (l->companion == COMPANION_INDEX) {
+        e->verdict = rfc_index_txt_read(text, clock_wall_s(), put_listed, c).verdict;
+    } else {
+        e->verdict = rfc_errata_read(text, clock_wall_s(), put_erratum, c).verdict;
+    }
+}
+
+/* Stores the edition that counts. If none does, the library's own file serves as far as it goes. */
+static struct cards_edition read_list(struct cards *c, const struct list *l)
+{
+    struct cards_edition e = {.stamp = list_stamp(c, l)};
+    const bool has_own = stamp_of(c, companion_name(l->companion)) != 0;
+    struct companion_file file = {0};
+    char *bytes = NULL;
+    bool is_final = true;
+    (void)snprintf(file.path, sizeof file.path, "%s%s", has_own ? "" : HIDDEN_FOLDER "/",
+                   companion_name(l->companion));
+    if (has_own && received_stamp(c, l) != 0) {
+        e.chosen_by = signed_stamp(l);
+        is_final = choose_file(c, l, &file);
+    }
+    const enum di_err err = companion_read(c->dir_fd, file.path, l->companion, &bytes, &file.id);
+    db_fail(&c->db, err == DI_NOMEM ? err : DI_OK);
+    if (err == DI_OK)
+        store_list(c, l, (struct slice){bytes, (size_t)file.id.size_bytes}, &e);
+    else if (err != DI_NOT_FOUND)
+        e.verdict = RFC_LIST_OTHER;
+    free(bytes);
+    if (!is_final || companion_error_may_pass(l->companion, err, &file.id))
+        e.stamp = ~e.stamp; /* the next cards_open tries again */
+    return e;
+}
+
+static void update_list(struct cards *c, const struct list *l)
+{
+    char digest[SHA256_HEX_SIZE] = "";
+    db_script(&c->db, l->forget);
+    c->is_changed = true;
+    const struct cards_edition e = read_list(c, l);
+    if (e.is_read)
+        sha256_format(&e.sha256, digest);
+    (void)db_run(&c->db, "REPLACE INTO edition VALUES (?, ?, ?, ?, ?)", "uiius", l->part, e.stamp,
+                 e.chosen_by, e.verdict, digest);
+}
+
+/* ---- texts ----------------------------------------------------------------------------------- */
+
+/* May texts have come, gone or changed since the library was listed? */
+static bool needs_listing(struct cards *c)
+{
+    int64_t listed_us = db_note(&c->db, NOTE_LISTED), now_us = clock_wall_us();
+    bool needs = listed_us > now_us || listed_us < now_us - LIST_AGAIN_US ||
+                 db_run(&c->db, "SELECT 1 FROM text LIMIT 1 OFFSET ?", "u", FEW_TEXTS) == 0;
+    sqlite3_stmt *folders = db_ask(&c->db, "SELECT name FROM folder", "");
+    while (db_next(&c->db, folders)) {
+        struct stat st;
+        needs = needs || fstatat(c->dir_fd, db_text(folders, 0), &st, 0) != 0 ||
+                st.st_ctime >= (listed_us - DISK_STEP_US) / CLOCK_US_PER_S;
+    }
+    return needs;
+}
+
+/* Forgets what was read from a text that has changed or gone. */
+static void forget_text(struct cards *c, uint32_t rfc)
+{
+    c->is_changed = true;
+    (void)db_run(&c->db, "DELETE FROM text WHERE rfc = ?", "u", rfc);
+    (void)db_run(&c->db, "DELETE FROM card WHERE rfc = ? AND NOT is_listed", "u", rfc);
+    (void)db_run(&c->db, "DELETE FROM relation WHERE newer = ? AND NOT is_listed", "u", rfc);
+}
+
+struct listed {
+    struct cards *cards;
+    struct number_set found;
+    int64_t stamp; /* of all that were found */
+};
+
+static void on_text(void *arg, uint32_t rfc, const char *name)
+{
+    struct listed *l = arg;
+    struct db *db = &l->cards->db;
+    int64_t stamp = stamp_of(l->cards, name);
+    (void)number_set_add(&l->found, rfc);
+    l->stamp = stamp_bytes((const int64_t[]){l->stamp, rfc, stamp}, 3 * sizeof(int64_t));
+    for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
+        (void)db_run(db, "INSERT OR IGNORE INTO folder VALUES (?)", "b",
+                     (struct slice){name, (size_t)(slash - name)});
+    if (db_run(db, "SELECT name = ? AND stamp = ? FROM text WHERE rfc = ?", "siu", name, stamp,
+               rfc) != 0)
+        return;
+    forget_text(l->cards, rfc);
+    (void)db_run(db, "INSERT INTO text VALUES (?, ?, ?)", "usi", rfc, name, stamp);
+}
+
+static void list_texts(struct cards *c)
+{
+    struct listed l = {.cards = c};
+    struct number_set before = {0};
+    cards_texts(c, &before);
+    db_set_note(&c->db, NOTE_LISTED, clock_wall_us());
+    db_script(&c->db, "DELETE FROM folder; INSERT INTO folder VALUES ('.')");
+    db_fail(&c->db, library_texts(c->db.place.library, on_text, NULL, &l));
+    db_fail(&c->db, l.found.failed ? DI_NOMEM : DI_OK);
+    for (size_t i = 0; i < before.count; i++)
+        if (!number_set_has(&l.found, before.at[i]))
+            forget_text(c, before.at[i]);
+    db_set_note(&c->db, NOTE_TEXTS, l.stamp);
+    number_set_fini(&before);
+    number_set_fini(&l.found);
+}
+
+static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
+{
+    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
+    memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
+}
+
+static enum di_err read_first_page(struct slice page, struct rfc_card *card)
+{
+    struct rfc_text *text = NULL;
+    struct rfc_head head;
+    enum di_err err = rfc_text_new(card->rfc, page, &text);
+    if (err != DI_OK)
+        return err;
+    rfc_text_head(text, &head);
+    rfc_text_free(text);
+    (void)title_from_head(page, card->title);
+    (void)text_clean(card->authors, sizeof card->authors, slice_of(head.authors));
+    card->year = (unsigned)head.year;
+    card->month = (unsigned)head.month;
+    card->status = rfc_status_parse(slice_of(head.category));
+    set_relatives(&card->relatives[RFC_OBSOLETES], head.obsoletes, head.obsoletes_count);
+    set_relatives(&card->relatives[RFC_UPDATES], head.updates, head.updates_count);
+    return DI_OK;
+}
+
+/* Makes cards for the texts that have none. */
+static void read_first_pages(struct cards *c)
+{
+    struct number_set lacking = {0};
+    struct buf page;
+    buf_init(&page, TITLE_HEAD_BYTES);
+    db_numbers(&c->db,
+               db_ask(&c->db, "SELECT rfc FROM text WHERE rfc NOT IN (SELECT rfc FROM card)", ""),
+               &lacking);
+    for (size_t i = 0; i < lacking.count && db_goes_on(&c->db); i++) {
+        struct rfc_card card = {.rfc = lacking.at[i]};
+        buf_clear(&page);
+        if (cards_read_text(c, card.rfc, &page) != DI_OK)
+            continue;
+        db_fail(&c->db, read_first_page((struct slice){buf_bytes(&page), page.len}, &card));
+        cards_put(c, &card, false);
+    }
+    buf_fini(&page);
+    number_set_fini(&lacking);
+}
+
+/* ---- opening --------------------------------------------------------------------------------- */
+
+/* Were the cards ever filled, and from no file that the signed list refuses? */
+static bool earlier_will_do(struct cards *c, unsigned parts)
+{
+    bool will_do = (parts & CARDS_EARLIER_WILL_DO) &&
+                   (db_note(&c->db, NOTE_LISTED) != 0 || cards_edition(c, CARDS_INDEX).is_read);
+    for (const struct list *l = lists; l < lists + LIST_COUNT; l++) {
+        const struct cards_edition e = cards_edition(c, l->part);
+        will_do &= !(parts & l->part) || !is_refused(l, &e);
+    }
+    return will_do;
+}
+
+static void update(struct cards *c, unsigned parts)
+{
+    bool lists_texts = (parts & CARDS_TEXTS) && ((parts & CARDS_LIST_ANEW) || needs_listing(c));
+    bool has_news = false;
+    for (const struct list *l = lists; l < lists + LIST_COUNT; l++)
+        has_news |= (parts & l->part) && list_is_stale(c, l);
+    if (!has_news && !lists_texts)
+        return;
+    if ((parts & CARDS_NO_WAIT) && !db_wait_for_writer(&c->db, WRITER_US)) {
+        c->is_stale = has_news;
+        db_fail(&c->db, earlier_will_do(c, parts) ? DI_OK : DI_IN_USE);
+        return;
+    }
+    db_begin(&c->db);
+    for (const struct list *l = lists; l < lists + LIST_COUNT && c->db.err == DI_OK; l++)
+        if ((parts & l->part) && list_is_stale(c, l))
+            update_list(c, l);
+    if (lists_texts && c->db.err == DI_OK)
+        list_texts(c);
+    read_first_pages(c);
+    if (c->is_changed)
+        cards_pack_lineage(c);
+    db_end(&c->db);
+}
+
+bool cards_have_index(const char *library)
+{
+    struct cards c = {.dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (c.dir_fd < 0)
+        return false;
+    bool has = list_stamp(&c, &lists[0]) != 0;
+    (void)close(c.dir_fd);
+    return has;
+}
+
+static enum di_err open_once(const struct search_place *place, unsigned parts, struct cards **out)
+{
+    int dir_fd = open(place->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd < 0)
+        return di_err_from_errno(errno);
+    struct cards *c = calloc(1, sizeof *c);
+    if (c == NULL) {
+        (void)close(dir_fd);
+        return DI_NOMEM;
+    }
+    c->dir_fd = dir_fd;
+    db_open(&c->db, place, (parts & CARDS_IN_MEMORY) ? NULL : "cards.db", &schema);
+    update(c, parts);
+    enum di_err err = c->db.err;
+    if (err == DI_OK)
+        *out = c;
+    else
+        cards_close(c);
+    return err;
+}
+
+enum di_err cards_open(const struct search_place *place, unsigned parts, struct cards **out)
+{
+    enum di_err err = open_once(place, parts, out);
+    return err == DI_CORRUPT ? open_once(place, parts, out) : err;
+}
+
+void cards_close(struct cards *c)
+{
+    if (c == NULL)
+        return;
+    db_close(&c->db);
+    (void)close(c->dir_fd);
+    lineage_fini(&c->lineage);
+    free(c);
+}

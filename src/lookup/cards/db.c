@@ -1,0 +1,298 @@
+/*
+ * The files of a library's cards and full-text index. Beside each is a file of locks, which is never
+ * deleted. Run by the thread that owns the struct db.
+ */
+#include "p2pdi/lookup/cards/db.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define STEPS_BETWEEN_LOOKS 2000 /* of a statement, until it is asked whether it is cancelled */
+
+/* Each lock is one byte of the file of locks. */
+enum db_lock {
+    DB_LOCK_FILE,  /* to open, make or delete the database */
+    DB_LOCK_WRITE, /* for a transaction */
+    DB_LOCK_PRESS  /* shared: see db_press */
+};
+
+static int set_lock(const struct db *db, enum db_lock lock, short type)
+{
+    struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = lock, .l_len = 1};
+    return fcntl(db->lock_fd, F_OFD_SETLK, &range);
+}
+
+static int is_cancelled(void *arg)
+{
+    const struct search_place *place = arg;
+    return place->is_cancelled != NULL && place->is_cancelled(place->arg);
+}
+
+static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
+{
+    while (db->lock_fd >= 0 && set_lock(db, lock, F_WRLCK) != 0) {
+        if (errno != EAGAIN && errno != EACCES)
+            return di_err_from_errno(errno);
+        if (is_cancelled(&db->place))
+            return DI_CANCELLED;
+        clock_nap();
+    }
+    return DI_OK;
+}
+
+void db_press(struct db *db)
+{
+    (void)set_lock(db, DB_LOCK_PRESS, F_RDLCK);
+}
+
+static bool is_held_by_another(const struct db *db, enum db_lock lock)
+{
+    struct flock range = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = lock, .l_len = 1};
+    return fcntl(db->lock_fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+}
+
+bool db_is_pressed(const struct db *db)
+{
+    return is_held_by_another(db, DB_LOCK_PRESS);
+}
+
+bool db_is_written(const struct db *db)
+{
+    return is_held_by_another(db, DB_LOCK_WRITE);
+}
+
+bool db_wait_for_writer(struct db *db, int64_t wait_us)
+{
+    const int64_t until_us = clock_mono_us() + wait_us;
+    while (db_is_written(db)) {
+        if (clock_mono_us() >= until_us || !db_goes_on(db))
+            return false;
+        clock_nap();
+    }
+    return true;
+}
+
+static ino_t inode_of(const char *path)
+{
+    struct stat st;
+    return lstat(path, &st) == 0 ? st.st_ino : 0;
+}
+
+static void delete_locked(const struct db *db)
+{
+    log_write(LOG_WARN, "%s is made anew: another version of p2pdi wrote it, or it is damaged",
+              db->path);
+    sqlite_delete(db->path);
+}
+
+void db_fail(struct db *db, enum di_err err)
+{
+    if (db->err != DI_OK)
+        return;
+    db->err = err;
+    if (err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
+        return;
+    if (inode_of(db->path) == db->inode) /* else another process has made it anew already */
+        delete_locked(db);
+    (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
+}
+
+bool db_goes_on(struct db *db)
+{
+    if (is_cancelled(&db->place))
+        db_fail(db, DI_CANCELLED);
+    return db->err == DI_OK;
+}
+
+static enum di_err open_locks(struct db *db, const char *name)
+{
+    char dir[STATE_PATH_SIZE], locks[STATE_PATH_SIZE + 8];
+    enum di_err err = state_library_directory(db->place.state, db->place.library, dir);
+    if (err != DI_OK)
+        return err;
+    if (snprintf(db->path, sizeof db->path, "%s/%s", dir, name) >= (int)sizeof db->path)
+        return DI_LIMIT;
+    (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
+    db->lock_fd = open(locks, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
+}
+
+static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema)
+{
+    if (sqlite3_open(":memory:", &db->sql) != SQLITE_OK)
+        return DI_NOMEM;
+    return sqlite_run(db->sql, schema->create);
+}
+
+static enum di_err open_file(struct db *db, const char *name, const struct sqlite_schema *schema)
+{
+    enum di_err err = open_locks(db, name);
+    if (err == DI_OK)
+        err = wait_for_lock(db, DB_LOCK_FILE);
+    if (err == DI_OK) {
+        err = sqlite_open_checked(db->path, schema, &db->sql);
+        if (err == DI_CORRUPT) {
+            delete_locked(db);
+            err = sqlite_open_checked(db->path, schema, &db->sql);
+        }
+        db->inode = inode_of(db->path);
+        (void)set_lock(db, DB_LOCK_FILE, F_UNLCK);
+    }
+    return err;
+}
+
+void db_open(struct db *db, const struct search_place *place, const char *name,
+             const struct sqlite_schema *schema)
+{
+    *db = (struct db){.place = *place, .lock_fd = -1};
+    db->err = name == NULL ? open_memory(db, schema) : open_file(db, name, schema);
+    /* NORMAL: a power cut may cost the last transactions, never the file. */
+    db_script(db, "PRAGMA synchronous = NORMAL");
+    db_script(db, "PRAGMA secure_delete = OFF"); /* some builds overwrite each freed page */
+    /* A query reads most pages once, and fresh memory costs more than to read a page again. */
+    db_script(db, "PRAGMA cache_size = 24");
+    if (db->err == DI_OK)
+        sqlite3_progress_handler(db->sql, STEPS_BETWEEN_LOOKS, is_cancelled, &db->place);
+}
+
+void db_close(struct db *db)
+{
+    for (size_t i = 0; i < DB_STATEMENTS_MAX; i++)
+        (void)sqlite3_finalize(db->prepared[i].stmt);
+    (void)sqlite3_close_v2(db->sql);
+    if (db->lock_fd >= 0)
+        (void)close(db->lock_fd);
+}
+
+/* ---- statements ------------------------------------------------------------------------------ */
+
+static void check(struct db *db, int rc)
+{
+    /* Our statements keep the constraints. */
+    db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sql, rc));
+}
+
+static sqlite3_stmt *prepare(struct db *db, const char *sql)
+{
+    size_t i = 0;
+    while (db->prepared[i].text != NULL && db->prepared[i].text != sql)
+        i++;
+    assert(i + 1 < DB_STATEMENTS_MAX);
+    if (db->prepared[i].text == NULL)
+        check(db, sqlite3_prepare_v2(db->sql, sql, -1, &db->prepared[i].stmt, NULL));
+    db->prepared[i].text = sql;
+    (void)sqlite3_reset(db->prepared[i].stmt);
+    return db->prepared[i].stmt;
+}
+
+static sqlite3_stmt *ask(struct db *db, const char *sql, const char *types, va_list values)
+{
+    sqlite3_stmt *stmt = db->err == DI_OK ? prepare(db, sql) : NULL;
+    for (int i = 0; db->err == DI_OK && types[i] != '\0'; i++) {
+        if (types[i] == 's') {
+            check(db, sqlite3_bind_text(stmt, i + 1, va_arg(values, const char *), -1, NULL));
+        } else if (types[i] == 't') {
+            struct slice text = va_arg(values, struct slice);
+            check(db, sqlite3_bind_text64(stmt, i + 1, text.p, text.n, NULL, SQLITE_UTF8));
+        } else if (types[i] == 'b') {
+            struct slice bytes = va_arg(values, struct slice);
+            check(db, sqlite3_bind_blob64(stmt, i + 1, bytes.p, bytes.n, NULL));
+        } else {
+            int64_t n = types[i] == 'i' ? va_arg(values, int64_t) : va_arg(values, unsigned);
+            check(db, sqlite3_bind_int64(stmt, i + 1, n));
+        }
+    }
+    return db->err == DI_OK ? stmt : NULL;
+}
+
+sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...)
+{
+    va_list values;
+    va_start(values, types);
+    sqlite3_stmt *stmt = ask(db, sql, types, values);
+    va_end(values);
+    return stmt;
+}
+
+bool db_next(struct db *db, sqlite3_stmt *rows)
+{
+    int rc = db->err == DI_OK ? sqlite3_step(rows) : SQLITE_DONE;
+    if (rc == SQLITE_ROW)
+        return true;
+    check(db, rc);
+    (void)sqlite3_reset(rows);
+    return false;
+}
+
+int64_t db_run(struct db *db, const char *sql, const char *types, ...)
+{
+    va_list values;
+    va_start(values, types);
+    sqlite3_stmt *stmt = ask(db, sql, types, values);
+    va_end(values);
+    int64_t n = db_next(db, stmt) ? sqlite3_column_int64(stmt, 0) : 0;
+    (void)sqlite3_reset(stmt);
+    return n;
+}
+
+void db_script(struct db *db, const char *sql)
+{
+    if (db->err == DI_OK)
+        db_fail(db, sqlite_run(db->sql, sql));
+}
+
+void db_numbers(struct db *db, sqlite3_stmt *rows, struct number_set *out)
+{
+    while (db_next(db, rows))
+        (void)number_set_add(out, db_u32(rows, 0));
+    if (out->failed)
+        db_fail(db, DI_NOMEM);
+}
+
+const char *db_text(sqlite3_stmt *row, int column)
+{
+    const unsigned char *text = sqlite3_column_text(row, column);
+    return text == NULL ? "" : (const char *)text;
+}
+
+struct slice db_blob(sqlite3_stmt *row, int column)
+{
+    const char *bytes = sqlite3_column_blob(row, column);
+    return (struct slice){bytes, (size_t)sqlite3_column_bytes(row, column)};
+}
+
+uint32_t db_u32(sqlite3_stmt *row, int column)
+{
+    return (uint32_t)sqlite3_column_int64(row, column);
+}
+
+int64_t db_note(struct db *db, const char *name)
+{
+    return db_run(db, "SELECT value FROM note WHERE name = ?", "s", name);
+}
+
+void db_set_note(struct db *db, const char *name, int64_t value)
+{
+    (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "si", name, value);
+}
+
+void db_begin(struct db *db)
+{
+    if (db->err == DI_OK)
+        db_fail(db, wait_for_lock(db, DB_LOCK_WRITE));
+    db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
+}
+
+void db_end(struct db *db)
+{
+    if (db->sql != NULL)
+        db_fail(db, sqlite_end(db->sql, db->err));
+    (void)set_lock(db, DB_LOCK_WRITE, F_UNLCK);
+}

@@ -1,0 +1,102 @@
+/* See words.h. */
+#include "p2pdi/lookup/cards/words.h"
+
+#include <string.h>
+
+#define BLOCK 32
+
+/* U+00C0 to U+017F without their accents. */
+static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuyty"
+                            "aaaaaaccccccccddddeeeeeeeeeegggggggghhhhiiiiiiiiiiiijjkkklllllll"
+                            "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
+_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "a letter for each character");
+
+/* Folds one character that is not ASCII. Returns the bytes written; 0: it is no part of a word. */
+static size_t fold_wide(struct slice s, char *out, size_t *taken)
+{
+    uint32_t cp = 0;
+    *taken = text_utf8_next(s, &cp);
+    if (cp >= 0xC0 && cp < 0x180) {
+        *out = latin[cp - 0xC0];
+        return *out != ' ';
+    }
+    bool is_sign = cp < 0xC0 || (cp >= 0x2000 && cp < 0x3040) || (cp >= 0xFE00 && cp < 0x10000);
+    if (!is_sign)
+        memcpy(out, s.p, *taken);
+    return is_sign ? 0 : *taken;
+}
+
+static inline uint8_t is_word_byte(unsigned c)
+{
+    return ((uint8_t)((c | 0x20) - 'a') < 26) | ((uint8_t)(c - '0') < 10);
+}
+
+size_t words_next(struct slice *rest, char *out, const char **begin)
+{
+    const char *p = rest->p, *end = p + rest->n;
+    size_t len = 0;
+    for (size_t taken = 1; p < end; p += taken) {
+        unsigned c = (unsigned char)*p;
+        size_t n = is_word_byte(c);
+        taken = 1;
+        if (c < 0x80)
+            out[len] = (char)(c | 0x20); /* digits have that bit */
+        else
+            n = fold_wide((struct slice){p, (size_t)(end - p)}, out + len, &taken);
+        if (n == 0 && len > 0)
+            break;
+        if (len == 0)
+            *begin = p;
+        len += n;
+    }
+    *rest = (struct slice){p, (size_t)(end - p)};
+    return len;
+}
+
+/* All bytes of a library pass this loop. Compilers give a block of fixed length to the vector unit. */
+bool words_count_ascii(struct slice text, uint32_t *count)
+{
+    const uint8_t *p = (const uint8_t *)text.p;
+    uint8_t all = text.n > 0 ? p[0] : 0;
+    uint32_t words = is_word_byte(all);
+    size_t i = 1;
+    for (; i + BLOCK <= text.n; i += BLOCK) {
+        uint8_t begun = 0;
+        for (size_t k = 0; k < BLOCK; k++) {
+            all |= p[i + k];
+            begun += (uint8_t)(is_word_byte(p[i + k]) > is_word_byte(p[i + k - 1]));
+        }
+        words += begun;
+    }
+    for (; i < text.n; i++) {
+        all |= p[i];
+        words += is_word_byte(p[i]) > is_word_byte(p[i - 1]);
+    }
+    *count += all < 0x80 ? words : 0;
+    return all < 0x80;
+}
+
+/* The loop has no branch on where words end: those are hard to predict. */
+size_t words_fold(struct slice text, char *out, uint32_t *count)
+{
+    size_t len = 0, taken = 1;
+    uint32_t words = 0, was_word = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        unsigned c = (unsigned char)text.p[i];
+        uint32_t is_word = is_word_byte(c);
+        out[len] = (char)((c & -is_word) | 0x20); /* in lower case, or a blank */
+        if (c >= 0x80) {
+            size_t n = fold_wide((struct slice){text.p + i, text.n - i}, out + len, &taken);
+            is_word = n > 0;
+            len += n - is_word;
+            i += taken - 1;
+        }
+        len += is_word | was_word;
+        words += is_word & ~was_word;
+        was_word = is_word;
+    }
+    if (was_word)
+        out[len++] = ' ';
+    *count += words;
+    return len;
+}

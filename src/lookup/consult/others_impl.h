@@ -1,0 +1,71 @@
+/*
+ * The other peers that a question may ask (PROTOCOL.md, "Searching"). For a search, each is first
+ * asked which RFCs it can search; that request does not reveal the words. Only peers with RFCs that
+ * are still missing get the words.
+ */
+#ifndef P2PDI_CONSULT_OTHERS_IMPL_H
+#define P2PDI_CONSULT_OTHERS_IMPL_H
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/client/at_once.h"
+#include "search.h"
+
+#include "p2pdi/lookup/consult/consult.h"
+
+#define OTHERS_MAX 64
+#define OTHERS_LATE_US INT64_C(800000) /* what the others get once there is any answer */
+
+struct other {
+    struct addr addr;
+    enum other_state {
+        OTHER_WAITED_FOR,
+        OTHER_NEEDLESS, /* it has nothing that is lacking */
+        OTHER_ASKED,
+        OTHER_ANSWERED,
+        OTHER_SILENT,
+        OTHER_BUSY,
+        OTHER_UNABLE
+    } state;
+    bool was_busy, was_indexing; /* in an earlier round */
+    struct holdings holdings;
+    bool has_told_info, has_errata; /* only of a peer whose notes do not tell of errata.json */
+    struct buf question;            /* a path with its query */
+    struct buf answer;
+};
+
+struct others {
+    struct other at[OTHERS_MAX];
+    size_t count;
+    const struct consult_config *cfg;
+    const struct search_place *place; /* says when to give up */
+    struct lock lock;                 /* guards the states during a round */
+};
+
+/* Takes the first OTHERS_MAX peers, and keeps cfg and place. Returns NULL if there is no memory. */
+struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
+                          const struct wire_peer_row *peers, size_t count);
+void others_free(struct others *o);
+
+/*
+ * Asks for the path those peers that have RFCs that are not held. Afterwards those with the state
+ * OTHER_ANSWERED have holdings and an answer. has_answer: this library can answer without them.
+ */
+void others_ask(struct others *o, const struct number_set *held, bool has_answer,
+                struct slice path);
+/* Asks each of those again whose question the caller has written anew; the others' is empty. */
+void others_ask_again(struct others *o);
+/*
+ * Asks all for the path, whatever they hold. They have late_us: from now on if has_answer, else from
+ * the first reply on.
+ */
+void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us);
+/* Have the peers that answered the last question indexed all these RFCs, and finished indexing? */
+bool others_cover(const struct others *o, const struct number_set *rfcs);
+
+static inline struct slice other_answer(const struct other *peer)
+{
+    return (struct slice){buf_bytes(&peer->answer), peer->answer.len};
+}
+
+#endif

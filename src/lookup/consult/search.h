@@ -1,0 +1,38 @@
+/* Puts a question to the sources that are open. One thread at a time uses a struct search. */
+#ifndef P2PDI_CONSULT_SEARCH_H
+#define P2PDI_CONSULT_SEARCH_H
+
+#include "p2pdi/lookup/answer/answer.h"
+
+struct others;
+
+/* Where the answers come from. Each may be NULL. */
+struct search {
+    struct cards *cards;
+    struct fulltext *fulltext;
+    struct others *others; /* others_impl.h */
+    bool is_partial;       /* the full-text index lacks texts that are here */
+    bool skips_text;       /* search_info does not read the text, because the caller has it */
+};
+
+/* The first failure of its cards or its index. */
+enum di_err search_status(const struct search *s) DI_MUST_CHECK;
+
+/* DI_CORRUPT: a file was damaged, and is deleted. Open it again. DI_CANCELLED, DI_IO, DI_NOMEM. */
+enum di_err search_find(const struct search *from, const struct search_request *request,
+                        struct search_results *out) DI_MUST_CHECK;
+/*
+ * Fills empty scores for another peer. If that peer does not take proposals for spellings, they are
+ * applied here. Errors as above.
+ */
+enum di_err search_scores(const struct search *s, const struct search_query *q,
+                          bool takes_proposals, struct scores *out) DI_MUST_CHECK;
+/* Makes hits of these RFCs of this library, whatever their rank; of SEARCH_LIMIT_MAX at most. */
+enum di_err search_describe(const struct search *s, const struct search_query *q,
+                            const struct number_set *rfcs, struct search_results *out)
+    DI_MUST_CHECK;
+
+/* DI_NOT_FOUND: nothing is known. Other errors as above. Call rfc_info_fini in any case. */
+enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *out) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,337 @@
+/* Turns one text into rows of the full-text index. Run by the thread that updates it. */
+#include "fulltext_impl.h"
+
+#include "p2pdi/common/base/coding.h"
+#include "p2pdi/lookup/cards/words.h"
+#include "p2pdi/rfc/head.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A section is cut at the first empty line behind so many bytes, or else behind twice as many. */
+#define PASSAGE_BYTES 3000
+#define NEAR_BYTES                                                                                 \
+    128 /* around a link; no farther, or each link in a long line would cost that line */
+
+/* How many words around a link tell what it leads to. "TCP/IP" or "4.2.1" is one. */
+struct reach {
+    unsigned before, after;
+};
+static const struct reach citation_reach = {4, 2}, section_reach = {8, 3};
+
+struct adding {
+    struct fulltext *f;
+    const struct rfc_text *t;
+    const struct rfc_link **links; /* first those to its own sections, and later its citations */
+    size_t link_count, next_link;
+    size_t around_bytes; /* that the words around links may still take */
+    struct slice rest;   /* the text from the next passage on */
+    size_t passage_count;
+    uint32_t aside_level; /* of the aside that is being added; 0: none is */
+    struct buf columns[TEXT_COLUMNS], passages, headings;
+    struct buf run; /* gathers lines of one column */
+};
+
+static void append_folded(struct buf *out, struct slice text, uint32_t *words)
+{
+    char *room = text.n == 0 ? NULL : buf_reserve(out, text.n + 1);
+    if (room != NULL)
+        buf_commit(out, words_fold(text, room, words));
+}
+
+static struct slice held_by(const struct buf *b)
+{
+    return (struct slice){buf_bytes(b), b->len};
+}
+
+/* ---- links ----------------------------------------------------------------------------------- */
+
+/* Returns the last words of a text, and takes their number off *wanted. */
+static struct slice last_words(struct slice text, unsigned *wanted)
+{
+    size_t from = text.n;
+    for (; from > 0 && *wanted > 0 && text.n - from < NEAR_BYTES; from--)
+        *wanted -= text.p[from - 1] != ' ' && (from == 1 || text.p[from - 2] == ' ');
+    return (struct slice){text.p + from, text.n - from};
+}
+
+static struct slice first_words(struct slice text, unsigned wanted)
+{
+    text.n = text.n < NEAR_BYTES ? text.n : NEAR_BYTES;
+    struct slice rest = text;
+    for (; wanted > 0 && rest.n > 0; wanted--)
+        (void)slice_split(slice_trim(rest), ' ', &rest);
+    return (struct slice){text.p, text.n - rest.n};
+}
+
+/* Appends the words around a link, and its label if that is a name such as [SMTP]. */
+static void append_around(struct adding *a, const struct rfc_link *link, struct reach reach,
+                          struct buf *out, uint32_t *words)
+{
+    const struct rfc_line *line = &a->t->lines[link->line];
+    const char *label = link->reference != NULL ? link->reference->label : "";
+    struct slice parts[4] = {{0}};
+    parts[1] = last_words((struct slice){line->text, link->from}, &reach.before);
+    if (link->line > 0)
+        parts[0] = last_words((struct slice){line[-1].text, line[-1].len}, &reach.before);
+    parts[2] = first_words((struct slice){line->text + link->to, (size_t)(line->len - link->to)},
+                           reach.after);
+    if (strncmp(label, "RFC", 3) != 0 && !text_is_digit(label[0]))
+        parts[3] = slice_of(label);
+    for (size_t i = 0; i < 4 && parts[i].n <= a->around_bytes; i++) {
+        a->around_bytes -= parts[i].n;
+        append_folded(out, parts[i], words);
+    }
+}
+
+static bool is_to_own_section(const struct rfc_text *t, const struct rfc_link *link)
+{
+    return link->kind == RFC_LINK_SECTION && link->rfc == 0 &&
+           t->lines[link->line].part == RFC_PART_BODY;
+}
+
+/* Every RFC's boilerplate cites the same few. */
+static bool is_to_other_rfc(const struct rfc_text *t, const struct rfc_link *link)
+{
+    enum rfc_part part = t->lines[link->line].part;
+    return link->rfc != 0 && link->rfc != t->rfc && link->rfc < CITED_END &&
+           part != RFC_PART_BOILERPLATE && part != RFC_PART_HEAD;
+}
+
+static int by_target(const void *a, const void *b)
+{
+    const struct rfc_link *x = *(const struct rfc_link *const *)a;
+    const struct rfc_link *y = *(const struct rfc_link *const *)b;
+    if (x->rfc != y->rfc)
+        return x->rfc < y->rfc ? -1 : 1;
+    if (x->rfc == 0 && x->target_line != y->target_line)
+        return x->target_line < y->target_line ? -1 : 1;
+    return (x > y) - (x < y);
+}
+
+static void choose_links(struct adding *a,
+                         bool (*is_wanted)(const struct rfc_text *, const struct rfc_link *))
+{
+    a->link_count = 0;
+    a->around_bytes = a->t->size_bytes;
+    for (size_t i = 0; i < a->t->link_count; i++)
+        if (is_wanted(a->t, &a->t->links[i]))
+            a->links[a->link_count++] = &a->t->links[i];
+    qsort((void *)a->links, a->link_count, sizeof(const struct rfc_link *), by_target);
+}
+
+static void add_cite(struct adding *a, int64_t row, uint32_t cited, uint32_t section)
+{
+    (void)db_run(&a->f->db, "INSERT OR IGNORE INTO cite VALUES (?, ?, ?)", "uui", cited, section,
+                 row);
+}
+
+static void add_citations(struct adding *a, int64_t row)
+{
+    uint32_t words = 0;
+    choose_links(a, is_to_other_rfc);
+    buf_clear(&a->run);
+    for (size_t i = 0; i < a->link_count && db_goes_on(&a->f->db); i++) {
+        const struct rfc_link *link = a->links[i];
+        /* In the list of references, the words before the number are the end of a title. */
+        if (link->kind == RFC_LINK_SECTION)
+            add_cite(a, row, link->rfc, passage_key(link->section));
+        else if (a->t->lines[link->line].part != RFC_PART_REFERENCES)
+            append_around(a, link, citation_reach, &a->run, &words);
+        if (i + 1 < a->link_count && a->links[i + 1]->rfc == link->rfc)
+            continue;
+        add_cite(a, row, link->rfc, 0);
+        db_fail(&a->f->db, buf_status(&a->run));
+        (void)db_run(&a->f->db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
+                     row << CITED_BITS | link->rfc, held_by(&a->run));
+        buf_clear(&a->run);
+    }
+}
+
+/* ---- passages -------------------------------------------------------------------------------- */
+
+static enum text_column column_of(const struct rfc_line *line)
+{
+    switch (line->part) {
+    case RFC_PART_BODY:
+        return TEXT_BODY;
+    case RFC_PART_HEADING:
+        return TEXT_HEADINGS;
+    case RFC_PART_ABSTRACT:
+        return TEXT_ABSTRACT;
+    default:
+        return TEXT_REST;
+    }
+}
+
+/* FTS5 folds ASCII as we do, so most text needs only to have its words counted. */
+static void append_words(struct buf *out, struct slice text, uint32_t *words)
+{
+    if (words_count_ascii(text, words))
+        buf_append(out, text.p, text.n);
+    else
+        append_folded(out, text, words);
+}
+
+/* Takes that many lines off the front of a text, and returns their size. */
+static uint32_t take_lines(struct slice *text, uint32_t count)
+{
+    size_t before = text->n;
+    for (uint32_t i = 0; i < count && text->n > 0; i++)
+        (void)slice_split(*text, '\n', text);
+    return (uint32_t)(before - text->n);
+}
+
+/* text_at: if not 0, the first line has a heading up to that byte, and text behind it. */
+static void add_passage(struct adding *a, struct passage p, size_t first, size_t end,
+                        size_t text_at)
+{
+    const struct rfc_text *t = a->t;
+    const bool runs_on = text_at > 0 && first < end && column_of(&t->lines[first]) == TEXT_HEADINGS;
+    if (runs_on) {
+        const struct rfc_line *line = &t->lines[first];
+        append_folded(&a->columns[TEXT_HEADINGS], (struct slice){line->text, text_at},
+                      &p.words[TEXT_HEADINGS]);
+        append_folded(&a->columns[TEXT_BODY], slice_of(line->text + text_at), &p.words[TEXT_BODY]);
+    }
+    for (size_t i = first + runs_on; i < end; i++) {
+        const struct rfc_line *line = &t->lines[i];
+        enum text_column c = column_of(line);
+        buf_append(&a->run, line->text + line->indent, (size_t)(line->len - line->indent));
+        buf_append_char(&a->run, ' ');
+        if ((i + 1 == end || column_of(line + 1) != c) && buf_status(&a->run) == DI_OK) {
+            append_words(&a->columns[c], held_by(&a->run), &p.words[c]);
+            buf_clear(&a->run);
+        }
+    }
+    for (; a->next_link < a->link_count && a->links[a->next_link]->target_line < end;
+         a->next_link++)
+        append_around(a, a->links[a->next_link], section_reach, &a->columns[TEXT_LINKS],
+                      &p.words[TEXT_LINKS]);
+    uint32_t from = a->passage_count++ == 0 ? 1 : t->lines[first].source;
+    uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
+    p.size_bytes = take_lines(&a->rest, to > from ? to - from : 0);
+    passages_append(&a->passages, &p);
+}
+
+/* Returns where the passage ends that begins at that line. A short rest stays with it. */
+static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
+{
+    size_t bytes = 0, cut = 0;
+    for (size_t i = first; i < end; i++) {
+        const struct rfc_line *line = &t->lines[i];
+        if (cut != 0 && bytes > PASSAGE_BYTES / 3)
+            return cut;
+        if (cut == 0 && bytes > PASSAGE_BYTES && line->len > 0 && line->source != line[-1].source &&
+            (line[-1].len == 0 || bytes > (size_t)2 * PASSAGE_BYTES)) {
+            cut = i;
+            bytes = 0;
+        }
+        bytes += (size_t)(line->len - line->indent);
+    }
+    return end;
+}
+
+/* Such sections speak of much that the main text defines. */
+static bool is_aside(const struct rfc_section *s, const char *folded_title)
+{
+    return s->is_appendix || strstr(folded_title, "security considerations") != NULL ||
+           strstr(folded_title, "privacy considerations") != NULL;
+}
+
+/* Section 0 is what stands before the first heading. Returns false if it took the rest of the text. */
+static bool add_section(struct adding *a, size_t number)
+{
+    const struct rfc_text *t = a->t;
+    size_t first = 0, end = number < t->section_count ? t->sections[number].line : t->count;
+    struct passage p = {0};
+    if (number > 0) {
+        const struct rfc_section *s = &t->sections[number - 1];
+        char folded[RFC_TITLE_SIZE + 2];
+        first = s->line;
+        p.level = (uint32_t)s->depth + 1;
+        p.key = passage_key(s->number);
+        folded[words_fold(slice_of(s->title), folded, &p.words[TEXT_TITLE])] = '\0';
+        if (a->aside_level >= p.level)
+            a->aside_level = 0;
+        if (a->aside_level == 0 && is_aside(s, folded))
+            a->aside_level = p.level;
+        p.is_aside = a->aside_level != 0;
+        if (a->headings.len + sizeof *s < HEADINGS_MAX)
+            buf_printf(&a->headings, "%s\t%s\n", s->number, s->title);
+    }
+    do {
+        size_t next = a->passage_count + 1 < PASSAGES_MAX ? passage_end(t, first, end) : t->count;
+        add_passage(a, p, first, next, p.level > 0 ? t->sections[number - 1].text_at : 0);
+        p.level = 0;
+        first = next;
+    } while (first < end);
+    return first < t->count;
+}
+
+static void add_text(struct adding *a, int64_t row, const char *title)
+{
+    struct db *db = &a->f->db;
+    uint32_t words = 0;
+    /* Or the largest column is copied whenever it grows. */
+    (void)buf_reserve(&a->columns[TEXT_BODY], a->rest.n);
+    append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
+    passages_begin(&a->passages, a->rest.n);
+    choose_links(a, is_to_own_section);
+    for (size_t i = 0; a->t->count > 0 && db_goes_on(db) && add_section(a, i); i++)
+        continue;
+    db_fail(db, buf_status(&a->run));
+    db_fail(db, buf_status(&a->passages));
+    db_fail(db, buf_status(&a->headings));
+    for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
+        db_fail(db, buf_status(&a->columns[c]));
+    (void)db_run(db,
+                 "INSERT INTO texts (rowid, title, abstract, headings, body, rest, links)"
+                 " VALUES (?, ?, ?, ?, ?, ?, ?)",
+                 "itttttt", row, held_by(&a->columns[0]), held_by(&a->columns[1]),
+                 held_by(&a->columns[2]), held_by(&a->columns[3]), held_by(&a->columns[4]),
+                 held_by(&a->columns[5]));
+    db_fail(db, coding_encode(CODING_ZSTD, CODING_LEVEL_FAST, buf_bytes(&a->headings),
+                              a->headings.len, &a->run));
+    (void)db_run(db, "REPLACE INTO passages VALUES (?, ?, ?)", "ubb", a->t->rfc,
+                 held_by(&a->passages), held_by(&a->run));
+}
+
+static void each_buf(struct adding *a, void (*apply)(struct buf *))
+{
+    for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
+        apply(&a->columns[c]);
+    apply(&a->passages);
+    apply(&a->headings);
+    apply(&a->run);
+}
+
+static void init_unbounded(struct buf *b)
+{
+    buf_init(b, SIZE_MAX / 2);
+}
+
+void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct slice bytes)
+{
+    const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    struct rfc_text *t = NULL;
+    struct buf plain;
+    db_fail(&f->db, rfc_text_new_cancellable(row_rfc(row), bytes, cancel, &t));
+    if (t == NULL)
+        return;
+    struct adding a = {.f = f,
+                       .t = t,
+                       .links = calloc(t->link_count + 1, sizeof(const struct rfc_link *)),
+                       .rest = titles_plain(bytes, &plain)};
+    each_buf(&a, init_unbounded);
+    if (a.links != NULL) {
+        add_text(&a, row, title);
+        add_citations(&a, row);
+    } else {
+        db_fail(&f->db, DI_NOMEM);
+    }
+    each_buf(&a, buf_fini);
+    buf_fini(&plain);
+    free((void *)a.links);
+    rfc_text_free(t);
+}

@@ -1,0 +1,92 @@
+/*
+ * The inside of struct fulltext. Its tables:
+ *
+ *   texts     FTS5 without content: a row for each text, with the columns of passages.h
+ *   doc       for each RFC: its row, and what the row was made from
+ *   passages  for each RFC: its passages, and a compressed line for the heading of each section
+ *   called    FTS5 without content: for each text and RFC that it cites, the words around the citations
+ *   cite      the same pairs with section 0, and once more for each cited section; `cited` counts them
+ *   dead      rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
+ *   compared  for each obsolete or updated RFC: what its findings were made from
+ *   finding   these findings; `own` is the index of the RFC's section
+ */
+#ifndef P2PDI_FULLTEXT_FULLTEXT_IMPL_H
+#define P2PDI_FULLTEXT_FULLTEXT_IMPL_H
+
+#include "passages.h"
+
+#include "p2pdi/lookup/cards/db.h"
+#include "p2pdi/lookup/fulltext/fulltext.h"
+
+/* A row's id is the RFC's number, and above that the version of its text. */
+#define ROW_RFC_BITS 27
+/* A row of `called` has the citing row's id, and below that the cited RFC. */
+#define CITED_BITS 17
+#define CITED_END (1U << CITED_BITS)
+
+#define MATCH_MAX 16384                /* of an expression for FTS5 */
+#define HEADINGS_MAX ((size_t)1 << 20) /* bytes for one text; further sections have no name */
+
+struct fulltext {
+    struct db db;
+    struct cards *cards;
+    void *match_arg; /* of the last match_define */
+};
+
+static inline uint32_t row_rfc(int64_t row)
+{
+    return (uint32_t)(row & ((1 << ROW_RFC_BITS) - 1));
+}
+
+/* Indexes a text as that row, with its passages and citations (fulltext_add.c). */
+void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct slice bytes);
+
+/* These are in match.c. A set of forms has a bool for each; NULL is all. */
+
+/* Appends an expression for the texts that have any of these forms. Its phrases are in their order. */
+void match_any(struct buf *out, const struct search_query *q, const bool *forms);
+/* Appends an expression for the rows of `called` that have all these terms. */
+void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms);
+/* May one pass over the texts take a good part of a second? Then there must be no more than two. */
+bool match_is_heavy(const struct search_query *q);
+/* Ends the expression, and returns it. */
+const char *match_end(struct fulltext *f, struct buf *match);
+/* Gives a function of ours to FTS5's queries. It gets arg by match_arg, until the next such call. */
+void match_define(struct fulltext *f, const char *name, fts5_extension_function function,
+                  void *arg);
+void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
+/* Is it the row of a text that has changed or gone? */
+bool row_is_dead(struct fulltext *f, int64_t row);
+
+/* These are in sections.c. */
+
+/* Returns the sum of the weights of these terms. */
+static inline double share_of(const double weights[QUERY_TERMS_MAX], unsigned terms)
+{
+    double sum = 0;
+    for (; terms != 0; terms &= terms - 1)
+        sum += weights[__builtin_ctz(terms)];
+    return sum;
+}
+
+/* Returns the terms that are the number of that RFC, as in "8259 numbers". */
+unsigned terms_of_number(const struct search_query *q, uint32_t rfc);
+void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out);
+/*
+ * Sets `text` and `passages` in these scores, unless their text has none of the terms. Only these
+ * forms are looked for.
+ */
+void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
+                    const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count);
+
+/* How the texts of a library use a term. */
+struct term_use {
+    uint32_t texts; /* that have it */
+    uint32_t times; /* in all of them; at most COUNTED_MAX for one text */
+};
+
+/* Proposes another spelling for a term, or notes that it needs none (spelling.c). */
+void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
+                    struct term_use use, struct scores *scores);
+
+#endif

@@ -1,0 +1,222 @@
+/*
+ * Gives each result its best sections, with their headings and a context. Run by the thread that
+ * opened the index.
+ */
+#include "context.h"
+#include "fulltext_impl.h"
+
+#include "p2pdi/common/base/coding.h"
+#include "p2pdi/rfc/head.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct locating {
+    struct fulltext *f;
+    const struct search_query *query;
+    const double *weights;
+
+    /* Of the text that is being described. */
+    uint32_t rfc;
+    struct passages passages;
+    struct buf headings;
+    int fd;                 /* -1: parts of it cannot be read */
+    size_t start;           /* of the text in that file */
+    struct buf file, plain; /* only if parts of it will not do */
+    struct slice text;
+};
+
+static void read_headings(struct locating *l)
+{
+    struct db *db = &l->f->db;
+    sqlite3_stmt *row = db_ask(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
+    buf_clear(&l->headings);
+    while (db_next(db, row)) {
+        const struct slice packed = db_blob(row, 0);
+        enum di_err err = coding_decode(packed.p, packed.n, &l->headings);
+        db_fail(db, err == DI_PROTOCOL || err == DI_LIMIT ? DI_CORRUPT : err);
+    }
+}
+
+/* Returns the title of a section, and its number in *number. */
+static struct slice heading_of(const struct locating *l, uint32_t section, struct slice *number)
+{
+    struct slice rest = {buf_bytes(&l->headings), l->headings.len}, line = SLICE(""), title;
+    for (uint32_t i = 0; i < section; i++)
+        line = rest.n > 0 ? slice_split(rest, '\n', &rest) : SLICE("");
+    *number = slice_split(line, '\t', &title);
+    return title.p != NULL ? title : SLICE("");
+}
+
+static struct slice whole_text(struct locating *l)
+{
+    if (l->text.p == NULL) {
+        enum di_err err = cards_read_text(l->f->cards, l->rfc, &l->file);
+        db_fail(&l->f->db, err == DI_NOMEM ? err : DI_OK);
+        l->text = titles_plain((struct slice){buf_bytes(&l->file), l->file.len}, &l->plain);
+    }
+    return l->text;
+}
+
+/* Reads the whole file only if it is a link, has changed, or must be decoded. */
+static struct slice read_passage(struct locating *l, const struct passage *p, struct buf *room)
+{
+    char *bytes = l->fd >= 0 && l->text.p == NULL ? buf_reserve(room, p->size_bytes) : NULL;
+    const ssize_t got =
+        bytes == NULL ? -1 : pread(l->fd, bytes, p->size_bytes, (off_t)(l->start + p->from));
+    if (got >= 0)
+        return (struct slice){bytes, (size_t)got};
+    const struct slice text = whole_text(l);
+    if (p->from > text.n || p->size_bytes > text.n - p->from)
+        return SLICE("");
+    return (struct slice){text.p + p->from, p->size_bytes};
+}
+
+static unsigned terms_in(const struct search_query *q, struct slice text)
+{
+    struct slice found;
+    unsigned terms = 0;
+    for (unsigned more = 0; (more = query_find(q, &text, &found)) != 0;)
+        terms |= more;
+    return terms;
+}
+
+static bool has_text(const struct passage *p)
+{
+    return p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0;
+}
+
+static void add_section(struct locating *l, const struct passage *p, struct search_hit *hit)
+{
+    struct hit_section *out = &hit->sections[hit->section_count++];
+    struct slice number, title = heading_of(l, p->section, &number);
+    struct context_wish wish = {l->query, l->weights, 0, {0}};
+    struct buf room;
+    (void)text_clean(out->number, sizeof out->number, number);
+    (void)text_clean(out->title, sizeof out->title, title);
+    wish.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
+    /* A heading may have nothing but subsections under it. */
+    while (p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
+           p + 1 < l->passages.at + l->passages.count && p[1].level > p->level)
+        p++;
+    if (p->level > 0)
+        wish.heading = heading_of(l, p->section, &number);
+    buf_init(&room, FULLTEXT_TEXT_MAX);
+    db_fail(&l->f->db, context_write(&wish, read_passage(l, p, &room), out->text));
+    buf_fini(&room);
+}
+
+/* Returns the first passage of the section that the query names; NULL: there is none. */
+static const struct passage *named_passage(struct locating *l)
+{
+    struct rfc_text *t = NULL;
+    if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
+        return NULL;
+    const struct rfc_cancel cancel = {l->f->db.place.is_cancelled, l->f->db.place.arg};
+    db_fail(&l->f->db, rfc_text_new_cancellable(l->rfc, whole_text(l), cancel, &t));
+    const struct rfc_section *s = t == NULL ? NULL : rfc_anchor_find(t, l->query->anchor);
+    const size_t section = s == NULL ? 0 : (size_t)(s - t->sections) + 1;
+    rfc_text_free(t);
+    for (size_t i = 0; i < l->passages.count && section != 0; i++)
+        if (l->passages.at[i].section == section)
+            return &l->passages.at[i];
+    return NULL;
+}
+
+static void describe(struct locating *l, const struct score *score, struct search_hit *hit)
+{
+    l->rfc = hit->rfc;
+    fulltext_passages(l->f, l->rfc, &l->passages);
+    read_headings(l);
+    if (cards_open_text(l->f->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->start) != DI_OK)
+        l->fd = -1;
+    const struct passage *named = named_passage(l), *all = l->passages.at;
+    if (named != NULL)
+        add_section(l, named, hit);
+    for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++)
+        if (score->passages[i] < l->passages.count &&
+            (named == NULL || all[score->passages[i]].section != named->section))
+            add_section(l, &all[score->passages[i]], hit);
+    /* Where no word matches, the first section that says something will do. */
+    const struct passage *first = NULL;
+    for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)
+        if (has_text(&all[i]) && (first == NULL || all[i].section > 0))
+            first = &all[i];
+    if (hit->section_count == 0 && first != NULL)
+        add_section(l, first, hit);
+    if (l->fd >= 0)
+        (void)close(l->fd);
+    buf_fini(&l->file);
+    buf_fini(&l->plain);
+    l->text = (struct slice){0};
+}
+
+/* An RFC whose number was typed is shown from its beginning, wherever that number stands in it. */
+static bool is_shown_whole(const struct search_query *q, uint32_t rfc)
+{
+    return query_is_place(q) && query_names(q, rfc);
+}
+
+/* Finds the best passages for the scores that are wanted. */
+static void find_passages(struct fulltext *f, const struct search_query *q, const double *weights,
+                          struct score *scores, const bool *is_wanted, size_t count)
+{
+    struct score wanted[SEARCH_LIMIT_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++)
+        if (is_wanted[i])
+            wanted[n++] = scores[i];
+    sections_score(f, q, NULL, weights, wanted, n);
+    for (size_t i = 0, k = 0; i < count; i++)
+        if (is_wanted[i])
+            scores[i] = wanted[k++];
+}
+
+/* Copies what is known of that RFC. Returns whether its passages have yet to be scored. */
+static bool take_known(const struct search_query *q, const struct scores *known, uint32_t rfc,
+                       struct score *out)
+{
+    *out = (struct score){.rfc = rfc};
+    if (is_shown_whole(q, rfc))
+        return false;
+    for (size_t i = 0; i < known->count; i++)
+        if (known->at[i].rfc == rfc) {
+            *out = known->at[i];
+            return out->text > 0 && out->passage_count == 0 && !match_is_heavy(q);
+        }
+    return known->count == 0;
+}
+
+void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
+                     struct search_hit *const *hits, size_t count)
+{
+    struct locating l = {.f = f, .query = q, .weights = known->weights};
+    struct score scores[SEARCH_LIMIT_MAX];
+    bool lacks[SEARCH_LIMIT_MAX] = {0};
+    struct search_query loose = *q;
+    double equal[QUERY_TERMS_MAX];
+    db_script(&f->db, "BEGIN"); /* or each statement locks the file */
+    cards_hold(f->cards, true);
+    for (size_t i = 0; i < count; i++)
+        lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
+    find_passages(f, q, known->weights, scores, lacks, count);
+    /* Others may call an RFC "audio/ogg", though it has these words only apart. */
+    const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
+    for (size_t i = 0; i < count; i++)
+        lacks[i] = is_loosened && scores[i].text == 0 && !is_shown_whole(q, scores[i].rfc);
+    for (size_t i = 0; i < loose.count; i++)
+        equal[i] = 1.0 / (double)loose.count;
+    find_passages(f, &loose, equal, scores, lacks, count);
+    buf_init(&l.headings, HEADINGS_MAX);
+    buf_init(&l.file, FULLTEXT_TEXT_MAX);
+    for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
+        l.query = lacks[i] ? &loose : q;
+        l.weights = lacks[i] ? equal : known->weights;
+        describe(&l, &scores[i], hits[i]);
+    }
+    cards_hold(f->cards, false);
+    db_end(&f->db);
+    buf_fini(&l.headings);
+    passages_fini(&l.passages);
+}

@@ -1,0 +1,130 @@
+/* The threads "indexer" and "findings". */
+#include "p2pdi/lookup/fulltext/indexer.h"
+
+#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/lookup/fulltext/fulltext.h"
+
+#include <stdlib.h>
+
+#define RETRIES                                                                                    \
+    3 /* for texts that cannot be read; after these, only a question or a change has them tried */
+#define PATIENCE_S 60 /* filling the cards cannot yield, because it holds their lock */
+
+struct indexer {
+    struct search_place place;
+    struct chore chore;
+    struct chore findings; /* a thread of its own, since no search lacks anything meanwhile */
+    /* Only for the thread "indexer". */
+    enum di_err told; /* the last failure that was logged */
+    unsigned retries;
+};
+
+static bool is_stopped(void *chore)
+{
+    return atomic_load(&((struct chore *)chore)->stop);
+}
+
+static bool gives_way(void *chore)
+{
+    chore_yield(chore);
+    return chore_is_due(chore);
+}
+
+/* Returns whether it has to be done again. */
+static bool update(void *arg)
+{
+    struct indexer *x = arg;
+    struct cards *cards = NULL;
+    struct fulltext *index = NULL;
+    enum di_err err = cards_open(&x->place, CARDS_ALL | CARDS_LIST_ANEW, &cards);
+    if (err == DI_OK)
+        err = fulltext_open(cards, &index);
+    if (err == DI_OK)
+        err = fulltext_update(index,
+                              &(struct fulltext_work){.gives_way = gives_way, .arg = &x->chore});
+    const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
+    fulltext_close(index);
+    cards_close(cards);
+    if (err == DI_OK)
+        chore_hurry(&x->findings);
+    bool is_new = err != x->told;
+    x->told = err;
+    x->retries = has_unread ? x->retries + 1 : 0;
+    if (has_unread)
+        return x->retries <= RETRIES;
+    if (err == DI_IN_USE || (err == DI_CORRUPT && is_new))
+        return true;
+    if (err != DI_OK && err != DI_CANCELLED && is_new)
+        log_write(LOG_WARN, "the texts cannot be indexed in %s: %s; --search=no does without",
+                  x->place.state, di_err_text(err));
+    return false;
+}
+
+/* The other thread logs failures, and makes a damaged file anew. */
+static bool keep_findings(void *arg)
+{
+    struct indexer *x = arg;
+    struct cards *cards = NULL;
+    struct fulltext *index = NULL;
+    enum di_err err = cards_open(&x->place, CARDS_INDEX, &cards);
+    if (err == DI_OK)
+        err = fulltext_open(cards, &index);
+    if (err == DI_OK && fulltext_is_complete(index))
+        err = fulltext_keep_findings(
+            index, &(struct fulltext_work){.gives_way = gives_way, .arg = &x->findings});
+    fulltext_close(index);
+    cards_close(cards);
+    if (err == DI_CORRUPT)
+        chore_on_change(&x->chore);
+    return false;
+}
+
+enum di_err indexer_new(const char *state, const char *library, struct indexer **out)
+{
+    struct indexer *x = calloc(1, sizeof *x);
+    if (x == NULL)
+        return DI_NOMEM;
+    x->place = (struct search_place){state, library, is_stopped, &x->chore};
+    chore_init(&x->chore, update, x);
+    x->chore.patience_s = PATIENCE_S;
+    chore_init(&x->findings, keep_findings, x);
+    *out = x;
+    return DI_OK;
+}
+
+void indexer_start(struct indexer *x)
+{
+    if (x != NULL && (chore_start(&x->chore, "indexer") != DI_OK ||
+                      chore_start(&x->findings, "findings") != DI_OK))
+        log_write(LOG_WARN, "the texts are not indexed: no thread could be started");
+}
+
+void indexer_free(struct indexer *x)
+{
+    if (x == NULL)
+        return;
+    chore_stop(&x->chore); /* each thread wakes the other */
+    chore_fini(&x->findings);
+    chore_fini(&x->chore);
+    free(x);
+}
+
+void indexer_on_change(struct indexer *x)
+{
+    if (x == NULL)
+        return;
+    chore_on_change(&x->chore);
+    chore_on_change(&x->findings);
+}
+
+void indexer_hurry(struct indexer *x)
+{
+    if (x != NULL)
+        chore_hurry(&x->chore);
+}
+
+bool indexer_is_behind(struct indexer *x)
+{
+    return chore_is_behind(&x->chore);
+}

@@ -1,0 +1,143 @@
+/*
+ * Finds the word that was probably meant. The index is the dictionary: each word that is one letter
+ * away is looked up there. Run by the thread that opened it.
+ */
+#include "fulltext_impl.h"
+
+#include "p2pdi/lookup/cards/words.h"
+#include "p2pdi/lookup/query/forms.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LETTERS_MIN 4    /* too many shorter words are one letter apart */
+#define LETTERS_MAX 24   /* each letter costs 52 look-ups */
+#define MORE_COMMON 20   /* times as many texts must have the other word */
+#define SLIP_RARITY 1000 /* a slip of the pen is in at most one text, and one more in so many */
+#define WORD_RARITY 2000 /* the word that was meant is in more texts than one in so many */
+
+struct speller {
+    struct fulltext *f;
+    size_t texts; /* of the library */
+};
+
+static uint32_t count_texts(struct fulltext *f, const char *word)
+{
+    return (uint32_t)db_run(
+        &f->db, "SELECT count(*) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead", "s", word);
+}
+
+/* Tries the word, with `cut` letters at that place replaced by `middle`. */
+static void try_change(struct fulltext *f, struct slice word, size_t at, size_t cut,
+                       const char *middle, struct spelling *best)
+{
+    struct spelling other = {0};
+    (void)snprintf(other.meant, sizeof other.meant, "%.*s%s%.*s", (int)at, word.p, middle,
+                   (int)(word.n - at - cut), word.p + at + cut);
+    if (!slice_equal(word, slice_of(other.meant)))
+        other.texts = count_texts(f, other.meant);
+    if (other.texts > best->texts)
+        *best = other;
+}
+
+static bool is_letters(struct slice word)
+{
+    for (size_t i = 0; i < word.n; i++)
+        if (!words_is_letter(word.p[i]))
+            return false;
+    return word.n >= LETTERS_MIN && word.n <= LETTERS_MAX;
+}
+
+static bool is_rare(const struct speller *s, uint32_t texts)
+{
+    return texts <= 1 + s->texts / SLIP_RARITY;
+}
+
+/* Finds the most common word that has one letter more, less or other, or two in the other order. */
+static bool find_neighbour(const struct speller *s, struct slice word, uint32_t texts,
+                           struct spelling *out)
+{
+    struct fulltext *f = s->f;
+    struct spelling best = {0};
+    if (!is_letters(word) || !is_rare(s, texts))
+        return false;
+    for (size_t i = 0; i <= word.n && db_goes_on(&f->db); i++) {
+        for (char letter[] = "a"; *letter <= 'z'; ++*letter) {
+            try_change(f, word, i, 0, letter, &best);
+            if (i < word.n)
+                try_change(f, word, i, 1, letter, &best);
+        }
+        if (i < word.n && word.n > LETTERS_MIN)
+            try_change(f, word, i, 1, "", &best);
+        if (i + 1 < word.n)
+            try_change(f, word, i, 2, (char[]){word.p[i + 1], word.p[i], '\0'}, &best);
+    }
+    if (best.texts <= s->texts / WORD_RARITY || best.texts < MORE_COMMON * texts)
+        return false;
+    *out = best;
+    return true;
+}
+
+static bool find_american(struct fulltext *f, const char *word, struct spelling *out)
+{
+    char american[QUERY_BYTES_MAX + 1];
+    if (!query_americanize(word, american))
+        return false;
+    const uint32_t texts = count_texts(f, american);
+    if (texts == 0 || texts <= count_texts(f, word))
+        return false;
+    out->texts = texts;
+    (void)text_clean(out->meant, sizeof out->meant, slice_of(american));
+    return true;
+}
+
+/* No text has these words in a row. Corrects one of them, or else proposes each as a term. */
+static void check_joined(const struct speller *s, const char *words, struct spelling *out)
+{
+    struct fulltext *f = s->f;
+    size_t tries = 0;
+    (void)text_clean(out->meant, sizeof out->meant, slice_of(words));
+    for (struct slice rest = slice_of(words); rest.p != NULL && tries < 2;) {
+        const struct slice word = slice_split(rest, ' ', &rest);
+        char alone[SPELLING_SIZE];
+        struct spelling other;
+        (void)text_clean(alone, sizeof alone, word);
+        const uint32_t texts = is_letters(word) ? count_texts(f, alone) : UINT32_MAX;
+        tries += is_rare(s, texts);
+        if (!find_neighbour(s, word, texts, &other))
+            continue;
+        struct spelling whole = {0};
+        char phrase[SPELLING_SIZE + 2];
+        (void)snprintf(whole.meant, sizeof whole.meant, "%.*s%.*s%s", (int)(word.p - words), words,
+                       LETTERS_MAX + 1, other.meant, word.p + word.n);
+        (void)snprintf(phrase, sizeof phrase, "\"%s\"", whole.meant);
+        whole.texts = count_texts(f, phrase);
+        for (char *blank = whole.meant; whole.texts > 0 && (blank = strchr(blank, ' ')) != NULL;)
+            *blank = '-';
+        if (whole.texts > out->texts)
+            *out = whole;
+    }
+}
+
+/* Does it look like a slip of the pen? A text that means a word tends to use it again. */
+static bool may_be_slip(struct term_use use)
+{
+    return use.texts == 0 || use.times < 2 * use.texts;
+}
+
+void spelling_check(struct fulltext *f, const struct search_query *q, size_t term,
+                    struct term_use use, struct scores *scores)
+{
+    const struct speller s = {f, scores->held.count};
+    struct spelling *out = &scores->spellings[term];
+    const char *words = query_words(q, term);
+    *out = (struct spelling){.texts = use.texts};
+    if (q->terms[term].is_quoted || q->forms[term].is_prefix || strlen(words) + 1 >= SPELLING_SIZE)
+        return;
+    if (q->forms[term].length > 1) {
+        if (use.texts == 0)
+            check_joined(&s, words, out);
+    } else if (!find_american(f, words, out) && may_be_slip(use)) {
+        (void)find_neighbour(&s, slice_of(words), use.texts, out);
+    }
+}

@@ -1,0 +1,199 @@
+/*
+ * The other ways to write a term: split, joined, in the plural, or in the other English. Pure. Most
+ * of them are no words at all, and cost the index one look-up.
+ */
+#include "p2pdi/lookup/query/forms.h"
+
+#include "p2pdi/lookup/cards/words.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WORD_MAX 40 /* bytes; a longer term has no other forms */
+#define FORM_SIZE (2 * WORD_MAX + 16)
+#define STEM_MIN 4
+#define PART_MIN 3 /* letters on each side of a split, and before a British ending */
+
+void query_add_form(struct search_query *q, const char *words, unsigned terms, bool is_prefix)
+{
+    size_t size = strlen(words) + 1;
+    unsigned length = 1;
+    if (q->form_count == QUERY_FORMS_MAX || size > sizeof q->pool - q->pool_bytes)
+        return;
+    for (const char *p = words; *p != '\0'; p++)
+        length += *p == ' ';
+    q->forms[q->form_count++] =
+        (struct query_form){(uint16_t)q->pool_bytes, (uint16_t)terms, (uint8_t)length, is_prefix};
+    memcpy(q->pool + q->pool_bytes, words, size);
+    q->pool_bytes += size;
+}
+
+/* Adds the words, with `cut` bytes at that place replaced by `middle`. */
+static void add_changed(struct search_query *q, unsigned terms, const char *words, size_t at,
+                        size_t cut, const char *middle)
+{
+    char form[FORM_SIZE];
+    (void)snprintf(form, sizeof form, "%.*s%s%s", (int)at, words, middle, words + at + cut);
+    for (size_t i = 0; i < q->form_count; i++)
+        if (q->forms[i].terms == terms && strcmp(query_words(q, i), form) == 0)
+            return;
+    query_add_form(q, form, terms, false);
+}
+
+static bool has_variants(const struct search_query *q, size_t term)
+{
+    return !q->terms[term].is_quoted && !q->forms[term].is_prefix &&
+           strlen(query_words(q, term)) <= WORD_MAX;
+}
+
+/* "e-mail" is "email", and "TLS 1.3" is "TLS1.3". But "1.3" is not "13". */
+static void add_joined(struct search_query *q, unsigned terms, const char *words)
+{
+    char form[FORM_SIZE];
+    size_t len = 0;
+    for (const char *p = words; *p != '\0'; p++)
+        if (*p != ' ' || (text_is_digit(p[-1]) && text_is_digit(p[1])))
+            form[len++] = *p;
+    form[len] = '\0';
+    if (len < strlen(words))
+        add_changed(q, terms, form, 0, 0, "");
+}
+
+/* "http3" is "HTTP/3", "TLSv1.3" and "tls13" are "TLS 1.3", and "UUIDv7" is "UUID version 7". */
+static void add_numbered(struct search_query *q, unsigned terms, const char *words)
+{
+    for (size_t i = 1; words[i] != '\0'; i++) {
+        if (text_is_digit(words[i - 1]) && words_is_letter(words[i]))
+            add_changed(q, terms, words, i, 0, " ");
+        if (!words_is_letter(words[i - 1]) || !text_is_digit(words[i]))
+            continue;
+        add_changed(q, terms, words, i, 0, " ");
+        if (i > PART_MIN && words[i - 1] == 'v' && words[i - 2] != ' ') {
+            add_changed(q, terms, words, i - 1, 1, " ");
+            add_changed(q, terms, words, i - 1, 1, " version ");
+        }
+        if (text_is_digit(words[i + 1]) && words[i + 2] == '\0')
+            add_changed(q, terms, words, i, 1, (char[]){' ', words[i], ' ', '\0'});
+    }
+}
+
+/* "172.16.0.0/12" is also written "172.16/12", and begins at "172.16.0.0". Zeros alone are everywhere. */
+static void add_address(struct search_query *q, size_t term)
+{
+    const char *words = query_words(q, term), *last = strrchr(words, ' ');
+    if (q->forms[term].length != 5 || *words == '0' || words[strspn(words, "0123456789 ")] != '\0')
+        return;
+    const size_t end = (size_t)(last - words), second = strcspn(words, " ") + 1;
+    add_changed(q, 1U << term, words, end, strlen(last), "");
+    for (size_t at = end; at > second + 2 && memcmp(words + at - 2, " 0", 2) == 0; at -= 2)
+        add_changed(q, 1U << term, words, at - 2, end - at + 2, "");
+}
+
+static bool is_one_word(const char *words)
+{
+    while (words_is_letter(*words))
+        words++;
+    return *words == '\0';
+}
+
+static bool ends_with(const char *words, const char *end)
+{
+    size_t len = strlen(words), end_len = strlen(end);
+    return len >= end_len && strcmp(words + len - end_len, end) == 0;
+}
+
+/* Adds the plural of a singular, and the other way round. */
+static void add_number(struct search_query *q, unsigned terms, const char *words)
+{
+    static const char *const endings[][2] = {{"ies", "y"},   {"sses", "ss"}, {"xes", "x"},
+                                             {"ss", "sses"}, {"s", ""},      {"ey", "eys"},
+                                             {"ay", "ays"},  {"y", "ies"},   {"", "s"}};
+    size_t len = strlen(words), i = 0;
+    while (!ends_with(words, endings[i][0]))
+        i++;
+    size_t cut = strlen(endings[i][0]);
+    /* "HTTPS" and "DNS" are no plurals: the stem of a word has a vowel. */
+    if (len - cut >= PART_MIN && strcspn(words, "aeiou") < len - cut && is_one_word(words))
+        add_changed(q, terms, words, len - cut, cut, endings[i][1]);
+}
+
+enum english { BRITISH, AMERICAN };
+
+static const char *const spellings[][2] = {
+    {"isa", "iza"}, {"ise", "ize"},   {"isi", "izi"},    {"yse", "yze"},  {"our", "or"},
+    {"tre", "ter"}, {"ence", "ense"}, {"lling", "ling"}, {"lled", "led"}, {"ogue", "og"}};
+
+static bool respell(const char *word, enum english from, char out[QUERY_BYTES_MAX + 1])
+{
+    if (strlen(word) <= PART_MIN || strlen(word) > WORD_MAX || !is_one_word(word))
+        return false;
+    for (size_t i = 0; i < sizeof spellings / sizeof spellings[0]; i++) {
+        const char *at = strstr(word + PART_MIN, spellings[i][from]);
+        if (at != NULL) {
+            (void)snprintf(out, QUERY_BYTES_MAX + 1, "%.*s%s%s", (int)(at - word), word,
+                           spellings[i][from == BRITISH ? AMERICAN : BRITISH],
+                           at + strlen(spellings[i][from]));
+            return true;
+        }
+    }
+    return false;
+}
+
+bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1])
+{
+    return respell(word, BRITISH, out);
+}
+
+static void add_likely(struct search_query *q, size_t term)
+{
+    const char *words = query_words(q, term);
+    char other[QUERY_BYTES_MAX + 1];
+    add_joined(q, 1U << term, words);
+    if (words_is_letter(*words))
+        add_numbered(q, 1U << term, words);
+    else
+        add_address(q, term);
+    add_number(q, 1U << term, words);
+    if (respell(words, BRITISH, other) || respell(words, AMERICAN, other))
+        add_changed(q, 1U << term, other, 0, 0, "");
+    if (q->terms[term].gap == 0 && term != 0 && has_variants(q, term - 1)) {
+        (void)snprintf(other, sizeof other, "%.*s %.*s", WORD_MAX, query_words(q, term - 1),
+                       WORD_MAX, words);
+        add_joined(q, 3U << (term - 1), other);
+    }
+}
+
+/* "jsonpatch" is "JSON Patch". */
+static void add_splits(struct search_query *q, size_t term)
+{
+    const char *words = query_words(q, term);
+    for (size_t i = PART_MIN; is_one_word(words) && i + PART_MIN <= strlen(words); i++)
+        add_changed(q, 1U << term, words, i, 0, " ");
+}
+
+void query_add_variants(struct search_query *q)
+{
+    for (size_t i = 0; i < q->count; i++)
+        if (has_variants(q, i))
+            add_likely(q, i);
+    /* These are many, so they get the room that is left. */
+    for (size_t i = 0; i < q->count; i++)
+        if (has_variants(q, i))
+            add_splits(q, i);
+}
+
+void query_stem(struct search_query *q)
+{
+    static const char *const endings[] = {"ing", "ed", "es", "e", "s", ""};
+    for (size_t i = 0; i < q->count; i++) {
+        char *words = q->pool + q->forms[i].at;
+        size_t k = 0;
+        while (!ends_with(words, endings[k]))
+            k++;
+        const size_t len = strlen(words) - strlen(endings[k]);
+        if (has_variants(q, i) && is_one_word(words) && len >= STEM_MIN) {
+            words[len] = '\0';
+            q->forms[i].is_prefix = true;
+        }
+    }
+}

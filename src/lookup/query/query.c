@@ -1,0 +1,195 @@
+/* Turns what somebody typed into terms. Pure. */
+#include "query_impl.h"
+
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/lookup/cards/words.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PIECES_MAX (QUERY_BYTES_MAX / 2 + 1)
+#define PREFIX_MIN 2 /* a shorter one would match most words of the library */
+
+/* Words that make a sentence or a question, and say nothing about its subject. */
+static const char fillers[] =
+    "|a|about|after|am|an|and|any|anyone|are|aren t|as|at|be|been|being|between|but|by|can|can t"
+    "|could|did|difference|do|does|doesn t|don t|exactly|explain|for|from|had|happen|happens|has"
+    "|have|how|i|i m|if|in|into|is|isn t|it|its|me|mean|means|my|of|on|or|our|please|really|rfc"
+    "|say|says|shall|should|so|tell|than|that|the|their|them|then|there|these|they|this|those|to"
+    "|versus|vs|was|we|were|what|when|where|whether|which|who|why|will|with|would|you|your|";
+
+static const char after_how[] = "|big|large|long|many|much|often|small|";
+static const char amounts[] =
+    "|default|largest|length|limit|longest|max|maximum|minimum|size|smallest|";
+
+static bool is_listed(const char *list, const char *words)
+{
+    char wanted[QUERY_BYTES_MAX + 3];
+    (void)snprintf(wanted, sizeof wanted, "|%s|", words);
+    return strstr(list, wanted) != NULL;
+}
+
+/* Takes what stands in quotes, or else up to the next blank. A quote that stays open ends at the end. */
+static struct piece take_piece(struct slice *rest)
+{
+    size_t len = 0;
+    (void)typed_skip(rest, TYPED_BLANKS);
+    bool is_quoted = rest->n > 0 && typed_char(*rest, &len) == '"';
+    if (is_quoted)
+        *rest = (struct slice){rest->p + len, rest->n - len};
+    struct piece piece = {.text = {rest->p, 0}, .is_quoted = is_quoted};
+    while (rest->n > 0) {
+        char c = typed_char(*rest, &len);
+        *rest = (struct slice){rest->p + len, rest->n - len};
+        if (c == (is_quoted ? '"' : ' '))
+            break;
+        piece.text.n += len;
+    }
+    return piece;
+}
+
+/* Makes "client" of "client's". */
+static struct slice without_possessive(struct slice text)
+{
+    for (size_t at = 0, len = 0; at < text.n; at += len)
+        if (typed_char((struct slice){text.p + at, text.n - at}, &len) == '\'' && at > 0 &&
+            at + len + 1 == text.n && text.p[at + len] == 's')
+            return (struct slice){text.p, at};
+    return text;
+}
+
+/* Is it in capitals? "AS" and "AT" are names, and "SHOULD" is a key word. So is "A" in "an A record". */
+static bool is_capitals(struct slice text, bool is_first)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if (words_is_letter(text.p[i]))
+            return false;
+    return text.n > 1 || (*text.p == 'A' && !is_first);
+}
+
+static bool is_filler(const char *words, struct slice text, bool is_first)
+{
+    return is_listed(fillers, words) && (!is_capitals(text, is_first) || strcmp(words, "rfc") == 0);
+}
+
+static bool is_prefix(struct slice text, const char *words)
+{
+    const char *blank = strrchr(words, ' ');
+    text = slice_trim(text);
+    return text.p[text.n - 1] == '*' && strlen(blank == NULL ? words : blank + 1) >= PREFIX_MIN;
+}
+
+static void take_terms(struct search_query *q, const struct piece *pieces, size_t count,
+                       bool with_fillers)
+{
+    unsigned gap = 0, prefixes = 0;
+    for (const struct piece *p = pieces; p < pieces + count; p++) {
+        char words[QUERY_BYTES_MAX + 1];
+        uint32_t length = 0;
+        struct slice text = p->is_quoted ? p->text : without_possessive(p->text);
+        size_t len = words_fold(text, words, &length);
+        if (len == 0 || p->is_name)
+            continue;
+        words[len - 1] = '\0';
+        bool has_star = is_prefix(text, words);
+        const bool is_how =
+            p > pieces && typed_is(p[-1].text, "how") && is_listed(after_how, words);
+        q->asks_amount |= is_how || is_listed(amounts, words);
+        if (!with_fillers && !p->is_quoted && !has_star &&
+            (is_how || is_filler(words, text, p == pieces))) {
+            gap += length;
+            continue;
+        }
+        q->is_cut |= q->count == QUERY_TERMS_MAX || (has_star && prefixes == QUERY_PREFIXES_MAX);
+        if (q->count == QUERY_TERMS_MAX)
+            break;
+        has_star &= prefixes < QUERY_PREFIXES_MAX;
+        prefixes += has_star;
+        query_add_form(q, words, 1U << q->count, has_star);
+        q->quoted |= (unsigned)p->is_quoted << q->count;
+        q->terms[q->count++] = (struct query_term){
+            {(uint16_t)(text.p - q->typed), (uint16_t)text.n}, (uint8_t)gap, p->is_quoted};
+        gap = 0;
+    }
+}
+
+enum di_err query_parse(struct slice typed, struct search_query *out)
+{
+    char clean[3 * QUERY_BYTES_MAX + 1];
+    struct piece pieces[PIECES_MAX];
+    size_t count = 0;
+    memset(out, 0, sizeof *out);
+    if (typed.n > QUERY_BYTES_MAX || text_clean(clean, sizeof clean, typed) > QUERY_BYTES_MAX)
+        return DI_LIMIT;
+    memcpy(out->typed, clean, strlen(clean));
+    for (struct slice rest = slice_of(out->typed); rest.n > 0 && count < PIECES_MAX;) {
+        pieces[count] = take_piece(&rest);
+        count += pieces[count].text.n > 0;
+    }
+    query_read_names(out, pieces, count);
+    take_terms(out, pieces, count, false);
+    if (out->count == 0 && out->rfc_count == 0)
+        take_terms(out, pieces, count, true);
+    query_add_variants(out);
+    return DI_OK;
+}
+
+bool query_is_empty(const struct search_query *q)
+{
+    return q->count == 0 && q->rfc_count == 0;
+}
+
+bool query_is_place(const struct search_query *q)
+{
+    return q->rfc_count > 0 && (q->count == 0 || !q->is_within);
+}
+
+/* ---- other queries --------------------------------------------------------------------------- */
+
+/* The spans are in ascending order. */
+static bool rewrite(struct search_query *q, const struct query_span *spans,
+                    const char *const *texts, size_t count)
+{
+    char typed[QUERY_BYTES_MAX + 1];
+    size_t len = 0, from = 0;
+    for (size_t i = 0; i < count && len < sizeof typed; i++)
+        if (texts[i] != NULL) {
+            len += (size_t)snprintf(typed + len, sizeof typed - len, "%.*s%s",
+                                    (int)(spans[i].from - from), q->typed + from, texts[i]);
+            from = spans[i].from + spans[i].len;
+        }
+    if (len < sizeof typed)
+        len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed + from);
+    return len < sizeof typed && query_parse((struct slice){typed, len}, q) == DI_OK;
+}
+
+bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count)
+{
+    char names[QUERY_RFCS_MAX * sizeof " rfc99999999"] = "";
+    size_t len = 0;
+    if (count == 0 || count > QUERY_RFCS_MAX)
+        return false;
+    for (size_t i = 0; i < count; i++)
+        len += (size_t)snprintf(names + len, sizeof names - len, " rfc%u", rfcs[i]);
+    return rewrite(q, &q->series_typed, (const char *[]){names + 1}, 1);
+}
+
+bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX])
+{
+    struct query_span spans[QUERY_TERMS_MAX];
+    for (size_t i = 0; i < q->count; i++)
+        spans[i] = q->terms[i].typed;
+    return rewrite(q, spans, texts, q->count);
+}
+
+bool query_loosen(struct search_query *q)
+{
+    const char *texts[QUERY_TERMS_MAX] = {0};
+    bool has_joined = false;
+    for (size_t i = 0; i < q->count; i++)
+        if (q->forms[i].length > 1 && !q->terms[i].is_quoted) {
+            texts[i] = query_words(q, i);
+            has_joined = true;
+        }
+    return has_joined && query_replace(q, texts);
+}

@@ -1,0 +1,230 @@
+/* Adds up the scores of several libraries. Pure. */
+#include "p2pdi/lookup/query/rank.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Each multiplies ln(1 + n), where n counts texts. */
+#define CALLED_BY_TERM_WEIGHT 2.2
+#define CALLED_BY_ALL_WEIGHT 1.8
+#define CITED_WEIGHT 0.33
+/* The more texts call an RFC by all the words, the nearer a poor score of its text is lifted to this. */
+#define CALLED_TEXT 15.0
+
+#define UNTOLD_WEIGHT 1e-6 /* makes all terms equal if no library tells their weights */
+#define NAMED_SCORE 1000.0 /* for an RFC whose number was typed */
+
+void scores_fini(struct scores *s)
+{
+    number_set_fini(&s->held);
+    free(s->at);
+    *s = (struct scores){0};
+}
+
+bool scores_add(struct scores *s, struct score score)
+{
+    if (s->count == SCORES_MAX || !ARRAY_ROOM(s->at, s->count, s->cap))
+        return false;
+    s->at[s->count++] = score;
+    return true;
+}
+
+/* ---- spelling -------------------------------------------------------------------------------- */
+
+/* Returns the proposal that most texts of a library have; NULL: the term stays. */
+static const char *agreed_spelling(const struct scores *libraries, size_t count, size_t term)
+{
+    const struct spelling *best = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct spelling *s = &libraries[i].spellings[term];
+        if (s->meant[0] == '\0' && s->texts > 0)
+            return NULL;
+        if (s->meant[0] != '\0' && (best == NULL || s->texts > best->texts))
+            best = s;
+    }
+    return best == NULL ? NULL : best->meant;
+}
+
+enum respelt rank_respell(const struct scores *libraries, size_t count, struct search_query *q)
+{
+    const char *texts[QUERY_TERMS_MAX] = {0};
+    enum respelt respelt = RESPELT_NOTHING;
+    for (size_t i = 0; i < q->count; i++) {
+        texts[i] = q->terms[i].is_quoted ? NULL : agreed_spelling(libraries, count, i);
+        if (texts[i] != NULL && respelt != RESPELT_LETTERS)
+            respelt = strcmp(texts[i], query_words(q, i)) == 0 ? RESPELT_BLANKS : RESPELT_LETTERS;
+    }
+    return respelt != RESPELT_NOTHING && query_replace(q, texts) ? respelt : RESPELT_NOTHING;
+}
+
+/* ---- adding up ------------------------------------------------------------------------------- */
+
+static uint16_t sum_of(uint16_t a, uint16_t b)
+{
+    return a < UINT16_MAX - b ? (uint16_t)(a + b) : UINT16_MAX;
+}
+
+void rank_add_called(struct called *to, const struct called *more)
+{
+    to->by_all = sum_of(to->by_all, more->by_all);
+    for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
+        to->by_term[i] = sum_of(to->by_term[i], more->by_term[i]);
+}
+
+double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
+                   const struct called *called)
+{
+    double score = called->by_all > 0 ? CALLED_BY_ALL_WEIGHT * log1p(called->by_all) : 0;
+    for (size_t i = 0; i < q->count; i++)
+        if (called->by_term[i] > 0)
+            score += CALLED_BY_TERM_WEIGHT * weights[i] * log1p(called->by_term[i]);
+    return score;
+}
+
+/* The parts of one RFC's score, over all libraries. */
+struct sum {
+    double text, cited;
+    struct called called;
+};
+
+struct tally {
+    const struct scores *libraries;
+    size_t count;
+    struct number_set rfcs;
+    struct sum *sums; /* in the order of rfcs */
+    double weights[QUERY_TERMS_MAX];
+};
+
+/* Returns the number of the first library that holds it; `before` if none below that does. */
+static size_t holder_of(const struct scores *libraries, size_t before, uint32_t rfc)
+{
+    size_t i = 0;
+    while (i < before && !number_set_has(&libraries[i].held, rfc))
+        i++;
+    return i;
+}
+
+/* Counts the texts of a library that no earlier one holds. */
+static size_t count_new(const struct scores *libraries, size_t i)
+{
+    size_t count = 0;
+    for (size_t k = 0; k < libraries[i].held.count; k++)
+        count += holder_of(libraries, i, libraries[i].held.at[k]) == i;
+    return count;
+}
+
+/* Adds that share of the citations to the RFC and to all that have replaced it. */
+static void add_called(struct tally *t, const struct lineage *lineage, const struct score *s,
+                       double share)
+{
+    struct number_set heirs = {0};
+    struct called part = {.by_all = (uint16_t)lround(share * s->called.by_all)};
+    for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
+        part.by_term[i] = (uint16_t)lround(share * s->called.by_term[i]);
+    lineage_follow(lineage, s->rfc, LINEAGE_LATER, &heirs);
+    for (size_t i = 0; i < heirs.count; i++)
+        if (number_set_has(&t->rfcs, heirs.at[i]))
+            rank_add_called(&t->sums[number_set_place(&t->rfcs, heirs.at[i])].called, &part);
+    number_set_fini(&heirs);
+}
+
+/*
+ * A text that several libraries hold must count once. So a library's citations count by the share
+ * of its texts that are new. The weights of the terms are the mean over those texts.
+ */
+static void add_up(struct tally *t, const struct ranking *r)
+{
+    double sum_of_weights = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        const struct scores *l = &t->libraries[i];
+        if (l->held.count == 0)
+            continue;
+        double texts = (double)count_new(t->libraries, i), share = texts / (double)l->held.count;
+        for (size_t k = 0; k < r->query->count; k++) {
+            t->weights[k] += texts * l->weights[k] + UNTOLD_WEIGHT;
+            sum_of_weights += texts * l->weights[k] + UNTOLD_WEIGHT;
+        }
+        for (const struct score *s = l->at; s != NULL && s < l->at + l->count; s++) {
+            struct sum *sum = &t->sums[number_set_place(&t->rfcs, s->rfc)];
+            if (holder_of(t->libraries, i, s->rfc) == i)
+                sum->text = s->text / 1000.0;
+            sum->cited += share * s->cited;
+            add_called(t, r->lineage, s, share);
+        }
+    }
+    for (size_t k = 0; k < r->query->count && sum_of_weights > 0; k++)
+        t->weights[k] /= sum_of_weights;
+}
+
+static int by_score(const void *a, const void *b)
+{
+    const struct ranked *x = a, *y = b;
+    if (x->score > y->score || x->score < y->score)
+        return x->score > y->score ? -1 : 1;
+    return (x->rfc < y->rfc) - (x->rfc > y->rfc);
+}
+
+static bool matches(const struct search_query *q, uint32_t rfc, const struct sum *sum)
+{
+    if (query_names(q, rfc))
+        return sum->text > 0 || query_is_place(q) || q->anchor[0] != '\0';
+    /* RFC 791 never says "IPv4", but others call it so. What is quoted must be in the text. */
+    return !q->is_within && (sum->text > 0 || (sum->called.by_all > 0 && q->quoted == 0));
+}
+
+static double score_of(const struct tally *t, const struct ranking *r, size_t i)
+{
+    const struct sum *sum = &t->sums[i];
+    if (query_is_place(r->query) && query_names(r->query, t->rfcs.at[i]))
+        return NAMED_SCORE - log(t->rfcs.at[i]); /* the lowest number comes first */
+    const double by_all = sum->called.by_all;
+    const double lift = fmax(CALLED_TEXT - sum->text, 0) * by_all / (by_all + 1);
+    return sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
+           CITED_WEIGHT * log1p(sum->cited) -
+           (lineage_is_obsolete(r->lineage, t->rfcs.at[i]) ? RANK_OBSOLETE_COST : 0);
+}
+
+static void choose(const struct tally *t, struct ranking *r)
+{
+    for (size_t i = 0; i < t->rfcs.count; i++) {
+        uint32_t rfc = t->rfcs.at[i];
+        size_t holder = holder_of(t->libraries, t->count, rfc);
+        if (holder < t->count && matches(r->query, rfc, &t->sums[i]) &&
+            !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
+            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), holder};
+    }
+    qsort(r->best, r->count, sizeof *r->best, by_score);
+    if (r->count > r->limit)
+        r->count = r->limit;
+}
+
+enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r)
+{
+    struct tally t = {.libraries = libraries, .count = count};
+    r->count = 0;
+    r->has_all_words = false;
+    for (size_t i = 0; i < r->query->rfc_count; i++)
+        (void)number_set_add(&t.rfcs, r->query->rfcs[i]);
+    for (size_t i = 0; i < count; i++) {
+        r->has_all_words |= libraries[i].has_all_words;
+        for (size_t k = 0; k < libraries[i].count; k++) {
+            struct number_set heirs = {0};
+            lineage_follow(r->lineage, libraries[i].at[k].rfc, LINEAGE_LATER, &heirs);
+            number_set_add_all(&t.rfcs, &heirs);
+            number_set_fini(&heirs);
+        }
+    }
+    t.sums = calloc(t.rfcs.count + 1, sizeof *t.sums);
+    r->best = calloc(t.rfcs.count + 1, sizeof *r->best);
+    bool has_room = t.sums != NULL && r->best != NULL && !t.rfcs.failed;
+    if (has_room) {
+        add_up(&t, r);
+        choose(&t, r);
+    }
+    free(t.sums);
+    number_set_fini(&t.rfcs);
+    return has_room ? DI_OK : DI_NOMEM;
+}

@@ -1,0 +1,64 @@
+/* The findings that a peer keeps for its pages. */
+#include "../../support/test.h"
+#include "../search_help.h"
+
+#include "p2pdi/lookup/fulltext/fulltext.h"
+
+#define FOOD "\n\n   Give each bird millet, barley and clean water at dawn.\n\n"
+#define OLD "1.  Feeding" FOOD
+
+struct kept {
+    bool is_whole;
+    struct rfc_finding successor; /* of RFC 1's only section; all zero: none */
+};
+
+/* Tells what a page gets, after the findings were brought up to date or not. */
+static struct kept look(const struct shelf *shelf, bool updates)
+{
+    const struct search_place place = {.state = shelf->state, .library = shelf->library};
+    struct cards *cards = NULL;
+    struct fulltext *index = NULL;
+    struct rfc_text *t = NULL;
+    struct rfc_notes notes = {0};
+    struct kept kept = {0};
+    struct buf bytes;
+
+    buf_init(&bytes, 4096);
+    assert_int_equal(cards_open(&place, CARDS_ALL | CARDS_LIST_ANEW, &cards), DI_OK);
+    assert_int_equal(fulltext_open(cards, &index), DI_OK);
+    if (updates)
+        assert_int_equal(fulltext_keep_findings(index, &(struct fulltext_work){0}), DI_OK);
+    assert_int_equal(cards_read_text(cards, 1, &bytes), DI_OK);
+    assert_int_equal(rfc_text_new(1, (struct slice){buf_bytes(&bytes), bytes.len}, &t), DI_OK);
+    kept.is_whole = fulltext_findings(index, t, &notes);
+    assert_in_range(notes.finding_count, 0, 1);
+    if (notes.finding_count > 0)
+        kept.successor = notes.findings[0];
+    rfc_notes_fini(&notes);
+    rfc_text_free(t);
+    buf_fini(&bytes);
+    fulltext_close(index);
+    cards_close(cards);
+    return kept;
+}
+
+TEST_WITH(findings_are_kept_until_a_later_text_changes, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Pigeons", "", OLD);
+    assert_false(look(*state, true).is_whole); /* another peer may know that it is obsolete */
+
+    shelf_rfc(*state, 2, "Pigeons", "Obsoletes: 1", "1.  Diet" FOOD);
+    assert_false(look(*state, false).is_whole);
+    assert_true(look(*state, true).is_whole);
+    assert_string_equal(look(*state, false).successor.title, "Diet");
+
+    shelf_rfc(*state, 3, "Pigeons", "Obsoletes: 2", "1.  Lofts\n\n   Straw.\n\n2.  Meals" FOOD);
+    assert_int_equal(look(*state, false).successor.rfc, 0);
+    assert_int_equal(look(*state, true).successor.rfc, 3);
+    assert_string_equal(look(*state, false).successor.section, "2");
+
+    shelf_rfc(*state, 3, "Pigeons", "Obsoletes: 2", "1.  Lofts\n\n   Straw.\n");
+    assert_false(look(*state, false).is_whole);
+    assert_true(look(*state, true).is_whole);
+    assert_int_equal(look(*state, false).successor.rfc, 0);
+}

@@ -1,0 +1,92 @@
+#include "../../support/test.h"
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/lookup/query/query.h"
+
+#include <string.h>
+
+/* Compares a query with "RFCs#anchor series: terms", where "|" stands between the terms. */
+static void assert_read_as(const char *typed, const char *expected)
+{
+    struct search_query q;
+    struct buf out;
+    buf_init(&out, 1000);
+    assert_int_equal(query_parse(slice_of(typed), &q), DI_OK);
+    for (size_t i = 0; i < q.rfc_count; i++)
+        buf_printf(&out, "%s%u", i > 0 ? "," : "", q.rfcs[i]);
+    if (q.anchor[0] != '\0')
+        buf_printf(&out, "#%s", q.anchor);
+    if (q.series != RFC_SERIES_NONE)
+        buf_printf(&out, "%s%u", rfc_series_text(q.series), q.series_number);
+    buf_append_char(&out, ':');
+    for (size_t i = 0; i < q.count; i++)
+        buf_printf(&out, "%s%s", i > 0 ? "|" : "", query_words(&q, i));
+    buf_append(&out, "", 1);
+    if (strcmp(buf_bytes(&out), expected) != 0)
+        fail_msg("`%s` is read as `%s`, not `%s`", typed, buf_bytes(&out), expected);
+    buf_fini(&out);
+}
+
+TEST(question_words_count_only_in_capitals_or_quotes)
+{
+    static const char *const cases[][2] = {{"How do I fold a line?", ":fold|line"},
+                                           {"how long is a long line", ":long|line"},
+                                           {"what's the client's key", ":client|key"},
+                                           {"what is an AS path", ":as|path"},
+                                           {"A list of A records", ":list|a|records"},
+                                           {"\"should\" be", ":should"},
+                                           {"to be", ":to|be"}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        assert_read_as(cases[i][0], cases[i][1]);
+}
+
+TEST(rfcs_sections_and_series_are_named_as_for_read_and_info)
+{
+    static const char *const cases[][2] = {
+        {"9111", "9111:9111"},
+        {"RFC #9111", "9111:9111"},
+        {"9111#4.2.1", "9111#4.2.1:"},
+        {"RFC 9111#4.2", "9111#4.2:"},
+        {"RFC 7231, section 6.5.1.", "7231#6.5.1:"},
+        {"7231 Sec. 6", "7231#6:"},
+        {"rfc9110 \xc2\xa7 8.3", "9110#8.3:"},
+        {"9110 8.3", "9110#8.3:"},
+        {"appendix b of [RFC3986]", "3986#B:"},
+        {"https://example.org/doc/html/rfc9110#section-8.3", "9110#section-8.3:"},
+        {"example.org/rfc/rfc9110.txt charset", "9110:charset"},
+        {"what does RFC 5280 say about key usage", "5280:key|usage"},
+        {"rfc 9110 404", "9110:404"},
+        {"9110-9112", "9110,9111,9112:"},
+        {"rfc 791, rfc 793", "791,793:"},
+        {"STD 97", "STD97:std|97"},
+        {"https://example.org/info/bcp14", "BCP14:https example org info bcp14"},
+        {"401 403", ":401|403"},
+        {"550 5.1.1", ":550|5 1 1"},
+        {"1024-65535", ":1024 65535"},
+        {"message/rfc822", ":message rfc822"},
+        {"rfc822Name", ":rfc822name"},
+        {"\"rfc 822\"", ":rfc 822"},
+        {"section 4", ":section|4"}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        assert_read_as(cases[i][0], cases[i][1]);
+}
+
+TEST(a_series_gives_way_to_its_rfcs)
+{
+    struct search_query q;
+    assert_int_equal(query_parse(SLICE("may in BCP 14?"), &q), DI_OK);
+    assert_true(query_name_rfcs(&q, (const uint32_t[]){2119, 8174}, 2));
+    assert_read_as(q.typed, "2119,8174:may");
+    assert_true(q.is_within && !query_is_place(&q));
+}
+
+TEST(a_query_says_if_it_was_cut)
+{
+    struct search_query q;
+    assert_int_equal(query_parse(SLICE("b c d e f g h j k l m n o p q r"), &q), DI_OK);
+    assert_false(q.is_cut);
+    assert_int_equal(query_parse(SLICE("b c d e f g h j k l m n o p q r s"), &q), DI_OK);
+    assert_true(q.is_cut);
+    assert_int_equal(query_parse(SLICE("aa* bb* cc* dd*"), &q), DI_OK);
+    assert_true(q.is_cut && !q.forms[3].is_prefix);
+}

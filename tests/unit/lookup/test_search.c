@@ -1,0 +1,531 @@
+#include "../../support/test.h"
+#include "../search_help.h"
+
+#include "../../../src/lookup/consult/search.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/state/sqlite_util.h"
+#include "p2pdi/common/state/state.h"
+#include "p2pdi/lookup/answer/search_json.h"
+#include "p2pdi/lookup/cards/words.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BODY(first, second) "1.  One\n\n   " first "\n\n2.  Two\n\n   " second "\n"
+
+static struct search_hit first_hit;
+static struct search_results last_results; /* without its hits */
+static bool disk_fails;
+
+/* ld: -Wl,--wrap=cards_read_text */
+enum di_err __real_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out);
+enum di_err __wrap_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out);
+enum di_err __wrap_cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
+{
+    /* The cards read only the first page, and succeed. */
+    return disk_fails && out->max >= FULLTEXT_TEXT_MAX ? DI_IO
+                                                       : __real_cards_read_text(c, rfc, out);
+}
+
+/* Brings all up to date, searches, and writes the numbers of the results. */
+static enum di_err try_search(const struct shelf *shelf, const char *words, char out[100],
+                              struct search_hit *first)
+{
+    struct search s = {0};
+    struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
+    struct search_results results = {0};
+    enum di_err err = query_parse(slice_of(words), &request.query);
+    if (err == DI_OK)
+        err = cards_open(&shelf->place, CARDS_ALL, &s.cards);
+    if (err == DI_OK)
+        err = fulltext_open(s.cards, &s.fulltext);
+    if (err == DI_OK)
+        err = fulltext_update(s.fulltext, &(struct fulltext_work){0});
+    if (err == DI_OK)
+        err = search_find(&s, &request, &results);
+    *out = '\0';
+    for (size_t i = 0; i < results.count; i++)
+        (void)snprintf(out + strlen(out), 10, "%s%u", i > 0 ? " " : "", results.hits[i].rfc);
+    if (results.count > 0 && first != NULL)
+        *first = results.hits[0];
+    if (first != NULL)
+        last_results = results;
+    free(results.hits);
+    fulltext_close(s.fulltext);
+    cards_close(s.cards);
+    return err;
+}
+
+static void assert_finds(const struct shelf *shelf, const char *words, const char *expected)
+{
+    char found[100];
+    assert_int_equal(try_search(shelf, words, found, &first_hit), DI_OK);
+    if (strcmp(found, expected) != 0)
+        fail_msg("`%s` finds `%s`, not `%s`", words, found, expected);
+}
+
+TEST_WITH(no_typed_text_is_a_syntax_error, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][2] = {{"TCP/IP", "1"},
+                                           {"retry-after", "1"},
+                                           {"after-retry", "1"},
+                                           {"\"after-retry\"", ""},
+                                           {"urn:ietf", "1"},
+                                           {"don't", "1"},
+                                           {"\"grey doves", "1"},
+                                           {"\"doves grey\"", ""},
+                                           {"doves grey", "1"},
+                                           {"“doves grey”", ""},
+                                           {"dov*", "1"},
+                                           {"dov", ""},
+                                           {"\"grey dov*\"", "1"},
+                                           {"AND", "1"},
+                                           {"NOT doves", "1"},
+                                           {"NEAR(", ""},
+                                           {"title:doves", "1"},
+                                           {"C++ ^ * \"\"", ""},
+                                           {"", ""},
+                                           {"'; DROP TABLE", ""},
+                                           {"FALTSTROM", "1"},
+                                           {"fältström", "1"},
+                                           {"\xff\xfe", ""},
+                                           {"rfc2", "2"},
+                                           {"doves ostrich", "1"},
+                                           {"doves the", "1"},
+                                           {"doves \"ostrich\"", ""}};
+    shelf_rfc(*state, 1, "Birds", "",
+              BODY("TCP/IP and Retry-\n   After don't need urn:ietf.", "Grey doves, Fältström."));
+    shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", "The pike."));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        assert_finds(*state, cases[i][0], cases[i][1]);
+}
+
+TEST_WITH(a_hit_has_the_section_and_the_line_with_most_of_the_words, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(
+        *state, 1, "Birds", "",
+        BODY("Doves coo. Grey is a colour.",
+             "Doves are of many kinds, and this sentence is long enough to fill a line\n"
+             "   of context without telling any more about any of them. Some grey doves fly."));
+    assert_finds(*state, "grey doves", "1");
+    assert_string_equal(first_hit.sections[0].number, "2");
+    assert_string_equal(first_hit.sections[0].title, "Two");
+    assert_string_equal(first_hit.sections[0].text, "Some grey doves fly.");
+}
+
+/* Writes the numbers of the first hit's sections. */
+static void assert_sections(const char *expected)
+{
+    char numbers[100] = "";
+    for (size_t i = 0; i < first_hit.section_count; i++)
+        (void)snprintf(numbers + strlen(numbers), 30, "%s%s", i > 0 ? " " : "",
+                       first_hit.sections[i].number);
+    assert_string_equal(numbers, expected);
+}
+
+TEST_WITH(a_hit_has_its_three_best_sections, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(
+        *state, 1, "Birds", "",
+        "1.  One\n\n   Doves coo.\n\n2.  Two\n\n   Doves are tame.\n\n3.  Grey Doves\n\n"
+        "   Grey doves are shy.\n\n4.  Four\n\n   Carp.\n\n5.  Five\n\n   Some doves are grey.\n");
+    assert_finds(*state, "grey doves", "1");
+    assert_sections("3 5 1");
+    assert_string_equal(first_hit.sections[1].text, "Some doves are grey.");
+    assert_finds(*state, "doves \"tame\"", "1");
+    assert_sections("2");
+}
+
+TEST_WITH(the_section_that_answers_goes_before_scattered_words, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "",
+              BODY("Doves coo.", "The maximum length of a feather is a span."));
+    shelf_rfc(*state, 2, "Minutes", "",
+              BODY("I read my notes at length, and can say why.",
+                   "A maximum of guests came.\n\n3.  Three\n\n   A feather fell. It must be so."));
+    assert_finds(*state, "why can my feather be of maximum length?", "1 2");
+    assert_sections("2");
+    assert_true(last_results.has_all_words);
+    assert_finds(*state, "maximum length of a zebra feather", "1 2");
+    assert_false(last_results.has_all_words);
+}
+
+TEST_WITH(the_context_of_a_long_section_is_its_best_sentence, shelf_setup, shelf_teardown)
+{
+    struct buf body;
+    buf_init(&body, 1 << 20);
+    buf_append_str(&body, "1.  One\n\n");
+    for (int i = 0; i < 900; i++)
+        buf_append_str(&body, i == 700 ? "   Carp swim.  Grey doves nest, e.g. on roofs.\n\n"
+                                       : "   Doves are of many kinds.  Slate is grey.\n\n");
+    buf_append(&body, "", 1);
+    shelf_rfc(*state, 1, "Birds", "", buf_bytes(&body));
+    buf_fini(&body);
+    assert_finds(*state, "where do grey doves nest", "1");
+    assert_sections("1");
+    assert_memory_equal(first_hit.sections[0].text, "Grey doves nest, e.g. on roofs. Doves", 37);
+}
+
+TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(
+        *state, 1, "Birds", "",
+        BODY("A nest is in Section 2 of this memo.  A nest takes 4 eggs.  Eggs are hatched.", ""));
+    assert_finds(*state, "how large is a nest", "1");
+    assert_memory_equal(first_hit.sections[0].text, "A nest takes", 12);
+    assert_finds(*state, "what is a nest", "1");
+    assert_memory_equal(first_hit.sections[0].text, "A nest is in", 12);
+}
+
+TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", "Doves coo."));
+    assert_finds(*state, "coo", "1");
+    assert_sections("1 2");
+    shelf_rfc(*state, 2, "Fish", "", BODY("See Section 2 of [RFC1].", ""));
+    assert_finds(*state, "coo", "1");
+    assert_sections("2 1");
+    shelf_rfc(*state, 3, "Bees", "",
+              BODY("Drones hum.", "Drones hum.\n\n3.  Three\n\n   For drones, see Section 2."));
+    assert_finds(*state, "drones hum", "3");
+    assert_sections("2 1 3");
+}
+
+TEST_WITH(an_rfc_that_is_named_is_searched_alone, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][3] = {
+        {"rfc 8601 wicks", "8601", "2"},
+        {"wicks in RFC8601?", "8601", "2"},
+        {"8601 wicks", "8601 8602", "2"},
+        {"RFC 8601 section 2", "8601", "2"},
+        {"section 1 of rfc 8601, wicks", "8601", "1 2"},
+        {"8601#2", "8601", "2"},
+        {"https://example.org/rfc/rfc8601.html#name-two", "8601", "2"},
+        {"rfc 8601", "8601 8602", ""},
+        {"8602 8601", "8601 8602", ""},
+        {"\"rfc 8601 wicks\"", "8602", "1"}};
+    shelf_rfc(*state, 8601, "Lamps", "", BODY("They shine.", "Wicks burn."));
+    shelf_rfc(*state, 8602, "Survey", "", BODY("Few have RFC 8601 wicks.", "Soot."));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], cases[i][1]);
+        assert_sections(cases[i][2]);
+        assert_string_equal(last_results.remark, "");
+    }
+    assert_finds(*state, "rfc 8601 soot", "");
+    assert_finds(*state, "8601#9", "8601");
+    assert_string_equal(last_results.remark, "section 9 was not found in RFC 8601");
+    shelf_rfc(*state, 8700, "Bulbs", "Obsoletes: 8601", BODY("No soot.", ""));
+    assert_finds(*state, "rfc 8601 soot", "");
+    assert_string_equal(last_results.remark, "RFC 8601 is obsolete, and no other was searched");
+    assert_finds(*state, "rfc 8603 wicks", "");
+    assert_string_equal(last_results.remark, "the text of RFC 8603 could not be searched");
+}
+
+TEST_WITH(words_are_split_and_joined, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][2] = {
+        {"lamp3", "1"},    {"WICKv1.3", "1"},    {"wick13", "1"}, {"oilcan", "1"},
+        {"sun dial", "2"}, {"sun-dial", "2"},    {"glow 6", "2"}, {"sundials", "2"},
+        {"\"lamp3\"", ""}, {"10.7.0.0/16", "2"}, {"color", "2"}};
+    shelf_rfc(*state, 1, "One", "", BODY("LAMP/3 and WICK 1.3.", "An oil can."));
+    shelf_rfc(*state, 2, "Two", "", BODY("A sundial has GLOW6.", "The colour of 10.7/16."));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], cases[i][1]);
+        assert_false(last_results.is_corrected);
+    }
+}
+
+TEST_WITH(one_wrong_letter_is_corrected_and_told, shelf_setup, shelf_teardown)
+{
+    static const char *const cases[][2] = {
+        {"Lanturn oil", "lantern oil"}, {"lantren", "lantern"},
+        {"lanern", "lantern"},          {"lanterrn", "lantern"},
+        {"Lanturn-Oil", "lantern-oil"}, {"rfc 1 authorisation", "rfc 1 authorization"}};
+    shelf_rfc(*state, 1, "One", "", BODY("Lantern oil needs authorization.", ""));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_finds(*state, cases[i][0], "1");
+        assert_string_equal(last_results.query.typed, cases[i][1]);
+        assert_true(last_results.is_corrected && !last_results.has_all_words);
+    }
+    assert_string_equal(last_results.remark, "searched for: rfc 1 authorization");
+    assert_finds(*state, "\"lanturn\"", "");
+    assert_finds(*state, "lunturn", "");
+    shelf_rfc(*state, 2, "Two", "", BODY("Mr. Lanturn.", ""));
+    assert_finds(*state, "lanturn", "2");
+}
+
+TEST_WITH(titles_and_what_others_call_it_count, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Doves", "", BODY("Doves coo.", "No more."));
+    shelf_rfc(*state, 2, "Fish", "", BODY("Doves coo.", "No more."));
+    assert_finds(*state, "doves", "1 2");
+    shelf_rfc(*state, 3, "Mail", "", BODY("It uses the avian post [RFC1].", ""));
+    shelf_rfc(*state, 4, "News", "", BODY("So does this: avian post (RFC 1).", ""));
+    shelf_rfc(*state, 5, "Maps", "", BODY("See avian post, RFC 1.", ""));
+    assert_finds(*state, "avian", "1 5 3 4");
+    assert_finds(*state, "\"avian\"", "5 3 4");
+    shelf_rfc(*state, 6, "Pigeons", "Obsoletes: 1", BODY("Better.", ""));
+    assert_finds(*state, "avian", "6 1 5 3 4");
+}
+
+TEST_WITH(a_text_with_a_large_number_adds_up_its_words, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 700000, "One", "", BODY("Doves coo.", ""));
+    shelf_rfc(*state, 800000, "Two", "", BODY("Doves sit.", ""));
+    assert_finds(*state, "\"doves\" \"coo\"", "700000");
+    assert_true(last_results.has_all_words);
+}
+
+TEST_WITH(four_words_before_a_citation_and_two_behind_it_are_its_name, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves coo.", ""));
+    shelf_rfc(*state, 2, "Mail", "",
+              BODY("Early avian-post\n   (version 1.2.3) of [RFC1] wing mail today.", ""));
+    assert_finds(*state, "early", "2");
+    assert_finds(*state, "avian", "2 1");
+    assert_finds(*state, "wing mail", "2 1");
+    assert_finds(*state, "today", "2");
+}
+
+TEST_WITH(what_others_call_so_gains_by_the_words_that_it_has, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("The post.", ""));
+    shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", ""));
+    shelf_rfc(*state, 3, "Avian Post", "", BODY("The avian post [RFC1] [RFC2].", ""));
+    assert_finds(*state, "avian post", "3 1 2");
+}
+
+TEST_WITH(a_section_of_that_name_goes_before_mentions, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", "1.  Doves\n\n1.1.  Voice\n\n   They coo.\n");
+    shelf_rfc(*state, 2, "Fish", "", BODY("No doves.", ""));
+    assert_finds(*state, "doves", "1 2");
+    assert_string_equal(first_hit.sections[0].number, "1");
+    assert_string_equal(first_hit.sections[0].text, "They coo.");
+}
+
+TEST_WITH(the_context_is_found_in_files_of_any_form, shelf_setup, shelf_teardown)
+{
+    static const char *const texts[] = {
+        "Birds\n\n" BODY("Carp, 2 perch.", "Doves coo."),
+        "Birds\n\n" BODY("Caf\xc3\xa9s \xe2\x80\x94 \xe2\x80\x94 \xe2\x80\x94", "Doves coo."),
+        "\xef\xbb\xbf"
+        "Birds\n\n" BODY("Carp.", "Doves coo."),
+        "Birds\r\r1.  One\r\r   Carp.\r\r2.  Two\r\r   Doves coo.\r",
+        "Birds\r\n\r\n1.  One\r\n\r\n   Carp.\r\n\r\n2.  Two\r\n\r\n   Doves coo.\r\n"};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        shelf_write(*state, "rfc1.txt", texts[i]);
+        assert_finds(*state, "coo", "1");
+        assert_string_equal(first_hit.sections[0].number, "2");
+        assert_string_equal(first_hit.sections[0].text, "Doves coo.");
+    }
+}
+
+TEST(counting_words_agrees_with_folding_them)
+{
+    char text[200], folded[sizeof text + 1];
+    for (size_t i = 0; i < sizeof text; i++)
+        text[i] = (char)(i * 37 % 128);
+    for (size_t len = 0; len <= sizeof text; len++) {
+        uint32_t counted = 0, expected = 0;
+        (void)words_fold((struct slice){text, len}, folded, &expected);
+        assert_true(words_count_ascii((struct slice){text, len}, &counted));
+        assert_int_equal(counted, expected);
+    }
+    for (size_t i = 0; i < sizeof text; i++) {
+        uint32_t counted = 0;
+        text[i] = '\xe9';
+        assert_false(words_count_ascii((struct slice){text, sizeof text}, &counted));
+        assert_int_equal(counted, 0);
+        text[i] = 'a';
+    }
+}
+
+static int count_segments(const struct shelf *shelf)
+{
+    char dir[STATE_PATH_SIZE], path[STATE_PATH_SIZE + 16];
+    sqlite3 *db = NULL;
+    int count = 0;
+    assert_int_equal(state_library_directory(shelf->state, shelf->library, dir), DI_OK);
+    (void)snprintf(path, sizeof path, "%s/search.db", dir);
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(sqlite_query_int(db, "SELECT count(DISTINCT segid) FROM texts_idx", &count),
+                     DI_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    return count;
+}
+
+TEST_WITH(many_small_updates_leave_few_segments, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves.", ""));
+    for (unsigned rfc = 2; rfc <= 40; rfc++) {
+        shelf_rfc(*state, rfc, "Fish", "", BODY("Carp.", ""));
+        assert_finds(*state, "doves", "1");
+    }
+    assert_in_range(count_segments(*state), 1, 20);
+}
+
+TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardown)
+{
+    char body[100];
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves, as on a perch [RFC2].", ""));
+    shelf_rfc(*state, 2, "Fish", "", BODY("Carp.", ""));
+    assert_finds(*state, "perch", "1 2");
+    shelf_rfc(*state, 1, "Birds", "", BODY("Swifts.", ""));
+    assert_finds(*state, "doves", "");
+    assert_finds(*state, "perch", "");
+    assert_finds(*state, "swifts", "1");
+    shelf_write(*state, "rfc1.txt", NULL);
+    assert_finds(*state, "swifts", "");
+    /* So many dead rows make it begin anew. */
+    for (int round = 0; round < 4; round++) {
+        (void)snprintf(body, sizeof body, BODY("Round%0*d.", ""), round + 1, round);
+        for (unsigned rfc = 10; rfc < 80; rfc++)
+            shelf_rfc(*state, rfc, "Many", "", body);
+        assert_finds(*state, "carp", "2");
+    }
+    assert_finds(*state, "round002", "");
+    assert_finds(*state, "round0003", "79 78 77 76 75 74 73 72 71 70");
+}
+
+TEST_WITH(a_damaged_index_is_made_anew, shelf_setup, shelf_teardown)
+{
+    char found[100];
+    shelf_rfc(*state, 1, "Birds", "", BODY("Doves.", ""));
+    assert_finds(*state, "doves", "1");
+    shelf_damage(*state, "search.db", 3 * 4096);
+    assert_int_equal(try_search(*state, "doves", found, NULL), DI_CORRUPT);
+    assert_finds(*state, "doves", "1");
+}
+
+struct racer {
+    struct thread thread;
+    const struct shelf *shelf;
+    enum di_err err;
+    char found[100];
+};
+
+static void race(void *arg)
+{
+    struct racer *r = arg;
+    r->err = try_search(r->shelf, "carp", r->found, NULL);
+}
+
+TEST_WITH(several_make_one_index_at_the_same_time, shelf_setup, shelf_teardown)
+{
+    struct racer racers[6] = {0};
+    for (unsigned rfc = 1; rfc <= 60; rfc++)
+        shelf_rfc(*state, rfc, "Many", "", rfc == 60 ? BODY("Carp.", "") : BODY("Doves.", ""));
+    for (struct racer *r = racers; r < racers + 6; r++) {
+        r->shelf = *state;
+        assert_int_equal(thread_start(&r->thread, "racer", race, r), DI_OK);
+    }
+    for (struct racer *r = racers; r < racers + 6; r++)
+        thread_join(&r->thread);
+    for (struct racer *r = racers; r < racers + 6; r++) {
+        assert_int_equal(r->err, DI_OK);
+        assert_string_equal(r->found, "60");
+    }
+}
+
+TEST_WITH(a_text_that_cannot_be_read_is_tried_again, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp.", ""));
+    disk_fails = true;
+    assert_finds(*state, "carp", "");
+    disk_fails = false;
+    assert_finds(*state, "carp", "1");
+}
+
+static bool after_two(void *calls)
+{
+    return ++*(int *)calls > 2;
+}
+
+TEST_WITH(work_in_the_background_keeps_what_it_did_before_it_gave_way, shelf_setup, shelf_teardown)
+{
+    const struct shelf *shelf = *state;
+    struct search s = {0};
+    struct number_set held = {0};
+    int calls = 0;
+    for (unsigned rfc = 1; rfc <= 4; rfc++)
+        shelf_rfc(shelf, rfc, "Many", "", BODY("Doves.", ""));
+    assert_int_equal(cards_open(&shelf->place, CARDS_ALL, &s.cards), DI_OK);
+    assert_int_equal(fulltext_open(s.cards, &s.fulltext), DI_OK);
+    const struct fulltext_work work = {.gives_way = after_two, .arg = &calls};
+    assert_int_equal(fulltext_update(s.fulltext, &work), DI_IN_USE);
+    assert_false(fulltext_is_complete(s.fulltext));
+    fulltext_held(s.fulltext, &held);
+    assert_numbers(&held, "1-2");
+    fulltext_close(s.fulltext);
+    cards_close(s.cards);
+    assert_finds(shelf, "doves", "4 3 2 1");
+}
+
+TEST(a_text_that_two_libraries_hold_counts_once)
+{
+    struct scores libraries[2] = {0};
+    struct search_query q;
+    double scores[2];
+    const struct lineage none = {.count = 0};
+    assert_int_equal(query_parse(SLICE("doves"), &q), DI_OK);
+    for (size_t i = 0; i < 2; i++) {
+        struct ranking r = {.query = &q, .lineage = &none, .limit = 5};
+        assert_true(number_set_parse(&libraries[i].held, SLICE("1-9")));
+        assert_true(scores_add(
+            &libraries[i], (struct score){.rfc = 3, .text = 500, .cited = 8, .called.by_all = 4}));
+        assert_true(scores_add(
+            &libraries[i],
+            (struct score){.rfc = 77, .cited = 90, .called.by_all = 50})); /* nobody has it */
+        assert_int_equal(rank(libraries, i + 1, &r), DI_OK);
+        assert_true(r.count == 1 && r.best[0].rfc == 3 && r.best[0].library == 0);
+        scores[i] = r.best[0].score;
+        free(r.best);
+    }
+    assert_memory_equal(&scores[0], &scores[1], sizeof scores[0]);
+    scores_fini(&libraries[0]);
+    scores_fini(&libraries[1]);
+}
+
+TEST(a_word_that_one_library_knows_is_not_corrected)
+{
+    struct scores libraries[3] = {{.spellings = {{2, "char"}}}, {.spellings = {{9, "tzar"}}}};
+    struct search_query q;
+    assert_int_equal(query_parse(SLICE("tchar"), &q), DI_OK);
+    libraries[2].spellings[0].texts = 1;
+    assert_int_equal(rank_respell(libraries, 3, &q), RESPELT_NOTHING);
+    assert_int_equal(rank_respell(libraries, 2, &q), RESPELT_LETTERS);
+    assert_string_equal(q.typed, "tzar");
+}
+
+/* The members and the limit of 5,000 are those of 59a7c775. */
+TEST(scores_and_hits_pass_to_and_from_earlier_peers)
+{
+    struct scores theirs = {0}, ours = {0};
+    struct search_results results;
+    struct buf json;
+    assert_true(
+        search_json_read_scores(SLICE("{\"all_words\":true,\"scores\":[[7,2000,3,4]]}"), &theirs));
+    assert_true(theirs.count == 1 && theirs.at->text > 0 && theirs.at->cited == 4);
+    assert_true(theirs.at->called.by_all == 3 && theirs.spellings[0].texts > 0);
+    assert_true(search_json_read_results(SLICE("{\"hits\":[{\"rfc\":7,\"section\":\"2\",\"section_"
+                                               "title\":\"Two\",\"text\":\"Coo.\"}]}"),
+                                         &results));
+    first_hit = results.hits[0];
+    assert_sections("2");
+    assert_string_equal(first_hit.sections[0].title, "Two");
+    assert_string_equal(first_hit.sections[0].text, "Coo.");
+
+    buf_init(&json, 1000);
+    assert_true(scores_add(
+        &ours, (struct score){.rfc = 7, .text = SCORE_TEXT_MAX, .cited = 4, .called.by_all = 3}));
+    search_json_scores(&json, &ours);
+    buf_append(&json, "", 1);
+    assert_non_null(strstr(buf_bytes(&json), "\"scores\":[[7,5000,3,4,"));
+    buf_fini(&json);
+    free(results.hits);
+    scores_fini(&theirs);
+    scores_fini(&ours);
+}

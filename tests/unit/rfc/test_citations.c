@@ -1,0 +1,92 @@
+/* Which citations are found in source code and documents. */
+#include "../../support/test.h"
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/rfc/citations.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/* Writes "LINE:RFC#ANCHOR ", with a "?" if the anchor may mean something else. */
+static void add(void *out, const struct rfc_citation *c)
+{
+    const bool has_anchor = c->anchor[0] != '\0';
+
+    buf_printf(out, "%zu:%u%s%s%s ", c->line, c->rfc, has_anchor ? "#" : "", c->anchor,
+               has_anchor && !c->is_sure ? "?" : "");
+}
+
+static void expect_all(const char *const (*cases)[2], size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct buf seen;
+
+        buf_init(&seen, 1024);
+        rfc_citations_find(cases[i][0], add, &seen);
+        buf_append_char(&seen, '\0');
+        assert_string_equal(buf_bytes(&seen), cases[i][1]);
+        buf_fini(&seen);
+    }
+}
+
+TEST(a_section_stands_before_or_behind_its_rfc)
+{
+    static const char *const cases[][2] = {
+        {"RFC 793, rfc-0791 and [RFC1122]", "1:793 1:791 1:1122 "},
+        {"RFC 7231 section 6.5.1.", "1:7231#6.5.1 "},
+        {"[RFC7231], Sec. 6", "1:7231#6 "},
+        {"RFC 7231 \xc2\xa7"
+         "6.1",
+         "1:7231#6.1 "},
+        {"RFC 7231 (appendix B.1)", "1:7231#B.1 "},
+        {"RFC 3220 (Mobility) ch. 4.6", "1:3220#4.6 "},
+        {"Section 4 (Framing) of [RFC9112]", "1:9112#4 "},
+        {"Sections 4, 5.1 and 6 of RFC 9112", "1:9112#4 1:9112#5.1 1:9112#6 "},
+        {"RFC 9112 section 4 and 20 others", "1:9112#4 "},
+        {"RFC 793, section 4 of RFC 1122", "1:793 1:1122#4 "},
+        {"RFC 793, section 4 of the manual", "1:793 "},
+        {"RFC 793. Section 4 below", "1:793 "},
+        {"RFCs 793, 879 and 1122; RFC 1034/1035", "1:793 1:879 1:1122 1:1034 1:1035 "},
+        {"RFC 7231/6.4.4, RFC 6749 2.0, RFC 20 7 bits", "1:7231#6.4.4? 1:6749#2.0? 1:20 "},
+        {"Sec 3.5 RFC 2616", "1:2616#3.5? "},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
+TEST(a_citation_goes_on_in_the_next_line_of_a_comment)
+{
+    static const char *const cases[][2] = {
+        {"\n/* see RFC\n * 7231, section\n * 6.5 */\nRFC 20", "2:7231#6.5 5:20 "},
+        {"// Section 6.5 of\r\n// RFC 7231", "1:7231#6.5 "},
+        {"# RFC 7231\n#   section 6.5", "1:7231#6.5 "},
+        {"/* RFC 7231, */\n/* section 6.5 */", "1:7231#6.5 "},
+        {"# RFC 7231\n#\n# Section 2", "1:7231 "},
+        {"RFC 7231\n1.2 Next", "1:7231 "},
+        {"// RFC 7231\n// Section 2 of RFC 9110", "1:7231 2:9110#2 "},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
+TEST(a_link_is_a_citation)
+{
+    static const char *const cases[][2] = {
+        {"<https://tools.ietf.org/html/rfc7231#section-6.5>", "1:7231#section-6.5 "},
+        {"https://example.org/rfc/rfc9111.html#name-freshness", "1:9111#name-freshness? "},
+        {"https://example.org/rfc2616/rfc2616-sec10.html#sec10.4", "1:2616#sec10.4 "},
+        {"section 3 of www.example.org/rfc/rfc793.txt", "1:793#3 "},
+        {":rfc:`7231#section-6`", "1:7231#section-6 "},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
+TEST(a_name_is_no_citation)
+{
+    static const char *const cases[][2] = {
+        {"rfc822Name time.RFC822 USE_RFC822 rfc822_parse rfc822(x) RFC822.SIZE RFC1213-MIB", ""},
+        {"message/rfc822 draft-ietf-x-rfc6265bis-1 RFC 0 RFC 12345678 RFC", ""},
+    };
+
+    expect_all(cases, COUNT(cases));
+}

@@ -1,0 +1,52 @@
+#include "../../support/test.h"
+
+#include "p2pdi/rfc/errata_json.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NOW_S 1790000000 /* September 2026 */
+#define LIST                                                                                       \
+    "[{\"errata_id\":\"7\",\"doc-id\":\"RFC0791\",\"errata_status_code\":\"Verified\","            \
+    "\"errata_type_code\":\"Technical\",\"section\":\"4.1\",\"orig_text\":\"a]\\r\\nb\","          \
+    "\"correct_text\":\"\\u00e9\",\"notes\":null,\"update_date\":\"2026-01-02 03:04:05\"} ,\n"     \
+    " {\"doc-id\":\"RFC1\"},"                                                                      \
+    " {\"errata_id\":8,\"doc-id\":\"RFC12\",\"errata_status_code\":\"Held for Document Update\","  \
+    "\"update_date\":\"9999-04-13 00:00:00\"}]"
+
+static bool describe(void *ctx, const struct rfc_erratum *e)
+{
+    char *all = ctx;
+    (void)snprintf(all + strlen(all), 100, "%u %u %s %d %s|%s|%s|%s;", e->id, e->rfc,
+                   rfc_erratum_state_word(e->state), e->technical, e->section, e->original,
+                   e->corrected, e->notes);
+    return true;
+}
+
+TEST(errata_are_read_and_dates_in_the_future_do_not_count)
+{
+    char all[300] = "";
+    struct rfc_list_edition e = rfc_errata_read(SLICE(LIST "\n"), NOW_S, describe, all);
+    assert_string_equal(all, "7 791 verified 1 4.1|a]\r\nb|\xC3\xA9|;8 12 held 0 |||;");
+    assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+    assert_int_equal(e.count, 2);
+    assert_int_equal(e.date_s, 1767323045);
+}
+
+TEST(no_beginning_of_a_list_is_whole)
+{
+    size_t first_end = strcspn(LIST, "}");
+    for (size_t n = 0; n < strlen(LIST); n++)
+        assert_int_equal(rfc_errata_read((struct slice){LIST, n}, NOW_S, NULL, NULL).verdict,
+                         n > first_end ? RFC_LIST_CUT_OFF : RFC_LIST_OTHER);
+    assert_int_equal(rfc_errata_read(SLICE(LIST "x"), NOW_S, NULL, NULL).verdict, RFC_LIST_CUT_OFF);
+}
+
+TEST(other_files_are_no_list_of_errata)
+{
+    static const char *const others[] = {"[]",    "{}", "[1,2]", "[[]]", "[{\"name\":\"x\"}]",
+                                         "<html>"};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        assert_int_equal(rfc_errata_read(slice_of(others[i]), NOW_S, NULL, NULL).verdict,
+                         RFC_LIST_OTHER);
+}

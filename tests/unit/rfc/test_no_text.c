@@ -1,0 +1,77 @@
+/* Files that are plainly no RFC, and odd texts that are. */
+#include "../../support/test.h"
+
+#include "p2pdi/rfc/no_text.h"
+
+#include <string.h>
+
+/* Of that start, so many zeros, and that end. */
+static const char *why(const char *start, size_t zeros, const char *end)
+{
+    static const char none[100];
+    struct no_text t = {0};
+    no_text_add(&t, slice_of(start));
+    for (size_t at = 0; at < zeros; at += sizeof none)
+        no_text_add(&t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
+    no_text_add(&t, slice_of(end));
+    return no_text_why(&t);
+}
+
+TEST(what_went_wrong_is_named)
+{
+    static const struct {
+        const char *start;
+        size_t zeros;
+        const char *end, *word;
+    } cases[] = {
+        {"<!DOCTYPE html><title>Not Found</title>", 0, "", "web page"},
+        {"\xef\xbb\xbf\r\n\r\n  <HTML>", 0, "", "web page"},
+        {"<?xml version=\"1.0\"?><Error>", 0, "", "web page"},
+        {"From: <Saved by Blink>\r\nSnapshot-Content-Location: x\r\n", 0, "", "MHTML"},
+        {"MIME-Version: 1.0\r\nContent-Type: multipart/related;", 0, "", "MHTML"},
+        {"\r\n\r\nStatusCode        : 200\r\n", 0, "", "PowerShell"},
+        {"", 0, "", "empty"},
+        {"404: Not Found", 0, "", "error message"},
+        {"{ \"message\": \"slow down\" }", 0, "", "JSON"},
+        {"\x1f\x8b\x08", 5, "x", "gzip"},
+        {"%PDF-1.7\n", 0, "", "PDF"},
+        {" \n\n", 0, "", "white space"},
+        {"", 10, "", "zeros"},
+        {"Network Working Group\n", 4096, "", "zeros"},
+        {"Network Working Group\n", 4096, "[Page 9]\n", "zeros"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *reason = why(cases[i].start, cases[i].zeros, cases[i].end);
+        assert_non_null(reason);
+        assert_non_null(strstr(reason, cases[i].word));
+    }
+}
+
+/* Of that ASCII in UTF-16 behind that mark, given byte by byte. */
+static const char *why_in_utf16(const char *mark, bool is_big_endian, const char *text)
+{
+    struct no_text t = {0};
+    no_text_add(&t, slice_of(mark));
+    for (size_t i = 0; i < 2 * strlen(text); i++)
+        no_text_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
+    return no_text_why(&t);
+}
+
+TEST(utf16_hides_no_page)
+{
+    static const char *const marks[] = {"\xff\xfe", "\xfe\xff", "", ""};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "\r\n<!DOCTYPE html>\r\n"));
+        assert_non_null(why_in_utf16(marks[i], i % 2 == 1, "404: Not Found\r\n"));
+        assert_null(why_in_utf16(marks[i], i % 2 == 1, "\r\nNetwork Working Group\r\n"));
+    }
+}
+
+TEST(odd_texts_pass)
+{
+    assert_null(why("From: A. Author\nSubject: An old note\n", 0, ""));
+    assert_null(why("<ARCHIVE>NOTE.TXT;1, 1-JAN-74\n", 0, ""));
+    assert_null(why("An old text, padded to the end of its block\n", 700, ""));
+    assert_null(why("This one is only on paper.\n", 0, ""));
+    assert_null(why("Request for Comments: 1\n\nThe Status Not Found\n\nA short text.\n", 0, ""));
+}

@@ -1,0 +1,80 @@
+/* Which RFCs does a pattern select? */
+
+#include "../../support/test.h"
+
+#include <string.h>
+
+#include "p2pdi/rfc/pattern.h"
+
+TEST(patterns_are_numbers_ranges_or_words)
+{
+    assert_true(pattern_fits(slice_of("8609"), 8609, "CCNx Messages in TLV Format"));
+    assert_false(pattern_fits(slice_of("860"), 8609, "CCNx Messages in TLV Format"));
+    assert_true(pattern_fits(slice_of("8600-8650"), 8609, "x"));
+    assert_false(pattern_fits(slice_of("8610-8650"), 8609, "x"));
+    assert_true(pattern_fits(slice_of("rfc8609"), 8609, "x"));
+    assert_true(pattern_fits(slice_of("RFC8609.txt"), 8609, "x"));
+    assert_false(pattern_fits(slice_of("rfc8609"), 8610, "Updates RFC8609"));
+    assert_true(pattern_fits(slice_of(" 1, 8600-8609 "), 8609, "x"));
+    assert_true(pattern_fits(slice_of("1 8609"), 8609, "x"));
+    assert_false(pattern_fits(slice_of("1,8608"), 8609, "x"));
+    assert_true(pattern_fits(slice_of("802 lan"), 8609, "802 LAN"));
+    assert_true(pattern_fits(slice_of("6to4"), 3056, "The 6to4 Prefix"));
+    assert_false(pattern_fits(slice_of("and"), 8609, "802 LAN"));
+    assert_true(pattern_fits(slice_of("tlv ccnx"), 8609, "CCNx Messages in TLV Format"));
+    assert_false(pattern_fits(slice_of("tlv ipv6"), 8609, "CCNx Messages in TLV Format"));
+    assert_true(pattern_fits(slice_of("title 802"), 8609, "802 LAN"));
+    assert_true(pattern_fits(slice_of(" Title: 802"), 8609, "802 LAN"));
+    assert_false(pattern_fits(slice_of("title 8609"), 8609, "802 LAN"));
+    assert_true(pattern_fits(slice_of("title"), 8609, "A Title"));
+    assert_true(pattern_fits(slice_of("\u201cLAN\u201d"), 8609, "802 LAN"));
+    assert_true(pattern_fits(slice_of(""), 1, ""));
+    assert_false(pattern_fits(slice_of("x"), 1, ""));
+}
+
+TEST(stars_and_bounds_are_understood)
+{
+    static const struct {
+        const char *pattern;
+        bool fits;
+    } cases[] = {{"*avian*", true}, {"avi*", true},   {"data*carr", true}, {"carr*data", false},
+                 {"*", true},       {"86*", false},   {">1148", true},     {">1149", false},
+                 {">= 1149", true}, {"<1149", false}, {"<=1149", true},    {"<2000", true}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        if (pattern_fits(slice_of(cases[i].pattern), 1149, "Datagrams on 86 Avian Carriers") !=
+            cases[i].fits)
+            fail_msg("%s", cases[i].pattern);
+}
+
+TEST(all_is_no_word_in_a_command)
+{
+    assert_int_equal(pattern_of_command(slice_of(" ALL ")).n, 0);
+    assert_int_equal(pattern_of_command(slice_of("all RFCs")).n, 0);
+    assert_int_equal(pattern_of_command(slice_of(" \u00a0")).n, 0);
+    assert_true(slice_equal(pattern_of_command(slice_of("and")), slice_of("and")));
+    assert_true(slice_equal(pattern_of_command(slice_of("RFC")), slice_of("RFC")));
+    assert_true(slice_equal(pattern_of_command(slice_of("missing")), slice_of("missing")));
+    assert_true(pattern_is_missing(slice_of("Missing ")));
+    assert_false(pattern_is_missing(slice_of("missing words")));
+    assert_true(slice_equal(pattern_of_command(slice_of(" for all")), slice_of("for all")));
+}
+
+TEST(a_pattern_that_looks_like_numbers_is_explained)
+{
+    static const char *const cases[][2] = {
+        {"BCP 14", "give the RFC's own number"},
+        {"8609 caching", "give them alone"},
+        {"8600-10", "write 8600-8610"},
+        {"missing", "index missing"},
+    };
+    char why[RFC_SET_WHY_SIZE];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_true(pattern_explain(slice_of(cases[i][0]), why));
+        assert_non_null(strstr(why, cases[i][1]));
+    }
+    assert_false(pattern_explain(slice_of("caching architecture"), why));
+    assert_false(pattern_explain(slice_of("8609"), why));
+    assert_false(pattern_explain(slice_of("title 8609 lan"), why));
+}

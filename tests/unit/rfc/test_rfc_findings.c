@@ -1,0 +1,153 @@
+/* Where the sections of an obsolete RFC went, which updates name them, and what errata change. */
+#include "../../support/test.h"
+
+#include <string.h>
+
+#include "p2pdi/rfc/changes.h"
+#include "p2pdi/rfc/findings.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define SECTION(heading, words) heading "\n\n   " words "\n\n"
+#define FOOD "Give each bird millet, barley and clean water at dawn."
+#define RINGS "A numbered ring of aluminium goes around the left leg."
+#define LIMIT "The limit is a count of grams, written in decimal digits."
+#define WEATHER "Fog, hail and gales delay a flight by several days."
+
+/* RFC 1 is obsolete, 2 and 3 are in force in its place, and 4 updates it. */
+/* clang-format off */
+static const char *const texts[] = {
+    [1] = "Top\n\n"
+        SECTION("1.  Feeding", FOOD)
+        SECTION("2.  Rings", RINGS)
+        SECTION("3.  Letters", "Thin paper is rolled into a capsule.")
+        SECTION("3.1.  Limit", LIMIT)
+        SECTION("4.  Parcels", "Small boxes hang from a harness.")
+        SECTION("4.1.  Limit", LIMIT)
+        SECTION("5.  Hawks", "Nobody has found a defence against raptors.")
+        SECTION("6.  Weather", WEATHER)
+        SECTION("7.  Lofts", "Perches need straw, and roofs need tar."),
+    [2] = "Top\n\n"
+        SECTION("1.  Parcels", "Small boxes hang from a harness.")
+        SECTION("1.1.  Limit", LIMIT)
+        SECTION("2.  Letters", "Thin paper is rolled into a capsule.")
+        SECTION("2.1.  Limit", LIMIT)
+        SECTION("3.  Diet", FOOD)
+        SECTION("4.  Summer", WEATHER)
+        SECTION("5.  Winter", WEATHER)
+        SECTION("6.  Lofts", "Perches need straw, and roofs need tar."),
+    [3] = "Top\n\n"
+        SECTION("1.  Names", "Every owner chooses them freely.")
+        SECTION("2.  Identity", RINGS),
+    [4] = "Top\n\n"
+        SECTION("1.  Introduction", "This changes Section 2 of RFC 1, and Section 9 of RFC 1.")
+        SECTION("2.  Colours", "In Section 2 of RFC 1, a ring is red. See Section 1 of RFC 3."),
+};
+/* clang-format on */
+
+static enum di_err read_text(void *missing, uint32_t rfc, struct buf *out)
+{
+    if (rfc == *(const uint32_t *)missing)
+        return DI_NOT_FOUND;
+    buf_append_str(out, texts[rfc]);
+    return DI_OK;
+}
+
+/* Fills the notes of RFC 1, and returns its text. */
+static struct rfc_text *find(struct rfc_notes *notes, uint32_t missing)
+{
+    struct rfc_text *t = NULL;
+
+    *notes = (struct rfc_notes){.current = {{2, 3}, 2}, .updated_by = {{4}, 1}};
+    assert_int_equal(rfc_text_new(1, slice_of(texts[1]), &t), DI_OK);
+    assert_int_equal(rfc_findings_add(notes, t, RFC_FINDINGS_ALL, read_text, &missing), DI_OK);
+    return t;
+}
+
+static void assert_found(uint32_t missing, const char *expected)
+{
+    struct rfc_notes notes;
+    struct rfc_text *t = find(&notes, missing);
+    struct buf seen;
+
+    buf_init(&seen, 4096);
+    for (size_t i = 0; i < notes.finding_count; i++) {
+        const struct rfc_finding *f = &notes.findings[i];
+
+        buf_printf(&seen, "%s %s %u#%s; ", t->sections[f->from].number,
+                   f->kind == RFC_FINDING_SUCCESSOR ? "is" : "in", f->rfc, f->section);
+    }
+    buf_append_char(&seen, '\0');
+    assert_string_equal(buf_bytes(&seen), expected);
+    buf_fini(&seen);
+    rfc_notes_fini(&notes);
+    rfc_text_free(t);
+}
+
+/* Section 5 was dropped, and two sections are equally like section 6. */
+TEST(sections_are_found_by_their_words_and_parents_and_none_in_doubt)
+{
+    assert_found(0, "1 is 2#3; 2 is 3#2; 2 in 4#2; 3 is 2#2; 3.1 is 2#2.1; 4 is 2#1; "
+                    "4.1 is 2#1.1; 7 is 2#6; ");
+}
+
+TEST(a_missing_text_leaves_the_findings_that_are_sure)
+{
+    assert_found(2, "2 is 3#2; 2 in 4#2; ");
+}
+
+TEST(a_finding_is_a_link_behind_its_heading)
+{
+    struct rfc_notes notes;
+    struct rfc_text *t = find(&notes, 0);
+    size_t count = 0;
+
+    assert_int_equal(rfc_notes_insert(t, &notes, RFC_NOTES_SUCCESSORS), DI_OK);
+
+    const size_t line = rfc_text_section(t, "2")->line + 1;
+    const struct rfc_link *link = rfc_text_links(t, line, &count);
+
+    assert_string_equal(t->lines[line].text,
+                        "!! In force, by p2pdi's comparison of the texts: RFC 3#2 (Identity)");
+    assert_string_equal(t->lines[line + 1].text,
+                        "!! Named by RFCs that update this one (there may be more): RFC 4#2");
+    assert_int_equal(count, 1);
+    assert_int_equal(link->rfc, 3);
+    assert_string_equal(link->section, "2");
+    rfc_notes_fini(&notes);
+    rfc_text_free(t);
+}
+
+TEST(an_erratum_marks_the_words_that_change)
+{
+    static const struct {
+        const char *before, *before_marks, *after, *after_marks;
+    } cases[] = {
+        /* clang-format off */
+        {"it MUST be dry",
+         "              ",
+         "it MUST NOT be dry",
+         "        ^^^       "},
+        {"a red ring on one leg or two",
+         "  ^^^         ^^^^^^^       ",
+         "a blue ring on three legs or two",
+         "  ^^^^         ^^^^^^^^^^       "},
+        {"wrapped\nanew and teh end",
+         "                 ^^^    ",
+         "|  wrapped anew\n|  and the end\n   ^^^",
+         "                       ^^^           "},
+        {"nothing stays here",
+         "                  ",
+         "all words are new",
+         "                 "},
+        {"", "", "added", "     "},
+        /* clang-format on */
+    };
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        char before[64] = "", after[64] = "";
+
+        rfc_changes_mark(slice_of(cases[i].before), slice_of(cases[i].after), before, after);
+        assert_string_equal(before, cases[i].before_marks);
+        assert_string_equal(after, cases[i].after_marks);
+    }
+}
