@@ -1,12 +1,13 @@
 /*
  * Values that stand in options, configuration and rows: numbers, durations, sizes, times, addresses,
- * digests; and whole configuration files. The first byte says which. What is believed can be said again.
+ * digests, places in RFCs; and whole configuration files. The first byte says which. What is believed can be said again.
  */
 #include "p2pdi/front/options/config.h"
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/rfc/place.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,15 @@ static void must(bool holds)
         abort();
 }
 
+static void try_place(struct slice s)
+{
+    struct rfc_place place;
+
+    if (rfc_place_parse(s, &place) != RFC_PLACE_NONE)
+        must((place.rfc != 0) != (place.series != RFC_SERIES_NONE));
+    must(rfc_place_in_list(s) <= RFC_NUMBER_MAX);
+}
+
 static void try_numbers(struct slice s)
 {
     uint64_t n = 0, bytes = 0;
@@ -28,6 +38,7 @@ static void try_numbers(struct slice s)
         must(text_parse_size(s, &bytes) && bytes == n); /* a number is a size */
     }
     (void)text_parse_size(s, &bytes);
+    try_place(s);
 }
 
 static void try_time(struct slice s)

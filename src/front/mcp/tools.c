@@ -2,9 +2,10 @@
 #include "p2pdi/front/mcp/tools.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/place.h"
 
 #include <jansson.h>
+#include <string.h>
 
 #define HITS_DEFAULT 5
 #define HITS_MAX 20
@@ -110,16 +111,14 @@ enum mcp_tool mcp_tool_find(struct slice name)
     return tool;
 }
 
-/* Takes "9110", "RFC 9110", and "9110#8.3" as the answers write it. */
 static bool take_rfc(struct slice text, struct mcp_call *call)
 {
-    struct slice anchor, word, rest = slice_split(text, '#', &anchor);
-    struct rfc_range range = {0};
-    const bool is_number = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) == RFC_SET_RANGE;
-    call->rfc = range.first;
-    if (anchor.p != NULL && call->anchor[0] == '\0')
-        (void)text_clean(call->anchor, sizeof call->anchor, anchor);
-    return is_number && range.first == range.last && slice_trim(rest).n == 0;
+    struct rfc_place place;
+    const bool is_place = rfc_place_parse(text, &place) == RFC_PLACE_SURE && place.rfc != 0;
+    call->rfc = place.rfc;
+    if (call->anchor[0] == '\0')
+        memcpy(call->anchor, place.anchor, sizeof call->anchor);
+    return is_place;
 }
 
 /* Assistants mix up 9110 and "9110", so each value is read as text. Returns whether it is good. */

@@ -60,6 +60,13 @@ bool options_run_peer(const struct options *o)
     return o->command == COMMAND_PEER || o->command == COMMAND_MIRROR;
 }
 
+struct slice options_words(const struct options *o, struct buf *out)
+{
+    for (int i = 0; i < o->arg_count; i++)
+        buf_printf(out, "%s%s", i > 0 ? " " : "", o->args[i]);
+    return (struct slice){buf_bytes(out), out->len};
+}
+
 const char *options_text(const struct options *o, enum option_id id)
 {
     return o->set[id].value;

@@ -111,7 +111,7 @@ unsigned terms_of_number(const struct search_query *q, uint32_t rfc)
 {
     unsigned terms = 0;
     uint32_t number = 0;
-    for (size_t i = 0; i < q->count && rfc >= QUERY_BARE_RFC_MIN; i++)
+    for (size_t i = 0; i < q->count && rfc >= RFC_BARE_MIN; i++)
         if (text_is_digit(*query_words(q, i)) &&
             text_parse_u32(slice_of(query_words(q, i)), rfc, &number) && number == rfc)
             terms |= 1U << i;

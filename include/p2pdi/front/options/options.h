@@ -325,6 +325,8 @@ void option_hint_key(const struct options *o, const char *line, const char *valu
 bool option_applies(enum option_id id, enum command c);
 /* Is the command `peer` or `mirror`, which run until they are stopped? */
 bool options_run_peer(const struct options *o);
+/* Appends the arguments with blanks between them, and returns all that out has then. */
+struct slice options_words(const struct options *o, struct buf *out);
 /* NULL if it is not set and has no default. */
 const char *options_text(const struct options *o, enum option_id id);
 bool options_flag(const struct options *o, enum option_id id);

@@ -10,6 +10,7 @@
 
 #include "p2pdi/rfc/anchor.h"
 #include "p2pdi/rfc/card.h"
+#include "p2pdi/rfc/place.h"
 
 #define QUERY_BYTES_MAX 256
 #define QUERY_TERMS_MAX 16 /* later ones are not searched */
@@ -17,8 +18,6 @@
     3 /* each may take a tenth of a second; later ones count as whole words */
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
-#define QUERY_BARE_RFC_MIN                                                                         \
-    1000 /* a lower number among words is a status code or a size, not an RFC */
 
 /* A part of what was typed. */
 struct query_span {

@@ -10,6 +10,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/front/tui/tui.h"
+#include "p2pdi/rfc/place.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -102,6 +103,17 @@ static enum di_err read_line(const struct options *o, struct buf *text)
             err = append_input(text);
         else
             buf_printf(text, " %s", o->args[i]);
+    }
+
+    const size_t verb = strlen("get");
+    const uint32_t cited =
+        text->len > verb
+            ? rfc_place_in_list((struct slice){buf_bytes(text) + verb, text->len - verb})
+            : 0;
+
+    if (cited != 0) {
+        buf_clear(text);
+        buf_printf(text, "get %u", cited);
     }
     return err;
 }

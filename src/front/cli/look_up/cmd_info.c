@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/rfc/bibtex.h"
+#include "p2pdi/rfc/place.h"
 #include "p2pdi/rfc/rfc_set.h"
 
 #include <stdio.h>
@@ -285,9 +286,15 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
     struct rfc_range range;
     struct slice word = text;
     char why[RFC_SET_WHY_SIZE] = "";
-    a->series = rfc_series_parse(slice_trim(text), &a->series_number);
-    if (a->series != RFC_SERIES_NONE)
+    struct rfc_place place;
+    if (rfc_place_parse(text, &place) == RFC_PLACE_SURE &&
+        (place.series != RFC_SERIES_NONE || rfc_place_in_list(text) != 0)) {
+        a->series = place.series;
+        a->series_number = place.series_number;
+        if (place.rfc != 0)
+            (void)number_set_add(&a->rfcs, place.rfc);
         return CLI_EXIT_OK;
+    }
     while ((part = rfc_set_next(&text, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE &&
            a->rfcs.count + (range.last - range.first) < RFCS_MAX)
         for (uint32_t rfc = range.first; rfc <= range.last; rfc++)
@@ -308,9 +315,7 @@ enum cli_exit cmd_info(const struct options *o, struct events *e)
     struct asked a = {0};
     struct buf text;
     buf_init(&text, EVENTS_RESULT_MAX);
-    for (int i = 0; i < o->arg_count; i++)
-        buf_printf(&text, "%s ", o->args[i]);
-    enum cli_exit code = read_arguments((struct slice){buf_bytes(&text), text.len}, e, &a);
+    enum cli_exit code = read_arguments(options_words(o, &text), e, &a);
     if (code == CLI_EXIT_OK)
         code = inquiry_run(o, e, tell_all, &a);
     buf_fini(&text);

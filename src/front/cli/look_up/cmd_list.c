@@ -20,6 +20,7 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/rfc/head.h"
 #include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/place.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -324,8 +325,11 @@ static enum cli_exit list_documents(const struct options *o, struct events *e, s
 
     /* All arguments are one pattern, so nobody has to quote several words. */
     buf_init(&text, EVENTS_RESULT_MAX);
-    for (int i = 0; i < o->arg_count; i++)
-        buf_printf(&text, "%s%s", i == 0 ? "" : " ", o->args[i]);
+    const uint32_t cited = rfc_place_in_list(options_words(o, &text));
+    if (cited != 0) {
+        buf_clear(&text);
+        buf_append_u64(&text, cited);
+    }
     s.pattern = pattern_of_command((struct slice){buf_bytes(&text), text.len});
     if (!trust_is_on()) /* else prefer_own_titles applies it */
         s.all.pattern = s.pattern;

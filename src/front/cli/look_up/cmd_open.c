@@ -10,12 +10,9 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/common/service/gate.h"
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/place.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -25,34 +22,23 @@
 #define TYPED_MAX 1024
 #define ADDRESS_MAX 4096 /* a byte may become three */
 
-/* Appends the page of "9110" or "9110#8.3". False: the text is something else. */
-static bool append_rfc(struct buf *out, const char *typed)
+/* Appends the page of a place in an RFC, or else the search for the words. */
+static void append_page(struct buf *out, struct slice typed)
 {
-    const char *hash = strchr(typed, '#');
-    struct slice rest = {typed, hash != NULL ? (size_t)(hash - typed) : strlen(typed)}, word;
     char section[RFC_SECTION_SIZE];
-    struct rfc_range range;
+    struct rfc_place place;
 
-    if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
-        range.first != range.last || typed_trim(rest).n > 0)
-        return false;
-    buf_printf(out, "/read/%" PRIu32 "%s", range.first, hash != NULL ? "#" : "");
-    if (hash != NULL && rfc_anchor_number(hash + 1, section))
+    if (rfc_place_parse(typed, &place) != RFC_PLACE_SURE || place.rfc == 0) {
+        buf_append_str(out, typed.n > 0 ? "/search?q=" : "/");
+        html_url_part(out, typed);
+        return;
+    }
+    buf_printf(out, "/read/%" PRIu32 "%s", place.rfc, place.anchor[0] != '\0' ? "#" : "");
+    if (rfc_anchor_number(place.anchor, section))
         buf_printf(out, "%s-%s", isdigit((unsigned char)section[0]) ? "section" : "appendix",
                    section);
-    else if (hash != NULL)
-        html_url_part(out, slice_of(hash + 1));
-    return true;
-}
-
-static void append_page(struct buf *out, const char *typed)
-{
-    if (*typed == '\0') {
-        buf_append_char(out, '/');
-    } else if (!append_rfc(out, typed)) {
-        buf_append_str(out, "/search?q=");
-        html_url_part(out, slice_of(typed));
-    }
+    else
+        html_url_part(out, slice_of(place.anchor));
 }
 
 static void print_address(struct events *e, const char *address)
@@ -72,7 +58,7 @@ static void print_address(struct events *e, const char *address)
 }
 
 /* With --json the caller is a program, and gets only the address. */
-static enum cli_exit show(struct events *e, const char *site, const char *typed)
+static enum cli_exit show(struct events *e, const char *site, struct slice typed)
 {
     struct buf address;
 
@@ -99,7 +85,7 @@ static void on_event(void *arg, const struct peer_event *ev)
         events_peer(e, ev);
 }
 
-static enum cli_exit serve(const struct options *o, struct events *e, const char *typed)
+static enum cli_exit serve(const struct options *o, struct events *e, struct slice typed)
 {
     char site[BROWSER_SITE_SIZE];
     struct setup_peer own;
@@ -126,18 +112,22 @@ static enum cli_exit serve(const struct options *o, struct events *e, const char
 
 enum cli_exit cmd_open(const struct options *o, struct events *e)
 {
-    char typed[TYPED_MAX + 1] = "";
+    enum cli_exit code = CLI_EXIT_OK;
     struct state_running peer;
-    size_t len = 0;
+    struct buf words;
 
-    for (int i = 0; i < o->arg_count && len <= TYPED_MAX; i++)
-        len += (size_t)snprintf(typed + len, sizeof(typed) - len, "%s%s", i > 0 ? " " : "",
-                                o->args[i]);
-    if (len > TYPED_MAX)
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi open 9110", "these words are too long",
-                           "open");
-    if (options_text(o, OPT_STATE) != NULL &&
-        state_running_find_site(options_text(o, OPT_STATE), options_text(o, OPT_SHARE), &peer))
-        return signals_exit_or(show(e, peer.site, typed));
-    return serve(o, e, typed);
+    buf_init(&words, TYPED_MAX);
+
+    const struct slice typed = options_words(o, &words);
+
+    if (buf_status(&words) != DI_OK)
+        code =
+            events_fail(e, CLI_EXIT_USAGE, "p2pdi open 9110", "these words are too long", "open");
+    else if (options_text(o, OPT_STATE) != NULL &&
+             state_running_find_site(options_text(o, OPT_STATE), options_text(o, OPT_SHARE), &peer))
+        code = signals_exit_or(show(e, peer.site, typed));
+    else
+        code = serve(o, e, typed);
+    buf_fini(&words);
+    return code;
 }

@@ -10,11 +10,9 @@
 #include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/common/base/typed.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/place.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,13 +24,10 @@
 struct reading {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
     struct inquiry *inquiry;
-    enum rfc_series series; /* the user has named one in place of an RFC */
-    uint32_t series_number;
+    struct rfc_place place; /* of a series, its rfc is the part that is being read */
     char series_name[32];
     struct number_set parts; /* of that series */
     struct briefs briefs;    /* of these, until the screen takes them */
-    uint32_t rfc;
-    char anchor[RFC_ANCHOR_SIZE];
     enum cli_exit code;
     uint32_t last_rfc; /* the last text that was opened, which the reader asks for again: */
     struct buf last;
@@ -78,35 +73,17 @@ static void find_notes(void *ctx, const struct rfc_text *t, struct rfc_notes *ou
     inquiry_end_wait(r->inquiry);
 }
 
-/* Reads "9111", "9111#4.2", "RFC 9111 section 4.2", "bcp14", or a link. false: *word is wrong. */
-static bool parse_words(const char *all, struct reading *r, struct slice *word)
-{
-    struct slice rest = typed_trim(slice_of(all));
-    const char *digit = strpbrk(all, "0123456789"); /* "RFC #9111" has no anchor */
-    const char *hash = digit == NULL ? NULL : strchr(digit, '#');
-    struct rfc_range range = {0};
-
-    rest.n = hash == NULL ? rest.n : (size_t)(hash - rest.p);
-    r->series = rfc_series_parse(rest, &r->series_number);
-    if (r->series != RFC_SERIES_NONE)
-        rest.n = 0;
-    else if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, word) != RFC_SET_RANGE ||
-             range.first != range.last)
-        return false;
-    r->rfc = range.first;
-    typed_skip(&rest, TYPED_BLANKS ",");
-    text_clean(r->anchor, sizeof(r->anchor), typed_trim(hash == NULL ? rest : slice_of(hash + 1)));
-    return true;
-}
-
 bool cmd_read_takes(int argc, char *const *argv)
 {
-    char two[ARGUMENTS_SIZE]; /* "RFC 9110", "BCP 14" */
-    struct reading r;
-    struct slice word;
+    char words[ARGUMENTS_SIZE] = "";
+    struct rfc_place place;
+    bool takes = false;
 
-    snprintf(two, sizeof(two), "%s %s", argv[0], argc > 1 ? argv[1] : "");
-    return argv[0][0] != '-' && (parse_words(argv[0], &r, &word) || parse_words(two, &r, &word));
+    for (int i = 0; i < argc && argv[i][0] != '-' && !takes; i++) {
+        snprintf(words + strlen(words), sizeof(words) - strlen(words), " %s", argv[i]);
+        takes = rfc_place_parse(slice_of(words), &place) != RFC_PLACE_NONE;
+    }
+    return takes;
 }
 
 static bool opens_screen(const struct options *o, const struct events *e)
@@ -116,16 +93,20 @@ static bool opens_screen(const struct options *o, const struct events *e)
 
 static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
 {
-    char all[ARGUMENTS_SIZE] = "", why[160];
-    struct slice word = {all, 0};
+    char why[160] = "an argument is missing";
+    struct buf typed;
 
-    for (int i = 0; i < o->arg_count; i++)
-        snprintf(all + strlen(all), sizeof(all) - strlen(all), " %s", o->args[i]);
-    if (o->arg_count == 0 ? opens_screen(o, e) : parse_words(all, r, &word))
-        return CLI_EXIT_OK;
-    snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(word), word.p);
-    return events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2",
-                       o->arg_count == 0 ? "an argument is missing" : why, "read");
+    buf_init(&typed, ARGUMENTS_SIZE);
+
+    const struct slice words = options_words(o, &typed);
+    const bool is_good = o->arg_count == 0 ? opens_screen(o, e)
+                                           : rfc_place_parse(words, &r->place) != RFC_PLACE_NONE;
+
+    if (o->arg_count > 0)
+        snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(words), words.p);
+    buf_fini(&typed);
+    return is_good ? CLI_EXIT_OK
+                   : events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2", why, "read");
 }
 
 /* Names the section above it, if there is one: "4" for "4.9". */
@@ -219,11 +200,11 @@ static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text 
 
     buf_init(&lines, EVENTS_RESULT_MAX);
     buf_init(&event, EVENTS_RESULT_MAX);
-    (void)!consult_notes(c, r->rfc, &notes); /* the text is shown in any case */
+    (void)!consult_notes(c, r->place.rfc, &notes); /* the text is shown in any case */
 
     bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
 
-    format_lines(&lines, t, r->anchor, !e->json);
+    format_lines(&lines, t, r->place.anchor, !e->json);
     complete = complete && buf_status(&lines) == DI_OK;
     if (!e->json) /* at once, since the findings may have to wait for other peers */
         code = events_table(e, &lines, complete);
@@ -275,7 +256,7 @@ static bool add_row(void *arg, uint32_t rfc, const char *title)
     struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
 
     if (row == NULL)
-        r->code = inquiry_no_text(r->inquiry, r->rfc, DI_NOMEM);
+        r->code = inquiry_no_text(r->inquiry, r->place.rfc, DI_NOMEM);
     else
         *row = (struct snap_rfc){
             .rfc = rfc, .state = SNAP_RFC_HELD, .title = shared_text_new(slice_of(title))};
@@ -319,8 +300,8 @@ static enum cli_exit show(struct events *e, struct reading *r)
                              .notes = find_notes,
                              .briefs = hand_over_briefs,
                              .library = r,
-                             .read_rfc = r->rfc,
-                             .read_section = r->anchor};
+                             .read_rfc = r->place.rfc,
+                             .read_section = r->place.anchor};
 
     add_parts(r);
     /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
@@ -365,10 +346,10 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_text *t)
 {
     const struct options *o = &r->inquiry->options;
-    const struct rfc_section *s = rfc_anchor_find(t, r->anchor);
+    const struct rfc_section *s = rfc_anchor_find(t, r->place.anchor);
     char number[RFC_SECTION_SIZE];
 
-    if (s == NULL && rfc_anchor_number(r->anchor, number))
+    if (s == NULL && rfc_anchor_number(r->place.anchor, number))
         return fail_to_find(e, t, number);
     if (opens_screen(o, e))
         return show(e, r);
@@ -376,22 +357,23 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
     enum cli_exit code =
         options_flag(o, OPT_REQUIREMENTS) ? print_checklist(r->inquiry, t, s) : print(e, r, t, s);
 
-    if (r->anchor[0] != '\0' && !rfc_anchor_lines(t, r->anchor, &(struct rfc_section){0}))
-        events_say(e, "#%s names no section, so this is the whole RFC", r->anchor);
+    if (r->place.anchor[0] != '\0' &&
+        !rfc_anchor_lines(t, r->place.anchor, &(struct rfc_section){0}))
+        events_say(e, "#%s names no section, so this is the whole RFC", r->place.anchor);
     return code;
 }
 
 static enum di_err read_rfc(struct inquiry *in, struct reading *r)
 {
     struct rfc_text *t = NULL;
-    enum di_err err = load_text(r, r->rfc);
+    enum di_err err = load_text(r, r->place.rfc);
 
     if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked &&
         access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
         return err; /* the whole library cannot be read */
     if (err == DI_OK)
-        err = rfc_text_new(r->rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
-    r->code = err == DI_OK ? read_text(in->events, r, t) : inquiry_no_text(in, r->rfc, err);
+        err = rfc_text_new(r->place.rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
+    r->code = err == DI_OK ? read_text(in->events, r, t) : inquiry_no_text(in, r->place.rfc, err);
     rfc_text_free(t);
     return DI_OK;
 }
@@ -399,14 +381,15 @@ static enum di_err read_rfc(struct inquiry *in, struct reading *r)
 /* Prints all parts, one behind the other. The reader opens the first one that can be read. */
 static enum di_err read_series(struct inquiry *in, struct reading *r)
 {
-    enum di_err err = inquiry_series(in, r->series, r->series_number, &r->parts, &r->code);
+    enum di_err err =
+        inquiry_series(in, r->place.series, r->place.series_number, &r->parts, &r->code);
     enum cli_exit worst = r->code;
     char hint[RFC_ANCHOR_SIZE + 32];
 
-    snprintf(r->series_name, sizeof(r->series_name), "%s %u", rfc_series_text(r->series),
-             r->series_number);
-    if (err == DI_OK && r->parts.count > 1 && r->anchor[0] != '\0') {
-        snprintf(hint, sizeof(hint), "p2pdi read %u#%s", r->parts.at[0], r->anchor);
+    snprintf(r->series_name, sizeof(r->series_name), "%s %u", rfc_series_text(r->place.series),
+             r->place.series_number);
+    if (err == DI_OK && r->parts.count > 1 && r->place.anchor[0] != '\0') {
+        snprintf(hint, sizeof(hint), "p2pdi read %u#%s", r->parts.at[0], r->place.anchor);
         r->code = events_fail(in->events, CLI_EXIT_USAGE, hint,
                               "it has several RFCs, and each has its own sections",
                               "cannot read a section of %s", r->series_name);
@@ -415,7 +398,7 @@ static enum di_err read_series(struct inquiry *in, struct reading *r)
     for (size_t i = 0;
          i < r->parts.count && err == DI_OK && in->screen == NULL && signals_exit_code() == 0;
          i++) {
-        r->rfc = r->parts.at[i];
+        r->place.rfc = r->parts.at[i];
         r->code = CLI_EXIT_OK;
         err = read_rfc(in, r);
         worst = r->code != CLI_EXIT_OK ? r->code : worst;
@@ -432,7 +415,8 @@ static enum di_err read_any(struct inquiry *in, void *arg)
     if (in->options.arg_count == 0)
         return browse(in, r);
 
-    const enum di_err err = r->series != RFC_SERIES_NONE ? read_series(in, r) : read_rfc(in, r);
+    const enum di_err err =
+        r->place.series != RFC_SERIES_NONE ? read_series(in, r) : read_rfc(in, r);
 
     if (err == DI_OK)
         inquiry_tell_gaps(in);
