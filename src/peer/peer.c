@@ -148,6 +148,12 @@ static void walk_peers(void *arg, bool (*visit)(void *arg, const struct wire_pee
     neighbours_walk(p->neighbours, visit, visit_arg);
 }
 
+static bool walk_hearers(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                         void *visit_arg)
+{
+    return peer_walk_hearers(arg, visit, visit_arg);
+}
+
 static void on_stuck(void *arg)
 {
     struct peer *p = arg;
@@ -217,6 +223,7 @@ static enum di_err make_serving(struct peer *p)
                                     .indexer = p->indexer,
                                     .look_around = look_around,
                                     .walk_peers = walk_peers,
+                                    .walk_hearers = walk_hearers,
                                     .arg = p};
     if (err == DI_OK)
         err = web_new(&parts, &p->web);

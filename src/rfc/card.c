@@ -48,6 +48,15 @@ enum rfc_series rfc_series_parse(struct slice word, uint32_t *number)
     return RFC_SERIES_NONE;
 }
 
+const char *rfc_absence_text(enum rfc_absence absence)
+{
+    static const char *const words[] = {
+        [RFC_NOT_ABSENT] = "",
+        [RFC_NOT_ISSUED] = "was never issued",
+        [RFC_WITHOUT_TEXT] = "has no text: it is published only in another format, such as PDF"};
+    return words[absence];
+}
+
 const char *rfc_month_text(unsigned month)
 {
     return months[month <= 12 ? month : 0];

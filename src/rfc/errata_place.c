@@ -262,6 +262,8 @@ enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum 
         err = index_grams(&p);
     for (size_t i = 0; i < count && err == DI_OK; i++)
         err = rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : place(&p, &errata[i], &places[i]);
+    for (struct rfc_erratum_place *at = places; at < places + count && err == DI_OK; at++)
+        at->section = at->how != RFC_PLACED_AT_TOP ? rfc_text_section_at(t, at->line) : NULL;
     if (err == DI_OK)
         qsort(places, count, sizeof(*places), compare_places);
     free(p.next);

@@ -141,21 +141,6 @@ static void walk(struct slice text, bool (*each)(void *ctx, uint32_t rfc, struct
         (void)each(ctx, rfc, (struct slice){entry, len});
 }
 
-/* Sets the number to 0 once it is found. */
-static bool find_not_issued(void *ctx, uint32_t rfc, struct slice entry)
-{
-    uint32_t *wanted = ctx;
-    if (rfc == *wanted && slice_equal(entry, SLICE("Not Issued.")))
-        *wanted = 0;
-    return *wanted != 0;
-}
-
-bool rfc_index_txt_is_not_issued(struct slice text, uint32_t rfc)
-{
-    walk(text, find_not_issued, &rfc);
-    return rfc == 0;
-}
-
 /* Takes the prefix, if s begins with it. */
 static bool take(struct slice *s, const char *prefix)
 {
@@ -316,26 +301,50 @@ struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc
     return edition;
 }
 
+/* Reads "(Format: HTML, TXT, PDF)", or "(Format: TXT=21088 bytes)". p is NULL if it is not there. */
+static struct slice formats_of(struct slice entry)
+{
+    struct slice formats = behind(entry, "(Format:"), rest = {0};
+    formats = formats.p != NULL ? slice_split(formats, ')', &rest) : formats;
+    return rest.p != NULL ? formats : (struct slice){0};
+}
+
 struct text_finder {
-    void (*each)(void *ctx, uint32_t rfc);
+    void (*each_text)(void *ctx, uint32_t rfc);
+    void (*each_absent)(void *ctx, uint32_t rfc, enum rfc_absence why);
     void *ctx;
 };
 
-/* Reads "(Format: HTML, TXT, PDF)", or "(Format: TXT=21088 bytes)". */
 static bool find_text(void *ctx, uint32_t rfc, struct slice entry)
 {
     const struct text_finder *f = ctx;
-    struct slice formats = behind(entry, "(Format:");
-    if (formats.p != NULL && behind(slice_split(formats, ')', &formats), "TXT").p != NULL)
-        f->each(f->ctx, rfc);
+    const struct slice formats = formats_of(entry);
+    const bool has_text = behind(formats, "TXT").p != NULL;
+    if (has_text && f->each_text != NULL)
+        f->each_text(f->ctx, rfc);
+    if (!has_text && f->each_absent != NULL && formats.p != NULL)
+        f->each_absent(f->ctx, rfc, RFC_WITHOUT_TEXT);
+    if (f->each_absent != NULL && slice_equal(entry, SLICE("Not Issued.")))
+        f->each_absent(f->ctx, rfc, RFC_NOT_ISSUED);
     return true;
+}
+
+static void find_texts(struct slice text, struct text_finder finder)
+{
+    struct buf plain;
+    walk(titles_plain(text, &plain), find_text, &finder);
+    buf_fini(&plain);
 }
 
 void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx)
 {
-    struct buf plain;
-    walk(titles_plain(text, &plain), find_text, &(struct text_finder){each, ctx});
-    buf_fini(&plain);
+    find_texts(text, (struct text_finder){.each_text = each, .ctx = ctx});
+}
+
+void rfc_index_txt_absent(struct slice text,
+                          void (*each)(void *ctx, uint32_t rfc, enum rfc_absence why), void *ctx)
+{
+    find_texts(text, (struct text_finder){.each_absent = each, .ctx = ctx});
 }
 
 static int compare_at(const void *a, const void *b)

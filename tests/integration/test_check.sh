@@ -147,13 +147,13 @@ if [[ -x $released ]]; then
     ended texts 0
 fi
 
-# An empty machine sends only numbers. With --trust it marks what peers say about an RFC.
+# An empty machine sends only numbers. With --trust it gets the signed files, and needs nobody's word.
 start_peer b
 ready b 2
 all_three --rs "$rs" --trace
 has found.err /notes/8601.json
 has_not found.err lamp.c src/
 all_three --rs "$rs" --trust "$signer"
-has found.log '(unchecked)'
-has entry.log '% unchecked'
+has_not found.log unchecked
+has_not entry.log unchecked
 [[ ! -e rfcs ]] || fail "a library was made"

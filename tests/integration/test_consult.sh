@@ -32,7 +32,7 @@ for n in 8603 8604; do
     { yes "   $(printf '%0900d' 0)" || :; } | head -n 19000 >>longer/rfc$n.txt
 done
 expect 0 longer info 8603 8604 --share longer --rs "$rs" --search=no
-has longer.err 'of RFCs 8603, 8604 only the first 16 MiB are read'
+has longer.err 'of RFC 8603 only the first 16 MiB are read' 'of RFC 8604 only'
 
 # A file that is here, and of no use, is not called absent.
 echo '<!DOCTYPE html><p>Please log in.' >docs/rfc8605.txt

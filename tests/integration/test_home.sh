@@ -76,14 +76,18 @@ has unit.err "the library is $home,"
 P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/few" --share named --search=no
 [[ $(ls third) == named ]] || fail "update has made $(ls third)"
 
-echo "./rfcs goes first, and read and info take from the remembered one what it lacks"
+echo "./rfcs goes first, and all that look up take from the remembered one what it lacks"
 within second 0 near read 8609
 has_not near.log 'Line 8 of'
 within second 0 far read 8610
 has far.log Marmalade
 within second 0 far info 8611 8700
 has far.log 'Number 8611' 'Number 8700'
-within second 4 near search marmalade
+within second 0 far search marmalade
+has far.log 'RFC 8610' Marmalade
+within second 0 far ls
+has far.log 8610 8700
+[[ $(grep -c ' 8609 ' far.log) == 1 ]] || fail "ls lists both copies"
 
 echo "with --trust the remembered library's list counts"
 signer librarian

@@ -30,9 +30,10 @@ start stranger mcp --rs "$rs" --state "$work/stranger.state"
 call stranger read '{"rfc":20}' '"isError":true' 'key'
 ended stranger 0
 
-# A peer's word on status and errata is unchecked, and a text that the list lacks is not shown.
+# The signed errata are fetched, a peer's excerpt is unchecked, and a text that the list lacks is not shown.
 start wary mcp --rs "$rs" --key key --trust "$signer" --state "$work/wary.state"
-call_until wary read '{"rfc":20,"section":"3"}' 'left leg' 'UNCHECKED'
+call_until wary read '{"rfc":20,"section":"3"}' 'left leg'
+has_not reply.log UNCHECKED
 call_until wary search '{"query":"ribbon"}' '20#3' 'UNCHECKED'
 call_until wary read '{"rfc":30}' '"isError":true' 'not in the signed list'
 ended wary 0

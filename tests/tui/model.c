@@ -163,17 +163,16 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
     return DI_OK;
 }
 
-static void child_notes(void *library, const struct rfc_text *t, struct rfc_notes *out,
-                        struct consult_gaps *gaps)
+static void child_look_up(void *library, unsigned parts, struct consult_rfc *doc)
 {
-    (void)gaps;
+    struct rfc_notes *out = &doc->notes;
     static const struct rfc_erratum errata[] = {
         {7, WITH_NOTES, RFC_ERRATUM_VERIFIED, true, "", "A needle", "A pin", "", "", ""},
         {8, WITH_NOTES, RFC_ERRATUM_HELD, false, "1", "", "Last words", "", "", ""},
     };
 
     (void)library;
-    if (t->rfc != WITH_NOTES)
+    if (doc->rfc != WITH_NOTES || parts == CONSULT_ABSENCE)
         return;
     *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
     (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));
@@ -316,7 +315,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .cancel = child_cancel,
         .choose = child_choose,
         .open = child_open,
-        .notes = child_notes,
+        .look_up = child_look_up,
         .briefs = child_briefs,
         .find = child_find,
         .found = child_found,

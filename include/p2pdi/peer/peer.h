@@ -127,6 +127,12 @@ enum di_err peer_wait_scanned(struct peer *p) DI_MUST_CHECK;
 /* Visit copies of rows until visit returns false. No lock is held during visit. */
 void peer_walk_peers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
                      void *arg);
+/*
+ * Visits only the peers that may hear what the user has typed (docs/SECURITY.md). Without a key it asks
+ * the servers first, and returns false if none answers.
+ */
+bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                       void *arg);
 void peer_walk_transfers(struct peer *p, bool (*visit)(void *arg, const struct peer_transfer *t),
                          void *arg);
 /* Visits the index itself, which is locked meanwhile: visit is quick and does not call the peer. */

@@ -36,6 +36,12 @@ const char *rfc_series_text(enum rfc_series series);
 /* Reads "BCP14", "std 97" or "STD0005". Returns RFC_SERIES_NONE for anything else. */
 enum rfc_series rfc_series_parse(struct slice word, uint32_t *number);
 
+/* Why rfc-index.txt lists no text for a number. */
+enum rfc_absence { RFC_NOT_ABSENT, RFC_NOT_ISSUED, RFC_WITHOUT_TEXT };
+
+/* Returns the words that follow "RFC 14 " wherever that is said; "" for RFC_NOT_ABSENT. */
+const char *rfc_absence_text(enum rfc_absence absence);
+
 /* "January" for 1; "" if there is no such month. */
 const char *rfc_month_text(unsigned month);
 /* 1 for "January", in any case; 0 for another word. */

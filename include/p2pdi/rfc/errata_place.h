@@ -16,6 +16,7 @@ struct rfc_erratum_place {
     size_t line, end;
     size_t before; /* show it before this line: behind that paragraph. May be the count of lines */
     const struct rfc_erratum *erratum;
+    const struct rfc_section *section; /* that has the line; NULL: none, or it is at the top */
 };
 
 /*

@@ -20,8 +20,9 @@ struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc
 /* Calls each for every RFC of which the index says that it exists as a text. */
 void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx);
 
-/* Does the index say that this number was never issued? */
-bool rfc_index_txt_is_not_issued(struct slice text, uint32_t rfc);
+/* Calls each for every number of which it says that there is no text. */
+void rfc_index_txt_absent(struct slice text,
+                          void (*each)(void *ctx, uint32_t rfc, enum rfc_absence why), void *ctx);
 
 /* Immutable once parsed. */
 struct rfc_titles;

@@ -46,11 +46,15 @@ static bool is_superseded(void *arg)
     return is;
 }
 
-static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+static bool walk_peers(void *arg, const struct consult_walk *walk)
 {
-    const struct librarian *l = arg;
-    (void)need;
-    peer_walk_peers(l->with.peer, visit, visit_arg);
+    peer_walk_peers(((const struct librarian *)arg)->with.peer, walk->visit, walk->arg);
+    return true;
+}
+
+static bool walk_hearers(void *arg, const struct consult_walk *walk)
+{
+    return peer_walk_hearers(((const struct librarian *)arg)->with.peer, walk->visit, walk->arg);
 }
 
 /* Returns what all questions of the dashboard have in common. */
@@ -81,12 +85,13 @@ static void ask_for_briefs(struct librarian *l, struct consult *c)
 {
     struct unasked unasked = {.asked = &l->asked};
     const struct briefs_question q = {.rfcs = &unasked.rfcs};
+    struct consult_gaps gaps;
     if (l->heard.is_unchecked) {
         briefs_fini(&l->heard);
         number_set_fini(&l->asked);
     }
     peer_walk_index(l->with.peer, see_entry, &unasked);
-    if (unasked.rfcs.count > 0 && consult_briefs(c, &q, &l->heard) == DI_OK)
+    if (unasked.rfcs.count > 0 && consult_briefs(c, &q, &l->heard, &gaps) == DI_OK)
         number_set_add_all(&l->asked, &unasked.rfcs);
     number_set_fini(&unasked.rfcs);
 }
@@ -97,8 +102,9 @@ static void look_at_cards(struct librarian *l)
     struct consult_config cfg = config_of(l);
     struct consult *c = NULL;
     struct briefs b = {0};
+    struct consult_gaps gaps;
     cfg.is_cancelled = is_superseded;
-    if (consult_new(&cfg, &c) == DI_OK && consult_briefs(c, &all, &b) != DI_CANCELLED &&
+    if (consult_new(&cfg, &c) == DI_OK && consult_briefs(c, &all, &b, &gaps) != DI_CANCELLED &&
         l->with.peer != NULL)
         ask_for_briefs(l, c);
     consult_free(c);
@@ -138,13 +144,11 @@ static void tell_waiting(void *arg, const char *sentence)
     tell(arg, &f);
 }
 
-static void write_note(struct consult *c, bool has_asked, struct tui_found *f)
+static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
 {
-    struct consult_gaps gaps;
-    const char *note = has_asked ? "" : "only this library";
-    consult_gaps(c, &gaps);
-    if (gaps.count > 0)
-        note = gaps.sentences[0];
+    const char *note = gaps->has_asked_peers ? "" : "only this library";
+    if (gaps->count > 0)
+        note = gaps->sentences[0];
     else if (!f->results.has_searched)
         note = "no texts are indexed";
     (void)snprintf(f->note, sizeof f->note, "%s", note);
@@ -156,17 +160,17 @@ static void search_texts(struct librarian *l, const struct search_query *q)
     struct tui_found f = {.is_over = true};
     struct consult_config cfg = config_of(l);
     struct consult *c = NULL;
+    struct consult_gaps gaps;
     cfg.may_index = l->with.has_index;
-    /* A peer that only downloads has not agreed to its server, so its words stay here. */
-    cfg.may_send_words = l->with.peer != NULL && peer_is_registered(l->with.peer);
+    cfg.walk_hearers = l->with.peer != NULL ? walk_hearers : NULL;
     cfg.is_cancelled = is_superseded;
     cfg.waiting = tell_waiting;
     cfg.progress = tell_progress;
     enum di_err err = consult_new(&cfg, &c);
     if (err == DI_OK)
-        err = consult_search(c, &request, &f.results);
+        err = consult_search(c, &request, &f.results, &gaps);
     if (err == DI_OK)
-        write_note(c, cfg.may_send_words, &f);
+        write_note(&gaps, &f);
     else
         (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
     consult_free(c);
@@ -256,18 +260,16 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
 }
 
 /* The screen waits for this, so the earlier errata will do while new ones are read. */
-static void on_notes(void *arg, const struct rfc_text *t, struct rfc_notes *out,
-                     struct consult_gaps *gaps)
+static void on_look_up(void *arg, unsigned parts, struct consult_rfc *doc)
 {
     struct consult_config cfg = config_of(arg);
     struct consult *c = NULL;
     cfg.takes_earlier = true;
     cfg.late_us = NOTES_US;
-    if (consult_new(&cfg, &c) != DI_OK)
-        return;
-    (void)!consult_notes(c, t->rfc, out); /* the text is shown in any case */
-    (void)!consult_findings(c, t, RFC_FINDINGS_ALL, out);
-    consult_gaps(c, gaps);
+    if (doc->shown == NULL) /* the download that follows asks the peers, and can be ended */
+        cfg.walk_peers = NULL;
+    if (consult_new(&cfg, &c) == DI_OK)
+        (void)!consult_open(c, parts, doc); /* the text is shown in any case */
     consult_free(c);
 }
 
@@ -280,7 +282,7 @@ struct librarian *librarian_new(const struct librarian_config *with, struct tui_
     lock_init(&l->lock);
     cond_init(&l->changed);
     cfg->library = l;
-    cfg->notes = on_notes;
+    cfg->look_up = on_look_up;
     cfg->briefs = on_briefs;
     cfg->find = on_find;
     cfg->found = on_found;

@@ -1,7 +1,6 @@
 /* See answers.h. Whatever quotes an RFC stands below a head that says whether it still holds. */
 #include "p2pdi/front/mcp/answers.h"
 
-#include "p2pdi/rfc/errata_place.h"
 #include "p2pdi/rfc/requirements.h"
 
 #include <stdlib.h>
@@ -15,12 +14,7 @@ struct answer {
     enum cli_exit code;
 
     /* The RFC that it is about; a search takes one after another. */
-    uint32_t rfc;
-    struct rfc_notes notes;
-    struct rfc_text *text;            /* NULL: nobody has it */
-    const struct rfc_section **homes; /* of each erratum of the notes; NULL: not known */
-    size_t verified;                  /* errata */
-    bool is_unchecked;
+    struct consult_rfc doc;
 
     uint32_t page; /* which is being filled; only that of the call is written */
     size_t page_bytes;
@@ -31,53 +25,28 @@ struct answer {
 
 static void close_rfc(struct answer *a)
 {
-    free((void *)a->homes);
-    rfc_text_free(a->text);
-    rfc_notes_fini(&a->notes);
+    inquiry_close(a->in, &a->doc);
     *a = (struct answer){.in = a->in, .call = a->call, .out = a->out, .code = a->code};
 }
 
-static enum di_err read_text(struct answer *a)
+static enum di_err open_rfc(struct answer *a, unsigned parts)
 {
-    struct buf file;
-    buf_init(&file, SIZE_MAX / 2); /* the library and the download have their limits */
-    enum di_err err = consult_text(a->in->consult, a->rfc, &file);
-    if (err == DI_OK)
-        err = rfc_text_new_cancellable(
-            a->rfc, (struct slice){buf_bytes(&file), file.len},
-            (struct rfc_cancel){a->in->is_cancelled, a->in->cancelled_arg}, &a->text);
-    buf_fini(&file);
-    return err;
+    return consult_open(a->in->consult, parts, &a->doc);
 }
 
-static enum di_err read_notes(struct answer *a)
+static size_t count_verified(const struct answer *a)
 {
-    struct consult_gaps gaps;
-    const enum di_err err = consult_notes(a->in->consult, a->rfc, &a->notes);
-    consult_gaps(a->in->consult, &gaps);
-    a->is_unchecked |= gaps.is_unchecked;
-    for (size_t i = 0; i < a->notes.errata_count; i++)
-        a->verified += a->notes.errata[i].state == RFC_ERRATUM_VERIFIED;
-    return err;
+    return a->doc.notes.errata_count - rfc_notes_unverified(&a->doc.notes);
 }
 
-/* Ties the errata and the later RFCs to the sections, if there is a text. */
-static enum di_err tie_to_sections(struct answer *a, unsigned findings)
+/* Returns the section that an erratum corrects; NULL: that is not known. */
+static const struct rfc_section *home_of(const struct answer *a, const struct rfc_erratum *e)
 {
-    const size_t count = a->notes.errata_count;
-    struct rfc_erratum_place *places = calloc(count + 1, sizeof *places);
-    a->homes = (const struct rfc_section **)calloc(count + 1, sizeof *a->homes);
-    enum di_err err = places == NULL || a->homes == NULL ? DI_NOMEM : DI_OK;
-    if (err == DI_OK && a->text != NULL)
-        err = rfc_errata_place(a->text, a->notes.errata, count, places);
-    for (size_t i = 0; i < count && err == DI_OK; i++)
-        if (places[i].how != RFC_PLACED_AT_TOP)
-            a->homes[places[i].erratum - a->notes.errata] =
-                rfc_text_section_at(a->text, places[i].line);
-    free(places);
-    if (err == DI_OK && a->text != NULL)
-        err = consult_findings(a->in->consult, a->text, findings, &a->notes);
-    return err;
+    const struct rfc_erratum_place *places = a->doc.places;
+    for (size_t i = 0; places != NULL && i < a->doc.notes.errata_count; i++)
+        if (places[i].erratum == e)
+            return places[i].section;
+    return NULL;
 }
 
 static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs, size_t count)
@@ -90,9 +59,9 @@ static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs
 static void write_errata(struct answer *a, const char *label, const struct rfc_section *s)
 {
     size_t count = 0;
-    for (size_t i = 0; i < a->notes.errata_count; i++) {
-        const struct rfc_erratum *e = &a->notes.errata[i];
-        const struct rfc_section *home = a->homes[i];
+    for (size_t i = 0; i < a->doc.notes.errata_count; i++) {
+        const struct rfc_erratum *e = &a->doc.notes.errata[i];
+        const struct rfc_section *home = home_of(a, e);
         const bool is_meant =
             s == NULL || home == NULL ? home == s : home->line >= s->line && home->line < s->end;
         if (e->state != RFC_ERRATUM_VERIFIED || !is_meant)
@@ -108,8 +77,8 @@ static void write_errata(struct answer *a, const char *label, const struct rfc_s
 
 static void write_head(struct answer *a, const char *title)
 {
-    const struct rfc_notes *n = &a->notes;
-    buf_printf(a->out, "# RFC %u: %s\nStatus: %s", a->rfc, title, rfc_status_text(n->status));
+    const struct rfc_notes *n = &a->doc.notes;
+    buf_printf(a->out, "# RFC %u: %s\nStatus: %s", a->doc.rfc, title, rfc_status_text(n->status));
     if (n->year != 0)
         buf_printf(a->out, ", %u", n->year);
     if (n->current.count > 0)
@@ -119,10 +88,10 @@ static void write_head(struct answer *a, const char *title)
     else
         buf_append_str(a->out, ". It may be obsolete: no rfc-index.txt that lists it was found.\n");
     write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
-    if (a->is_unchecked)
+    if (a->doc.gaps.is_unchecked || a->doc.info.is_unchecked)
         buf_append_str(a->out, "UNCHECKED: the signed list does not vouch for all of this.\n");
-    if (a->verified > 0 || n->has_errata)
-        buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", a->verified);
+    if (count_verified(a) > 0 || n->has_errata)
+        buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", count_verified(a));
     else
         buf_append_str(a->out, "Verified errata: not known, since no errata.json could be read.\n");
     write_errata(a, "Of these, in no known section (read without a section shows them): ", NULL);
@@ -131,7 +100,7 @@ static void write_head(struct answer *a, const char *title)
 /* Names a section as `read` takes it. */
 static void write_name(struct answer *a, const char *number, const char *title)
 {
-    buf_printf(a->out, "## %u#%s%s%s\n", a->rfc, number, number[0] != '\0' ? " " : "", title);
+    buf_printf(a->out, "## %u#%s%s%s\n", a->doc.rfc, number, number[0] != '\0' ? " " : "", title);
 }
 
 /* Names a section with its successor and its errata, unless it was the last to be named. */
@@ -141,9 +110,9 @@ static void write_section(struct answer *a, const struct rfc_section *s)
         return;
     a->named = s;
     write_name(a, s->number, s->title);
-    rfc_notes_describe(a->out, &a->notes, a->text, s);
-    if (a->notes.current.count > 0 &&
-        rfc_notes_successor(&a->notes, (size_t)(s - a->text->sections)) == NULL)
+    rfc_notes_describe(a->out, &a->doc.notes, a->doc.text, s);
+    if (a->doc.notes.current.count > 0 &&
+        rfc_notes_successor(&a->doc.notes, (size_t)(s - a->doc.text->sections)) == NULL)
         buf_append_str(a->out, "No section in force was found for it; search with current=true.\n");
     write_errata(a, "Verified errata in this section: ", s);
 }
@@ -178,8 +147,8 @@ static void end_pages(struct answer *a)
 
 static enum di_err write_lines(struct answer *a, const struct rfc_section *within)
 {
-    const struct rfc_text *t = a->text;
-    const enum di_err err = rfc_notes_insert(a->text, &a->notes, RFC_NOTES_VERIFIED);
+    const struct rfc_text *t = a->doc.text;
+    const enum di_err err = rfc_notes_insert(a->doc.text, &a->doc.notes, RFC_NOTES_VERIFIED);
     for (size_t i = within != NULL ? within->line : 0;
          i < (within != NULL ? within->end : t->count); i++) {
         const struct rfc_line *line = &t->lines[i];
@@ -204,7 +173,8 @@ static void write_requirement(void *arg, const struct rfc_requirement *r)
 static enum di_err write_requirements(struct answer *a, const struct rfc_section *within)
 {
     write_section(a, within);
-    const enum di_err err = rfc_requirements_find(a->text, within, &a->notes, write_requirement, a);
+    const enum di_err err =
+        rfc_requirements_find(a->doc.text, within, &a->doc.notes, write_requirement, a);
     if (a->page_bytes == 0)
         buf_append_str(a->out, "No sentence here has a key word of BCP 14 in capitals. The text "
                                "may state its rules in other words: call read.\n");
@@ -220,14 +190,17 @@ static void write_info(struct answer *a, const struct rfc_info *info)
     write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].at, lists[INFO_OBSOLETES].count);
     write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].at, lists[INFO_UPDATES].count);
     write_errata(a, "Verified errata: ", &(struct rfc_section){.end = SIZE_MAX});
-    buf_printf(a->out, "Authors: %s\n\nContents:%s\n", card->authors,
-               a->text == NULL ? " not known without the text" : "");
-    if (a->notes.current.count > 0)
+    buf_printf(a->out, "Authors: %s\n\nContents:", card->authors);
+    if (info->absence != RFC_NOT_ABSENT)
+        buf_printf(a->out, " RFC %u %s\n", a->doc.rfc, rfc_absence_text(info->absence));
+    else
+        buf_append_str(a->out, a->doc.text == NULL ? " not known without the text\n" : "\n");
+    if (a->doc.notes.current.count > 0)
         buf_append_str(a->out,
                        "(-> leads to the section in force, by p2pdi's comparison of the texts)\n");
-    for (size_t i = 0; a->text != NULL && i < a->text->section_count; i++) {
-        const struct rfc_section *s = &a->text->sections[i];
-        const struct rfc_finding *later = rfc_notes_successor(&a->notes, i);
+    for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
+        const struct rfc_section *s = &a->doc.text->sections[i];
+        const struct rfc_finding *later = rfc_notes_successor(&a->doc.notes, i);
         if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
             continue;
         buf_printf(a->out, "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
@@ -239,22 +212,18 @@ static void write_info(struct answer *a, const struct rfc_info *info)
 
 static enum di_err answer_info(struct answer *a)
 {
-    struct rfc_info info;
-    const enum di_err text_err = read_text(a); /* without it only the contents are missing */
-    enum di_err err = consult_info(a->in->consult, a->rfc, false, &info);
-    a->is_unchecked = info.is_unchecked;
-    if (err == DI_OK || (err == DI_NOT_FOUND && text_err == DI_OK))
-        err = read_notes(a);
-    if (err == DI_OK)
-        err = tie_to_sections(a, RFC_FINDING_SUCCESSOR);
-    if (err == DI_OK) {
-        write_head(a, info.card.title);
-        write_info(a, &info);
-        end_pages(a);
-    } else {
-        a->code = inquiry_no_text(a->in, a->rfc, err);
+    const enum di_err err =
+        open_rfc(a, CONSULT_TEXT | CONSULT_INFO | CONSULT_PLACES | CONSULT_SUCCESSORS);
+    if (err != DI_OK)
+        return err;
+    if (a->doc.info_err != DI_OK &&
+        a->doc.text == NULL) { /* without a text only the contents are missing */
+        a->code = inquiry_no_text(a->in, &a->doc);
+        return DI_OK;
     }
-    rfc_info_fini(&info);
+    write_head(a, a->doc.info.card.title);
+    write_info(a, &a->doc.info);
+    end_pages(a);
     return DI_OK;
 }
 
@@ -263,20 +232,20 @@ static enum di_err answer_section(struct answer *a)
 {
     const char *anchor = a->call->anchor;
     char title[RFC_TITLE_SIZE];
-    enum di_err err = read_text(a);
-    if (err != DI_OK) {
-        a->code = inquiry_no_text(a->in, a->rfc, err);
-        return DI_OK;
-    }
-    const struct rfc_section *s = rfc_anchor_find(a->text, anchor);
+    enum di_err err = open_rfc(a, CONSULT_TEXT);
+    if (err == DI_OK && a->doc.text == NULL)
+        a->code = inquiry_no_text(a->in, &a->doc);
+    if (a->doc.text == NULL)
+        return err;
+    const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
     if (s == NULL && anchor[0] != '\0') {
         a->code =
             events_fail(a->in->events, CLI_EXIT_USAGE, "the tool info, which lists the sections",
-                        "", "RFC %u has no section %s", a->rfc, anchor);
+                        "", "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
-    consult_any_title(a->in->consult, a->rfc, title);
-    if ((err = read_notes(a)) != DI_OK || (err = tie_to_sections(a, RFC_FINDINGS_ALL)) != DI_OK)
+    (void)consult_title(a->in->consult, a->doc.rfc, true, title);
+    if ((err = open_rfc(a, CONSULT_PLACES | CONSULT_FINDINGS)) != DI_OK)
         return err;
     write_head(a, title);
     buf_append_char(a->out, '\n');
@@ -288,25 +257,24 @@ static enum di_err answer_section(struct answer *a)
 /* Only the best RFC has an excerpt for each of its sections. */
 static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
 {
-    a->is_unchecked = hit->is_unchecked;
-    a->rfc = hit->rfc;
-    enum di_err err = read_notes(a);
-    if (a->notes.current.count ==
+    a->doc.rfc = hit->rfc;
+    enum di_err err = open_rfc(a, CONSULT_NOTES);
+    a->doc.info.is_unchecked |= hit->is_unchecked;
+    if (a->doc.notes.current.count ==
         0) { /* a peer that has told of the hit may be late with the notes */
-        a->notes.current.count = hit->current_count;
-        memcpy(a->notes.current.rfcs, hit->current, sizeof hit->current);
+        a->doc.notes.current.count = hit->current_count;
+        memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
     }
     /* The text may have to be downloaded. Without it, errata and successors have no section. */
-    if (err == DI_OK && (a->verified > 0 || a->notes.current.count > 0))
-        (void)read_text(a);
-    if (err == DI_OK)
-        err = tie_to_sections(a, RFC_FINDING_SUCCESSOR);
+    if (err == DI_OK && (count_verified(a) > 0 || a->doc.notes.current.count > 0))
+        err = open_rfc(a, CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS);
     if (err != DI_OK)
         return err;
     write_head(a, hit->title);
     for (const struct hit_section *h = hit->sections; h < hit->sections + hit->section_count; h++) {
         const char *anchor = h->number[0] != '\0' ? h->number : h->title;
-        const struct rfc_section *s = a->text != NULL ? rfc_anchor_find(a->text, anchor) : NULL;
+        const struct rfc_section *s =
+            a->doc.text != NULL ? rfc_anchor_find(a->doc.text, anchor) : NULL;
         if (s != NULL)
             write_section(a, s);
         else
@@ -320,10 +288,12 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
 static enum di_err answer_search(struct answer *a)
 {
     struct search_results results = {0};
-    enum di_err err = consult_search(a->in->consult, &a->call->search, &results);
+    struct consult_gaps gaps;
+    enum di_err err = consult_search(a->in->consult, &a->call->search, &results, &gaps);
+    inquiry_note(a->in, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
-    if (err == DI_OK && results.count == 0)
-        a->code = inquiry_nobody(a->in, "nothing found");
+    if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
+        a->code = inquiry_nobody(a->in, &gaps, "nothing found");
     a->code = results.has_searched ? CLI_EXIT_OK : a->code;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
         buf_append_str(a->out, i > 0 ? "\n" : "");
@@ -343,10 +313,10 @@ enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct b
                                                                [MCP_READ] = answer_section,
                                                                [MCP_INFO] = answer_info,
                                                                [MCP_REQUIREMENTS] = answer_section};
-    struct answer a = {.in = in, .call = call, .out = out, .rfc = call->rfc, .page = 1};
+    struct answer a = {.in = in, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
     const enum di_err err = answer[call->tool](&a);
-    inquiry_tell_gaps(in);
     close_rfc(&a);
+    inquiry_tell_gaps(in);
     *code = a.code;
     return err;
 }

@@ -7,8 +7,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/companion/trust.h"
-#include "p2pdi/peer/download/borrow.h"
+#include "p2pdi/rfc/rfc_set.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +17,7 @@
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
 #define MANY_TEXTS 300                     /* indexing so many takes about a second */
 #define CHECK_LATE_US (5 * CLOCK_US_PER_S) /* for check, notes are no extras but the answer */
-#define TEXT_US (60 * CLOCK_US_PER_S)
+#define ABSENT_MAX 8                       /* of more numbers, none is looked up */
 
 static bool is_interrupted(void *arg)
 {
@@ -74,13 +73,6 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
-static bool has_texts(struct inquiry *q)
-{
-    struct consult_gaps gaps;
-    consult_gaps(q->consult, &gaps);
-    return gaps.has_texts;
-}
-
 void inquiry_find_peers(struct inquiry *q, enum consult_need need)
 {
     const struct options *o = &q->options;
@@ -88,7 +80,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
         return;
     q->has_looked = true;
     /* Looking through the network would delay every answer of a library that is used alone. */
-    if (!has_texts(q) || options_flag(o, OPT_DISCOVER))
+    if (!q->has_texts || options_flag(o, OPT_DISCOVER))
         o = nearby_server(o, q->events, &q->nearby);
     const struct peers_question question = {
         &q->nearby, need == CONSULT_NEEDED ? PEERS_FOR_ANSWER : PEERS_FOR_EXTRAS, q->is_cancelled,
@@ -97,36 +89,19 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     if (q->has_server)
         q->server.what[0] = '\0';
-    else if (has_texts(q) && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL))
+    else if (q->has_texts && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL))
         events_say(q->events, "p2pdi: no peer is asked: %s: %s", q->server.what, q->server.why);
 }
 
-static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+static bool walk_peers(void *arg, const struct consult_walk *walk)
 {
     struct inquiry *q = arg;
-    if (q->options.command == COMMAND_CHECK && !has_texts(q))
-        need = CONSULT_NEEDED;
-    inquiry_find_peers(q, need);
-    for (size_t i = 0; i < q->peers.count && visit(visit_arg, &q->peers.rows[i]); i++)
+    q->has_texts |= walk->has_texts;
+    inquiry_find_peers(q, q->options.command == COMMAND_CHECK && !q->has_texts ? CONSULT_NEEDED
+                                                                               : walk->need);
+    for (size_t i = 0; i < q->peers.count && walk->visit(walk->arg, &q->peers.rows[i]); i++)
         continue;
-}
-
-static enum di_err borrow(void *arg, const struct consult_offers *offers, struct buf *out)
-{
-    struct holding *holdings = calloc(offers->count, sizeof *holdings);
-    bool are_too_large = true;
-    (void)arg;
-    if (holdings == NULL)
-        return DI_NOMEM;
-    for (size_t i = 0; i < offers->count; i++) {
-        const struct wire_index_row *row = &offers->rows[i];
-        holdings[i] = (struct holding){row->rfc, row->holder, row->size_bytes, row->sha256};
-        are_too_large &= row->size_bytes > BORROW_MAX;
-    }
-    const enum di_err err =
-        borrow_text(offers->asker, holdings, offers->count, clock_mono_us() + TEXT_US, out);
-    free(holdings);
-    return are_too_large ? DI_LIMIT : err;
+    return true;
 }
 
 /* ---- running --------------------------------------------------------------------------------- */
@@ -145,11 +120,12 @@ static enum di_err begin(struct inquiry *q)
         .skips_listing = needs_no_texts,
         .walk_peers = walk_peers,
         /* For this command nearby_server and active_peers take no peers that may be strangers. */
-        .may_send_words = o->command == COMMAND_SEARCH,
+        .walk_hearers = o->command == COMMAND_SEARCH ? walk_peers : NULL,
         .late_us = o->command == COMMAND_CHECK ? CHECK_LATE_US : 0,
         .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
         .trace_arg = q->events,
-        .borrow = borrow,
+        .may_borrow = true,
+        .may_keep_signed = true,
         .is_cancelled = is_cancelled,
         .waiting = on_waiting,
         .progress = on_progress};
@@ -193,6 +169,7 @@ enum cli_exit inquiry_run(const struct options *o, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
 {
     struct inquiry q = {.options = *o, .events = e};
+    buf_init(&q.gaps, EVENTS_RESULT_MAX);
     enum di_err err = begin(&q);
     if (err == DI_OK)
         err = ask(&q, arg);
@@ -200,6 +177,7 @@ enum cli_exit inquiry_run(const struct options *o, struct events *e,
         events_bar(e, SLICE(""));
     consult_free(q.consult);
     peer_table_fini(&q.peers);
+    buf_fini(&q.gaps);
     return signals_exit_or(err == DI_OK || is_interrupted(NULL) ? CLI_EXIT_OK : report(&q, err));
 }
 
@@ -209,8 +187,11 @@ enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t n
                            struct number_set *out, enum cli_exit *code)
 {
     struct briefs parts = {0};
+    struct consult_gaps gaps;
     const enum di_err err = consult_briefs(
-        q->consult, &(struct briefs_question){.series = series, .series_number = number}, &parts);
+        q->consult, &(struct briefs_question){.series = series, .series_number = number}, &parts,
+        &gaps);
+    inquiry_note(q, &gaps);
     for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
         (void)number_set_add(out, parts.at[i].rfc);
     if (is_interrupted(NULL) || err != DI_OK) {
@@ -224,7 +205,7 @@ enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t n
         events_say(q->events, "p2pdi: no rfc-index.txt here lists %s %u", rfc_series_text(series),
                    number);
         events_problem(q->events, &q->server);
-        *code = has_texts(q) ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
+        *code = q->has_texts ? CLI_EXIT_NOBODY : CLI_EXIT_RS;
     } else if (parts.count == 0) {
         *code = events_fail(q->events, CLI_EXIT_NOBODY, "p2pdi search, with the same name",
                             "no rfc-index.txt lists it, here or at an active peer",
@@ -234,19 +215,41 @@ enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t n
     return DI_OK;
 }
 
-void inquiry_tell_gaps(struct inquiry *q)
+static const char *next_gap(const struct inquiry *q, const char *gap)
 {
-    struct consult_gaps gaps;
-    if (is_interrupted(NULL))
-        return;
-    consult_gaps(q->consult, &gaps);
-    for (size_t i = 0; i < gaps.count; i++)
-        events_gap(q->events, gaps.sentences[i]);
+    const char *next = gap == NULL ? buf_bytes(&q->gaps) : gap + strlen(gap) + 1;
+    return q->gaps.len > 0 && next < buf_bytes(&q->gaps) + q->gaps.len ? next : NULL;
 }
 
-bool inquiry_has_nothing(struct inquiry *q)
+void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps)
 {
-    return q->server.what[0] != '\0' && !has_texts(q);
+    q->has_texts |= gaps->has_texts;
+    for (size_t i = 0; i < gaps->count; i++) {
+        const char *same = next_gap(q, NULL);
+        while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
+            same = next_gap(q, same);
+        if (same == NULL)
+            buf_append(&q->gaps, gaps->sentences[i], strlen(gaps->sentences[i]) + 1);
+    }
+}
+
+void inquiry_close(struct inquiry *q, struct consult_rfc *doc)
+{
+    inquiry_note(q, &doc->gaps);
+    consult_close(doc);
+}
+
+void inquiry_tell_gaps(struct inquiry *q)
+{
+    for (const char *gap = NULL; !is_interrupted(NULL) && (gap = next_gap(q, gap)) != NULL;)
+        events_gap(q->events, gap);
+    buf_clear(&q->gaps);
+}
+
+/* Is there neither a text here nor a server that answers? */
+static bool has_nothing(const struct inquiry *q, const struct consult_gaps *gaps)
+{
+    return q->server.what[0] != '\0' && !gaps->has_texts;
 }
 
 static const char *about_library(const struct inquiry *q, const struct consult_gaps *gaps)
@@ -258,35 +261,33 @@ static const char *about_library(const struct inquiry *q, const struct consult_g
     return options_flag(&q->options, OPT_SEARCH) ? "was searched" : "is not indexed (--search=no)";
 }
 
-enum cli_exit inquiry_nobody(struct inquiry *q, const char *what)
+enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
 {
     const char *library = options_text(&q->options, OPT_SHARE), *peers = "", *hint = "";
-    struct consult_gaps gaps;
     char why[sizeof q->server.why];
-    if (inquiry_has_nothing(q)) {
+    if (has_nothing(q, gaps)) {
         events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
         events_problem(q->events, &q->server);
         return CLI_EXIT_RS;
     }
-    consult_gaps(q->consult, &gaps);
     if (q->has_server)
-        peers = gaps.has_unable ? ", and some active peers cannot search"
-                                : ", and the active peers were asked";
-    if (gaps.is_early)
+        peers = gaps->has_unable ? ", and some active peers cannot search"
+                                 : ", and the active peers were asked";
+    if (gaps->is_early)
         hint = "the same command in a moment";
-    else if (!gaps.has_texts)
+    else if (!gaps->has_texts)
         hint = "p2pdi get all";
-    (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, &gaps),
+    (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, gaps),
                    peers);
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
 }
 
 /* With --trust, and no text was found. */
-static enum cli_exit fail_by_list(struct events *e, uint32_t rfc)
+static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum consult_listing listing)
 {
-    const bool is_wanted = trust_allows(rfc, NULL);
+    const bool is_wanted = listing == CONSULT_ALLOWED;
 
-    if (trust_serial() == 0)
+    if (listing == CONSULT_NO_LIST)
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
                            "no list by a signer of --trust is here, or at a peer that answers",
                            "cannot read RFC %u", rfc);
@@ -306,24 +307,37 @@ static bool has_file(const struct inquiry *q, uint32_t rfc)
     return access(path, F_OK) == 0;
 }
 
-enum cli_exit inquiry_not_issued(struct inquiry *q, uint32_t rfc)
+enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)
 {
-    return events_fail(q->events, CLI_EXIT_NOBODY, "", "rfc-index.txt lists it as \"Not Issued\"",
-                       "RFC %u was never issued", rfc);
+    return events_fail(q->events, CLI_EXIT_NOBODY, "", "", "RFC %u %s", rfc,
+                       rfc_absence_text(absence));
 }
 
-bool inquiry_is_not_issued(struct inquiry *q, uint32_t rfc)
+bool inquiry_tell_absent(struct inquiry *q, struct slice numbers)
 {
-    struct rfc_info info;
-    const bool is_unknown = consult_info(q->consult, rfc, false, &info) == DI_NOT_FOUND;
-    const bool is_listed_so = info.is_not_issued;
+    struct rfc_range range;
+    struct slice word;
+    size_t asked = 0, absent = 0;
 
-    rfc_info_fini(&info);
-    return is_unknown && is_listed_so;
+    while (asked++ < ABSENT_MAX &&
+           rfc_set_next(&numbers, RFC_NUMBER_MAX, &range, &word) == RFC_SET_RANGE) {
+        struct consult_rfc doc = {.rfc = range.first};
+
+        if (range.first == range.last && consult_open(q->consult, CONSULT_ABSENCE, &doc) == DI_OK &&
+            doc.info.absence != RFC_NOT_ABSENT) {
+            (void)!inquiry_absent(q, doc.rfc, doc.info.absence);
+            absent++;
+        }
+        consult_close(&doc);
+    }
+    return absent > 0 && absent + 1 == asked && word.n == 0;
 }
 
-enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
+enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
 {
+    const uint32_t rfc = doc->rfc;
+    const enum di_err err = doc->text_err;
+    const bool is_trusting = doc->listing != CONSULT_NOT_TRUSTING;
     struct events *e = q->events;
     char hint[64], why[256];
 
@@ -331,7 +345,7 @@ enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
         return signals_exit_or(CLI_EXIT_INCOMPLETE);
     snprintf(hint, sizeof(hint), "p2pdi get %u", rfc);
     snprintf(why, sizeof(why), "it has more than %u MiB, so it is not read from other peers",
-             (unsigned)(BORROW_MAX >> 20));
+             (unsigned)(CONSULT_BORROW_MAX >> 20));
     if (err == DI_LIMIT && q->has_server)
         return events_fail(e, CLI_EXIT_INCOMPLETE, hint, why, "cannot read RFC %u", rfc);
     if (err != DI_NOT_FOUND && err != DI_IO && q->peers.count > 0)
@@ -340,16 +354,17 @@ enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err)
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
                            rfc);
-    if (!trust_is_on() && has_file(q, rfc))
+    if (!is_trusting && has_file(q, rfc))
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
                            "the library leaves out the file of that name", "cannot read RFC %u",
                            rfc);
-    if (inquiry_is_not_issued(q, rfc))
-        return inquiry_not_issued(q, rfc);
-    if (inquiry_has_nothing(q))
-        return inquiry_nobody(q, "nothing to read");
-    if (trust_is_on())
-        return fail_by_list(e, rfc);
+    if (consult_open(q->consult, CONSULT_ABSENCE, doc) == DI_OK &&
+        doc->info.absence != RFC_NOT_ABSENT)
+        return inquiry_absent(q, rfc, doc->info.absence);
+    if (has_nothing(q, &doc->gaps))
+        return inquiry_nobody(q, &doc->gaps, "nothing to read");
+    if (is_trusting)
+        return fail_by_list(e, rfc, doc->listing);
     snprintf(hint, sizeof(hint), "p2pdi %s %u", q->has_server ? "ls" : "get", rfc);
     snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&q->options, OPT_SHARE),
              q->has_server ? ", and no active peer that answers has it" : "");

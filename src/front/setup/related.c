@@ -87,6 +87,28 @@ enum cli_exit related_expand_series(const struct options *o, struct events *e, s
     return code != CLI_EXIT_OK ? code : x.code;
 }
 
+/* ---- numbers without a text ------------------------------------------------------------------ */
+
+struct absent_question {
+    struct slice numbers;
+    struct peer *peer;
+};
+
+static enum di_err tell_absent(struct inquiry *in, void *arg)
+{
+    const struct absent_question *q = arg;
+    in->has_looked = true;
+    peer_walk_peers(q->peer, peer_table_add, &in->peers);
+    (void)inquiry_tell_absent(in, q->numbers);
+    return DI_OK;
+}
+
+void related_tell_absent(const struct options *o, struct peer *peer, struct events *e,
+                         struct slice numbers)
+{
+    (void)!inquiry_run(o, e, tell_absent, &(struct absent_question){numbers, peer});
+}
+
 /* ---- references ------------------------------------------------------------------------------ */
 
 struct citing {
@@ -111,16 +133,12 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
 }
 
 /* Adds what the text cites. *is_undivided: it calls some references neither normative nor not. */
-static enum di_err add_cited(struct peer *peer, uint32_t rfc, enum references which,
+static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references which,
                              struct number_set *cited, bool *is_undivided)
 {
-    struct rfc_text *t = NULL;
-    char *bytes = NULL;
-    size_t len = 0;
-    enum di_err err = peer_read(peer, rfc, &bytes, &len);
-    if (err == DI_OK)
-        err = rfc_text_new(rfc, (struct slice){bytes, len}, &t);
-    free(bytes);
+    struct consult_rfc doc = {.rfc = rfc};
+    enum di_err err = consult_open(c, CONSULT_TEXT, &doc);
+    const struct rfc_text *t = doc.text;
     for (size_t i = 0; t != NULL && i < t->reference_count; i++) {
         const struct rfc_reference *r = &t->references[i];
         if (r->rfc != 0 && (which == REFERENCES_ALL || r->kind == RFC_NORMATIVE))
@@ -128,21 +146,27 @@ static enum di_err add_cited(struct peer *peer, uint32_t rfc, enum references wh
         else if (r->rfc != 0 && r->kind != RFC_INFORMATIVE)
             *is_undivided = true;
     }
-    rfc_text_free(t);
-    return err == DI_NOT_FOUND ? DI_OK : err; /* it is here in another format */
+    if (err == DI_OK && doc.text_err != DI_NOT_FOUND) /* else it is here in another format */
+        err = doc.text_err;
+    consult_close(&doc);
+    return err;
 }
 
-enum di_err related_references(struct peer *peer, struct events *e, enum references which,
-                               const struct batch_command *asked, struct batch_command *out)
+enum di_err related_references(const struct options *o, struct peer *peer, struct events *e,
+                               enum references which, const struct batch_command *asked,
+                               struct batch_command *out)
 {
     struct citing citing = {.asked = asked};
     struct number_set cited = {0};
     bool is_undivided = false;
-    enum di_err err = DI_OK;
+    struct consult *c = NULL;
+    enum di_err err = consult_new(&(struct consult_config){.library = options_text(o, OPT_SHARE),
+                                                           .state = options_text(o, OPT_STATE)},
+                                  &c);
     *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
     peer_walk_index(peer, see_entry, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
-        err = add_cited(peer, citing.rfcs.at[i], which, &cited, &is_undivided);
+        err = add_cited(c, citing.rfcs.at[i], which, &cited, &is_undivided);
     for (size_t i = 0; i < cited.count && err == DI_OK; i++) {
         if (!ARRAY_ROOM(out->ranges, out->count, out->cap))
             err = DI_NOMEM;
@@ -156,6 +180,7 @@ enum di_err related_references(struct peer *peer, struct events *e, enum referen
                                   "calls neither normative nor informative"
                                 : "");
     err = cited.failed || citing.rfcs.failed ? DI_NOMEM : err;
+    consult_free(c);
     number_set_fini(&cited);
     number_set_fini(&citing.rfcs);
     return err;
@@ -184,15 +209,16 @@ void successors_init(struct successors *s, const struct options *o, const struct
     s->stop = s->rfcs.count == 0;
 }
 
-static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+static bool walk_peers(void *arg, const struct consult_walk *walk)
 {
     const struct successors *s = arg;
     struct peer_table peers = {0};
-    (void)need;
     peer_walk_peers(s->peer, peer_table_add, &peers);
-    for (size_t i = 0; i < peers.count && i < ASKED_MAX && visit(visit_arg, &peers.rows[i]); i++)
+    for (size_t i = 0; i < peers.count && i < ASKED_MAX && walk->visit(walk->arg, &peers.rows[i]);
+         i++)
         continue;
     peer_table_fini(&peers);
+    return true;
 }
 
 static void find_successors(void *arg)
@@ -206,8 +232,9 @@ static void find_successors(void *arg)
                                        .late_us = LATE_US,
                                        .is_cancelled = is_stopped};
     struct consult *c = NULL;
+    struct consult_gaps gaps;
     if (consult_new(&cfg, &c) == DI_OK) /* what is known when the time is up will do */
-        (void)!consult_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs);
+        (void)!consult_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs, &gaps);
     consult_free(c);
     lock_acquire(&s->lock);
     s->is_over = true;

@@ -360,6 +360,7 @@ static struct peer_config config_of(const struct options *o, const struct role *
         .may_only_serve = role->may_only_serve && !options_flag(o, OPT_REPAIR),
         .hashes_anew = o->command == COMMAND_VERIFY,
         .only_downloads = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
+        .keeps_words = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
         .search_state = role->lasts ? options_text(o, OPT_STATE) : NULL,
         .workers = (unsigned)options_number(o, OPT_WORKERS),
         .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),

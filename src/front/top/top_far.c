@@ -12,6 +12,7 @@
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/lookup/consult/consult.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>
@@ -28,10 +29,11 @@
 /* The last document that the user opened. */
 struct text {
     uint32_t rfc; /* 0: none. Only the main thread changes it, and the next two */
-    struct asker *asker;
+    atomic_bool is_cancelled;
     struct thread thread;
     /* Guarded by the screen's lock. */
     bool over;
+    bool is_refused; /* if it was not found, that may be for the signed list */
     enum di_err err;
     char *bytes;
     size_t len;
@@ -243,11 +245,6 @@ static void on_choose(void *ctx, uint32_t peer)
     (void)peer;
 }
 
-static enum di_err new_asker(const struct top_far *f, struct asker **out)
-{
-    return asker_new(f->trace != NULL ? events_trace : NULL, f->trace, out);
-}
-
 static void end_text_locked(struct top_far *f, enum di_err err)
 {
     f->text.err = err;
@@ -255,29 +252,52 @@ static void end_text_locked(struct top_far *f, enum di_err err)
     top_screen_tell_locked(&f->screen);
 }
 
+static bool walk_peer(void *arg, const struct consult_walk *walk)
+{
+    const struct top_far *f = arg;
+
+    (void)walk->visit(walk->arg, &(struct wire_peer_row){.addr = f->addr});
+    return true;
+}
+
+static bool is_text_cancelled(void *arg)
+{
+    return ((struct top_far *)arg)->text.is_cancelled;
+}
+
 static void read_text(void *arg)
 {
     struct top_far *f = arg;
-    char *bytes = NULL;
-    size_t len = 0;
+    const struct consult_config cfg = {.arg = f,
+                                       .walk_peers = walk_peer,
+                                       .may_borrow = true,
+                                       .trace = f->trace != NULL ? events_trace : NULL,
+                                       .trace_arg = f->trace,
+                                       .is_cancelled = is_text_cancelled};
+    struct consult_rfc doc = {.rfc = f->text.rfc};
+    struct consult *c = NULL;
+    enum di_err err = consult_new(&cfg, &c);
 
-    enum di_err err = asker_document(f->text.asker, &f->addr, f->text.rfc, clock_mono_us() + ASK_US,
-                                     &bytes, &len);
+    if (err == DI_OK)
+        err = consult_open(c, CONSULT_BYTES, &doc);
+    err = err == DI_OK ? doc.text_err : err;
     lock_acquire(&f->screen.lock);
-    if (err == DI_OK) {
-        f->text.bytes = bytes;
-        f->text.len = len;
-    }
+    f->text.len = doc.bytes.len;
+    if (err == DI_OK && (f->text.bytes = malloc(doc.bytes.len + 1)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK)
+        memcpy(f->text.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
+    f->text.is_refused = doc.listing != CONSULT_NOT_TRUSTING;
     end_text_locked(f, err);
     lock_release(&f->screen.lock);
+    consult_close(&doc);
+    consult_free(c);
 }
 
 static void forget_text(struct top_far *f)
 {
-    if (f->text.asker != NULL)
-        asker_cancel(f->text.asker);
+    f->text.is_cancelled = true;
     thread_join(&f->text.thread);
-    asker_free(f->text.asker);
     free(f->text.bytes);
     f->text = (struct text){0};
 }
@@ -298,9 +318,7 @@ static void on_fetch(void *ctx, uint32_t rfc)
         return;
     forget_text(f);
     f->text.rfc = rfc;
-    enum di_err err = new_asker(f, &f->text.asker);
-    if (err == DI_OK)
-        err = thread_start(&f->text.thread, "reading", read_text, f);
+    const enum di_err err = thread_start(&f->text.thread, "reading", read_text, f);
     if (err == DI_OK)
         return;
     lock_acquire(&f->screen.lock);
@@ -326,7 +344,8 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     if (f->text.rfc != rfc)
         snprintf(out->why, sizeof(out->why), "Another document was opened meanwhile.");
     else if (f->text.err == DI_NOT_FOUND)
-        snprintf(out->why, sizeof(out->why), "This peer does not have it as text.");
+        snprintf(out->why, sizeof(out->why), "This peer does not have it as text%s.",
+                 f->text.is_refused ? " that the signed list allows" : "");
     else if (f->text.err != DI_OK)
         snprintf(out->why, sizeof(out->why), "It cannot be read: %s.", di_err_text(f->text.err));
     lock_release(&f->screen.lock);
@@ -415,7 +434,7 @@ enum cli_exit top_far_show(const struct options *o, struct events *e, struct sli
     f->trace = options_flag(o, OPT_TRACE) ? e : NULL;
     enum di_err err = top_screen_init(&f->screen);
     if (err == DI_OK)
-        err = new_asker(f, &f->asker);
+        err = asker_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->asker);
     if (err == DI_OK) {
         signals_notify(cancel, f->asker);
         err = find(f, host, port);

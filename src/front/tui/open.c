@@ -19,8 +19,7 @@
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
                                  struct document **out)
 {
-    struct rfc_notes notes = {0};
-    struct consult_gaps gaps = {0};
+    struct consult_rfc doc = {.rfc = rfc};
     char *bytes = NULL;
     size_t len = 0;
     enum di_err err = a->cfg->open(a->cfg->ctx, rfc, &bytes, &len);
@@ -30,12 +29,15 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     free(bytes);
     if (err != DI_OK)
         return err;
-    if (a->cfg->notes != NULL)
-        a->cfg->notes(a->cfg->library, (*out)->text, &notes, &gaps);
-    if (gaps.count > 0)
-        app_say(a, "%s", gaps.sentences[0]);
-    (*out)->is_unchecked = gaps.is_unchecked;
-    err = document_annotate(*out, &notes, at->all_errata);
+    doc.shown = (*out)->text;
+    if (a->cfg->look_up != NULL)
+        a->cfg->look_up(a->cfg->library, CONSULT_FINDINGS, &doc);
+    if (doc.gaps.count > 0)
+        app_say(a, "%s", doc.gaps.sentences[0]);
+    (*out)->is_unchecked = doc.gaps.is_unchecked;
+    err = document_annotate(*out, &doc.notes, at->all_errata);
+    doc.notes = (struct rfc_notes){0}; /* the document has taken them */
+    consult_close(&doc);
     if (err != DI_OK) {
         document_free(*out);
         *out = NULL;
@@ -79,12 +81,30 @@ static bool look_up(struct app *a, uint32_t rfc)
     return r != NULL && r->holders > 0;
 }
 
+/* Has that number no text anywhere? Then the screen says so. */
+static bool tell_if_absent(struct app *a, uint32_t rfc)
+{
+    struct consult_rfc doc = {.rfc = rfc};
+
+    if (a->cfg->look_up != NULL && view_index_row(&a->moment, rfc) == NULL)
+        a->cfg->look_up(a->cfg->library, CONSULT_ABSENCE, &doc);
+
+    const enum rfc_absence absence = doc.info.absence;
+
+    if (absence != RFC_NOT_ABSENT)
+        app_say(a, "RFC %u %s", rfc, rfc_absence_text(absence));
+    consult_close(&doc);
+    return absence != RFC_NOT_ABSENT;
+}
+
 /* Has the document downloaded. NULL: that is impossible, and the screen says why. */
 static struct document *fetch_document(struct app *a, uint32_t rfc, const struct reader_place *at)
 {
     struct tui_fetch f = {.rfc = rfc};
     struct document *page = NULL;
 
+    if (tell_if_absent(a, rfc))
+        return NULL;
     if (a->cfg->fetch == NULL) {
         app_say(a, "RFC %u is not here", rfc);
         return NULL;

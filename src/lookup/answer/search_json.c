@@ -309,8 +309,8 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
     }
     json_array_end(out);
     json_bool(out, "errata_known", info->has_errata);
-    if (info->is_not_issued)
-        json_bool(out, "not_issued", true);
+    if (info->absence != RFC_NOT_ABSENT)
+        json_bool(out, info->absence == RFC_NOT_ISSUED ? "not_issued" : "no_text", true);
     json_array_begin(out, "errata");
     for (size_t i = 0; i < info->erratum_count; i++) {
         const struct info_erratum *e = &info->errata[i];
@@ -372,7 +372,10 @@ bool search_json_read_info(struct slice json, struct rfc_info *out)
     }
     out->has_text = READ_FLAG(root, "text_known");
     out->has_errata = READ_FLAG(root, "errata_known");
-    out->is_not_issued = READ_FLAG(root, "not_issued");
+    if (READ_FLAG(root, "not_issued"))
+        out->absence = RFC_NOT_ISSUED;
+    else if (READ_FLAG(root, "no_text"))
+        out->absence = RFC_WITHOUT_TEXT;
     read_sections(json_object_get(root, "sections"), out);
     read_errata(json_object_get(root, "errata"), out);
     json_decref(root);

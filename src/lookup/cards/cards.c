@@ -269,6 +269,11 @@ bool cards_has_texts(struct cards *c)
     return db_run(&c->db, "SELECT 1 FROM text LIMIT 1", "") != 0;
 }
 
+bool cards_has_text(struct cards *c, uint32_t rfc)
+{
+    return db_run(&c->db, "SELECT 1 FROM text WHERE rfc = ?", "u", rfc) != 0;
+}
+
 void cards_texts(struct cards *c, struct number_set *out)
 {
     db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);

@@ -23,6 +23,8 @@ struct cards {
     int dir_fd; /* of the library */
     struct lineage lineage;
     bool has_lineage;
+    struct number_set not_issued, without_text;
+    bool knows_absent; /* these two are filled */
     bool is_stale;
     bool is_changed; /* the table `relation` may have changed, so `lineage` must be made anew */
 };

@@ -389,5 +389,7 @@ void cards_close(struct cards *c)
     db_close(&c->db);
     (void)close(c->dir_fd);
     lineage_fini(&c->lineage);
+    number_set_fini(&c->not_issued);
+    number_set_fini(&c->without_text);
     free(c);
 }

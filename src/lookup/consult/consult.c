@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #define LONG_US CLOCK_US_PER_S
-#define FILES 2 /* the cards and the index */
+#define FILES 4 /* the cards and the index of two libraries */
 
 void consult_step(struct consult *c, const char *sentence)
 {
@@ -34,84 +34,79 @@ enum di_err consult_new(const struct consult_config *cfg, struct consult **out)
     if (c == NULL)
         return DI_NOMEM;
     c->cfg = *cfg;
-    c->libraries[CONSULT_FIRST].path = cfg->library;
-    c->libraries[CONSULT_SECOND].path = cfg->second;
-    c->place = (struct search_place){cfg->state, cfg->library, is_cancelled, c};
+    for (struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES; l++)
+        l->place = (struct search_place){cfg->state, NULL, is_cancelled, c};
+    c->libraries[CONSULT_FIRST].place.library = cfg->library;
+    c->libraries[CONSULT_FIRST].indexer = cfg->indexer;
+    c->libraries[CONSULT_SECOND].place.library = cfg->second;
+    c->at = c->libraries;
+    c->lacks = &c->unsaid;
+    consult_signed_init(c);
     *out = c;
     return DI_OK;
 }
 
-static void close_files(struct consult *c)
+void consult_close_files(struct consult_library *l)
 {
-    fulltext_close(c->from.fulltext);
-    cards_close(c->from.cards);
-    number_set_fini(&c->pending);
-    c->from = (struct search){.others = c->from.others};
-    c->has_tried_index = false;
+    fulltext_close(l->from.fulltext);
+    cards_close(l->from.cards);
+    number_set_fini(&l->pending);
+    l->from = (struct search){0};
+    l->has_tried_index = false;
+    l->parts = 0;
 }
 
 void consult_free(struct consult *c)
 {
     if (c == NULL)
         return;
-    close_files(c);
-    others_free(c->from.others);
-    number_set_fini(&c->libraries[CONSULT_FIRST].texts);
-    number_set_fini(&c->libraries[CONSULT_SECOND].texts);
-    number_set_fini(&c->differing);
-    number_set_fini(&c->unread);
-    number_set_fini(&c->cut);
-    number_set_fini(&c->uncompared);
+    for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
+        consult_close_files(&c->libraries[i]);
+    others_free(c->others);
     free(c->peers);
     free(c);
 }
 
 /* ---- the cards ------------------------------------------------------------------------------- */
 
-void consult_turn_to(struct consult *c, enum consult_which which)
-{
-    if (c->cfg.library == c->libraries[which].path)
-        return;
-    close_files(c);
-    c->parts = 0;
-    c->place.library = c->cfg.library = c->libraries[which].path;
-}
-
 /* If another thread writes cards.db, or if it cannot be kept, the cards are made in memory. */
-static enum di_err open_cards(struct consult *c, unsigned parts)
+enum di_err consult_open_cards(struct consult *c, struct consult_library *l, unsigned parts)
 {
     const unsigned how = CARDS_NO_WAIT | (c->cfg.takes_earlier ? CARDS_EARLIER_WILL_DO : 0U);
-    if (c->cfg.library == NULL || (parts & ~c->parts) == 0)
+    /* A peer's indexer lists only the peer's own library. */
+    const bool skips_listing =
+        c->cfg.skips_listing && (l == c->libraries || c->cfg.indexer == NULL);
+    if (l->place.library == NULL || (parts & ~l->parts) == 0)
         return DI_OK;
-    close_files(c);
-    parts |= c->parts;
+    parts |= l->parts;
+    consult_close_files(l);
     consult_step(c, "reading the titles and errata of the library");
-    const unsigned of_file = c->cfg.skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
+    const unsigned of_file = skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
     const enum di_err file_err =
-        c->cfg.state == NULL ? DI_INVALID : cards_open(&c->place, of_file | how, &c->from.cards);
+        c->cfg.state == NULL ? DI_INVALID : cards_open(&l->place, of_file | how, &l->from.cards);
     enum di_err err = file_err;
     if (err != DI_OK && err != DI_CANCELLED)
-        err = cards_open(&c->place, parts | CARDS_IN_MEMORY, &c->from.cards);
-    c->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
-    c->parts = err == DI_OK ? parts : 0;
+        err = cards_open(&l->place, parts | CARDS_IN_MEMORY, &l->from.cards);
+    consult_step(c, NULL);
+    l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
+    l->parts = err == DI_OK ? parts : 0;
+    c->has_texts |= err == DI_OK && cards_has_texts(l->from.cards);
     return err == DI_NOT_FOUND ? DI_OK : err; /* there is no library */
 }
 
-enum di_err consult_ask(struct consult *c, unsigned parts,
-                        enum di_err (*ask)(struct consult *c, void *arg), void *arg)
+enum di_err consult_ask(struct consult *c, unsigned parts, consult_ask_fn *ask, void *arg)
 {
     enum di_err err = DI_CORRUPT;
     for (int tries = 0; tries <= FILES && err == DI_CORRUPT; tries++) {
-        err = open_cards(c, parts);
-        consult_step(c, NULL);
-        if (err == DI_OK)
+        err = consult_open_cards(c, c->at, parts);
+        if (err == DI_OK && ask != NULL)
             err = ask(c, arg);
         consult_step(c, NULL);
-        if (search_status(&c->from) != DI_OK) {
-            err = search_status(&c->from);
-            close_files(c);
-            c->parts = 0;
-        }
+        for (struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES; l++)
+            if (search_status(&l->from) != DI_OK) {
+                err = search_status(&l->from);
+                consult_close_files(l);
+            }
         /* The indexer has no deadline, so it can finish what this question could not. */
         if (err == DI_CORRUPT || c->is_cancelled)
             indexer_hurry(c->cfg.indexer);
@@ -130,14 +125,53 @@ static bool add_peer(void *arg, const struct wire_peer_row *row)
     return true;
 }
 
+static struct others *walk_by(struct consult *c, consult_walk_fn *walk, enum consult_need need)
+{
+    if (walk != NULL && c->walked != walk) {
+        others_free(c->others);
+        c->peer_count = 0;
+        c->walked = walk;
+        c->is_vouched = walk(c->cfg.arg, &(struct consult_walk){need, c->has_texts, add_peer, c});
+        c->others =
+            c->peer_count > 0 ? others_new(&c->cfg, &c->at->place, c->peers, c->peer_count) : NULL;
+    }
+    consult_step(c, c->others != NULL ? "waiting for other peers" : NULL);
+    return c->others;
+}
+
 struct others *consult_others(struct consult *c, enum consult_need need)
 {
-    if (!c->has_walked && c->cfg.walk_peers != NULL) {
-        c->has_walked = true;
-        c->cfg.walk_peers(c->cfg.arg, need, add_peer, c);
-        if (c->peer_count > 0)
-            c->from.others = others_new(&c->cfg, &c->place, c->peers, c->peer_count);
-    }
-    consult_step(c, c->from.others != NULL ? "waiting for other peers" : NULL);
-    return c->from.others;
+    return walk_by(c, c->walked != NULL ? c->walked : c->cfg.walk_peers, need);
+}
+
+struct others *consult_hearers(struct consult *c, enum consult_need need)
+{
+    if (c->cfg.walk_hearers == NULL)
+        return NULL;
+    struct others *o = walk_by(c, c->cfg.walk_hearers, need);
+    c->lacks->has_kept_words = !c->is_vouched;
+    return o;
+}
+
+static void cancel_round(void *arg)
+{
+    asker_cancel(((struct consult_round *)arg)->asker);
+}
+
+/* Each round has an asker of its own, since one that was cancelled stays so. */
+enum di_err consult_run_round(struct consult *c, struct consult_round *r)
+{
+    const enum di_err err = asker_new(c->cfg.trace, c->cfg.trace_arg, &r->asker);
+    if (err != DI_OK)
+        return err;
+    for (size_t i = 0; i < c->peer_count; i++)
+        asker_note_peer(r->asker, &c->peers[i]);
+    r->asking.cancel = cancel_round;
+    r->asking.late_us = r->asking.late_us != 0 ? r->asking.late_us : OTHERS_LATE_US;
+    r->asking.arg = r;
+    r->asking.is_cancelled = is_cancelled;
+    r->asking.cancelled_arg = c;
+    at_once_run(&r->asking);
+    asker_free(r->asker);
+    return c->is_cancelled ? DI_CANCELLED : DI_OK;
 }

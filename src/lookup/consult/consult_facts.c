@@ -17,7 +17,7 @@
 
 static bool is_signed(const struct consult *c, enum cards_part part)
 {
-    return c->from.cards != NULL && cards_are_signed(c->from.cards, part);
+    return c->at->from.cards != NULL && cards_are_signed(c->at->from.cards, part);
 }
 
 static int64_t late_us(const struct consult *c)
@@ -45,120 +45,77 @@ static void explain_no_text(struct consult *c, uint32_t rfc)
 static enum di_err ask_info(struct consult *c, void *arg)
 {
     const struct info_question *q = arg;
-    enum di_err err = consult_open_index(c);
+    struct consult_library *l = c->at;
+    enum di_err err = consult_open_index(c, l);
     if (err != DI_OK)
         return err;
-    c->has_asked_few |=
-        consult_others(c, consult_index_need(c)) != NULL && c->peer_count > OTHERS_MAX;
-    struct search from = c->from;
+    struct search from = l->from;
+    from.others = consult_others(c, consult_index_need(l));
+    from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
+    c->lacks->has_asked_few |= from.others != NULL && c->peer_count > OTHERS_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
-    if (c->cfg.indexer != NULL) /* else consult_citers may yet build the index */
-        c->lacks_index = from.is_partial;
+    const bool is_early =
+        l->indexer != NULL && from.is_partial; /* else the citers may yet build it */
+    c->lacks->lacks_index |= is_early;
     if (q->info->is_cut)
-        (void)number_set_add(&c->cut, q->rfc);
+        consult_name(&c->lacks->cut, q->rfc);
     if (q->reads_text && !q->info->has_text)
         explain_no_text(c, q->rfc);
-    return err == DI_NOT_FOUND && c->lacks_index && c->cfg.indexer != NULL ? DI_BUSY : err;
+    return err == DI_NOT_FOUND && is_early ? DI_BUSY : err;
 }
 
-enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
+enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
+                              struct rfc_info *out)
 {
-    *out = (struct rfc_info){.card.rfc = rfc};
-    consult_turn_to_facts(c, rfc);
+    out->card.rfc = rfc;
+    consult_turn_to_text(c, rfc, CARDS_ALL);
     return consult_ask(c, CARDS_ALL, ask_info, &(struct info_question){rfc, reads_text, out});
 }
 
-static bool copy_title(void *arg, const struct card_brief *brief)
+/* Only a machine without an index asks the peers. */
+enum rfc_absence consult_find_absence(struct consult *c, uint32_t rfc)
 {
-    struct rfc_card *card = arg;
-    (void)text_clean(card->title, sizeof card->title, slice_of(brief->title));
+    struct rfc_info info = {0};
+    consult_turn_to_index(c, CARDS_INDEX);
+    if (!consult_has_index(c->at))
+        (void)!consult_find_info(c, rfc, false, &info);
+    else if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
+             c->at->from.cards != NULL)
+        info.absence = cards_absence(c->at->from.cards, rfc);
+    const enum rfc_absence absence = info.absence;
+    rfc_info_fini(&info);
+    return absence;
+}
+
+static bool copy_title(void *title, const struct card_brief *brief)
+{
+    (void)text_clean(title, RFC_TITLE_SIZE, slice_of(brief->title));
     return false;
 }
 
-static enum di_err ask_title(struct consult *c, void *arg)
+bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
-    struct rfc_card *card = arg;
-    if (c->from.cards != NULL)
-        cards_each(c->from.cards, card->rfc, card->rfc, copy_title, card);
-    return DI_OK;
+    out[0] = '\0';
+    consult_turn_to_index(c, CARDS_INDEX);
+    if (c->at == &c->libraries[CONSULT_SIGNED] &&
+        consult_ask(c, CARDS_INDEX, NULL, NULL) == DI_OK && c->at->from.cards != NULL)
+        cards_each(c->at->from.cards, rfc, rfc, copy_title, out);
+    if (out[0] == '\0')
+        (void)!consult_cards(c, &(struct number_set){.at = &rfc, .count = 1}, copy_title, out);
+    return out[0] != '\0';
 }
 
-bool consult_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
+bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE])
 {
-    struct rfc_card card = {.rfc = rfc};
-    consult_turn_to_facts(c, rfc);
-    if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_title, &card) != DI_OK ||
-        card.title[0] == '\0')
-        return false;
-    memcpy(out, card.title, RFC_TITLE_SIZE);
-    return true;
-}
-
-void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
-{
-    struct rfc_info info;
-    if (consult_title(c, rfc, out))
-        return;
-    (void)!consult_info(c, rfc, false, &info);
+    struct rfc_info info = {0};
+    if (consult_find_title(c, rfc, out) || !asks_peers)
+        return out[0] != '\0';
+    (void)!consult_find_info(c, rfc, false, &info);
     memcpy(out, info.card.title, RFC_TITLE_SIZE);
     rfc_info_fini(&info);
-}
-
-struct carding {
-    const struct number_set *rfcs;
-    consult_card_fn *visit;
-    void *arg;
-};
-
-static enum di_err ask_cards(struct consult *c, void *arg)
-{
-    const struct carding *q = arg;
-    if (c->from.cards != NULL)
-        cards_each_of(c->from.cards, q->rfcs, q->visit, q->arg);
-    return DI_OK;
-}
-
-enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
-                          void *arg)
-{
-    consult_turn_to_facts(c, 0);
-    return consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
-                       &(struct carding){rfcs, visit, arg});
-}
-
-struct titles {
-    consult_title_fn *visit;
-    void *arg;
-    struct number_set texts;
-    uint32_t next; /* the question begins again if the cards were damaged */
-};
-
-static bool pass_title(void *arg, const struct card_brief *brief)
-{
-    struct titles *t = arg;
-    t->next = brief->rfc + 1;
-    return !number_set_has(&t->texts, brief->rfc) || t->visit(t->arg, brief->rfc, brief->title);
-}
-
-static enum di_err ask_titles(struct consult *c, void *arg)
-{
-    struct titles *t = arg;
-    if (c->from.cards == NULL)
-        return DI_OK;
-    cards_texts(c->from.cards, &t->texts);
-    cards_each(c->from.cards, t->next, RFC_NUMBER_MAX, pass_title, t);
-    return DI_OK;
-}
-
-enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg)
-{
-    struct titles t = {.visit = visit, .arg = arg, .next = 1};
-    consult_turn_to(c, CONSULT_FIRST);
-    const enum di_err err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_titles, &t);
-    number_set_fini(&t.texts);
-    return err;
+    return out[0] != '\0';
 }
 
 /* ---- briefs ---------------------------------------------------------------------------------- */
@@ -208,26 +165,31 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
     number_set_fini(&parts);
 }
 
-struct briefing {
+struct briefs_request {
     const struct briefs_question *question;
     struct briefs own;
 };
 
+/* Without the signed index, each card is checked by its text. That is too much for a long list. */
+static bool are_unchecked(struct consult *c, const struct briefs *b)
+{
+    struct cards *cards = c->at->from.cards;
+    bool are = c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX);
+    for (size_t i = 0; i < b->count && !are; i++)
+        are = cards_is_unchecked(cards, b->at[i].rfc);
+    for (size_t i = 0; i < b->lineage.count && !are; i++)
+        are = cards_is_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to);
+    return are;
+}
+
 static enum di_err ask_briefs(struct consult *c, void *arg)
 {
-    struct briefing *b = arg;
+    struct briefs_request *b = arg;
     briefs_fini(&b->own);
-    if (c->from.cards == NULL)
+    if (c->at->from.cards == NULL)
         return DI_OK;
-    add_cards(&b->own, c->from.cards, b->question);
-    /* Without the signed index, each card is checked by its text. That is too much for a long list. */
-    c->is_unchecked =
-        trust_is_on() && b->own.count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX);
-    for (size_t i = 0; i < b->own.count && !c->is_unchecked; i++)
-        c->is_unchecked = cards_is_unchecked(c->from.cards, b->own.at[i].rfc);
-    for (size_t i = 0; i < b->own.lineage.count && !c->is_unchecked; i++)
-        c->is_unchecked =
-            cards_is_unchecked(c->from.cards, b->own.lineage.steps[LINEAGE_LATER][i].to);
+    add_cards(&b->own, c->at->from.cards, b->question);
+    b->own.is_unchecked = are_unchecked(c, &b->own);
     return DI_OK;
 }
 
@@ -263,20 +225,20 @@ static void add_peers_briefs(struct consult *c, const struct briefs_question *q,
     for (const struct brief *b = heard.at; b != NULL && b < heard.at + heard.count; b++)
         if (q->rfcs == NULL || number_set_has(q->rfcs, b->rfc)) {
             briefs_add(to, *b);
-            c->is_unchecked = trust_is_on();
+            to->is_unchecked |= c->is_trusting;
         }
     briefs_fini(&heard);
 }
 
-enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
+enum di_err consult_find_briefs(struct consult *c, const struct briefs_question *q,
+                                struct briefs *to)
 {
-    consult_turn_to_facts(c, 0);
-    const bool has_index = c->cfg.library != NULL && cards_have_index(c->cfg.library);
+    consult_turn_to_index(c, CARDS_INDEX);
     /* A text does not name its successors. So without an index the peers are asked about each RFC. */
-    const bool is_for_peers = !has_index && q->rfcs != NULL && c->cfg.walk_peers != NULL;
-    struct briefing b = {.question = q};
+    const bool is_for_peers =
+        !consult_has_index(c->at) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
+    struct briefs_request b = {.question = q};
     struct number_set lacking = {0};
-    c->is_unchecked = false;
     enum di_err err = is_for_peers && c->cfg.skips_listing
                           ? DI_OK
                           : consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
@@ -288,25 +250,35 @@ enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, s
         add_peers_briefs(c, &(struct briefs_question){.rfcs = &lacking}, to);
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
         add_peers_briefs(c, q, to);
-    to->is_unchecked |= c->is_unchecked;
-    to->doubts_peers = trust_is_on();
+    to->is_unchecked |= b.own.is_unchecked;
+    c->lacks->has_loose_facts |= to->is_unchecked;
+    to->doubts_peers = c->is_trusting;
     number_set_fini(&lacking);
     briefs_fini(&b.own);
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
+enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
+                           struct consult_gaps *gaps)
+{
+    *gaps = (struct consult_gaps){0};
+    consult_begin(c, gaps);
+    return consult_end(c, gaps, consult_find_briefs(c, q, to));
+}
+
 /* ---- notes ----------------------------------------------------------------------------------- */
 
-struct noting {
+struct notes_request {
     uint32_t rfc;
     struct rfc_notes *notes;
+    bool is_unchecked;
 };
 
 static enum di_err ask_notes(struct consult *c, void *arg)
 {
-    struct noting *n = arg;
+    struct notes_request *n = arg;
     struct rfc_notes *out = n->notes;
-    struct cards *cards = c->from.cards;
+    struct cards *cards = c->at->from.cards;
     struct rfc_card card;
     rfc_notes_fini(out);
     *out = (struct rfc_notes){0};
@@ -317,15 +289,15 @@ static enum di_err ask_notes(struct consult *c, void *arg)
         out->status = card.status;
         out->updated_by = card.relatives[RFC_UPDATED_BY];
     }
-    c->is_unchecked = cards_is_unchecked(cards, n->rfc);
+    n->is_unchecked = cards_is_unchecked(cards, n->rfc);
     lineage_list_current(cards_lineage(cards), n->rfc, &out->current);
     for (size_t i = 0; i < out->current.count; i++)
-        c->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
+        n->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
     out->has_index = out->year != 0 && cards_have_index(cards_place(cards)->library) &&
                      cards_trouble(cards, CARDS_INDEX) == NULL;
     out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&
                       cards_trouble(cards, CARDS_ERRATA) == NULL;
-    c->is_unchecked |= trust_is_on() && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
+    n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
     return DI_OK;
 }
 
@@ -354,27 +326,27 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
            own->errata_count != before.errata_count;
 }
 
-bool consult_is_unlisted(uint32_t rfc)
+enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
+                               struct rfc_notes *out)
 {
-    return trust_judge(rfc, NULL) != TRUST_RIGHT;
-}
-
-enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out)
-{
-    struct noting n = {.rfc = rfc, .notes = out};
+    struct notes_request n = {.rfc = rfc, .notes = out};
     struct rfc_notes heard = {0};
     char path[32];
-    c->is_unchecked = false;
-    c->unlisted = consult_is_unlisted(rfc) ? rfc : 0;
-    consult_turn_to_facts(c, rfc);
-    const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
+    consult_turn_to_index(c, CARDS_ALL);
+    const struct consult_library *asked = c->at;
+    enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
+    if (err == DI_OK && out->year == 0) /* a text may be newer than the index */
+        consult_turn_to_text(c, rfc, CARDS_ALL);
+    if (c->at != asked)
+        err = consult_ask(c, CARDS_ALL, ask_notes, &n);
+    c->lacks->has_loose_facts |= n.is_unchecked;
     struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
                            ? NULL
                            : consult_others(c, CONSULT_MAY_ADD);
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
-    others_ask_all(o, true, slice_of(path), c->has_borrowed ? PATIENT_US : late_us(c));
+    others_ask_all(o, true, slice_of(path), is_patient ? PATIENT_US : late_us(c));
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_ANSWERED && !search_json_read_notes(other_answer(p), rfc, &heard))
             p->state = OTHER_SILENT;
@@ -385,7 +357,7 @@ enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out
         }
     }
     if (merge_notes(c, out, &heard))
-        c->is_unchecked = trust_is_on();
+        c->lacks->has_loose_facts |= c->is_trusting;
     rfc_notes_fini(&heard);
     return c->is_cancelled ? DI_CANCELLED : err;
 }

@@ -14,14 +14,14 @@
 #define TAKE_OVER_US CLOCK_US_PER_S
 
 /* A question goes on without an index that cannot be kept, as on a full disk. */
-static enum di_err go_on_without_index(struct consult *c, enum di_err err)
+static enum di_err go_on_without_index(struct consult_library *l, enum di_err err)
 {
     if (err == DI_OK || err == DI_CORRUPT || err == DI_CANCELLED || err == DI_NOMEM)
         return err;
-    fulltext_close(c->from.fulltext);
-    c->from.fulltext = NULL;
-    c->from.is_partial = c->lacks_index = false;
-    c->index_err = err;
+    fulltext_close(l->from.fulltext);
+    l->from.fulltext = NULL;
+    l->from.is_partial = false;
+    l->index_err = err;
     return DI_OK;
 }
 
@@ -34,62 +34,66 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
 }
 
-enum di_err consult_build_index(struct consult *c)
+enum di_err consult_build_index(struct consult *c, struct consult_library *l)
 {
     consult_step(c, "waiting for another process or thread, which is indexing this library");
     const enum di_err err = fulltext_update(
-        c->from.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
-    c->from.is_partial = c->lacks_index = false;
-    return go_on_without_index(c, err);
+        l->from.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
+    l->from.is_partial = false;
+    return go_on_without_index(l, err);
 }
 
-enum di_err consult_open_index(struct consult *c)
+enum di_err consult_open_index(struct consult *c, struct consult_library *l)
 {
-    struct search *from = &c->from;
-    if (c->has_tried_index || from->cards == NULL ||
-        (c->cfg.indexer == NULL && !(c->cfg.may_index && cards_has_texts(from->cards))))
+    struct search *from = &l->from;
+    if (l->has_tried_index || from->cards == NULL ||
+        (l->indexer == NULL && !(c->cfg.may_index && cards_has_texts(from->cards))))
         return DI_OK;
-    c->has_tried_index = true;
+    l->has_tried_index = true;
     enum di_err err =
         c->cfg.state == NULL ? DI_INVALID : fulltext_open(from->cards, &from->fulltext);
     if (err != DI_OK)
-        return go_on_without_index(c, err);
+        return go_on_without_index(l, err);
     const bool is_complete = fulltext_is_complete(from->fulltext);
     const bool has_work = !is_complete || fulltext_unread(from->fulltext) > 0;
-    if (c->cfg.indexer != NULL) {
-        from->is_partial = !is_complete || indexer_is_behind(c->cfg.indexer);
+    if (l->indexer != NULL) {
+        from->is_partial = !is_complete || indexer_is_behind(l->indexer);
         if (has_work || from->is_partial)
-            indexer_hurry(c->cfg.indexer);
+            indexer_hurry(l->indexer);
     } else if (has_work) {
-        fulltext_pending(from->fulltext, &c->pending);
-        from->is_partial = c->pending.count > 0;
-        if (c->pending.count < FEW_TEXTS &&
+        fulltext_pending(from->fulltext, &l->pending);
+        from->is_partial = l->pending.count > 0;
+        if (l->pending.count < FEW_TEXTS &&
             fulltext_take_over(from->fulltext, from->is_partial ? TAKE_OVER_US : 0))
-            err = consult_build_index(c);
+            err = consult_build_index(c, l);
     }
     return err;
 }
 
-enum consult_need consult_index_need(const struct consult *c)
+enum consult_need consult_index_need(const struct consult_library *l)
 {
-    if (c->from.fulltext == NULL)
+    if (l->from.fulltext == NULL)
         return CONSULT_NEEDED;
-    return c->from.is_partial ? CONSULT_WOULD_HELP : CONSULT_MAY_ADD;
+    return l->from.is_partial ? CONSULT_WOULD_HELP : CONSULT_MAY_ADD;
 }
 
 /* Have the peers that were just asked answered for all texts that the index lacks? */
-static bool peers_fill_in(struct consult *c, const struct others *asked)
+static bool peers_fill_in(struct consult_library *l, const struct others *asked)
 {
     if (asked == NULL)
         return false;
-    if (c->pending.count == 0) /* the indexer knows them, but has not told */
-        cards_texts(c->from.cards, &c->pending);
-    return c->pending.count > 0 && others_cover(asked, &c->pending);
+    if (l->pending.count == 0) /* the indexer knows them, but has not told */
+        cards_texts(l->from.cards, &l->pending);
+    return l->pending.count > 0 && others_cover(asked, &l->pending);
 }
 
-bool consult_must_build(struct consult *c, const struct others *asked, bool has_answer)
+bool consult_lacks_index(struct consult_library *l, const struct others *asked)
 {
-    c->lacks_index = c->from.is_partial && !peers_fill_in(c, asked);
-    return c->lacks_index && c->cfg.may_index &&
-           !(has_answer && fulltext_is_written(c->from.fulltext));
+    return l->from.is_partial && !peers_fill_in(l, asked);
+}
+
+bool consult_may_build(const struct consult *c, const struct consult_library *l, bool has_answer)
+{
+    return c->cfg.may_index && l->indexer == NULL &&
+           !(has_answer && fulltext_is_written(l->from.fulltext));
 }

@@ -1,97 +1,158 @@
-/*
- * The questions about a library as a whole, and the choice between two libraries. Run by the thread
- * that asks.
- */
+/* Chooses among the libraries, and answers the questions about their stock. Run by the thread that asks. */
 #include "consult_impl.h"
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
-/* ---- two libraries --------------------------------------------------------------------------- */
+/* ---- choosing -------------------------------------------------------------------------------- */
 
-static enum di_err list_texts(struct consult *c, void *arg)
+bool consult_has_index(const struct consult_library *l)
 {
-    number_set_fini(arg);
-    if (c->from.cards != NULL)
-        cards_texts(c->from.cards, arg);
-    return DI_OK;
+    return l->place.library != NULL && cards_have_index(l->place.library);
 }
 
-static bool has_text(struct consult *c, enum consult_which which, uint32_t rfc)
+void consult_turn_to_index(struct consult *c, unsigned parts)
 {
-    struct consult_library *l = &c->libraries[which];
-    if (rfc != 0 && !l->is_listed) {
-        consult_turn_to(c, which);
-        l->is_listed = true;
-        (void)!consult_ask(c, CARDS_ALL, list_texts, &l->texts); /* the question tells a failure */
-    }
-    return number_set_has(&l->texts, rfc);
+    struct consult_library *all = c->libraries;
+    c->at = &all[CONSULT_FIRST];
+    if ((all[CONSULT_SECOND].place.library == NULL && all[CONSULT_SIGNED].place.library == NULL) ||
+        consult_has_index(c->at))
+        return;
+    (void)!consult_ask(c, parts | CARDS_TEXTS, NULL, NULL); /* the question tells a failure */
+    if (consult_has_index(&all[CONSULT_SECOND]))
+        c->at = &all[CONSULT_SECOND];
+    else if (consult_fetch_signed(c, parts))
+        c->at = &all[CONSULT_SIGNED];
+}
+
+static bool has_text(struct consult *c, struct consult_library *l, uint32_t rfc, unsigned parts)
+{
+    c->at = l;
+    return consult_ask(c, parts | CARDS_TEXTS, NULL, NULL) == DI_OK && l->from.cards != NULL &&
+           cards_has_text(l->from.cards, rfc);
 }
 
 /* The text counts more than the index, since it has the sections and the references. */
-void consult_turn_to_facts(struct consult *c, uint32_t rfc)
+void consult_turn_to_text(struct consult *c, uint32_t rfc, unsigned parts)
 {
-    enum consult_which best = CONSULT_FIRST;
-    if (c->libraries[CONSULT_SECOND].path == NULL)
-        return;
-    const bool is_in_first = has_text(c, CONSULT_FIRST, rfc);
-    const bool has_index = cards_have_index(c->libraries[CONSULT_FIRST].path);
-    if (!is_in_first || !has_index) {
-        const bool is_in_second = has_text(c, CONSULT_SECOND, rfc);
-        if (is_in_second != is_in_first
-                ? is_in_second
-                : !has_index && cards_have_index(c->libraries[CONSULT_SECOND].path))
-            best = CONSULT_SECOND;
-    }
-    consult_turn_to(c, best);
+    struct consult_library *first = &c->libraries[CONSULT_FIRST];
+    struct consult_library *second = &c->libraries[CONSULT_SECOND];
+    const bool is_in_first = has_text(c, first, rfc, parts);
+    if (second->place.library != NULL && !(is_in_first && consult_has_index(first)) &&
+        has_text(c, second, rfc, parts) && (!is_in_first || consult_has_index(second)))
+        c->at = second;
+    else if (is_in_first)
+        c->at = first;
+    else
+        consult_turn_to_index(c, parts);
 }
 
-/* ---- the whole library ----------------------------------------------------------------------- */
+/* ---- cards ----------------------------------------------------------------------------------- */
+
+struct cards_question {
+    const struct number_set *rfcs;
+    consult_card_fn *visit;
+    void *arg;
+    uint32_t next; /* the question begins again if the cards were damaged */
+    bool has_card, is_over;
+};
+
+static bool pass_card(void *arg, const struct card_brief *card)
+{
+    struct cards_question *q = arg;
+    q->has_card = true;
+    q->next = card->rfc + 1;
+    q->is_over = !q->visit(q->arg, card) && q->rfcs == NULL;
+    return false;
+}
+
+/* The library with the index comes first. The other one adds the cards that it lacks. */
+static enum di_err ask_cards(struct consult *c, void *arg)
+{
+    struct cards_question *q = arg;
+    struct consult_library *other =
+        &c->libraries[c->at == c->libraries ? CONSULT_SECOND : CONSULT_FIRST];
+    const enum di_err err = consult_open_cards(c, other, CARDS_INDEX | CARDS_TEXTS);
+    struct cards *both[] = {c->at->from.cards, other->from.cards};
+    struct number_set texts = {0};
+    const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
+    for (size_t k = 0; k < 2; k++) {
+        if (both[k] != NULL && q->rfcs == NULL)
+            cards_texts(both[k], &texts);
+        if (both[k] != NULL)
+            cards_hold(both[k], true);
+    }
+    for (size_t i = number_set_place(rfcs, q->next); i < rfcs->count && !q->is_over; i++) {
+        q->has_card = false;
+        for (size_t k = 0; k < 2 && !q->has_card; k++)
+            if (both[k] != NULL)
+                cards_each(both[k], rfcs->at[i], rfcs->at[i], pass_card, q);
+    }
+    for (size_t k = 0; k < 2; k++)
+        if (both[k] != NULL)
+            cards_hold(both[k], false);
+    number_set_fini(&texts);
+    return err;
+}
+
+enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
+                          void *arg)
+{
+    struct consult_library *second = &c->libraries[CONSULT_SECOND];
+    c->at = c->libraries;
+    if (second->place.library != NULL && !consult_has_index(c->at))
+        c->at = second;
+    return consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
+                       &(struct cards_question){.rfcs = rfcs, .visit = visit, .arg = arg});
+}
+
+/* ---- the first library ----------------------------------------------------------------------- */
+
+struct stock_question {
+    bool prepares;
+    struct consult_stock *stock;
+};
 
 /* Unlike consult_open_index, it indexes nothing. */
-static enum di_err open_index(struct consult *c)
+static enum di_err open_index(struct consult_library *l)
 {
-    if (c->from.fulltext != NULL)
+    if (l->from.fulltext != NULL)
         return DI_OK;
-    c->has_tried_index = true;
-    return c->cfg.state == NULL ? DI_INVALID : fulltext_open(c->from.cards, &c->from.fulltext);
+    l->has_tried_index = true;
+    return l->place.state == NULL ? DI_INVALID : fulltext_open(l->from.cards, &l->from.fulltext);
 }
 
 static enum di_err ask_stock(struct consult *c, void *arg)
 {
-    struct consult_stock *out = arg;
+    const struct stock_question *q = arg;
+    const struct fulltext_work work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
+    struct consult_stock *out = q->stock;
+    struct search *from = &c->at->from;
     struct number_set pending = {0};
-    (void)list_texts(c, &out->texts);
+    number_set_fini(&out->texts);
+    if (from->cards != NULL)
+        cards_texts(from->cards, &out->texts);
     out->unindexed = out->texts.count;
-    if (out->texts.count == 0 || !c->cfg.may_index || open_index(c) != DI_OK)
+    if (out->texts.count == 0 || !c->cfg.may_index)
         return DI_OK;
-    fulltext_pending(c->from.fulltext, &pending);
+    enum di_err err = open_index(c->at);
+    if (err == DI_OK && q->prepares)
+        err = fulltext_update(from->fulltext, &work);
+    if (err != DI_OK)
+        return q->prepares ? err : DI_OK;
+    fulltext_pending(from->fulltext, &pending);
     out->unindexed = 0;
     for (size_t i = 0; i < pending.count; i++) /* the others are gone */
         out->unindexed += number_set_has(&out->texts, pending.at[i]);
-    out->is_indexing = fulltext_is_written(c->from.fulltext);
+    out->is_indexing = fulltext_is_written(from->fulltext);
     number_set_fini(&pending);
     return DI_OK;
 }
 
-enum di_err consult_stock(struct consult *c, struct consult_stock *out)
+enum di_err consult_stock(struct consult *c, bool prepares, struct consult_stock *out)
 {
+    const unsigned parts = prepares ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     *out = (struct consult_stock){0};
-    consult_turn_to(c, CONSULT_FIRST);
-    return consult_ask(c, CARDS_INDEX | CARDS_TEXTS | CARDS_LIST_ANEW, ask_stock, out);
-}
-
-static enum di_err build(struct consult *c, void *arg)
-{
-    (void)arg;
-    if (c->from.cards == NULL || !cards_has_texts(c->from.cards))
-        return DI_OK;
-    const enum di_err err = open_index(c);
-    const struct fulltext_work work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
-    return err == DI_OK ? fulltext_update(c->from.fulltext, &work) : err;
-}
-
-enum di_err consult_prepare(struct consult *c)
-{
-    consult_turn_to(c, CONSULT_FIRST);
-    return consult_ask(c, CARDS_ALL | CARDS_LIST_ANEW, build, NULL);
+    c->at = c->libraries;
+    return consult_ask(c, parts | CARDS_LIST_ANEW, ask_stock,
+                       &(struct stock_question){prepares, out});
 }

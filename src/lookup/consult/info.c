@@ -62,8 +62,8 @@ static bool add_erratum(void *arg, const struct rfc_erratum *e)
 
 static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info *info)
 {
-    if (!cards_get(s->cards, rfc, &info->card))
-        info->is_not_issued = cards_is_not_issued(s->cards, rfc);
+    (void)cards_get(s->cards, rfc, &info->card);
+    info->absence = cards_absence(s->cards, rfc);
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < info->card.relatives[r].count; i++) {
             (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
@@ -72,19 +72,21 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
     info->has_errata = cards_errata(s->cards, rfc, add_erratum, info);
     info->is_unchecked |=
         cards_is_unchecked(s->cards, rfc) ||
-        (trust_is_on() && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
+        (s->is_trusting && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
     return s->skips_text ? DI_OK : read_text(s->cards, info);
 }
 
 /* Takes from a peer's answer what is lacking, and leaves it what to free. */
-static void merge(struct rfc_info *info, struct rfc_info *theirs, bool is_index_signed)
+static void merge(const struct search *s, struct rfc_info *info, struct rfc_info *theirs,
+                  bool is_index_signed)
 {
     struct rfc_info own = *info;
     if (own.card.title[0] == '\0')
         info->card = theirs->card;
-    info->is_not_issued |= theirs->is_not_issued && !trust_is_on();
+    if (own.absence == RFC_NOT_ABSENT && !s->is_trusting)
+        info->absence = theirs->absence;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
         bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
@@ -141,7 +143,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
         if (p->state != OTHER_ANSWERED)
             continue;
         if (search_json_read_info(other_answer(p), &theirs) && theirs.card.rfc == rfc)
-            merge(info, &theirs, is_index_signed);
+            merge(s, info, &theirs, is_index_signed);
         else
             p->state = OTHER_SILENT;
         rfc_info_fini(&theirs);
@@ -152,7 +154,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     bool has_more = count_facts(info) != own_facts;
     for (size_t i = 0; i < own_current.count; i++)
         has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.at[i]);
-    info->is_unchecked |= has_more && trust_is_on();
+    info->is_unchecked |= has_more && s->is_trusting;
     number_set_fini(&own_current);
     number_set_fini(&held);
 }
@@ -179,6 +181,7 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
         err = out->lists[l].failed ? DI_NOMEM : err;
     }
     /* Other RFCs may cite such a number, and a team may have given it to a text of its own. */
-    out->is_not_issued &= !out->has_text && out->card.title[0] == '\0';
-    return err == DI_OK && (!is_known || out->is_not_issued) ? DI_NOT_FOUND : err;
+    if (out->has_text || (out->absence == RFC_NOT_ISSUED && out->card.title[0] != '\0'))
+        out->absence = RFC_NOT_ABSENT;
+    return err == DI_OK && (!is_known || out->absence == RFC_NOT_ISSUED) ? DI_NOT_FOUND : err;
 }

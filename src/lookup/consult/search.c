@@ -5,20 +5,20 @@
  */
 #include "others_impl.h"
 
-#include "p2pdi/library/companion/trust.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-/* Library 0 is this one, and library i the other peer i - 1. */
+/* The libraries of this machine come first, then those of the other peers. */
 struct searching {
     const struct search *from;
+    const struct search *own[2];
+    size_t own_count;
     struct search_query *query;
     struct scores *libraries;
     size_t count;
-    struct lineage lineage; /* of all of them; empty without other peers */
+    struct lineage lineage; /* of all of them; empty if there is only one */
     struct ranking ranking;
 };
 
@@ -35,8 +35,9 @@ static void append_path(struct buf *out, const char *page, const struct search_q
 /* An unfinished index weighs words and counts citations by a part of its texts. */
 static void prefer_finished(struct searching *s, const struct others *o)
 {
-    for (size_t i = 0; i <= o->count; i++) {
-        const bool is_partial = i == 0 ? s->from->is_partial : o->at[i - 1].holdings.is_indexing;
+    for (size_t i = 0; i < s->count; i++) {
+        const bool is_partial =
+            i < s->own_count ? s->own[i]->is_partial : o->at[i - s->own_count].holdings.is_indexing;
         if (is_partial && others_cover(o, &s->libraries[i].held)) {
             scores_fini(&s->libraries[i]);
             s->libraries[i] = (struct scores){0};
@@ -44,12 +45,17 @@ static void prefer_finished(struct searching *s, const struct others *o)
     }
 }
 
+static bool has_signed_index(const struct search *s)
+{
+    return s != NULL && s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
+}
+
 static void ask_for_scores(struct searching *s, struct others *o)
 {
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
     const struct number_set none = {0}, *held = s->from->is_partial ? &none : &s->libraries[0].held;
-    const bool is_signed = s->from->cards != NULL && cards_are_signed(s->from->cards, CARDS_INDEX);
+    const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
     others_ask(o, held, held->count > 0, (struct slice){buf_bytes(&path), path.len});
@@ -58,11 +64,11 @@ static void ask_for_scores(struct searching *s, struct others *o)
         struct other *p = &o->at[i];
         if (p->state != OTHER_ANSWERED)
             continue;
-        if (!search_json_read_scores(other_answer(p), &s->libraries[1 + i])) {
+        if (!search_json_read_scores(other_answer(p), &s->libraries[s->own_count + i])) {
             p->state = OTHER_SILENT;
             continue;
         }
-        number_set_add_all(&s->libraries[1 + i].held, &p->holdings.rfcs);
+        number_set_add_all(&s->libraries[s->own_count + i].held, &p->holdings.rfcs);
         if (!is_signed)
             lineage_add_all(&s->lineage, &p->holdings.lineage);
     }
@@ -75,7 +81,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
     for (size_t i = 0; i < o->count; i++) {
         struct number_set rfcs = {0};
         for (size_t k = 0; k < r->count; k++)
-            if (r->best[k].library == 1 + i)
+            if (r->best[k].library == s->own_count + i)
                 (void)number_set_add(&rfcs, r->best[k].rfc);
         buf_clear(&o->at[i].question);
         if (rfcs.count > 0) {
@@ -92,10 +98,10 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
             !search_json_read_results(other_answer(&o->at[i]), &theirs))
             o->at[i].state = OTHER_SILENT;
         for (size_t k = 0; k < r->count; k++)
-            for (size_t h = 0; h < theirs.count && r->best[k].library == 1 + i; h++)
+            for (size_t h = 0; h < theirs.count && r->best[k].library == s->own_count + i; h++)
                 if (theirs.hits[h].rfc == hits[k].rfc) {
                     hits[k] = theirs.hits[h];
-                    hits[k].is_unchecked = trust_is_on();
+                    hits[k].is_unchecked = s->from->is_trusting;
                 }
         free(theirs.hits);
     }
@@ -114,10 +120,14 @@ static bool copy_brief(void *arg, const struct card_brief *brief)
 static void add_card(const struct search *s, const struct lineage *lineage, struct search_hit *hit)
 {
     struct number_set current = {0};
-    if (s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX))
-        hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
-    if (s->cards != NULL)
-        cards_each(s->cards, hit->rfc, hit->rfc, copy_brief, hit);
+    const struct search *const better_last[] = {s->second, s};
+    for (size_t i = 0; i < 2; i++) {
+        const struct search *own = better_last[i];
+        if (has_signed_index(own))
+            hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
+        if (own != NULL && own->cards != NULL)
+            cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
+    }
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
     lineage_current(lineage, hit->rfc, &current);
     for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
@@ -126,22 +136,32 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
     number_set_fini(&current);
 }
 
+/* Finds the sections of the hits that this library of this machine holds. */
+static void locate(const struct searching *s, size_t library, struct search_results *r)
+{
+    struct search_hit *own[SEARCH_LIMIT_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < r->count; i++)
+        if (s->ranking.best[i].library == library)
+            own[count++] = &r->hits[i];
+    if (count > 0)
+        fulltext_locate(s->own[library]->fulltext, s->query, &s->libraries[library], own, count);
+}
+
 static void make_hits(const struct searching *s, struct search_results *out)
 {
     const struct ranking *r = &s->ranking;
-    struct search_hit *own[SEARCH_LIMIT_MAX];
-    size_t own_count = 0;
+    bool needs_peers = false;
     for (out->count = 0; out->count < r->count; out->count++) {
         out->hits[out->count].rfc = r->best[out->count].rfc;
-        if (r->best[out->count].library == 0)
-            own[own_count++] = &out->hits[out->count];
+        needs_peers |= r->best[out->count].library >= s->own_count;
     }
-    if (own_count < r->count)
+    if (needs_peers)
         ask_for_hits(s, s->from->others, out->hits);
     for (size_t i = 0; i < out->count; i++)
         add_card(s->from, r->lineage, &out->hits[i]);
-    if (own_count > 0)
-        fulltext_locate(s->from->fulltext, s->query, &s->libraries[0], own, own_count);
+    for (size_t i = 0; i < s->own_count; i++)
+        locate(s, i, out);
 }
 
 enum di_err search_status(const struct search *s)
@@ -155,9 +175,10 @@ static void gather_scores(struct searching *s, unsigned parts)
 {
     for (size_t i = 0; i < s->count; i++)
         scores_fini(&s->libraries[i]);
-    if (s->from->fulltext != NULL)
-        fulltext_scores(s->from->fulltext, s->query, parts, &s->libraries[0]);
-    if (search_status(s->from) == DI_OK && s->count > 1)
+    for (size_t i = 0; i < s->own_count; i++)
+        if (s->own[i]->fulltext != NULL)
+            fulltext_scores(s->own[i]->fulltext, s->query, parts, &s->libraries[i]);
+    if (search_status(s->from) == DI_OK && s->count > s->own_count)
         ask_for_scores(s, s->from->others);
 }
 
@@ -198,7 +219,8 @@ static void write_remark(const struct searching *s, struct search_results *r)
     const struct search_query *q = &r->query;
     char *out = r->remark;
     const size_t size = sizeof r->remark;
-    if (q->rfc_count == 1 && r->has_searched && !is_held(s, q->rfcs[0]))
+    r->unsearched = q->rfc_count == 1 && !is_held(s, q->rfcs[0]) ? q->rfcs[0] : 0;
+    if (r->unsearched != 0 && r->has_searched)
         (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
     else if (r->is_corrected)
         (void)snprintf(out, size, "searched for: %s", q->typed);
@@ -220,9 +242,12 @@ static void write_remark(const struct searching *s, struct search_results *r)
 enum di_err search_find(const struct search *from, const struct search_request *request,
                         struct search_results *out)
 {
-    const size_t count = 1 + (from->others != NULL ? from->others->count : 0);
+    const size_t own_count = from->second != NULL ? 2 : 1;
+    const size_t count = own_count + (from->others != NULL ? from->others->count : 0);
     *out = (struct search_results){.query = request->query};
     struct searching s = {.from = from,
+                          .own = {from, from->second},
+                          .own_count = own_count,
                           .query = &out->query,
                           .libraries = calloc(count, sizeof *s.libraries),
                           .count = count};
@@ -231,6 +256,8 @@ enum di_err search_find(const struct search *from, const struct search_request *
     const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
     if (own != NULL && count > 1)
         lineage_add_all(&s.lineage, own);
+    if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
+        lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
     out->is_corrected = understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
@@ -266,8 +293,12 @@ enum di_err search_scores(const struct search *s, const struct search_query *q,
         fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
         return search_status(s);
     }
-    (void)understand(
-        &(struct searching){.from = &alone, .query = &meant, .libraries = out, .count = 1});
+    (void)understand(&(struct searching){.from = &alone,
+                                         .own = {&alone},
+                                         .own_count = 1,
+                                         .query = &meant,
+                                         .libraries = out,
+                                         .count = 1});
     /* Such a peer does not read "9111#4.2" as a place, and shows only what has a score. */
     for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
         if (number_set_has(&out->held, q->rfcs[i]))

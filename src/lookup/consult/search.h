@@ -10,9 +10,11 @@ struct others;
 struct search {
     struct cards *cards;
     struct fulltext *fulltext;
-    struct others *others; /* others_impl.h */
-    bool is_partial;       /* the full-text index lacks texts that are here */
-    bool skips_text;       /* search_info does not read the text, because the caller has it */
+    const struct search *second; /* another library here, for search_find */
+    struct others *others;       /* others_impl.h */
+    bool is_trusting;            /* what peers say is marked as unchecked */
+    bool is_partial;             /* the full-text index lacks texts that are here */
+    bool skips_text;             /* search_info does not read the text, because the caller has it */
 };
 
 /* The first failure of its cards or its index. */

@@ -149,6 +149,10 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct p
         if (q.has_cookie && reply.head.has_ttl)
             registrar_on_listed(m, reply.head.ttl_s, asked_us);
         err = take_answer(m, &reply, since, limit);
+        lock_acquire(&r->lock);
+        if (err == DI_OK && m->roster.asked_us < asked_us)
+            m->roster.asked_us = asked_us;
+        lock_release(&r->lock);
     } else if (*unknown) {
         registrar_forget_cookie(m, q.cookie, &reply.body);
     } else {
@@ -394,4 +398,17 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
     if (err == DI_OK && r->count > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
     return err;
+}
+
+bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)
+{
+    bool names = false;
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct roster *l = &r->with[i].roster;
+        for (size_t k = 0; k < l->rows.count && l->asked_us >= since_us && !names; k++)
+            names = addr_equal(&l->rows.list[k].addr, peer);
+    }
+    lock_release(&r->lock);
+    return names;
 }

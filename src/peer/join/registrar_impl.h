@@ -26,6 +26,7 @@ struct rows {
 struct roster {
     struct rows rows;
     int64_t aged_us;                    /* the rows say what is left of TTLs at that time */
+    int64_t asked_us;                   /* when the request of the last answer was sent */
     bool is_sample;                     /* the rows are some of the active peers */
     uint64_t active;                    /* active peers */
     char version[CHANGES_VERSION_SIZE]; /* empty: the next answer is a whole list */

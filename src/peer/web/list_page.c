@@ -25,6 +25,7 @@ struct shelf {
         bool is_obsolete, is_here;
     } * books;
     size_t count, here;
+    struct consult_gaps gaps;
 };
 
 static bool add_own(void *numbers, const struct rfc_entry *e)
@@ -54,8 +55,9 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
     if (err != DI_OK)
         return err;
     qsort(s->books, s->count, sizeof *s->books, compare_books);
-    err = consult_briefs(from->consult,
-                         &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX}, &briefs);
+    err =
+        consult_briefs(from->consult, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX},
+                       &briefs, &s->gaps);
     for (struct book *b = s->books; b < s->books + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
@@ -79,12 +81,16 @@ void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete)
                  rfc_status_text(status));
 }
 
-void put_gaps(struct buf *out, const struct page_source *from)
+void put_gaps(struct buf *out, const struct consult_gaps *gaps)
 {
-    struct consult_gaps gaps;
-    consult_gaps(from->consult, &gaps);
-    for (size_t i = 0; i < gaps.count; i++)
-        html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps.sentences[i]);
+    for (size_t i = 0; i < gaps->count; i++)
+        html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
+}
+
+void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE_SIZE])
+{
+    if (!consult_title(from->consult, rfc, false, out))
+        catalog_title(from->catalog, rfc, out);
 }
 
 /* LIBRARY_TXT, unless the library has the RFC only in other formats: then the first of those. */
@@ -104,8 +110,7 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
 {
     char title[RFC_TITLE_SIZE];
     const enum library_format format = held_format(from->library, b->rfc);
-    if (!consult_title(from->consult, b->rfc, title))
-        catalog_title(from->catalog, b->rfc, title);
+    find_title(from, b->rfc, title);
     html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
     if (format != LIBRARY_TXT && title[0] == '\0') /* its page would have nothing but this link */
         html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
@@ -202,7 +207,7 @@ static void put_front(struct buf *out, const struct page_source *from, const str
         html_put(out, " from other peers.");
     }
     html_put(out, "</p>\n");
-    put_gaps(out, from);
+    put_gaps(out, &s->gaps);
     if (s->count == 0) {
         html_put(out, "<p class=\"notice\">This peer has no RFC yet, and knows no other peer that "
                       "has one. <code>p2pdi update</code> gets them from the RFC Editor.</p>\n");
@@ -265,7 +270,7 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     } else {
         html_put(out, "There is none.</p>\n");
     }
-    put_gaps(out, from);
+    put_gaps(out, &s->gaps);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
         put_page_link(out, v, s->books[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",

@@ -20,7 +20,9 @@ enum di_err read_as_text(const struct visit *v, const struct page_source *from, 
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err search_description(const struct visit *v, const struct page_source *from,
                                struct buf *out);
-/* Writes a notice for each thing that the answers of this page lack. */
-void put_gaps(struct buf *out, const struct page_source *from);
+/* Writes a notice for each thing that the answer lacks. */
+void put_gaps(struct buf *out, const struct consult_gaps *gaps);
+/* Writes the title that the cards or the catalog know; "" if there is none. */
+void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 
 #endif

@@ -13,18 +13,17 @@
 
 #define LISTED_MAX 16 /* a longer list of RFCs is folded */
 #define CITATION_MAX 8192
+#define PAGE_BYTES_PER_LINE 72
 
 struct reading {
     const struct page_source *from;
-    struct rfc_info info;
-    struct rfc_notes notes;
-    struct rfc_text *text; /* NULL: there is none */
+    struct consult_rfc *doc;
     struct article_extras extras;
 };
 
 static bool is_obsolete(const struct reading *r)
 {
-    return r->info.lists[INFO_OBSOLETED_BY].count > 0;
+    return r->doc->info.lists[INFO_OBSOLETED_BY].count > 0;
 }
 
 static void put_numbers(struct buf *out, const struct reading *r, const struct number_set *rfcs)
@@ -54,7 +53,7 @@ static void put_rfcs(struct buf *out, const struct reading *r, const char *term,
 
 static void put_successors(struct buf *out, const struct reading *r)
 {
-    const struct number_set *current = &r->info.lists[INFO_CURRENT];
+    const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
     if (!is_obsolete(r))
         return;
     html_put(out, "<div class=\"notice obsolete\"><strong>This RFC is obsolete.</strong>");
@@ -62,8 +61,7 @@ static void put_successors(struct buf *out, const struct reading *r)
         html_put(out, " In force in its place:<ul>\n");
     for (size_t i = 0; i < current->count; i++) {
         char title[RFC_TITLE_SIZE];
-        if (!consult_title(r->from->consult, current->at[i], title))
-            catalog_title(r->from->catalog, current->at[i], title);
+        find_title(r->from, current->at[i], title);
         html_put(out, "<li><a href=\"%u\">RFC %u%s%s</a></li>\n", current->at[i], current->at[i],
                  title[0] != '\0' ? ": " : "", title);
     }
@@ -73,11 +71,11 @@ static void put_successors(struct buf *out, const struct reading *r)
 static void put_errata(struct buf *out, const struct reading *r)
 {
     size_t by_state[RFC_ERRATUM_STATE_COUNT] = {0}, shown = 0;
-    if (!r->info.has_errata)
+    if (!r->doc->info.has_errata)
         return;
-    for (size_t i = 0; i < r->info.erratum_count; i++)
-        by_state[r->info.errata[i].state]++;
-    bool are_in_text = r->text != NULL && r->notes.errata_count > 0;
+    for (size_t i = 0; i < r->doc->info.erratum_count; i++)
+        by_state[r->doc->info.errata[i].state]++;
+    bool are_in_text = r->doc->text != NULL && r->doc->notes.errata_count > 0;
     html_put(out, are_in_text ? "<dt>Errata</dt><dd><details><summary>" : "<dt>Errata</dt><dd>");
     for (enum rfc_erratum_state s = 0; s < RFC_ERRATUM_REJECTED; s++)
         if (by_state[s] > 0)
@@ -87,8 +85,8 @@ static void put_errata(struct buf *out, const struct reading *r)
         html_put(out, "none");
     else
         html_put(out, are_in_text ? "</summary>" : " (not shown here)");
-    for (size_t i = 0; are_in_text && i < r->notes.errata_count; i++) {
-        const struct rfc_erratum *e = &r->notes.errata[i];
+    for (size_t i = 0; are_in_text && i < r->doc->notes.errata_count; i++) {
+        const struct rfc_erratum *e = &r->doc->notes.errata[i];
         html_put(out, "%s<a href=\"#erratum-%u\">%u</a> (%s)", i > 0 ? ", " : "", e->id, e->id,
                  rfc_erratum_state_word(e->state));
     }
@@ -102,10 +100,10 @@ static bool put_formats(struct buf *out, const struct reading *r)
                                                        [LIBRARY_PDF] = "PDF",
                                                        [LIBRARY_XML] = "XML",
                                                        [LIBRARY_HTML] = "HTML"};
-    uint32_t rfc = r->info.card.rfc;
+    uint32_t rfc = r->doc->info.card.rfc;
     bool is_here = false;
     html_put(out, "<dt class=\"on-screen\">Formats</dt><dd>");
-    if (r->from->is_borrowed)
+    if (r->doc->is_borrowed)
         html_put(out, "<a href=\"%u.txt\">Plain text</a> · ", rfc);
     for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
         const struct library_doc *doc = library_get(r->from->library, rfc, f);
@@ -122,23 +120,23 @@ static bool put_formats(struct buf *out, const struct reading *r)
 /* This line stays in sight. */
 static void put_standing(struct buf *out, const struct reading *r)
 {
-    const struct number_set *current = &r->info.lists[INFO_CURRENT];
+    const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
     html_put(out, "<div class=\"standing\"><a class=\"top\" href=\"#main\">RFC %u</a> ",
-             r->info.card.rfc);
-    put_tags(out, r->info.card.status, is_obsolete(r));
+             r->doc->info.card.rfc);
+    put_tags(out, r->doc->info.card.status, is_obsolete(r));
     if (is_obsolete(r) && current->count > 0) {
         html_put(out, "<span class=\"instead\">in force: ");
         put_numbers(out, r, current);
         html_put(out, "</span> ");
     }
-    if (r->text != NULL && r->text->section_count > 0)
+    if (r->doc->text != NULL && r->doc->text->section_count > 0)
         html_put(out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>");
     html_put(out, "</div>\n");
 }
 
 static void put_title(struct buf *out, const struct reading *r)
 {
-    const struct rfc_card *card = &r->info.card;
+    const struct rfc_card *card = &r->doc->info.card;
     html_put(out, "<header><h1>%s</h1>\n<p class=\"faint\">", card->title);
     if (card->series != RFC_SERIES_NONE)
         html_put(out, "<span class=\"tag\">%s %u</span> ", rfc_series_text(card->series),
@@ -164,7 +162,7 @@ static void put_citation(struct buf *out, const struct rfc_card *card)
 
 static void put_facts(struct buf *out, const struct reading *r)
 {
-    const struct number_set *lists = r->info.lists;
+    const struct number_set *lists = r->doc->info.lists;
     html_put(out, "<dl class=\"facts\">\n");
     put_rfcs(out, r, "Obsoleted by", &lists[INFO_OBSOLETED_BY]);
     put_rfcs(out, r, "Updated by", &lists[INFO_UPDATED_BY]);
@@ -173,22 +171,20 @@ static void put_facts(struct buf *out, const struct reading *r)
     put_errata(out, r);
     put_rfcs(out, r, "Cited by", &lists[INFO_CITED_BY]);
     bool is_here = put_formats(out, r);
-    if (r->info.card.year != 0)
-        put_citation(out, &r->info.card);
-    if (r->from->is_borrowed)
+    if (r->doc->info.card.year != 0)
+        put_citation(out, &r->doc->info.card);
+    if (r->doc->is_borrowed)
         html_put(out, "<dt>Text</dt><dd>from another peer, checked by its SHA-256</dd>\n");
-    if (r->info.is_unchecked)
+    if (r->doc->info.is_unchecked)
         html_put(
             out,
             "<dt>Unchecked</dt><dd>the signed list does not vouch for all of these facts</dd>\n");
     html_put(out, "</dl>\n");
-    put_gaps(out, r->from);
-    if (r->text == NULL && !is_here && r->info.is_not_issued)
-        html_put(out,
-                 "<p class=\"notice\">RFC %u was never issued: the RFC Editor has left this "
-                 "number unused.</p>\n",
-                 r->info.card.rfc);
-    else if (r->text == NULL)
+    put_gaps(out, &r->doc->gaps);
+    if (r->doc->text == NULL && !is_here && r->doc->info.absence != RFC_NOT_ABSENT)
+        html_put(out, "<p class=\"notice\">RFC %u %s.</p>\n", r->doc->info.card.rfc,
+                 rfc_absence_text(r->doc->info.absence));
+    else if (r->doc->text == NULL)
         html_put(out, "<p class=\"notice\">%s</p>\n",
                  is_here ? "This RFC is not here as text. Open it in one of the formats above."
                          : "This peer does not have the text of this RFC, and no other peer has "
@@ -200,22 +196,22 @@ static void put_facts(struct buf *out, const struct reading *r)
                  "<input type=\"search\" name=\"q\" maxlength=\"200\" required "
                  "aria-label=\"Search in this RFC\" placeholder=\"Words or a question\">"
                  "<button>Search in this RFC</button></form>\n",
-                 r->info.card.rfc);
+                 r->doc->info.card.rfc);
     html_put(out, "</header>\n");
 }
 
 /* Until a text has a card, its first page and the catalog tell what they can. */
 static void complete_card(struct reading *r)
 {
-    struct rfc_card *card = &r->info.card;
+    struct rfc_card *card = &r->doc->info.card;
     struct rfc_head head = {0};
     if (card->title[0] != '\0')
         return;
     catalog_title(r->from->catalog, card->rfc, card->title);
     if (card->title[0] == '\0')
         (void)snprintf(card->title, sizeof card->title, "RFC %u", card->rfc);
-    if (r->text != NULL)
-        rfc_text_head(r->text, &head);
+    if (r->doc->text != NULL)
+        rfc_text_head(r->doc->text, &head);
     (void)text_clean(card->authors, sizeof card->authors, slice_of(head.authors));
     card->year = (unsigned)head.year;
     card->month = (unsigned)head.month;
@@ -226,19 +222,20 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
 {
     char title[RFC_TITLE_SIZE + 32];
     enum di_err err = DI_OK;
-    (void)snprintf(title, sizeof title, "RFC %u%s: %s", r->info.card.rfc,
-                   is_obsolete(r) ? " (obsolete)" : "", r->info.card.title);
+    (void)snprintf(title, sizeof title, "RFC %u%s: %s", r->doc->info.card.rfc,
+                   is_obsolete(r) ? " (obsolete)" : "", r->doc->info.card.title);
     const struct site_page page = {.title = title, .root = "../"};
     /* A buffer that grows step by step would need twice the memory. */
-    (void)buf_reserve(out, r->from->text.n < out->max / 2 ? r->from->text.n * 3 / 2 + 1 : 1);
+    const size_t guess = r->doc->text != NULL ? r->doc->text->count * PAGE_BYTES_PER_LINE : 0;
+    (void)buf_reserve(out, guess < out->max ? guess + 1 : 1);
     site_begin(out, &page);
     html_put(out, "<main id=\"main\" class=\"reader\"><article>\n");
     put_standing(out, r);
     put_title(out, r);
     put_successors(out, r);
     put_facts(out, r);
-    if (r->text != NULL)
-        err = article_write(out, r->text, &r->notes, &r->extras);
+    if (r->doc->text != NULL)
+        err = article_write(out, r->doc->text, &r->doc->notes, &r->extras);
     else
         html_put(out, "</article>\n");
     html_put(out, "</main>\n");
@@ -255,55 +252,36 @@ static bool is_held(struct library *library, uint32_t rfc)
     return doc != NULL;
 }
 
-static enum article_lack lack_after_comparing(struct consult *c)
-{
-    struct consult_gaps gaps;
-    consult_gaps(c, &gaps);
-    return gaps.lacks_later ? ARTICLE_NOT_AT_HAND : ARTICLE_NOT_FOUND;
-}
-
 /* Only a visitor who asks for the comparison waits for it. */
 static enum di_err read_notes(struct reading *r, bool compares)
 {
-    struct consult *c = r->from->consult;
-    enum di_err err = DI_OK;
-    if (r->info.erratum_count > 0 || compares)
-        err = consult_notes(c, r->text->rfc, &r->notes);
-    if (err != DI_OK || (!is_obsolete(r) && r->info.lists[INFO_UPDATED_BY].count == 0))
-        return err;
-    if (compares)
-        err = consult_findings(c, r->text, RFC_FINDINGS_ALL, &r->notes);
-    else if (consult_kept_findings(c, r->text, &r->notes))
-        return DI_OK;
-    if (is_obsolete(r))
-        r->extras.lack = compares ? lack_after_comparing(c) : ARTICLE_NOT_COMPARED;
+    const bool has_later = is_obsolete(r) || r->doc->info.lists[INFO_UPDATED_BY].count > 0;
+    unsigned parts = r->doc->info.erratum_count > 0 ? CONSULT_NOTES : 0;
+    if (has_later)
+        parts |= compares ? CONSULT_FINDINGS : CONSULT_KEPT;
+    const enum di_err err = consult_open(r->from->consult, parts, r->doc);
+    if (is_obsolete(r) && compares)
+        r->extras.lack = r->doc->gaps.lacks_later ? ARTICLE_NOT_AT_HAND : ARTICLE_NOT_FOUND;
+    else if (is_obsolete(r) && !r->doc->has_kept)
+        r->extras.lack = ARTICLE_NOT_COMPARED;
     return err;
 }
 
 static enum di_err write_page(const struct visit *v, const struct page_source *from, bool compares,
                               struct buf *out)
 {
-    struct reading r = {.from = from};
-    enum di_err err = consult_info(from->consult, v->rfc, false, &r.info);
-    if (err == DI_NOT_FOUND || err == DI_BUSY)
-        err = DI_OK;
-    if (err == DI_OK && from->text.p != NULL)
-        err = rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &r.text);
-    if (err == DI_OK && r.text != NULL) {
-        r.info.is_unchecked |= consult_is_unlisted(v->rfc);
+    struct reading r = {.from = from, .doc = from->doc};
+    enum di_err err = consult_open(from->consult, CONSULT_INFO, r.doc);
+    if (err == DI_OK && r.doc->text != NULL)
         err = read_notes(&r, compares);
-    }
     if (err == DI_OK) {
         complete_card(&r);
-        cited_init(&r.extras.cited, from, &r.info, r.text);
+        cited_init(&r.extras.cited, from, &r.doc->info, r.doc->text);
         err = put_page(out, &r);
     }
-    if (err == DI_OK && r.text == NULL && !is_held(from->library, v->rfc))
+    if (err == DI_OK && r.doc->text == NULL && !is_held(from->library, v->rfc))
         err = DI_NOT_FOUND;
     cited_fini(&r.extras.cited);
-    rfc_text_free(r.text);
-    rfc_notes_fini(&r.notes);
-    rfc_info_fini(&r.info);
     return err;
 }
 
@@ -319,20 +297,19 @@ enum di_err read_compared(const struct visit *v, const struct page_source *from,
 
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out)
 {
-    struct rfc_text *t = NULL;
-    enum di_err err = from->text.p == NULL
-                          ? DI_NOT_FOUND
-                          : rfc_text_new_cancellable(v->rfc, from->text, from->cancel, &t);
-    if (err != DI_OK)
-        return err;
+    const struct rfc_text *t = from->doc->text;
+    if (t == NULL) {
+        const enum di_err err = consult_open(from->consult, CONSULT_ABSENCE, from->doc);
+        if (from->doc->info.absence != RFC_NOT_ABSENT)
+            buf_printf(out, "RFC %u %s\n", v->rfc, rfc_absence_text(from->doc->info.absence));
+        return err != DI_OK ? err : DI_NOT_FOUND;
+    }
     struct rfc_section s = {.end = t->count};
     if (v->section[0] != '\0' && !rfc_anchor_lines(t, v->section, &s)) {
         buf_printf(out, "RFC %u has no such section: info/%u.json lists them\n", v->rfc, v->rfc);
-        err = DI_NOT_FOUND;
-    } else {
-        for (size_t i = s.line; i < s.end; i++)
-            buf_printf(out, "%s\n", t->lines[i].text);
+        return DI_NOT_FOUND;
     }
-    rfc_text_free(t);
-    return err;
+    for (size_t i = s.line; i < s.end; i++)
+        buf_printf(out, "%s\n", t->lines[i].text);
+    return DI_OK;
 }

@@ -60,10 +60,10 @@ static enum di_err write_search(const struct visit *v, const struct page_source 
 {
     struct search_results results;
     struct consult_gaps gaps;
-    enum di_err err = v->rfcs.count > 0
-                          ? consult_describe(from->consult, &v->request.query, &v->rfcs, &results)
-                          : consult_search(from->consult, &v->request, &results);
-    consult_gaps(from->consult, &gaps);
+    enum di_err err =
+        v->rfcs.count > 0
+            ? consult_describe(from->consult, &v->request.query, &v->rfcs, &results, &gaps)
+            : consult_search(from->consult, &v->request, &results, &gaps);
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);
     search_json_results(out, &v->request.query, &results);
@@ -76,18 +76,14 @@ static enum di_err write_search(const struct visit *v, const struct page_source 
 static enum di_err write_info(const struct visit *v, const struct page_source *from,
                               struct buf *out)
 {
-    struct rfc_info info;
-    struct consult_gaps gaps;
-    enum di_err err = consult_info(from->consult, v->rfc, true, &info);
+    const struct consult_rfc *doc = from->doc;
+    const enum di_err err = consult_open(from->consult, CONSULT_CONTENTS, from->doc);
     json_object_begin(out, NULL);
-    search_json_info(out, &info);
-    consult_gaps(from->consult, &gaps);
-    write_gaps(out, &gaps);
+    search_json_info(out, &doc->info);
+    write_gaps(out, &doc->gaps);
     end_object(out);
-    if (err == DI_NOT_FOUND && info.is_not_issued && v->is_of_peer)
-        err = DI_OK;
-    rfc_info_fini(&info);
-    return err;
+    return err != DI_OK || (doc->info.absence == RFC_NOT_ISSUED && v->is_of_peer) ? err
+                                                                                  : doc->info_err;
 }
 
 static enum di_err write_cards(const struct visit *v, const struct page_source *from,
@@ -97,7 +93,8 @@ static enum di_err write_cards(const struct visit *v, const struct page_source *
                                       v->rfcs.count > 0 ? &v->rfcs : NULL, v->first,
                                       v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
-    const enum di_err err = consult_briefs(from->consult, &q, &briefs);
+    struct consult_gaps gaps;
+    const enum di_err err = consult_briefs(from->consult, &q, &briefs, &gaps);
     json_object_begin(out, NULL);
     search_json_briefs(out, &briefs);
     end_object(out);
@@ -108,12 +105,11 @@ static enum di_err write_cards(const struct visit *v, const struct page_source *
 static enum di_err write_notes(const struct visit *v, const struct page_source *from,
                                struct buf *out)
 {
-    struct rfc_notes notes = {0};
-    const enum di_err err = consult_notes(from->consult, v->rfc, &notes);
+    const enum di_err err = consult_open(from->consult, CONSULT_NOTES, from->doc);
+    (void)v;
     json_object_begin(out, NULL);
-    search_json_notes(out, &notes);
+    search_json_notes(out, &from->doc->notes);
     end_object(out);
-    rfc_notes_fini(&notes);
     return err;
 }
 

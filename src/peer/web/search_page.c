@@ -62,13 +62,11 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
 }
 
 /* Says why the results may be fewer than the visitor expects. */
-static void put_doubts(struct buf *out, const struct page_source *from,
+static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
                        const struct search_results *r)
 {
-    struct consult_gaps gaps;
-    consult_gaps(from->consult, &gaps);
-    put_gaps(out, from);
-    if (!gaps.has_index)
+    put_gaps(out, gaps);
+    if (!gaps->has_index)
         html_put(
             out,
             "<p class=\"notice\">This peer keeps no search index of its own texts. They are in "
@@ -85,11 +83,12 @@ static enum di_err find_parts(struct consult *c, const struct search_query *q, s
 {
     const struct briefs_question series = {.series = q->series, .series_number = q->series_number};
     struct number_set rfcs = {0};
-    enum di_err err = consult_briefs(c, &series, out);
+    struct consult_gaps gaps; /* the search has told of the same peers */
+    enum di_err err = consult_briefs(c, &series, out, &gaps);
     for (size_t i = 0; i < out->count; i++)
         (void)number_set_add(&rfcs, out->at[i].rfc);
     if (err == DI_OK && rfcs.count > 0)
-        err = consult_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, out);
+        err = consult_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, out, &gaps);
     number_set_fini(&rfcs);
     return err;
 }
@@ -105,7 +104,7 @@ static struct search_hit hit_of(struct consult *c, const struct search_results *
     for (size_t i = 0; i < found->count; i++)
         if (found->hits[i].rfc == part->rfc)
             return found->hits[i];
-    consult_any_title(c, part->rfc, hit.title);
+    (void)consult_title(c, part->rfc, true, hit.title);
     return hit;
 }
 
@@ -145,8 +144,9 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     const struct search_query *q = &v->request.query;
     struct search_request other = v->request;
     struct search_results results;
+    struct consult_gaps gaps;
     char title[QUERY_BYTES_MAX + 32];
-    enum di_err err = consult_search(from->consult, &v->request, &results);
+    enum di_err err = consult_search(from->consult, &v->request, &results, &gaps);
     if (err == DI_OK && q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0')
         err = list_series(from->consult, &v->request, &results);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
@@ -160,7 +160,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     put_search_link(out, &other,
                     other.only_current ? "Leave out obsolete RFCs" : "Include obsolete RFCs");
     html_put(out, "</p>\n");
-    put_doubts(out, from, &results);
+    put_doubts(out, &gaps, &results);
     html_put(out, "<ol class=\"hits\">\n");
     for (size_t i = 0; i < results.count; i++)
         put_hit(out, &results.query, &results.hits[i]);

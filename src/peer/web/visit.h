@@ -33,8 +33,8 @@ struct page_source {
     struct rfc_cancel cancel; /* the peer ends, or the page is late */
     struct library *library;
     struct catalog *catalog;
-    struct slice text; /* of the visit's RFC, if its route needs it; p NULL: nobody has sent one */
-    bool is_borrowed;  /* the text is another peer's */
+    struct consult_rfc
+        *doc; /* the visit's RFC; it has the text if the route needs that, and somebody has it */
 };
 
 #endif

@@ -221,10 +221,10 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
     struct service_page *page = doc != NULL && v->route->write == read_page
                                     ? kept_get(&w->kept, v->rfc, &doc->sha256)
                                     : NULL;
-    /* A peer that may only download has no leave to send typed words to others. */
+    const struct peer_config *cfg = &w->with.env->cfg;
     bool asks_others = (v->route->needs & NEEDS_OTHERS) &&
                        (doc == NULL || (v->route->needs & NEEDS_LATER)) && !v->is_of_peer &&
-                       !w->with.env->cfg.only_downloads;
+                       (cfg->rs_count > 0 || cfg->rs_names != NULL);
     library_doc_unref(doc);
     if (page == NULL) {
         queue_job(&w->lanes[asks_others], q, v, fault);

@@ -5,12 +5,11 @@
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
-#include "p2pdi/peer/download/borrow.h"
+#include "p2pdi/peer/catalog/select.h"
 
 #include <stdlib.h>
 
 #define FEW_TEXTS 1000 /* their first pages are read in a moment */
-#define BORROW_US (4 * CLOCK_US_PER_S)
 /* A look at the others is repeated after 40 times as long as it took, within these limits. */
 #define LOOK_SHARE 40
 #define LOOK_MIN_US (2 * CLOCK_US_PER_S)
@@ -55,62 +54,77 @@ static void trace(void *sink, bool received, const struct addr *remote, const ch
     sink_trace(sink, received, remote, bytes, len, NULL, 0);
 }
 
-static void walk_peers(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+static bool is_worth_asking(const struct writer *w, const struct consult_walk *walk)
+{
+    return w->others_have_more || walk->need != CONSULT_MAY_ADD;
+}
+
+static bool walk_peers(void *arg, const struct consult_walk *walk)
 {
     const struct writer *w = arg;
-    if (w->others_have_more || need != CONSULT_MAY_ADD)
-        w->with->walk_peers(w->with->arg, visit, visit_arg);
+    if (is_worth_asking(w, walk))
+        w->with->walk_peers(w->with->arg, walk->visit, walk->arg);
+    return true;
+}
+
+static bool walk_hearers(void *arg, const struct consult_walk *walk)
+{
+    const struct writer *w = arg;
+    return !is_worth_asking(w, walk) || w->with->walk_hearers(w->with->arg, walk->visit, walk->arg);
 }
 
 /* The catalog knows the holders. */
-static enum di_err borrow(void *arg, const struct consult_offers *wanted, struct buf *out)
+static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **rows, size_t *count)
 {
     const struct writer *w = arg;
-    uint32_t rfc = wanted->rfc;
-    struct holding *offers = NULL;
-    size_t count = 0;
+    struct holding *all = NULL;
     enum di_err err =
-        select_offers(w->with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
-    if (err == DI_OK)
-        err = borrow_text(wanted->asker, offers, count, clock_mono_us() + BORROW_US, out);
-    free(offers);
-    return err == DI_OK || err == DI_NOMEM ? err : DI_NOT_FOUND;
+        select_offers(w->with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &all, count);
+    if (err == DI_OK && (*rows = calloc(*count + 1, sizeof **rows)) == NULL)
+        err = DI_NOMEM;
+    for (size_t i = 0; err == DI_OK && i < *count; i++)
+        (*rows)[i] = (struct wire_index_row){.rfc = rfc,
+                                             .holder = all[i].holder,
+                                             .size_bytes = all[i].size_bytes,
+                                             .sha256 = all[i].sha256};
+    free(all);
+    return err;
 }
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
-struct text {
-    struct library_file *file;
-    void *owned;
-    struct buf borrowed;
-};
-
-/* Leaves from->text empty if no holder sends it. */
-static enum di_err borrow_if_offered(uint32_t rfc, struct text *t, struct page_source *from)
-{
-    const enum di_err err = consult_borrow(from->consult, rfc, &t->borrowed);
-    from->is_borrowed = err == DI_OK;
-    if (from->is_borrowed)
-        from->text = (struct slice){buf_bytes(&t->borrowed), t->borrowed.len};
-    return err == DI_NOT_FOUND ? DI_OK : err;
-}
-
-static enum di_err find_text(uint32_t rfc, struct text *t, struct page_source *from,
-                             struct written *out)
+/* Parses the text of the peer's own library. It leaves *text NULL if there is none. */
+static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct rfc_text **text,
+                            struct written *out)
 {
     bool is_scanned = catalog_is_scanned(from->catalog); /* before the look */
     const struct library_doc *doc = library_get(from->library, rfc, LIBRARY_TXT);
+    struct library_file *file = NULL;
     const void *bytes = NULL;
+    void *owned = NULL;
     if (doc == NULL)
-        return is_scanned ? borrow_if_offered(rfc, t, from) : DI_BUSY;
-    enum di_err err = library_file_open(from->library, doc, &t->file);
+        return is_scanned ? DI_OK : DI_BUSY;
+    enum di_err err = library_file_open(from->library, doc, &file);
     if (err == DI_OK)
-        err = library_file_text(t->file, &bytes, &t->owned);
-    from->text = (struct slice){bytes, (size_t)doc->size_bytes};
+        err = library_file_text(file, &bytes, &owned);
+    if (err == DI_OK)
+        err = rfc_text_new_cancellable(rfc, (struct slice){bytes, (size_t)doc->size_bytes},
+                                       from->cancel, text);
     out->is_of_own_text = true;
     out->text = doc->sha256;
+    library_file_release(file);
+    free(owned);
     library_doc_unref(doc);
     return err == DI_IN_USE ? DI_BUSY : err;
+}
+
+/* Leaves from->doc without a text if nobody has one. */
+static enum di_err find_text(const struct page_source *from, struct written *out)
+{
+    struct consult_rfc *doc = from->doc;
+    const enum di_err err = read_own(from, doc->rfc, &doc->text, out);
+    doc->shown = doc->text;
+    return err != DI_OK || doc->text != NULL ? err : consult_open(from->consult, CONSULT_TEXT, doc);
 }
 
 /* ---- the page -------------------------------------------------------------------------------- */
@@ -136,6 +150,7 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
                                  .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
                                  .trace = env->cfg.trace != NULL ? trace : NULL,
                                  .trace_arg = &env->sink,
+                                 .list_offers = list_offers,
                                  .is_cancelled = is_over};
     if (is_over(w))
         return DI_CANCELLED;
@@ -144,9 +159,8 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
     if (w->asks_others) {
         w->others_have_more = others_have_more(w);
         cfg.walk_peers = walk_peers;
-        cfg.may_send_words = true;
-        cfg.borrow = borrow;
-        cfg.knows_holders = true;
+        cfg.walk_hearers = walk_hearers;
+        cfg.may_borrow = true;
     }
     return consult_new(&cfg, out);
 }
@@ -154,19 +168,18 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
 enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
                          struct written *out)
 {
-    struct page_source from = {
-        .cancel = {is_over, w}, .library = w->with->env->library, .catalog = w->with->catalog};
-    struct text text = {0};
+    struct consult_rfc doc = {.rfc = v->rfc};
+    struct page_source from = {.doc = &doc,
+                               .cancel = {is_over, w},
+                               .library = w->with->env->library,
+                               .catalog = w->with->catalog};
     w->deadline_us = deadline_us;
-    buf_init(&text.borrowed, BORROW_MAX);
     enum di_err err = begin_page(w, v, &from.consult);
     if (err == DI_OK && (v->route->needs & NEEDS_TEXT))
-        err = find_text(v->rfc, &text, &from, out);
+        err = find_text(&from, out);
     if (err == DI_OK)
         err = v->route->write(v, &from, &out->page);
     consult_free(from.consult);
-    library_file_release(text.file);
-    free(text.owned);
-    buf_fini(&text.borrowed);
+    consult_close(&doc);
     return buf_status(&out->page) != DI_OK ? buf_status(&out->page) : err;
 }

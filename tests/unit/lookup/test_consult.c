@@ -1,6 +1,7 @@
 #include "../../support/test.h"
 #include "../search_help.h"
 
+#include "p2pdi/common/base/json.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/state/state.h"
@@ -27,12 +28,6 @@ static struct consult *open_door(const struct shelf *shelf, struct consult_confi
     return c;
 }
 
-static void close_door(struct consult *c)
-{
-    consult_gaps(c, &gaps);
-    consult_free(c);
-}
-
 static void assert_one_gap(const char *words)
 {
     assert_int_equal(gaps.count, 1);
@@ -51,27 +46,29 @@ static int begin_writing(const struct shelf *shelf, const char *name)
     return fd;
 }
 
-static uint32_t first_erratum(const struct shelf *shelf, bool takes_earlier)
+static uint32_t first_erratum(const struct shelf *shelf, struct consult_config cfg)
 {
-    struct consult *c = open_door(shelf, (struct consult_config){.takes_earlier = takes_earlier});
-    struct rfc_notes notes = {0};
-    assert_int_equal(consult_notes(c, 1, &notes), DI_OK);
-    const uint32_t id = notes.errata_count > 0 ? notes.errata[0].id : 0;
-    rfc_notes_fini(&notes);
-    close_door(c);
+    struct consult *c = open_door(shelf, cfg);
+    struct consult_rfc doc = {.rfc = 1};
+    assert_int_equal(consult_open(c, CONSULT_NOTES, &doc), DI_OK);
+    const uint32_t id = doc.notes.errata_count > 0 ? doc.notes.errata[0].id : 0;
+    gaps = doc.gaps;
+    consult_close(&doc);
+    consult_free(c);
     return id;
 }
 
 TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, shelf_teardown)
 {
+    const struct consult_config reader = {.takes_earlier = true};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     shelf_write(*state, "errata.json", ERRATA(7));
-    assert_int_equal(first_erratum(*state, true), 7);
+    assert_int_equal(first_erratum(*state, reader), 7);
     shelf_write(*state, "errata.json", ERRATA(88));
     const int writer = begin_writing(*state, "cards.db");
-    assert_int_equal(first_erratum(*state, true), 7);
+    assert_int_equal(first_erratum(*state, reader), 7);
     assert_one_gap("still being read");
-    assert_int_equal(first_erratum(*state, false), 88);
+    assert_int_equal(first_erratum(*state, (struct consult_config){0}), 88);
     assert_int_equal(gaps.count, 0);
     assert_int_equal(close(writer), 0);
 }
@@ -97,10 +94,10 @@ static enum di_err search_for(const struct shelf *shelf, const char *words, size
     struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
     struct search_results results;
     assert_int_equal(query_parse(slice_of(words), &request.query), DI_OK);
-    const enum di_err err = consult_search(c, &request, &results);
+    const enum di_err err = consult_search(c, &request, &results, &gaps);
     *count = results.count;
     free(results.hits);
-    close_door(c);
+    consult_free(c);
     return err;
 }
 
@@ -129,48 +126,177 @@ TEST_WITH(a_search_that_has_to_wait_says_so_and_can_be_cancelled, shelf_setup, s
     assert_int_equal(close(writer), 0);
 }
 
-/* ---- a holder that says "not now" twice ------------------------------------------------------ */
+/* ---- two libraries --------------------------------------------------------------------------- */
 
-/* ld: -Wl,--wrap=asker_look_up */
+static bool add_number(void *rfcs, const struct card_brief *card)
+{
+    return number_set_add(rfcs, card->rfc);
+}
+
+static bool add_entry(void *rfcs, const struct rfc_entry *e)
+{
+    return number_set_add(rfcs, e->rfc);
+}
+
+static struct search_results search_in(struct consult *c, const char *words)
+{
+    struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
+    struct search_results results;
+    assert_int_equal(query_parse(slice_of(words), &request.query), DI_OK);
+    assert_int_equal(consult_search(c, &request, &results, &gaps), DI_OK);
+    return results;
+}
+
+TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the_first, shelf_setup,
+          shelf_teardown)
+{
+    void *other = NULL;
+    struct number_set rfcs = {0};
+    struct holdings held = {0};
+    struct consult_holders holders = {.visit = add_entry, .arg = &rfcs};
+    assert_int_equal(shelf_setup(&other), 0);
+    shelf_rfc(*state, 2, "Fish", "", BODY("Carp."));
+    shelf_rfc(other, 1, "More Fish", "", BODY("Carp and pike."));
+    shelf_rfc(other, 3, "New Fish", "Obsoletes: 2", BODY("Eel."));
+    struct consult *c =
+        open_door(*state, (struct consult_config){.second = ((struct shelf *)other)->library,
+                                                  .may_index = true});
+    const struct search_results found = search_in(c, "carp");
+    assert_int_equal(found.count, 2);
+    assert_non_null(strstr(found.hits[0].sections[0].text, "pike"));
+    assert_true(found.hits[1].rfc == 2 && found.hits[1].is_obsolete);
+    assert_non_null(strstr(found.hits[1].sections[0].text, "Carp"));
+    free(found.hits);
+    assert_int_equal(consult_cards(c, NULL, add_number, &rfcs), DI_OK);
+    assert_numbers(&rfcs, "1-3");
+    assert_int_equal(consult_holders(c, &holders), DI_OK);
+    assert_numbers(&rfcs, "1-3");
+    briefs_fini(&holders.briefs);
+    assert_int_equal(consult_holdings(c, &held), DI_OK);
+    assert_numbers(&held.rfcs, "2");
+    holdings_fini(&held);
+    consult_free(c);
+    assert_int_equal(shelf_teardown(&other), 0);
+}
+
+/* ---- other peers ----------------------------------------------------------------------------- */
+
+#define TEXT_OF_PEER "Request for Comments: 5\n\n" BODY("A pike eats a carp.")
+
+/* The one other peer. It says "not now" twice to each question about a text. */
+static struct {
+    int looks, downloads;
+    bool has_heard_words;
+} other_peer;
+static bool are_errata_signed;
+
+/* ld: -Wl,--wrap=asker_look_up,--wrap=asker_document,--wrap=asker_page,--wrap=cards_are_signed */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
                                  int64_t deadline_us);
 enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
                                  int64_t deadline_us)
 {
-    static int calls;
+    struct wire_index_row row = {
+        .rfc = l->rfcs[0], .holder = *peer, .size_bytes = strlen(TEXT_OF_PEER)};
     (void)a, (void)deadline_us;
-    if (++calls <= 2)
+    if (++other_peer.looks <= 2)
         return DI_BUSY;
-    l->found(l->arg, &(struct wire_index_row){.rfc = l->rfcs[0], .holder = *peer}, SLICE(""));
+    sha256_of(TEXT_OF_PEER, strlen(TEXT_OF_PEER), &row.sha256);
+    l->found(l->arg, &row, SLICE(""));
     return DI_OK;
+}
+
+enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
+                                  int64_t deadline_us, char **bytes, size_t *len);
+enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
+                                  int64_t deadline_us, char **bytes, size_t *len)
+{
+    (void)a, (void)peer, (void)rfc, (void)deadline_us;
+    if (++other_peer.downloads <= 2)
+        return DI_BUSY;
+    *bytes = strdup(TEXT_OF_PEER);
+    *len = strlen(TEXT_OF_PEER);
+    return DI_OK;
+}
+
+enum di_err __wrap_asker_page(struct asker *a, const struct addr *peer, struct slice path,
+                              int64_t deadline_us, struct buf *out);
+enum di_err __wrap_asker_page(struct asker *a, const struct addr *peer, struct slice path,
+                              int64_t deadline_us, struct buf *out)
+{
+    (void)a, (void)peer, (void)deadline_us;
+    other_peer.has_heard_words |= memmem(path.p, path.n, "secret", 6) != NULL;
+    if (slice_equal(path, SLICE("/holdings.json")))
+        buf_append_str(out, "{\"rfcs\":\"5\",\"successors\":[],\"indexing\":false}");
+    if (slice_equal(path, SLICE("/notes/1.json"))) {
+        struct rfc_erratum e = {88, 1, RFC_ERRATUM_VERIFIED, true, "1", "Carp", "Pike", "", "", ""};
+        json_object_begin(out, NULL);
+        search_json_notes(out,
+                          &(struct rfc_notes){.has_errata = true, .errata = &e, .errata_count = 1});
+        json_object_end(out);
+    }
+    return out->len > 0 ? DI_OK : DI_NOT_FOUND;
+}
+
+bool __wrap_cards_are_signed(struct cards *c, enum cards_part part);
+bool __wrap_cards_are_signed(struct cards *c, enum cards_part part)
+{
+    (void)c;
+    return part == CARDS_ERRATA && are_errata_signed;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static void one_peer(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg)
+static bool one_peer(void *arg, const struct consult_walk *walk)
 {
-    (void)arg, (void)need;
-    (void)visit(visit_arg, &(struct wire_peer_row){0});
+    (void)arg;
+    return walk->visit(walk->arg, &(struct wire_peer_row){0});
 }
 
-static enum di_err send_text(void *calls, const struct consult_offers *offers, struct buf *out)
+static bool silent_server(void *arg, const struct consult_walk *walk)
 {
-    if (++*(int *)calls <= 2)
-        return DI_BUSY;
-    buf_printf(out, "%u from %zu", offers->rfc, offers->count);
-    return DI_OK;
+    (void)arg, (void)walk;
+    return false;
 }
 
 TEST_WITH(a_holder_that_is_not_ready_is_asked_again, shelf_setup, shelf_teardown)
 {
-    int calls = 0;
-    struct consult *c = open_door(
-        *state,
-        (struct consult_config){.arg = &calls, .walk_peers = one_peer, .borrow = send_text});
-    struct buf text;
-    buf_init(&text, 100);
-    assert_int_equal(consult_text(c, 5, &text), DI_OK);
-    assert_true(slice_equal((struct slice){buf_bytes(&text), text.len}, SLICE("5 from 1")));
-    buf_fini(&text);
-    close_door(c);
+    struct consult *c =
+        open_door(*state, (struct consult_config){.walk_peers = one_peer, .may_borrow = true});
+    struct consult_rfc doc = {.rfc = 5};
+    assert_int_equal(consult_open(c, CONSULT_BYTES, &doc), DI_OK);
+    assert_true(
+        slice_equal((struct slice){buf_bytes(&doc.bytes), doc.bytes.len}, SLICE(TEXT_OF_PEER)));
+    consult_close(&doc);
+    consult_free(c);
+}
+
+/* A series is asked for by its number first, so the peer is known before the words are due. */
+TEST_WITH(words_go_only_to_the_peers_that_may_hear_them, shelf_setup, shelf_teardown)
+{
+    static consult_walk_fn *const hearers[] = {NULL, silent_server, one_peer};
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    for (size_t i = 0; i < 6; i++) {
+        struct consult *c = open_door(
+            *state, (struct consult_config){
+                        .may_index = true, .walk_peers = one_peer, .walk_hearers = hearers[i / 2]});
+        other_peer.has_heard_words = false;
+        free(search_in(c, i % 2 == 0 ? "secret" : "bcp14 secret").hits);
+        assert_int_equal(other_peer.has_heard_words, hearers[i / 2] == one_peer);
+        if (hearers[i / 2] == silent_server)
+            assert_one_gap("server does not answer");
+        consult_free(c);
+    }
+}
+
+TEST_WITH(no_peer_adds_to_signed_errata, shelf_setup, shelf_teardown)
+{
+    const struct consult_config with_peer = {.walk_peers = one_peer};
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    shelf_write(*state, "errata.json",
+                "[{\"errata_id\":7,\"doc-id\":\"RFC2\",\"errata_status_code\":\"Verified\"}]");
+    assert_int_equal(first_erratum(*state, with_peer), 88);
+    are_errata_signed = true;
+    assert_int_equal(first_erratum(*state, with_peer), 0);
+    are_errata_signed = false;
 }

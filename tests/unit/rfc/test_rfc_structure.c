@@ -304,17 +304,17 @@ TEXT_TEST(an_erratum_is_placed_by_text_else_by_section_else_at_the_top)
     } cases[] = {
         {"9",
          "the next message to the\r\n|  receiver\r\n   ^^^^",
-         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL}},
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL}},
         {"",
          "message\n\nDoe   [Page 3]\n\f\nRFC 100  T  May 1999\n\nto",
-         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL}},
+         {RFC_PLACED_BY_TEXT, 6, 8, 9, NULL, NULL}},
         {"",
          "...\nlooks at each of them and keeps a copy\n...",
-         {RFC_PLACED_BY_TEXT, 7, 8, 9, NULL}},
-        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13, NULL}},
-        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL}},
-        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL}},
-        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0, NULL}},
+         {RFC_PLACED_BY_TEXT, 7, 8, 9, NULL, NULL}},
+        {"Section 2.", "Some words.", {RFC_PLACED_BY_TEXT, 12, 13, 13, NULL, NULL}},
+        {"2, pg. 3", "Other words.", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL}},
+        {"two", "", {RFC_PLACED_BY_SECTION, 10, 11, 11, NULL, NULL}},
+        {"GLOBAL", "Some words.", {RFC_PLACED_AT_TOP, 0, 0, 0, NULL, NULL}},
     };
 
     read_text("Top\n\n1.  One" WORDS PROSE "\n2.  Two" WORDS);

@@ -31,6 +31,8 @@ struct inquiry {
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */
+    bool has_texts;  /* a library has some */
+    struct buf gaps; /* the sentences that are still to be said, each with a NUL */
     struct nearby nearby;
     bool is_waiting, is_given_up; /* on the screen */
     int64_t draw_us;
@@ -48,17 +50,24 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need);
 /* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */
 enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t number,
                            struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
-/* Says what the answers lack. */
+/* Keeps what an answer lacks, to say it later. */
+void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps);
+/* Does that for an RFC, and closes it. */
+void inquiry_close(struct inquiry *q, struct consult_rfc *doc);
+/* Says what the answers lack, each sentence once. */
 void inquiry_tell_gaps(struct inquiry *q);
-/* Reports that nobody knows of something, and why. Returns the exit code. */
-enum cli_exit inquiry_nobody(struct inquiry *q, const char *what) DI_MUST_CHECK;
-/* Does rfc-index.txt list that number as "Not Issued"? */
-bool inquiry_is_not_issued(struct inquiry *q, uint32_t rfc);
-/* Reports that no RFC has that number. Returns the exit code. */
-enum cli_exit inquiry_not_issued(struct inquiry *q, uint32_t rfc) DI_MUST_CHECK;
-/* Reports why consult_text has failed with that error. Returns the exit code. */
-enum cli_exit inquiry_no_text(struct inquiry *q, uint32_t rfc, enum di_err err) DI_MUST_CHECK;
-/* Is there neither a text here nor a server that answers? */
-bool inquiry_has_nothing(struct inquiry *q);
+
+/* These report why there is no answer, and return the exit code. */
+
+/* Nobody knows of something. gaps: of that answer. */
+enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
+    DI_MUST_CHECK;
+/* That number has no text anywhere. */
+enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)
+    DI_MUST_CHECK;
+/* doc has a text_err. */
+enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc) DI_MUST_CHECK;
+/* Reports each of a few numbers that has no text anywhere. Returns whether all are such. */
+bool inquiry_tell_absent(struct inquiry *q, struct slice numbers);
 
 #endif

@@ -18,13 +18,17 @@ bool related_has_series(struct slice line);
 enum cli_exit related_expand_series(const struct options *o, struct events *e, struct slice line,
                                     struct buf *out) DI_MUST_CHECK;
 
+/* Says which of a few numbers have no text anywhere, so that nobody looks further. */
+void related_tell_absent(const struct options *o, struct peer *peer, struct events *e,
+                         struct slice numbers);
+
 /*
  * Fills an empty command with what the texts of `asked` cite, as far as they are here. Says what it
  * found. The result has no ranges if there is nothing to get.
  */
-enum di_err related_references(struct peer *peer, struct events *e, enum references which,
-                               const struct batch_command *asked, struct batch_command *out)
-    DI_MUST_CHECK;
+enum di_err related_references(const struct options *o, struct peer *peer, struct events *e,
+                               enum references which, const struct batch_command *asked,
+                               struct batch_command *out) DI_MUST_CHECK;
 
 /* Finds out which RFCs are obsolete while they are downloaded, in the thread "successors". */
 struct successors {

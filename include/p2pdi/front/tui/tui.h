@@ -93,9 +93,8 @@ struct tui_config {
     void (*fetch)(void *ctx, uint32_t rfc);
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
 
-    /* Fills what is known about an RFC beside its text; the screen frees it. NULL: nothing is. */
-    void (*notes)(void *library, const struct rfc_text *t, struct rfc_notes *out,
-                  struct consult_gaps *gaps);
+    /* Does what consult_open does; the screen closes doc. NULL: nothing is known beside the texts. */
+    void (*look_up)(void *library, unsigned parts, struct consult_rfc *doc);
     /*
      * Replaces *out and returns true if years and statuses are known anew. They are looked up again
      * when the number of documents changes. Does not wait; may be NULL, as the next two.

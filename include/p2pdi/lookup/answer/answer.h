@@ -19,7 +19,9 @@ struct search_results {
     bool is_corrected;                 /* that query has another spelling than the one asked for */
     bool has_all_words;                /* false: no text has them all */
     char remark[QUERY_BYTES_MAX + 32]; /* tells the user how the query was understood; may be "" */
-    bool has_searched;                 /* false: no library had any text */
+    uint32_t unsearched;      /* the one RFC that was named, if no library has its text; else 0 */
+    enum rfc_absence absence; /* of that RFC; the remark then tells it */
+    bool has_searched;        /* false: no library had any text */
 };
 
 /* X(name, its name in JSON) */
@@ -46,11 +48,11 @@ enum info_list {
 struct rfc_info {
     struct rfc_card card; /* for its relatives, see lists */
     struct number_set lists[INFO_LIST_COUNT];
-    bool has_text;      /* false: sections and references are not known */
-    bool has_errata;    /* false: nobody has errata.json */
-    bool is_cut;        /* the text is too long: later sections and references are missing */
-    bool is_unchecked;  /* with --trust: the signed list does not vouch for all of this */
-    bool is_not_issued; /* rfc-index.txt says that there is no RFC with this number */
+    bool has_text;     /* false: sections and references are not known */
+    bool has_errata;   /* false: nobody has errata.json */
+    bool is_cut;       /* the text is too long: later sections and references are missing */
+    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
+    enum rfc_absence absence;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
     } * sections;

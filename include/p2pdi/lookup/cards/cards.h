@@ -80,11 +80,11 @@ void cards_series(struct cards *c, enum rfc_series series, uint32_t number, stru
 const struct lineage *cards_lineage(struct cards *c);
 /* Visits the errata of an RFC in the order of their ids. Returns false if there is no errata.json. */
 bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *arg);
+/* Tells why rfc-index.txt lists no text for this number, unless a text is here all the same. */
+enum rfc_absence cards_absence(struct cards *c, uint32_t rfc);
 
 /* These are for --trust. Without it they return false or TRUST_RIGHT. */
 
-/* Does rfc-index.txt say that this number was never issued? Such a number has no card. */
-bool cards_is_not_issued(struct cards *c, uint32_t rfc);
 /* Was that part read from the file that the signed list names? */
 bool cards_are_signed(struct cards *c, enum cards_part part);
 /* Has the RFC a card that comes neither from the signed index nor from a signed text? */
@@ -95,6 +95,7 @@ enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text);
 enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc);
 
 bool cards_has_texts(struct cards *c);
+bool cards_has_text(struct cards *c, uint32_t rfc);
 /* Adds the RFCs whose texts are here. */
 void cards_texts(struct cards *c, struct number_set *out);
 /* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */

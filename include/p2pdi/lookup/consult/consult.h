@@ -1,71 +1,82 @@
 /*
- * The one way to what a library knows (docs/ARCHITECTURE.md, "The life of a search"). Commands,
+ * The one way to what the libraries know (docs/ARCHITECTURE.md, "The life of a search"). Commands,
  * screens and pages ask here, and print the answer and its gaps. This module opens the cards, the
  * full-text index and the other peers when a question needs them, and it applies the signed list.
  *
  * A struct consult serves one command, one page or one search on a screen. It does not notice later
- * changes of the library. One thread uses it, and that thread runs all callbacks except borrow.
+ * changes of a library. One thread uses it, and that thread runs all callbacks.
  *
- * Each question may fail with DI_CANCELLED, with DI_NOMEM, or because the library cannot be read.
+ * Each question may fail with DI_CANCELLED, with DI_NOMEM, or because a library cannot be read. It
+ * fills its gaps in any case.
  */
 #ifndef P2PDI_CONSULT_CONSULT_H
 #define P2PDI_CONSULT_CONSULT_H
 
 #include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/lookup/answer/search_json.h"
+#include "p2pdi/lookup/consult/gaps.h"
+#include "p2pdi/rfc/errata_place.h"
 #include "p2pdi/rfc/findings.h"
 
-struct asker;
+#define CONSULT_BORROW_MAX ((uint64_t)8 << 20) /* of a text from a peer; no RFC has 2 MB */
+
 struct consult;
 struct indexer;
 
 /* How much a question depends on other peers. */
 enum consult_need {
-    CONSULT_MAY_ADD,    /* this library has an answer */
+    CONSULT_MAY_ADD,    /* a library here has an answer */
     CONSULT_WOULD_HELP, /* its index is not ready */
     CONSULT_NEEDED      /* there is no answer without them */
 };
 
 typedef bool consult_peer_fn(void *arg, const struct wire_peer_row *row);
 
-/* The peers that offer a text, and the way to them. */
-struct consult_offers {
-    uint32_t rfc;
-    const struct wire_index_row *rows;
-    size_t count;
-    struct asker *asker;
+/* A wish for the list of peers. The callee calls visit for each one, until that returns false. */
+struct consult_walk {
+    enum consult_need need;
+    bool has_texts; /* a library here has some */
+    consult_peer_fn *visit;
+    void *arg;
 };
+/* Returns false if it leaves out all peers, since no server vouches for them at the moment. */
+typedef bool consult_walk_fn(void *arg, const struct consult_walk *walk);
 
 /* Each field that is left zero turns something off. The strings stay the caller's. */
 struct consult_config {
     const char *library; /* its directory, which need not exist */
-    const char
-        *second; /* another one, for the texts and facts that the first lacks; is not searched */
-    const char *state; /* what --state names; without it, each process reads the facts anew */
-    void *arg;         /* for all callbacks but trace */
+    const char *second;  /* another one, for all that the first lacks */
+    const char *state;   /* what --state names; without it, each process reads the facts anew */
+    void *arg;           /* for all callbacks but trace */
 
     /* With neither of these two, the texts here are not searched. */
     bool may_index;          /* the caller's thread may build the full-text index */
-    struct indexer *indexer; /* this peer's thread builds it */
-    bool skips_listing;      /* the library is not looked through for new texts */
+    struct indexer *indexer; /* this peer's thread builds that of the first library */
+    bool skips_listing;      /* the libraries are not looked through for new texts */
     bool takes_earlier;      /* while another reads new facts, the earlier ones will do */
 
-    /* Calls visit for each peer that may be asked, until that returns false. Is called once. */
-    void (*walk_peers)(void *arg, enum consult_need need, consult_peer_fn *visit, void *visit_arg);
-    bool may_send_words; /* these peers may hear what the user has typed */
-    int64_t late_us;     /* how long slow peers may delay briefs and notes; 0: the default */
+    consult_walk_fn *walk_peers;   /* those that may be asked for numbers */
+    consult_walk_fn *walk_hearers; /* those that may also hear what the user has typed */
+    int64_t late_us; /* how long slow peers may delay briefs and notes; 0: the default */
     peer_trace_fn *trace;
     void *trace_arg;
-    /* Downloads a text into the empty out, in another thread. Errors as for borrow_text. */
-    enum di_err (*borrow)(void *arg, const struct consult_offers *offers, struct buf *out);
-    bool knows_holders; /* borrow needs no rows, so the peers are not asked for them */
+    bool may_borrow; /* a text that is not here is downloaded into memory */
+    /* With --trust, signed facts that no library has are downloaded into the state directory. */
+    bool may_keep_signed;
+    /*
+     * For a peer, which reads its own library by itself and knows who holds the rest. Lists the offers
+     * of a text; *rows is for free(). The peers are then not asked for them.
+     */
+    enum di_err (*list_offers)(void *arg, uint32_t rfc, struct wire_index_row **rows,
+                               size_t *count);
 
     /* Should the question end? It is asked many times a second, so it also serves as a deadline. */
     bool (*is_cancelled)(void *arg);
     /* Gets a sentence when a step has taken a second. */
     void (*waiting)(void *arg, const char *sentence);
-    /* Is called while the caller's thread indexes, and with done == total at the end. */
+    /* Is called while the caller's thread indexes a library, and with done == total at the end. */
     void (*progress)(void *arg, size_t done, size_t total, uint64_t bytes);
 };
 
@@ -73,70 +84,112 @@ struct consult_config {
 enum di_err consult_new(const struct consult_config *cfg, struct consult **out) DI_MUST_CHECK;
 void consult_free(struct consult *c);
 
-/* ---- questions ------------------------------------------------------------------------------- */
-
 /* Finds the best RFCs. Free out->hits, also after a failure. */
 enum di_err consult_search(struct consult *c, const struct search_request *request,
-                           struct search_results *out) DI_MUST_CHECK;
+                           struct search_results *out, struct consult_gaps *gaps) DI_MUST_CHECK;
+
+/* ---- one RFC --------------------------------------------------------------------------------- */
+
+/* What a caller wants of an RFC. Each part brings those that it needs. */
+enum consult_part {
+    CONSULT_BYTES = 1 << 0, /* from a library here, or else from a peer */
+    CONSULT_TEXT = 1 << 1,  /* parsed */
+    CONSULT_INFO = 1 << 2,
+    CONSULT_CONTENTS = 1 << 3, /* the sections and references in the info; that needs no bytes */
+    CONSULT_CITERS = 1 << 4,   /* all of INFO_CITED_BY, even if the index must be built for that */
+    CONSULT_ABSENCE = 1 << 5,  /* only info.absence */
+    CONSULT_NOTES = 1 << 6,
+    /* These are left out if there is no text. The last three add findings to the notes. */
+    CONSULT_PLACES = 1 << 7,
+    CONSULT_SUCCESSORS = 1 << 8, /* reads the later RFCs, here or from peers, as does the next */
+    CONSULT_UPDATES = 1 << 9,
+    CONSULT_KEPT = 1 << 10, /* the findings that this peer keeps; that reads no text */
+    CONSULT_FINDINGS = CONSULT_SUCCESSORS | CONSULT_UPDATES
+};
+
+/* What the signed list says of a text that nobody has sent. */
+enum consult_listing {
+    CONSULT_NOT_TRUSTING,
+    CONSULT_NO_LIST,
+    CONSULT_ALLOWED,
+    CONSULT_NOT_ALLOWED
+};
+
+/* The caller sets rfc, and perhaps shown, and leaves the rest zero. */
+struct consult_rfc {
+    uint32_t rfc;
+    const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
+
+    /*
+     * Why there are no bytes. DI_NOT_FOUND: nobody who answers has a text that the signed list allows.
+     * DI_LIMIT: it is too large. DI_IO: the copy here cannot be read, and no peer has one. Otherwise
+     * the error of the last holder.
+     */
+    enum di_err text_err;
+    enum consult_listing listing; /* after DI_NOT_FOUND */
+    struct buf bytes;
+    bool is_borrowed;
+    struct rfc_text *text;
+
+    enum di_err info_err; /* DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
+    struct rfc_info info;
+    struct rfc_notes notes;
+    struct rfc_erratum_place *places; /* of the notes' errata, in the order of the text */
+    bool has_kept;                    /* CONSULT_KEPT has brought all findings that there are */
+    struct consult_gaps gaps;
+
+    unsigned parts; /* private: those that were looked up */
+};
 
 /*
- * Tells what is known about an RFC; without reads_text, not its own sections and references. Call
- * rfc_info_fini in any case. DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet.
+ * Looks up these parts, a sum of enum consult_part. Call it again for more, as `read` does, which
+ * prints before it waits. A lacking text or info is no failure. Call consult_close in any case.
  */
-enum di_err consult_info(struct consult *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
-    DI_MUST_CHECK;
-/* Is --trust on, and does the signed list not name that text? */
-bool consult_is_unlisted(uint32_t rfc);
-/* Completes INFO_CITED_BY of the last consult_info. It may have to build the index for that. */
-enum di_err consult_citers(struct consult *c, struct rfc_info *info) DI_MUST_CHECK;
-/* Writes the title that this library knows. Returns false and leaves out as it is if there is none. */
-bool consult_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
-/* Asks the peers if this library has no title for the RFC. Without an answer it is empty. */
-void consult_any_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
-/* Visits the RFCs whose texts are in this library, in ascending order, until visit returns false. */
-typedef bool consult_title_fn(void *arg, uint32_t rfc, const char *title);
-enum di_err consult_titles(struct consult *c, consult_title_fn *visit, void *arg) DI_MUST_CHECK;
-/* Visits what this library knows of these RFCs, perhaps twice. It asks no peers. */
+enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *doc) DI_MUST_CHECK;
+void consult_close(struct consult_rfc *doc);
+/* Writes an RFC's title. Returns false and leaves out empty if none is known. */
+bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE]);
+
+/* ---- many RFCs ------------------------------------------------------------------------------- */
+
+/*
+ * Visits what the libraries know of these RFCs, in ascending order, and asks no peers. With NULL it
+ * visits each RFC whose text is here, until visit returns false.
+ */
 typedef bool consult_card_fn(void *arg, const struct card_brief *card);
 enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
                           void *arg) DI_MUST_CHECK;
 /* Adds years, statuses and successors. Other peers are not asked about a range. */
-enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
-    DI_MUST_CHECK;
-/* Fills empty notes with what a reader shows beside the text. Free them in any case. */
-enum di_err consult_notes(struct consult *c, uint32_t rfc, struct rfc_notes *out) DI_MUST_CHECK;
-/*
- * Adds to those notes the findings of all sections of t. kinds: a sum of enum rfc_finding_kind.
- * It reads the later RFCs here, or else from peers.
- */
-enum di_err consult_findings(struct consult *c, const struct rfc_text *t, unsigned kinds,
-                             struct rfc_notes *notes) DI_MUST_CHECK;
-/*
- * Adds the findings that the peer keeps, and reads no text. Call it behind consult_info, which opens
- * their file, and consult_notes. false: consult_findings may find more.
- */
-bool consult_kept_findings(struct consult *c, const struct rfc_text *t, struct rfc_notes *notes);
+enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
+                           struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/*
- * Fills the empty out with a text from this library, or else from a peer. DI_NOT_FOUND: nobody who
- * answers has one that the signed list allows. DI_LIMIT: it is too large. DI_IO: the copy here cannot
- * be read, and no peer has one.
- */
-enum di_err consult_text(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
-/* Does the same, but asks only the peers. */
-enum di_err consult_borrow(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
+/* The caller sets the first three, and leaves the rest zero. */
+struct consult_holders {
+    struct slice pattern; /* rfc/pattern.h; empty: all documents */
+    bool (*visit)(void *arg, const struct rfc_entry *e);
+    void *arg;
+
+    struct briefs briefs; /* of the documents that were visited; free them in any case */
+    size_t silent;        /* peers that did not tell what they have */
+    bool has_own;         /* a library here was listed, and has documents */
+    struct consult_gaps gaps;
+};
+/* Visits each offer of the peers that fits, and each document here that none of them offers. */
+enum di_err consult_holders(struct consult *c, struct consult_holders *h) DI_MUST_CHECK;
 
 struct consult_stock {
     struct number_set texts;
     size_t unindexed; /* of them; all, without may_index */
     bool is_indexing; /* by another thread or process */
 };
-/* Tells what the library has, and indexes nothing. Free out->texts in any case. */
-enum di_err consult_stock(struct consult *c, struct consult_stock *out) DI_MUST_CHECK;
-/* Brings the cards and the full-text index up to date, so that no later question waits for that. */
-enum di_err consult_prepare(struct consult *c) DI_MUST_CHECK;
+/*
+ * Tells what the first library has. prepares: it first brings the cards and the full-text index up to
+ * date, so that no later question waits for that. Free out->texts in any case.
+ */
+enum di_err consult_stock(struct consult *c, bool prepares, struct consult_stock *out)
+    DI_MUST_CHECK;
 
-/* These three answer other peers from this library's index (PROTOCOL.md, "Searching"). */
+/* ---- for other peers: only from the first library (PROTOCOL.md, "Searching") ----------------- */
 
 /* Fills empty holdings. Free them in any case, as the results of the next two. */
 enum di_err consult_holdings(struct consult *c, struct holdings *out) DI_MUST_CHECK;
@@ -145,31 +198,7 @@ enum di_err consult_scores(struct consult *c, const struct search_query *q, bool
                            struct scores *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs, whatever their rank. */
 enum di_err consult_describe(struct consult *c, const struct search_query *q,
-                             const struct number_set *rfcs, struct search_results *out)
-    DI_MUST_CHECK;
-
-/* ---- what the answers lack ------------------------------------------------------------------- */
-
-#define CONSULT_GAPS_MAX 20
-#define CONSULT_SENTENCE_SIZE 160
-
-struct consult_gaps {
-    /* The caller shows these with the answer. The most important comes first. */
-    char sentences[CONSULT_GAPS_MAX][CONSULT_SENTENCE_SIZE];
-    size_t count;
-
-    /* These help to explain an empty answer. */
-    bool has_texts;   /* the library has some */
-    bool has_index;   /* its full-text index was used */
-    bool is_indexing; /* that index is not complete */
-    bool
-        is_unchecked; /* with --trust: the list does not vouch for the last briefs, notes or text */
-    bool is_early;    /* asking again in a moment may bring more */
-    bool lacks_later; /* the last consult_findings did not get every later RFC */
-    bool has_unable;  /* some of them cannot search */
-};
-
-/* Tells what the answers so far lack. */
-void consult_gaps(struct consult *c, struct consult_gaps *out);
+                             const struct number_set *rfcs, struct search_results *out,
+                             struct consult_gaps *gaps) DI_MUST_CHECK;
 
 #endif

@@ -42,6 +42,7 @@ struct peer_config {
     const char *library;     /* directory */
     bool may_only_serve;     /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;     /* never registers, and tells nobody where it listens */
+    bool keeps_words;        /* its user has not chosen the servers, so their peers get no search */
     bool hashes_anew;        /* reads all files, whatever the cache of hashes says */
     uint16_t twin_port;      /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */

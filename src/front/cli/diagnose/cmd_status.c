@@ -251,7 +251,7 @@ static enum di_err fill(struct inquiry *q, void *arg)
     struct sheet *s = arg;
     const char *library = options_text(s->options, OPT_SHARE);
     const char *state = options_text(s->options, OPT_STATE);
-    const enum di_err err = consult_stock(q->consult, &s->stock);
+    const enum di_err err = consult_stock(q->consult, false, &s->stock);
 
     if (err != DI_OK)
         return err;

@@ -162,12 +162,12 @@ static enum cli_exit download(struct get *g, struct peer *peer, const struct bat
 }
 
 /* Gets what the RFCs of the command cite. What is lacking of that makes the result incomplete. */
-static enum cli_exit download_references(struct get *g, enum references which,
-                                         const struct batch_command *c)
+static enum cli_exit download_references(const struct options *o, struct get *g,
+                                         enum references which, const struct batch_command *c)
 {
     struct batch_command cited;
     enum cli_exit code = CLI_EXIT_OK;
-    enum di_err err = related_references(g->peer, g->events, which, c, &cited);
+    enum di_err err = related_references(o, g->peer, g->events, which, c, &cited);
 
     if (err != DI_OK)
         code = events_fail(g->events, CLI_EXIT_INCOMPLETE, "the same command again",
@@ -230,7 +230,7 @@ static enum cli_exit open_peer(const struct options *o, struct get *g, const str
 }
 
 static enum cli_exit run(const struct options *o, struct get *g, const struct nearby *n,
-                         const struct batch_command *c)
+                         const struct batch_command *c, struct slice numbers)
 {
     const char *with = options_text(o, OPT_WITH_REFERENCES);
     enum references which = REFERENCES_NONE;
@@ -246,8 +246,10 @@ static enum cli_exit run(const struct options *o, struct get *g, const struct ne
     }
     g->peer = own.peer;
     code = download(g, own.peer, c);
+    if (code == CLI_EXIT_NOBODY || code == CLI_EXIT_INCOMPLETE)
+        related_tell_absent(o, own.peer, g->events, numbers);
     if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
-        enum cli_exit second = download_references(g, which, c);
+        enum cli_exit second = download_references(o, g, which, c);
         code = second != CLI_EXIT_OK ? second : code;
     }
     successors_tell(&g->successors, own.peer, g->events);
@@ -280,7 +282,8 @@ enum cli_exit cmd_get(const struct options *o, struct events *e)
     if (code == CLI_EXIT_OK) {
         o = has_series ? o : nearby_server(o, e, &nearby);
         successors_init(&g.successors, o, &c);
-        code = run(o, &g, &nearby, &c);
+        code = run(o, &g, &nearby, &c,
+                   (struct slice){buf_bytes(&typed) + strlen("get"), line.n - strlen("get")});
         successors_fini(&g.successors);
     }
     buf_fini(&typed);

@@ -200,8 +200,10 @@ static void count_text(void *arg, uint32_t rfc, const char *name)
 /* The library is as good without the index, so a failure here does not change the exit code. */
 static enum di_err build_index(struct inquiry *q, void *arg)
 {
-    const enum di_err err = consult_prepare(q->consult);
+    struct consult_stock stock;
+    const enum di_err err = consult_stock(q->consult, true, &stock);
     (void)arg;
+    number_set_fini(&stock.texts);
     if (err == DI_CANCELLED)
         events_say(q->events, "the first search will index the rest");
     else if (err != DI_OK)

@@ -39,11 +39,8 @@ struct check {
 
 /* What is known about the RFC whose citations are being judged. */
 struct known {
-    struct rfc_notes notes;
-    struct rfc_text *text; /* NULL: no section is cited, or nobody has the text */
-    struct rfc_erratum_place *places;
+    struct consult_rfc doc; /* has no text if no section is cited */
     struct rfc_anchors anchors;
-    bool is_not_issued, is_unchecked;
 };
 
 /* ---- collecting ------------------------------------------------------------------------------ */
@@ -113,31 +110,31 @@ static bool begins_line(const struct rfc_text *t, const char *number)
 
 static void judge(struct known *k, const struct rfc_citation *at, struct verdict *v)
 {
-    const struct rfc_text *t = k->text;
+    const struct rfc_text *t = k->doc.text;
     struct rfc_section place;
     const struct rfc_section *s =
         t != NULL && rfc_anchor_lines_among(t, at->anchor, &k->anchors, &place)
             ? rfc_text_section_at(t, place.line)
             : NULL;
 
-    if (k->is_not_issued) {
+    if (k->doc.info.absence == RFC_NOT_ISSUED) {
         v->kind = "not_issued";
     } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
-        v->successor = rfc_notes_successor(&k->notes, (size_t)(s - t->sections));
+        v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
     } else if (!at->is_sure || !rfc_anchor_number(at->anchor, v->section)) {
         v->section[0] = '\0';
     } else if (t != NULL && !begins_line(t, v->section)) {
         v->kind = "no_section";
     }
-    for (size_t i = 0; s != NULL && i < k->notes.errata_count; i++) {
-        const struct rfc_erratum_place *p = &k->places[i];
+    for (size_t i = 0; s != NULL && i < k->doc.notes.errata_count; i++) {
+        const struct rfc_erratum_place *p = &k->doc.places[i];
 
         if (p->erratum->state == RFC_ERRATUM_VERIFIED && p->erratum->technical &&
             p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(t, p->line) == s)
             (void)number_set_add(&v->errata, p->erratum->id);
     }
-    if (v->kind == NULL && k->notes.current.count > 0)
+    if (v->kind == NULL && k->doc.notes.current.count > 0)
         v->kind = "obsolete";
     else if (v->kind == NULL && v->errata.count > 0)
         v->kind = "erratum";
@@ -146,13 +143,13 @@ static void judge(struct known *k, const struct rfc_citation *at, struct verdict
 static void append_sentence(struct buf *out, uint32_t rfc, const struct known *k,
                             const struct verdict *v)
 {
-    const bool is_obsolete = k->notes.current.count > 0;
+    const bool is_obsolete = k->doc.notes.current.count > 0;
 
     buf_printf(out, "RFC %u", rfc);
     if (v->section[0] != '\0')
         buf_printf(out, " %s %s", text_is_digit(v->section[0]) ? "section" : "appendix",
                    v->section);
-    buf_append_str(out, k->is_not_issued ? " was never issued" : "");
+    buf_append_str(out, k->doc.info.absence == RFC_NOT_ISSUED ? " was never issued" : "");
     if (strcmp(v->kind, "no_section") == 0)
         buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
     if (is_obsolete) {
@@ -161,7 +158,7 @@ static void append_sentence(struct buf *out, uint32_t rfc, const struct known *k
             buf_printf(out, "%u#%s %s", v->successor->rfc, v->successor->section,
                        v->successor->title);
         else
-            rfc_notes_list(out, &k->notes.current);
+            rfc_notes_list(out, &k->doc.notes.current);
     } else if (v->errata.count > 0) {
         buf_printf(out, " has %s",
                    v->errata.count == 1 ? "a verified technical erratum:"
@@ -169,7 +166,7 @@ static void append_sentence(struct buf *out, uint32_t rfc, const struct known *k
         for (size_t i = 0; i < v->errata.count; i++)
             buf_printf(out, "%s %u", i > 0 ? "," : "", v->errata.at[i]);
     }
-    buf_append_str(out, k->is_unchecked ? " (unchecked)" : "");
+    buf_append_str(out, k->doc.gaps.is_unchecked ? " (unchecked)" : "");
 }
 
 static void append_finding(struct check *c, const struct cited *cited, const struct known *k,
@@ -191,7 +188,7 @@ static void append_finding(struct check *c, const struct cited *cited, const str
     json_u64(out, "rfc", cited->at.rfc);
     json_text(out, "section", v->section);
     json_text(out, "kind", v->kind);
-    json_numbers(out, "current", k->notes.current.rfcs, k->notes.current.count);
+    json_numbers(out, "current", k->doc.notes.current.rfcs, k->doc.notes.current.count);
     if (v->successor != NULL) {
         json_object_begin(out, "successor");
         json_u64(out, "rfc", v->successor->rfc);
@@ -200,7 +197,7 @@ static void append_finding(struct check *c, const struct cited *cited, const str
         json_object_end(out);
     }
     json_numbers(out, "errata", v->errata.at, v->errata.count);
-    if (k->is_unchecked)
+    if (k->doc.gaps.is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);
 }
@@ -221,60 +218,36 @@ static bool is_said_by(const struct cited *x, const struct cited *other)
 
 /* ---- looking up ------------------------------------------------------------------------------ */
 
-/* Leaves k->text NULL if nobody has it. *no_text says why. */
-static enum di_err look_up(struct consult *consult, uint32_t rfc, bool needs_text, struct known *k,
-                           enum di_err *no_text)
-{
-    struct consult_gaps gaps;
-    struct buf bytes;
-    enum di_err err = DI_OK;
-
-    buf_init(&bytes, SIZE_MAX / 2); /* the library and the download have their limits */
-    *no_text = needs_text ? consult_text(consult, rfc, &bytes) : DI_OK;
-    if (needs_text && *no_text == DI_OK)
-        err = rfc_text_new(rfc, (struct slice){buf_bytes(&bytes), bytes.len}, &k->text);
-    buf_fini(&bytes);
-    if (err == DI_OK)
-        err = consult_notes(consult, rfc, &k->notes);
-    consult_gaps(consult, &gaps);
-    k->is_unchecked = gaps.is_unchecked;
-    if (err != DI_OK || k->text == NULL)
-        return err;
-    k->places = calloc(k->notes.errata_count + 1, sizeof(*k->places));
-    if (k->places == NULL)
-        return DI_NOMEM;
-    err = rfc_errata_place(k->text, k->notes.errata, k->notes.errata_count, k->places);
-    return err != DI_OK ? err
-                        : consult_findings(consult, k->text, RFC_FINDING_SUCCESSOR, &k->notes);
-}
-
 /* Judges the citations from first to end, which are all of one RFC. */
 static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *first,
                              struct cited *end)
 {
     const uint32_t rfc = first->at.rfc;
-    struct known k = {0};
-    enum di_err no_text;
+    struct known k = {.doc.rfc = rfc};
+    struct consult_rfc *doc = &k.doc;
     bool needs_text = false;
 
     for (const struct cited *x = first; x < end; x++)
         needs_text |= x->at.anchor[0] != '\0';
 
-    const enum di_err err = look_up(in->consult, rfc, needs_text, &k, &no_text);
-    const bool is_unknown = err == DI_OK && k.notes.year == 0 && k.text == NULL;
+    enum di_err err = consult_open(
+        in->consult,
+        needs_text ? CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS : CONSULT_NOTES, doc);
+    const bool is_unknown = err == DI_OK && doc->notes.year == 0 && doc->text == NULL;
 
-    k.is_not_issued = is_unknown && inquiry_is_not_issued(in, rfc);
-    if (is_unknown && !k.is_not_issued) {
+    if (is_unknown)
+        err = consult_open(in->consult, CONSULT_ABSENCE, doc);
+    if (is_unknown && doc->info.absence != RFC_NOT_ISSUED) {
         char what[256];
 
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + first->path, first->at.line, rfc);
-        c->code = inquiry_nobody(in, what);
+        c->code = inquiry_nobody(in, &doc->gaps, what);
     } else if (err == DI_OK && !is_unknown) {
-        c->code = no_text == DI_OK ? c->code : inquiry_no_text(in, rfc, no_text);
-        c->lacks_index |= !k.notes.has_index;
-        c->lacks_errata |= needs_text && !k.notes.has_errata;
-        c->is_unchecked |= k.is_unchecked;
+        c->code = doc->text_err == DI_OK ? c->code : inquiry_no_text(in, doc);
+        c->lacks_index |= !doc->notes.has_index;
+        c->lacks_errata |= needs_text && !doc->notes.has_errata;
+        c->is_unchecked |= doc->gaps.is_unchecked;
     }
     for (struct cited *x = first; x < end && err == DI_OK; x++) {
         struct verdict v = {0};
@@ -289,9 +262,7 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         number_set_fini(&v.errata);
     }
     free(k.anchors.at);
-    free(k.places);
-    rfc_text_free(k.text);
-    rfc_notes_fini(&k.notes);
+    inquiry_close(in, doc);
     return err;
 }
 

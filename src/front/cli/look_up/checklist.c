@@ -33,15 +33,13 @@ static void add(void *arg, const struct rfc_requirement *r)
     event_json_end(&c->out);
 }
 
-enum cli_exit checklist_print(struct inquiry *in, const struct rfc_text *t,
-                              const struct rfc_section *s, const struct rfc_notes *notes)
+enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
+                              const struct rfc_section *s)
 {
-    struct consult_gaps gaps;
+    const struct rfc_text *t = doc->text;
+    const struct rfc_notes *notes = &doc->notes;
+    struct checklist c = {.events = in->events, .is_unchecked = doc->gaps.is_unchecked};
     char none[CONSULT_SENTENCE_SIZE];
-
-    consult_gaps(in->consult, &gaps);
-
-    struct checklist c = {.events = in->events, .is_unchecked = gaps.is_unchecked};
 
     buf_init(&c.out, EVENTS_RESULT_MAX);
 

@@ -5,8 +5,7 @@
 #include "p2pdi/front/setup/inquiry.h"
 
 /* Prints those of a section, or all if it is NULL. The text has no notes between its lines. */
-enum cli_exit checklist_print(struct inquiry *in, const struct rfc_text *t,
-                              const struct rfc_section *s, const struct rfc_notes *notes)
-    DI_MUST_CHECK;
+enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
+                              const struct rfc_section *s) DI_MUST_CHECK;
 
 #endif

@@ -112,7 +112,7 @@ static void add_successors(struct sheet *s, const struct rfc_info *info)
     buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");
     for (size_t i = 0; i < current->count; i++) {
         char title[RFC_TITLE_SIZE];
-        consult_any_title(s->consult, current->at[i], title);
+        (void)consult_title(s->consult, current->at[i], true, title);
         const size_t start = s->out.len;
         buf_printf(&s->out, "    RFC %u%s", current->at[i], title[0] != '\0' ? "  " : "");
         output_wrap(&s->out, s->out.len - start, slice_of(title));
@@ -180,8 +180,13 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
     add_citations(s, "References", &info->lists[INFO_UNDIVIDED]);
     if (info->lists[INFO_UNDIVIDED].count > 0)
         add_row(s, "", "(the text does not say which of these are normative)");
-    if (!info->has_text)
+    if (info->absence != RFC_NOT_ABSENT) {
+        (void)snprintf(name, sizeof name, "RFC %u %s", info->card.rfc,
+                       rfc_absence_text(info->absence));
+        add_row(s, "Text", name);
+    } else if (!info->has_text) {
         add_row(s, "References", "not known without the text");
+    }
     add_errata(s, info);
 }
 
@@ -195,8 +200,9 @@ static void flush(struct inquiry *in, struct asked *a, struct buf *out)
 }
 
 /* Only the full-text index knows who cites an RFC. So the rest is shown before that is made. */
-static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_info *info)
+static enum di_err print_info(struct inquiry *in, struct asked *a, struct consult_rfc *doc)
 {
+    const struct rfc_info *info = &doc->info;
     struct events *e = in->events;
     size_t columns = output_columns();
     struct sheet s = {.consult = in->consult,
@@ -208,7 +214,7 @@ static enum di_err print_info(struct inquiry *in, struct asked *a, struct rfc_in
         add_facts(&s, info);
         flush(in, a, &s.out);
     }
-    enum di_err err = consult_citers(in->consult, info);
+    enum di_err err = consult_open(in->consult, CONSULT_CITERS, doc);
     if (err == DI_OK && e->json) {
         event_json_begin(&s.out, "info", events_since_start_us(e));
         search_json_info(&s.out, info);
@@ -243,27 +249,23 @@ static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_in
 
 static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
 {
-    struct rfc_info info;
+    struct consult_rfc doc = {.rfc = rfc};
     char what[48];
     const bool is_cited = options_flag(&in->options, OPT_BIBTEX);
-    enum di_err err = consult_info(in->consult, rfc, !is_cited, &info);
-    if (err == DI_OK && is_cited && info.card.title[0] == '\0')
-        err = DI_NOT_FOUND;
-    if (signals_exit_code() != 0) {
+    enum di_err err = consult_open(in->consult, is_cited ? CONSULT_INFO : CONSULT_CONTENTS, &doc);
+    const bool is_known = doc.info_err == DI_OK && !(is_cited && doc.info.card.title[0] == '\0');
+    (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
+    if (signals_exit_code() != 0)
         err = DI_CANCELLED;
-    } else if (err == DI_OK && is_cited) {
-        print_entry(in, a, &info);
-    } else if (err == DI_OK) {
-        err = print_info(in, a, &info);
-    } else if (err == DI_NOT_FOUND && info.is_not_issued) {
-        a->code = inquiry_not_issued(in, rfc);
-        err = DI_OK;
-    } else if (err == DI_NOT_FOUND) {
-        (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
-        a->code = inquiry_nobody(in, what);
-        err = DI_OK;
-    }
-    rfc_info_fini(&info);
+    else if (err == DI_OK && is_known && is_cited)
+        print_entry(in, a, &doc.info);
+    else if (err == DI_OK && is_known)
+        err = print_info(in, a, &doc);
+    else if (err == DI_OK && doc.info.absence != RFC_NOT_ABSENT)
+        a->code = inquiry_absent(in, rfc, doc.info.absence);
+    else if (err == DI_OK)
+        a->code = inquiry_nobody(in, &doc.gaps, what);
+    inquiry_close(in, &doc);
     return err;
 }
 

@@ -29,47 +29,35 @@ struct reading {
     struct number_set parts; /* of that series */
     struct briefs briefs;    /* of these, until the screen takes them */
     enum cli_exit code;
-    uint32_t last_rfc; /* the last text that was opened, which the reader asks for again: */
-    struct buf last;
+    struct consult_rfc doc; /* the one that the command names */
+    bool has_borrowed;      /* the text that the reader has got last */
 };
-
-static enum di_err load_text(struct reading *r, uint32_t rfc)
-{
-    if (r->last_rfc == rfc)
-        return DI_OK;
-    buf_clear(&r->last);
-
-    const enum di_err err = consult_text(r->inquiry->consult, rfc, &r->last);
-
-    r->last_rfc = err == DI_OK ? rfc : 0;
-    return err;
-}
 
 /* For the reader; *bytes are for free(). DI_NOT_FOUND: neither the library nor a peer has it. */
 static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     struct reading *r = ctx;
-    const enum di_err err = load_text(r, rfc);
+    struct consult_rfc other = {.rfc = rfc}, *doc = rfc == r->doc.rfc ? &r->doc : &other;
+    enum di_err err = consult_open(r->inquiry->consult, CONSULT_BYTES, doc);
 
     inquiry_end_wait(r->inquiry);
-    if (err != DI_OK)
-        return err;
-    *len = r->last.len;
-    *bytes = malloc(*len + 1);
-    if (*bytes == NULL)
-        return DI_NOMEM;
-    memcpy(*bytes, buf_bytes(&r->last), *len);
-    return DI_OK;
+    err = err == DI_OK ? doc->text_err : err;
+    r->has_borrowed = doc->is_borrowed;
+    *len = doc->bytes.len;
+    if (err == DI_OK && (*bytes = malloc(*len + 1)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK)
+        memcpy(*bytes, buf_bytes(&doc->bytes), *len);
+    consult_close(&other);
+    return err;
 }
 
-static void find_notes(void *ctx, const struct rfc_text *t, struct rfc_notes *out,
-                       struct consult_gaps *gaps)
+static void look_up(void *ctx, unsigned parts, struct consult_rfc *doc)
 {
     const struct reading *r = ctx;
 
-    (void)!consult_notes(r->inquiry->consult, t->rfc, out); /* the text is shown in any case */
-    (void)!consult_findings(r->inquiry->consult, t, RFC_FINDINGS_ALL, out);
-    consult_gaps(r->inquiry->consult, gaps);
+    doc->is_borrowed = r->has_borrowed;
+    (void)!consult_open(r->inquiry->consult, parts, doc); /* the text is shown in any case */
     inquiry_end_wait(r->inquiry);
 }
 
@@ -147,15 +135,14 @@ static void format_lines(struct buf *out, const struct rfc_text *t, const char *
     }
 }
 
-static void format_event(struct buf *out, const struct reading *r, const struct rfc_text *t,
-                         const struct rfc_section *s, const struct buf *lines,
-                         const struct rfc_notes *notes)
+static void format_event(struct buf *out, const struct reading *r, const struct rfc_section *s,
+                         const struct buf *lines)
 {
+    const struct rfc_text *t = r->doc.text;
+    const struct rfc_notes *notes = &r->doc.notes;
     const struct rfc_finding *successor =
         s == NULL ? NULL : rfc_notes_successor(notes, (size_t)(s - t->sections));
-    struct consult_gaps gaps;
 
-    consult_gaps(r->inquiry->consult, &gaps);
     event_json_begin(out, "text", events_since_start_us(r->inquiry->events));
     json_u64(out, "rfc", t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
@@ -167,7 +154,7 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
         json_text(out, "section", successor->section);
         json_object_end(out);
     }
-    if (gaps.is_unchecked)
+    if (r->doc.gaps.is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);
 }
@@ -190,50 +177,37 @@ static void tell_successors(struct events *e, const struct rfc_text *t, const st
     buf_fini(&said);
 }
 
-static enum cli_exit print(struct events *e, struct reading *r, struct rfc_text *t,
-                           const struct rfc_section *s)
+static enum cli_exit print(struct events *e, struct reading *r, const struct rfc_section *s)
 {
-    struct consult *c = r->inquiry->consult;
-    struct rfc_notes notes = {0};
+    struct consult_rfc *doc = &r->doc;
     enum cli_exit code = CLI_EXIT_OK;
     struct buf lines, event;
+    bool complete = rfc_notes_insert(doc->text, &doc->notes, RFC_NOTES_VERIFIED) == DI_OK;
 
     buf_init(&lines, EVENTS_RESULT_MAX);
     buf_init(&event, EVENTS_RESULT_MAX);
-    (void)!consult_notes(c, r->place.rfc, &notes); /* the text is shown in any case */
-
-    bool complete = rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK;
-
-    format_lines(&lines, t, r->place.anchor, !e->json);
+    format_lines(&lines, doc->text, r->place.anchor, !e->json);
     complete = complete && buf_status(&lines) == DI_OK;
     if (!e->json) /* at once, since the findings may have to wait for other peers */
         code = events_table(e, &lines, complete);
     if (s != NULL && (e->json || e->level != EVENTS_QUIET))
-        (void)!consult_findings(c, t, RFC_FINDINGS_ALL, &notes);
+        (void)!consult_open(r->inquiry->consult, CONSULT_FINDINGS, doc);
     if (e->json) {
-        format_event(&event, r, t, s, &lines, &notes);
+        format_event(&event, r, s, &lines);
         code = events_table(e, &event, complete);
     }
-    tell_successors(e, t, s, &notes);
     buf_fini(&event);
     buf_fini(&lines);
-    rfc_notes_fini(&notes);
     return code;
 }
 
-static enum cli_exit print_checklist(struct inquiry *in, const struct rfc_text *t,
+static enum cli_exit print_checklist(struct inquiry *in, struct consult_rfc *doc,
                                      const struct rfc_section *s)
 {
-    struct rfc_notes notes = {0};
-
-    (void)!consult_notes(in->consult, t->rfc, &notes); /* the checklist says what it lacks */
-
-    const enum cli_exit code = checklist_print(in, t, s, &notes);
+    const enum cli_exit code = checklist_print(in, doc, s);
 
     if (s != NULL && in->events->level != EVENTS_QUIET)
-        (void)!consult_findings(in->consult, t, RFC_FINDINGS_ALL, &notes);
-    tell_successors(in->events, t, s, &notes);
-    rfc_notes_fini(&notes);
+        (void)!consult_open(in->consult, CONSULT_FINDINGS, doc);
     return code;
 }
 
@@ -250,16 +224,18 @@ bool cmd_read_has_terminal(const struct events *e)
 }
 
 /* Adds a row to the list on the screen. No other thread runs yet. */
-static bool add_row(void *arg, uint32_t rfc, const char *title)
+static bool add_row(void *arg, const struct card_brief *card)
 {
     struct reading *r = arg;
     struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
 
     if (row == NULL)
-        r->code = inquiry_no_text(r->inquiry, r->place.rfc, DI_NOMEM);
+        r->code = events_fail(r->inquiry->events, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
+                              "cannot start");
     else
-        *row = (struct snap_rfc){
-            .rfc = rfc, .state = SNAP_RFC_HELD, .title = shared_text_new(slice_of(title))};
+        *row = (struct snap_rfc){.rfc = card->rfc,
+                                 .state = SNAP_RFC_HELD,
+                                 .title = shared_text_new(slice_of(card->title))};
     return row != NULL;
 }
 
@@ -278,16 +254,18 @@ static bool hand_over_briefs(void *library, size_t documents, struct briefs *out
 
 static void add_parts(struct reading *r)
 {
+    struct consult_gaps gaps;
+
     if (r->parts.count < 2)
         return;
     /* The list is shown also without years and statuses. */
     (void)!consult_briefs(r->inquiry->consult, &(struct briefs_question){.rfcs = &r->parts},
-                          &r->briefs);
+                          &r->briefs, &gaps);
     for (size_t i = 0; i < r->parts.count && r->code == CLI_EXIT_OK; i++) {
         char title[RFC_TITLE_SIZE];
 
-        consult_any_title(r->inquiry->consult, r->parts.at[i], title);
-        (void)add_row(r, r->parts.at[i], title);
+        (void)consult_title(r->inquiry->consult, r->parts.at[i], true, title);
+        (void)add_row(r, &(struct card_brief){.rfc = r->parts.at[i], .title = title});
     }
 }
 
@@ -297,13 +275,14 @@ static enum cli_exit show(struct events *e, struct reading *r)
     struct tui_config cfg = {.kind = r->parts.count > 1 ? TUI_LIBRARY : TUI_PEER,
                              .title = r->series_name,
                              .open = open_text,
-                             .notes = find_notes,
+                             .look_up = look_up,
                              .briefs = hand_over_briefs,
                              .library = r,
                              .read_rfc = r->place.rfc,
                              .read_section = r->place.anchor};
 
     add_parts(r);
+    inquiry_note(r->inquiry, &r->doc.gaps);
     /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
     inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
     r->inquiry->screen = &waits;
@@ -319,7 +298,7 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
                                           .has_index = options_flag(&in->options, OPT_SEARCH),
                                           .wake_fd = r->screen.wake};
     struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
-    const enum di_err err = consult_titles(in->consult, add_row, r);
+    const enum di_err err = consult_cards(in->consult, NULL, add_row, r);
     char why[256];
 
     if (err != DI_OK || r->code != CLI_EXIT_OK)
@@ -343,8 +322,9 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_text *t)
+static enum cli_exit read_text(struct events *e, struct reading *r)
 {
+    const struct rfc_text *t = r->doc.text;
     const struct options *o = &r->inquiry->options;
     const struct rfc_section *s = rfc_anchor_find(t, r->place.anchor);
     char number[RFC_SECTION_SIZE];
@@ -353,10 +333,14 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
         return fail_to_find(e, t, number);
     if (opens_screen(o, e))
         return show(e, r);
+    (void)!consult_open(r->inquiry->consult, CONSULT_NOTES,
+                        &r->doc); /* the text is shown in any case */
 
-    enum cli_exit code =
-        options_flag(o, OPT_REQUIREMENTS) ? print_checklist(r->inquiry, t, s) : print(e, r, t, s);
+    const enum cli_exit code = options_flag(o, OPT_REQUIREMENTS)
+                                   ? print_checklist(r->inquiry, &r->doc, s)
+                                   : print(e, r, s);
 
+    tell_successors(e, t, s, &r->doc.notes);
     if (r->place.anchor[0] != '\0' &&
         !rfc_anchor_lines(t, r->place.anchor, &(struct rfc_section){0}))
         events_say(e, "#%s names no section, so this is the whole RFC", r->place.anchor);
@@ -365,17 +349,14 @@ static enum cli_exit read_text(struct events *e, struct reading *r, struct rfc_t
 
 static enum di_err read_rfc(struct inquiry *in, struct reading *r)
 {
-    struct rfc_text *t = NULL;
-    enum di_err err = load_text(r, r->place.rfc);
+    r->doc = (struct consult_rfc){.rfc = r->place.rfc};
 
-    if (err != DI_OK && err != DI_NOT_FOUND && !in->has_looked &&
-        access(options_text(&in->options, OPT_SHARE), R_OK | X_OK) != 0)
-        return err; /* the whole library cannot be read */
+    const enum di_err err = consult_open(in->consult, CONSULT_TEXT, &r->doc);
+
     if (err == DI_OK)
-        err = rfc_text_new(r->place.rfc, (struct slice){buf_bytes(&r->last), r->last.len}, &t);
-    r->code = err == DI_OK ? read_text(in->events, r, t) : inquiry_no_text(in, r->place.rfc, err);
-    rfc_text_free(t);
-    return DI_OK;
+        r->code = r->doc.text != NULL ? read_text(in->events, r) : inquiry_no_text(in, &r->doc);
+    inquiry_close(in, &r->doc);
+    return err;
 }
 
 /* Prints all parts, one behind the other. The reader opens the first one that can be read. */
@@ -431,13 +412,11 @@ enum cli_exit cmd_read(const struct options *o, struct events *e)
         err == DI_OK ? parse(o, e, &r)
                      : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
 
-    r.screen.filled = true;          /* no other thread fills it */
-    buf_init(&r.last, SIZE_MAX / 2); /* the library and the download have their limits */
+    r.screen.filled = true; /* no other thread fills it */
     if (code == CLI_EXIT_OK)
         code = inquiry_run(o, e, read_any, &r);
     top_screen_fini(&r.screen);
     number_set_fini(&r.parts);
     briefs_fini(&r.briefs);
-    buf_fini(&r.last);
     return code != CLI_EXIT_OK ? code : r.code;
 }

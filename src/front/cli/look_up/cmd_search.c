@@ -94,25 +94,25 @@ static size_t rows_of(size_t bytes)
 }
 
 /* Returns the rows that are left for hits. Without a limit from the user, the screen is the limit. */
-static size_t rows_for_hits(struct inquiry *in, const struct search_results *r)
+static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
+                            const struct consult_gaps *gaps)
 {
-    struct consult_gaps gaps;
     size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
     if (in->options.set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
-    consult_gaps(in->consult, &gaps);
-    for (size_t i = 0; i < gaps.count; i++)
-        taken += rows_of(strlen("p2pdi: ") + strlen(gaps.sentences[i]));
+    for (size_t i = 0; i < gaps->count; i++)
+        taken += rows_of(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
     return output_rows() > taken ? output_rows() - taken : 0;
 }
 
-static enum cli_exit show_hits(struct inquiry *in, const struct search_results *r)
+static enum cli_exit show_hits(struct inquiry *in, const struct search_results *r,
+                               const struct consult_gaps *gaps)
 {
     const char *section = r->hits[0].sections[0].number;
     char more[48] = "";
     struct buf out;
     buf_init(&out, EVENTS_RESULT_MAX);
-    const size_t shown = hit_lines_format(&out, r, rows_for_hits(in, r));
+    const size_t shown = hit_lines_format(&out, r, rows_for_hits(in, r, gaps));
     const enum cli_exit code = events_table(in->events, &out, true);
     buf_fini(&out);
     if (shown < r->count)
@@ -128,18 +128,23 @@ static enum di_err find(struct inquiry *in, void *arg)
 {
     struct searched *s = arg;
     struct search_results results = {0};
+    struct consult_gaps gaps;
     char what[QUERY_BYTES_MAX + 32];
-    enum di_err err = consult_search(in->consult, &s->request, &results);
+    enum di_err err = consult_search(in->consult, &s->request, &results, &gaps);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
-        if (results.count == 0)
-            s->code = inquiry_nobody(in, what);
+        const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
+        if (is_absent)
+            s->code = inquiry_absent(in, results.unsearched, results.absence);
+        else if (results.count == 0)
+            s->code = inquiry_nobody(in, &gaps, what);
         else if (in->events->json || output_columns() == 0)
             s->code = print_hits(in->events, &results);
         else
-            s->code = show_hits(in, &results);
-        if (results.remark[0] != '\0')
+            s->code = show_hits(in, &results, &gaps);
+        if (results.remark[0] != '\0' && !is_absent)
             events_gap(in->events, results.remark);
+        inquiry_note(in, &gaps);
         inquiry_tell_gaps(in);
     }
     free(results.hits);

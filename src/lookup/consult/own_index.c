@@ -1,15 +1,14 @@
-/* See own_index.h. The library's thread scans, and the main thread waits for it. */
-#include "p2pdi/front/setup/own_index.h"
-
-#include "p2pdi/front/console/signals.h"
+/*
+ * Lists a library as its peer would, without a peer and without a port. The library's thread scans, and
+ * the thread that asks waits for it.
+ */
+#include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/store/library.h"
 
 #include <errno.h>
 #include <unistd.h>
-
-#define LONG_US CLOCK_US_PER_S
 
 /* The library's thread writes it. */
 struct scan {
@@ -36,60 +35,54 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     ((struct scan *)arg)->is_over = true;
 }
 
-static bool await_scan(const struct scan *s, struct events *e, const char *library)
+static bool await_scan(struct consult *c, const struct search_place *place, const struct scan *s)
 {
-    int64_t tell_us = clock_mono_us() + LONG_US;
-    for (; !s->is_over && signals_exit_code() == 0; clock_nap()) {
-        if (clock_mono_us() < tell_us)
-            continue;
-        events_say(e, "reading the files of %s for this and all later lists; Ctrl-C stops",
-                   library);
-        tell_us = INT64_MAX;
-    }
+    consult_step(c, "reading the files of the library for this and all later lists");
+    while (!s->is_over && !place->is_cancelled(place->arg))
+        clock_nap();
+    consult_step(c, NULL);
     return s->is_over;
 }
 
 /* Adds the text, else the first other format. */
-static void add_row(struct library *lib, uint32_t rfc, struct index_table *out)
+static void add_row(struct library *lib, uint32_t rfc,
+                    bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     const struct library_doc *doc = NULL;
     for (enum library_format f = 0; f < LIBRARY_FORMATS && doc == NULL; f++)
         doc = library_get(lib, rfc, f);
     if (doc == NULL)
         return;
-    (void)index_table_add(
-        out,
+    (void)visit(
+        arg,
         &(struct rfc_entry){
             .rfc = rfc, .own = true, .ttl_s = RFC_TTL_S, .facts = doc->facts, .title = doc->title});
     library_doc_unref(doc);
 }
 
-enum di_err own_index_read(const struct options *o, struct events *e, struct index_table *out,
-                           size_t *count)
+enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
+                             bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     static const struct library_events events = {
         .added = on_added, .removed = note_number, .scanned = on_scanned};
     char state[STATE_PATH_SIZE] = "", why[256];
-    const struct library_config cfg = {.dir = options_text(o, OPT_SHARE), .state = state};
+    const struct library_config cfg = {.dir = l->place.library, .state = state};
     struct library *lib = NULL;
     struct scan s = {0};
 
-    *count = 0;
     if (access(cfg.dir, F_OK) != 0 && errno == ENOENT)
         return DI_OK;
-    if (options_text(o, OPT_STATE) == NULL)
+    if (l->place.state == NULL)
         return DI_INVALID;
-    enum di_err err = state_library_directory(options_text(o, OPT_STATE), cfg.dir, state);
+    enum di_err err = state_library_directory(l->place.state, cfg.dir, state);
     if (state[0] != '\0') /* if it could not be made, the library warns and does without */
         err = library_open(&cfg, &events, &s, &lib, why);
-    if (err == DI_OK && !await_scan(&s, e, cfg.dir))
+    if (err == DI_OK && !await_scan(c, &l->place, &s))
         err = DI_CANCELLED;
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
-        add_row(lib, s.rfcs.at[i], out);
-    if (err == DI_OK)
-        *count = library_count(lib);
+        add_row(lib, s.rfcs.at[i], visit, arg);
     library_close(lib);
-    out->failed |= s.rfcs.failed;
+    err = s.rfcs.failed ? DI_NOMEM : err;
     number_set_fini(&s.rfcs);
     return err;
 }

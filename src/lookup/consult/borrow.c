@@ -1,9 +1,7 @@
-/* See borrow.h. */
-#include "p2pdi/peer/download/borrow.h"
+/* Brings a text from other peers into memory, to show it without storing it. Any thread. */
+#include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/client/ask.h"
-#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/rfc/verdict.h"
 
 #include <stdlib.h>
@@ -14,18 +12,18 @@ struct borrowed {
 };
 
 /* The first candidate stands for the copy here, of which there is none. */
-static size_t list_editions(const struct holding *offers, size_t count,
+static size_t list_editions(const struct wire_index_row *offers, size_t count,
                             struct candidate all[VERDICT_CANDIDATES_MAX])
 {
     size_t editions = 1;
     all[0] = (struct candidate){.evidence.flaw = FLAW_NO_TEXT};
-    for (const struct holding *o = offers; o < offers + count; o++) {
+    for (const struct wire_index_row *o = offers; o < offers + count; o++) {
         struct candidate other = {.size_bytes = o->size_bytes, .sha256 = o->sha256}, *c = all + 1;
         while (c < all + editions &&
                (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
-        if (other.holders > 0 && o->size_bytes <= BORROW_MAX && trust_allows(o->rfc, &o->sha256))
+        if (other.holders > 0 && o->size_bytes <= CONSULT_BORROW_MAX && consult_allows(o))
             editions = candidates_add(all, editions, &other);
     }
     return editions;
@@ -55,7 +53,7 @@ static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct c
     return err;
 }
 
-enum di_err borrow_text(struct asker *asker, const struct holding *offers, size_t count,
+enum di_err borrow_text(struct asker *asker, const struct wire_index_row *offers, size_t count,
                         int64_t deadline_us, struct buf *out)
 {
     struct candidate all[VERDICT_CANDIDATES_MAX];

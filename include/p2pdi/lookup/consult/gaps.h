@@ -1,0 +1,51 @@
+/* What an answer of consult.h lacks. It is a plain value, and travels with that answer. */
+#ifndef P2PDI_CONSULT_GAPS_H
+#define P2PDI_CONSULT_GAPS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CONSULT_GAPS_MAX 24
+#define CONSULT_SENTENCE_SIZE 160
+#define CONSULT_NAMED_MAX 5 /* RFCs in a sentence */
+
+struct consult_named {
+    uint32_t first[CONSULT_NAMED_MAX];
+    size_t count; /* of all */
+};
+
+/* Private to consult: what a question has noticed. The sentences are made from it. */
+struct consult_lacks {
+    bool lacks_index;     /* some texts were searched neither here nor by a peer */
+    bool has_searched;    /* the answer depends on the words in the index */
+    bool has_asked_few;   /* it depends on peers, and they were too many */
+    bool has_kept_words;  /* no peer got them, since no server vouches for any */
+    bool has_loose_facts; /* the signed list does not vouch for them */
+    uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
+    struct consult_named differing, unread,
+        cut;                         /* texts here: not as signed, unreadable, too long */
+    struct consult_named uncompared; /* RFCs in force that the findings lack */
+    size_t starting;                 /* peers that did not say in time whether they hold a text */
+};
+
+struct consult_gaps {
+    /* The caller shows these with the answer. The most important comes first. */
+    char sentences[CONSULT_GAPS_MAX][CONSULT_SENTENCE_SIZE];
+    size_t count;
+
+    bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
+    bool lacks_later;  /* the findings did not get every later RFC */
+
+    /* These help to explain an empty answer. */
+    bool has_texts;   /* a library has some */
+    bool has_index;   /* a full-text index was used */
+    bool is_indexing; /* that index is not complete */
+    bool is_early;    /* asking again in a moment may bring more */
+    bool has_asked_peers;
+    bool has_unable; /* some peers cannot search */
+
+    struct consult_lacks lacks;
+};
+
+#endif

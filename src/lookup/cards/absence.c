@@ -1,0 +1,45 @@
+/* Tells the numbers that have no text, by rfc-index.txt. Run by the cards' thread. */
+#include "cards_impl.h"
+
+#include "p2pdi/library/companion/companions.h"
+#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
+
+#include <stdlib.h>
+
+static void add_absent(void *arg, uint32_t rfc, enum rfc_absence why)
+{
+    struct cards *c = arg;
+    (void)number_set_add(why == RFC_NOT_ISSUED ? &c->not_issued : &c->without_text, rfc);
+}
+
+/* Few ask, so this reads the file again: the one of the two that the cards were read from. */
+static void read_absent(struct cards *c)
+{
+    static const char *const paths[] = {"rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt"};
+    const struct cards_edition e = cards_edition(c, CARDS_INDEX);
+    for (size_t i = 0; i < 2 && e.is_read && !c->knows_absent; i++) {
+        struct file_id id;
+        struct sha256 digest;
+        char *bytes = NULL;
+        if (companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id) != DI_OK)
+            continue;
+        sha256_of(bytes, (size_t)id.size_bytes, &digest);
+        c->knows_absent = sha256_equal(&digest, &e.sha256);
+        if (c->knows_absent)
+            rfc_index_txt_absent((struct slice){bytes, (size_t)id.size_bytes}, add_absent, c);
+        free(bytes);
+    }
+    c->knows_absent = true;
+}
+
+enum rfc_absence cards_absence(struct cards *c, uint32_t rfc)
+{
+    if (cards_has_text(c, rfc))
+        return RFC_NOT_ABSENT;
+    if (!c->knows_absent)
+        read_absent(c);
+    if (number_set_has(&c->not_issued, rfc))
+        return RFC_NOT_ISSUED;
+    return number_set_has(&c->without_text, rfc) ? RFC_WITHOUT_TEXT : RFC_NOT_ABSENT;
+}

@@ -1,0 +1,287 @@
+/*
+ * Finds out who holds which documents, for `ls`. Run by the thread that asks, which waits for the
+ * threads "ask N".
+ */
+#include "consult_impl.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/rfc_set.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ASK_US (10 * CLOCK_US_PER_S)
+/* A few documents are asked for one by one: an index may take minutes on a slow line. */
+#define FEW 32
+/* Once they are found, the other answers get that long. */
+#define OTHERS_US CLOCK_US_PER_S
+#define SILENT_NAMED_MAX 8
+
+struct offers {
+    struct offer {
+        struct rfc_entry entry;
+        char *title; /* owned */
+    } * at;
+    size_t count, cap;
+};
+
+struct survey {
+    struct consult_round round;
+    struct consult *consult;
+    struct slice pattern;
+    uint32_t few[FEW];
+    size_t few_count; /* 0: they are too many, or no numbers */
+    struct asked {
+        enum di_err err;
+        bool has_answered;
+    } * asked; /* for each peer; set by the thread that asks it */
+    bool has_own;
+
+    struct lock lock;          /* guards all below */
+    struct offers all, single; /* from indexes, and from answers for single documents */
+    struct number_set offered; /* whatever the pattern */
+    size_t found;              /* how many of the few */
+    size_t looked;             /* peers that have told which of them they hold, or failed */
+    bool lacks_memory;
+};
+
+static bool fits(const struct survey *s, const struct rfc_entry *e)
+{
+    return s->pattern.n == 0 || pattern_fits(s->pattern, e->rfc, e->title);
+}
+
+/* With --trust the pattern has to fit the signed title, which is looked up later. */
+static bool add_offer(struct survey *s, struct offers *to, const struct rfc_entry *e)
+{
+    s->lacks_memory |= !number_set_add(&s->offered, e->rfc) && s->offered.failed;
+    if (!s->consult->is_trusting && !fits(s, e))
+        return true;
+    char *title = strdup(e->title);
+    s->lacks_memory |= title == NULL || !ARRAY_ROOM(to->at, to->count, to->cap);
+    if (s->lacks_memory) {
+        free(title);
+        return false;
+    }
+    to->at[to->count] = (struct offer){*e, title};
+    to->at[to->count++].entry.title = title;
+    return true;
+}
+
+static bool add_row(struct survey *s, struct offers *to, const struct wire_index_row *row)
+{
+    return add_offer(s, to,
+                     &(struct rfc_entry){.rfc = row->rfc,
+                                         .ttl_s = row->ttl_s,
+                                         .holder = row->holder,
+                                         .facts = row->facts,
+                                         .title = row->title});
+}
+
+static bool has_offer(const struct offers *o, uint32_t rfc, const struct addr *holder)
+{
+    for (size_t i = 0; i < o->count; i++)
+        if (o->at[i].entry.rfc == rfc &&
+            (holder == NULL || addr_equal(&o->at[i].entry.holder, holder)))
+            return true;
+    return false;
+}
+
+static void offers_fini(struct offers *o)
+{
+    for (size_t i = 0; i < o->count; i++)
+        free(o->at[i].title);
+    free(o->at);
+}
+
+/* ---- the peers ------------------------------------------------------------------------------- */
+
+static size_t list_few(struct slice pattern, uint32_t out[FEW])
+{
+    enum rfc_set_part part = RFC_SET_END;
+    struct rfc_range range;
+    struct slice word;
+    size_t count = 0;
+    while ((part = rfc_set_next(&pattern, WIRE_RFC_MAX, &range, &word)) == RFC_SET_RANGE) {
+        if (range.last - range.first >= FEW - count)
+            return 0;
+        for (uint32_t n = range.first; n <= range.last; n++)
+            out[count++] = n;
+    }
+    return part == RFC_SET_END ? count : 0;
+}
+
+static bool on_row(void *arg, const struct wire_index_row *row)
+{
+    struct survey *s = arg;
+    lock_acquire(&s->lock);
+    const bool more = add_row(s, &s->all, row);
+    lock_release(&s->lock);
+    return more;
+}
+
+/* Gives the other peers a limit once the few documents are found. Some may be nowhere. */
+static void check_found_locked(struct survey *s)
+{
+    if (s->found > 0 && (s->found == s->few_count || s->looked == s->consult->peer_count))
+        at_once_enough(&s->round.asking);
+}
+
+static void on_document(void *arg, struct wire_index_row *row, struct slice head)
+{
+    struct survey *s = arg;
+    (void)title_from_head(head, row->title);
+    lock_acquire(&s->lock);
+    if (!has_offer(&s->single, row->rfc, NULL))
+        for (size_t i = 0; i < s->few_count; i++)
+            s->found += s->few[i] == row->rfc;
+    (void)add_row(s, &s->single, row);
+    check_found_locked(s);
+    lock_release(&s->lock);
+}
+
+static void ask_peer(void *arg, size_t i)
+{
+    struct survey *s = arg;
+    const struct addr *peer = &s->consult->peers[i].addr;
+    const struct lookup lookup = {.rfcs = s->few,
+                                  .count = s->few_count,
+                                  .head_bytes = TITLE_HEAD_BYTES,
+                                  .found = on_document,
+                                  .arg = s};
+    enum di_err err = DI_OK;
+    if (s->few_count > 0)
+        err = asker_look_up(s->round.asker, peer, &lookup, clock_mono_us() + ASK_US);
+    lock_acquire(&s->lock);
+    s->looked++;
+    check_found_locked(s);
+    lock_release(&s->lock);
+    const bool has_looked = s->few_count > 0 && err == DI_OK;
+    /* The index also tells of other formats. */
+    if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
+        err = asker_index(s->round.asker, peer, clock_mono_us() + ASK_US, on_row, s);
+    s->asked[i] = (struct asked){err, has_looked || err == DI_OK};
+}
+
+static enum di_err ask_peers(struct survey *s)
+{
+    struct consult *c = s->consult;
+    s->round.asking =
+        (struct at_once){.count = c->peer_count, .ask = ask_peer, .late_us = OTHERS_US};
+    lock_init(&s->lock);
+    const enum di_err err = consult_run_round(c, &s->round);
+    lock_fini(&s->lock);
+    for (const struct offer *o = s->single.at; o != NULL && o < s->single.at + s->single.count; o++)
+        if (!has_offer(&s->all, o->entry.rfc, &o->entry.holder))
+            (void)add_offer(s, &s->all, &o->entry);
+    /* Only the peers that have answered are asked for years and statuses. */
+    for (size_t i = 0; i < c->others->count; i++)
+        if (!s->asked[i].has_answered)
+            c->others->at[i].state = OTHER_UNABLE;
+    return err;
+}
+
+static void name_silent(const struct survey *s, struct consult_holders *h)
+{
+    char name[ADDR_TEXT_SIZE];
+    for (size_t i = 0; i < s->consult->peer_count; i++) {
+        const enum di_err err = s->asked[i].err;
+        addr_format(&s->consult->peers[i].addr, name);
+        if (err != DI_OK && err != DI_CANCELLED && h->silent++ < SILENT_NAMED_MAX)
+            consult_say(&h->gaps, "%s does not tell what it has: %s", name, di_err_text(err));
+    }
+    if (h->silent > SILENT_NAMED_MAX)
+        consult_say(&h->gaps, "%zu more peers do not tell what they have",
+                    h->silent - SILENT_NAMED_MAX);
+}
+
+/* ---- the libraries --------------------------------------------------------------------------- */
+
+static bool on_own(void *arg, const struct rfc_entry *e)
+{
+    struct survey *s = arg;
+    s->has_own = true;
+    return number_set_has(&s->offered, e->rfc) || add_offer(s, &s->all, e);
+}
+
+struct lack_question {
+    const struct survey *survey;
+    bool has_more;
+};
+
+static void note_text(void *arg, uint32_t rfc, const char *name)
+{
+    struct lack_question *q = arg;
+    const struct survey *s = q->survey;
+    bool is_asked = s->few_count == 0;
+    (void)name;
+    for (size_t i = 0; i < s->few_count; i++)
+        is_asked |= s->few[i] == rfc;
+    q->has_more |= is_asked && !number_set_has(&s->offered, rfc);
+}
+
+/* Beside peers, a library is read only if it has a text that none of them offers. */
+static enum di_err add_library(struct survey *s, const struct consult_library *l)
+{
+    struct lack_question q = {s, s->consult->peer_count == 0};
+    if (l->place.library != NULL && !q.has_more)
+        (void)!library_texts(l->place.library, note_text, NULL, &q);
+    return l->place.library != NULL && q.has_more ? consult_list_own(s->consult, l, on_own, s)
+                                                  : DI_OK;
+}
+
+/* ---- the answer ------------------------------------------------------------------------------ */
+
+/* With --trust the titles here go before those of the peers. Returns whether some were not here. */
+static bool visit_all(struct survey *s, struct consult_holders *h, struct number_set *visited)
+{
+    struct consult *c = s->consult;
+    bool has_loose_title = false;
+    for (size_t i = 0; i < s->all.count && !s->lacks_memory; i++) {
+        struct rfc_entry e = s->all.at[i].entry;
+        char title[RFC_TITLE_SIZE];
+        const bool is_known = c->is_trusting && consult_find_title(c, e.rfc, title);
+        if (is_known)
+            e.title = title;
+        if (!fits(s, &e))
+            continue;
+        has_loose_title |= c->is_trusting && !is_known && (!e.own || consult_is_unlisted(e.rfc));
+        (void)number_set_add(visited, e.rfc);
+        s->lacks_memory = !h->visit(h->arg, &e);
+    }
+    return has_loose_title;
+}
+
+enum di_err consult_holders(struct consult *c, struct consult_holders *h)
+{
+    struct survey s = {.consult = c, .pattern = h->pattern};
+    struct number_set rfcs = {0};
+    s.few_count = list_few(h->pattern, s.few);
+    consult_begin(c, &h->gaps);
+    const bool has_peers = consult_others(c, CONSULT_NEEDED) != NULL;
+    s.asked = calloc(c->peer_count + 1, sizeof *s.asked);
+    if (s.asked == NULL)
+        return consult_end(c, &h->gaps, DI_NOMEM);
+    enum di_err err = has_peers ? ask_peers(&s) : DI_OK;
+    for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && err == DI_OK; which++)
+        err = add_library(&s, &c->libraries[which]);
+    const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);
+    if (rfcs.count > 0) /* the list is shown also without them */
+        (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+    err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
+    if (has_loose_title && !h->briefs.is_unchecked)
+        consult_say(&h->gaps, "titles are unchecked: the signed list does not vouch for them");
+    h->briefs.is_unchecked |= has_loose_title;
+    h->has_own = s.has_own;
+    name_silent(&s, h);
+    number_set_fini(&rfcs);
+    number_set_fini(&s.offered);
+    offers_fini(&s.all);
+    offers_fini(&s.single);
+    free(s.asked);
+    return err;
+}

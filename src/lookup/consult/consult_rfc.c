@@ -1,0 +1,199 @@
+/* Puts together one RFC: text, facts, errata and findings. Run by the thread that asks. */
+#include "consult_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <stdlib.h>
+
+#define UPDATES_US CLOCK_US_PER_S /* after so long, no further text is downloaded for a hint */
+
+/* ---- the text -------------------------------------------------------------------------------- */
+
+static bool is_fatal(enum di_err err)
+{
+    return err == DI_CANCELLED || err == DI_NOMEM;
+}
+
+static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
+{
+    const enum consult_which first = c->cfg.list_offers != NULL ? CONSULT_SECOND : CONSULT_FIRST;
+    const unsigned parts = doc->parts & CONSULT_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
+    buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
+    doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
+        buf_clear(&doc->bytes);
+        const enum di_err err = consult_fetch(c, doc->rfc, false, &doc->bytes);
+        doc->is_borrowed = err == DI_OK;
+        doc->text_err = err == DI_NOT_FOUND ? doc->text_err : err;
+    } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
+        return doc->text_err; /* the library cannot be read */
+    }
+    doc->listing = consult_listing_of(doc->rfc);
+    return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
+}
+
+static enum di_err add_text(struct consult *c, struct consult_rfc *doc)
+{
+    const struct search_place *place = &c->at->place;
+    if (doc->text_err != DI_OK)
+        return DI_OK;
+    doc->text_err =
+        rfc_text_new_cancellable(doc->rfc, (struct slice){buf_bytes(&doc->bytes), doc->bytes.len},
+                                 (struct rfc_cancel){place->is_cancelled, place->arg}, &doc->text);
+    doc->shown = doc->text;
+    return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
+}
+
+/* ---- the facts ------------------------------------------------------------------------------- */
+
+static enum di_err add_info(struct consult *c, struct consult_rfc *doc)
+{
+    doc->info_err = consult_find_info(c, doc->rfc, doc->parts & CONSULT_CONTENTS, &doc->info);
+    return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
+}
+
+static enum di_err add_absence(struct consult *c, struct consult_rfc *doc)
+{
+    if (doc->info.absence == RFC_NOT_ABSENT)
+        doc->info.absence = consult_find_absence(c, doc->rfc);
+    return DI_OK;
+}
+
+static enum di_err ask_citers(struct consult *c, void *arg)
+{
+    struct rfc_info *info = arg;
+    struct consult_library *l = c->at;
+    enum di_err err = consult_open_index(c, l);
+    /* The other facts are an answer, so nobody waits for another writer. */
+    if (err == DI_OK && consult_lacks_index(l, c->others) && consult_may_build(c, l, true))
+        err = consult_build_index(c, l);
+    c->lacks->lacks_index = consult_lacks_index(l, c->others);
+    if (err == DI_OK && l->from.fulltext != NULL)
+        fulltext_citers(l->from.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+    return err;
+}
+
+static enum di_err add_citers(struct consult *c, struct consult_rfc *doc)
+{
+    consult_turn_to_text(c, doc->rfc, CARDS_ALL);
+    return consult_ask(c, CARDS_ALL, ask_citers, &doc->info);
+}
+
+static enum di_err add_notes(struct consult *c, struct consult_rfc *doc)
+{
+    const enum di_err err = consult_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
+    if (consult_is_unlisted(doc->rfc))
+        c->lacks->unlisted = doc->rfc;
+    return err;
+}
+
+static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
+{
+    const struct rfc_notes *n = &doc->notes;
+    (void)c;
+    if (doc->shown == NULL)
+        return DI_OK;
+    doc->places = calloc(n->errata_count + 1, sizeof *doc->places);
+    return doc->places == NULL
+               ? DI_NOMEM
+               : rfc_errata_place(doc->shown, n->errata, n->errata_count, doc->places);
+}
+
+/* ---- the findings ---------------------------------------------------------------------------- */
+
+struct later_texts {
+    struct consult *consult;
+    const struct rfc_notes *notes;
+    int64_t waited_us; /* for updating RFCs */
+};
+
+static bool is_in_force(const struct rfc_notes *notes, uint32_t rfc)
+{
+    for (size_t i = 0; i < notes->current.count; i++)
+        if (notes->current.rfcs[i] == rfc)
+            return true;
+    return false;
+}
+
+static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
+{
+    struct later_texts *f = arg;
+    struct consult *c = f->consult;
+    const bool is_needed = is_in_force(f->notes, rfc);
+    enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
+    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->waited_us < UPDATES_US) &&
+        consult_others(c, CONSULT_MAY_ADD) != NULL) {
+        const int64_t began_us = clock_mono_us();
+        buf_clear(out);
+        err = consult_fetch(c, rfc, !is_needed, out);
+        f->waited_us += is_needed ? 0 : clock_mono_us() - began_us;
+    }
+    consult_step(c, NULL);
+    if (err != DI_OK && is_needed)
+        consult_name(&c->lacks->uncompared, rfc);
+    c->lacks->has_loose_facts |= err == DI_OK && consult_is_unlisted(rfc);
+    return err;
+}
+
+/* The findings are sorted by section, so all kinds that are wanted are found together. */
+static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
+{
+    const unsigned kinds = (doc->parts & CONSULT_SUCCESSORS ? RFC_FINDING_SUCCESSOR : 0U) |
+                           (doc->parts & CONSULT_UPDATES ? RFC_FINDING_UPDATE : 0U);
+    struct later_texts f = {.consult = c, .notes = &doc->notes};
+    doc->notes.finding_count = 0;
+    return doc->shown == NULL ? DI_OK
+                              : rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
+}
+
+static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)
+{
+    struct fulltext *f = c->libraries[CONSULT_FIRST].from.fulltext; /* the info has opened it */
+    doc->has_kept =
+        f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
+    return DI_OK;
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
+
+/* A step needs only those above it. */
+static const struct step {
+    unsigned parts, needs;
+    enum di_err (*add)(struct consult *c, struct consult_rfc *doc);
+} steps[] = {
+    {CONSULT_BYTES, 0, add_bytes},
+    {CONSULT_TEXT, CONSULT_BYTES, add_text},
+    {CONSULT_INFO | CONSULT_CONTENTS, CONSULT_INFO, add_info},
+    {CONSULT_CITERS, CONSULT_INFO, add_citers},
+    {CONSULT_ABSENCE, 0, add_absence},
+    {CONSULT_NOTES, 0, add_notes},
+    {CONSULT_PLACES, CONSULT_NOTES, add_places},
+    {CONSULT_FINDINGS, CONSULT_NOTES, add_findings},
+    {CONSULT_KEPT, CONSULT_INFO, add_kept},
+};
+#define STEP_COUNT (sizeof steps / sizeof steps[0])
+
+enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *doc)
+{
+    enum di_err err = DI_OK;
+    for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
+        parts |= parts & s->parts ? s->needs : 0;
+    parts &= ~doc->parts;
+    doc->parts |= parts;
+    consult_begin(c, &doc->gaps);
+    for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++)
+        if (parts & s->parts)
+            err = s->add(c, doc);
+    doc->info.is_unchecked |= doc->shown != NULL && consult_is_unlisted(doc->rfc);
+    return consult_end(c, &doc->gaps, err);
+}
+
+void consult_close(struct consult_rfc *doc)
+{
+    free(doc->places);
+    rfc_notes_fini(&doc->notes);
+    rfc_info_fini(&doc->info);
+    rfc_text_free(doc->text);
+    buf_fini(&doc->bytes);
+    *doc = (struct consult_rfc){0};
+}

@@ -1,0 +1,186 @@
+/*
+ * Applies the signed list to texts of other peers, and gets the signed files that this machine lacks
+ * (docs/SECURITY.md). Run by the thread that asks, which waits for the threads "ask N".
+ */
+#include "consult_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/folder/beneath.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define SIGNED_DIRECTORY "signed" /* in the state directory */
+#define FIELD_US (4 * CLOCK_US_PER_S)
+#define LIST_US (15 * CLOCK_US_PER_S)
+#define FILE_US (60 * CLOCK_US_PER_S)
+
+void consult_signed_init(struct consult *c)
+{
+    c->is_trusting = trust_is_on();
+    if (c->is_trusting && c->cfg.may_keep_signed && c->cfg.state != NULL &&
+        snprintf(c->signed_dir, sizeof c->signed_dir, "%s/" SIGNED_DIRECTORY, c->cfg.state) <
+            (int)sizeof c->signed_dir)
+        c->libraries[CONSULT_SIGNED].place.library = c->signed_dir;
+}
+
+/* ---- texts ----------------------------------------------------------------------------------- */
+
+bool consult_is_unlisted(uint32_t rfc)
+{
+    return trust_judge(rfc, NULL) != TRUST_RIGHT;
+}
+
+enum consult_listing consult_listing_of(uint32_t rfc)
+{
+    if (!trust_is_on())
+        return CONSULT_NOT_TRUSTING;
+    if (trust_serial() == 0)
+        return CONSULT_NO_LIST;
+    return trust_allows(rfc, NULL) ? CONSULT_ALLOWED : CONSULT_NOT_ALLOWED;
+}
+
+bool consult_allows(const struct wire_index_row *offer)
+{
+    return trust_allows(offer->rfc, &offer->sha256);
+}
+
+/* ---- the list -------------------------------------------------------------------------------- */
+
+static void get_list(struct asker *asker, const struct addr *peer)
+{
+    struct buf list;
+    buf_init(&list, SUMS_MAX);
+    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + LIST_US, &list) == DI_OK)
+        (void)trust_receive((struct slice){buf_bytes(&list), list.len});
+    buf_fini(&list);
+}
+
+bool consult_allows_after_asking(struct asker *asker, const struct wire_index_row *offer)
+{
+    if (!consult_allows(offer))
+        get_list(asker, &offer->holder);
+    return consult_allows(offer);
+}
+
+struct signed_request {
+    struct consult_round round;
+    struct others *others;
+    enum companion file;
+};
+
+static bool is_worth_asking(const struct other *p)
+{
+    return p->state != OTHER_SILENT && p->state != OTHER_UNABLE;
+}
+
+static void ask_for_list(void *arg, size_t i)
+{
+    struct signed_request *r = arg;
+    struct other *p = &r->others->at[i];
+    struct sha256 signer;
+    uint64_t serial = 0;
+    struct buf field;
+    if (!is_worth_asking(p))
+        return;
+    buf_init(&field, WIRE_HEAD_MAX);
+    const enum di_err err =
+        asker_companions_field(r->round.asker, &p->addr, clock_mono_us() + FIELD_US, &field);
+    if (err == DI_TIMEOUT || err == DI_CANCELLED)
+        p->state = OTHER_SILENT;
+    if (err == DI_OK &&
+        sums_find_item((struct slice){buf_bytes(&field), field.len}, &serial, &signer) &&
+        trust_has_signer(&signer) && serial > trust_serial())
+        get_list(r->round.asker, &p->addr);
+    if (err == DI_OK && trust_serial() != 0)
+        at_once_enough(&r->round.asking);
+    buf_fini(&field);
+}
+
+void consult_fetch_list(struct consult *c, enum consult_need need)
+{
+    struct signed_request r = {.others = consult_others(c, need)};
+    if (r.others == NULL)
+        return;
+    r.round.asking = (struct at_once){.count = r.others->count, .ask = ask_for_list};
+    (void)!consult_run_round(c, &r.round); /* without a list, the answer says so */
+}
+
+/* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
+
+struct file_request {
+    struct signed_request from;
+    const char *dir;
+};
+
+static bool store_if_signed(const struct file_request *r, struct slice bytes)
+{
+    struct sha256 digest;
+    struct file_id id;
+    sha256_of(bytes.p, bytes.n, &digest);
+    if (trust_judge(SUMS_COMPANION(r->from.file), &digest) != TRUST_RIGHT)
+        return false;
+    const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd >= 0) { /* after a failure the facts come from the peers, and are marked */
+        (void)!beneath_store(dir_fd, dir_fd, companion_name(r->from.file), bytes, &id);
+        (void)close(dir_fd);
+    }
+    return true;
+}
+
+/* Asks one peer after another, so that the file comes only once. */
+static void ask_for_file(void *arg, size_t unused)
+{
+    const struct file_request *r = arg;
+    const struct others *o = r->from.others;
+    bool has_come = false;
+    (void)unused;
+    for (const struct other *p = o->at; p < o->at + o->count && !has_come; p++) {
+        struct buf file;
+        buf_init(&file, (size_t)companion_max_bytes(r->from.file));
+        has_come = is_worth_asking(p) &&
+                   asker_companion(r->from.round.asker, &p->addr, companion_name(r->from.file),
+                                   clock_mono_us() + FILE_US, &file) == DI_OK &&
+                   store_if_signed(r, (struct slice){buf_bytes(&file), file.len});
+        buf_fini(&file);
+    }
+}
+
+static bool is_lacking(struct consult *c, enum cards_part part, enum companion file)
+{
+    struct consult_library *l = &c->libraries[CONSULT_SIGNED];
+    if (trust_judge(SUMS_COMPANION(file), NULL) != TRUST_RIGHT)
+        return false;
+    const enum di_err err = state_make_directory(c->signed_dir, 0700);
+    return (err == DI_OK || err == DI_EXISTS) && access(c->signed_dir, W_OK) == 0 &&
+           consult_open_cards(c, l, part) == DI_OK && l->from.cards != NULL &&
+           !cards_are_signed(l->from.cards, part);
+}
+
+static void fetch_file(struct consult *c, enum cards_part part, enum companion file)
+{
+    struct file_request r = {.from = {.others = c->others, .file = file}, .dir = c->signed_dir};
+    if (c->others == NULL || !is_lacking(c, part, file))
+        return;
+    consult_step(c, "getting the signed titles and errata, for this and all later answers");
+    r.from.round.asking = (struct at_once){.count = 1, .ask = ask_for_file};
+    (void)!consult_run_round(c, &r.from.round);
+    consult_close_files(&c->libraries[CONSULT_SIGNED]);
+}
+
+bool consult_fetch_signed(struct consult *c, unsigned parts)
+{
+    const unsigned lacking = (parts | CARDS_INDEX) & ~c->asked_signed;
+    if (c->libraries[CONSULT_SIGNED].place.library == NULL)
+        return false;
+    if (c->asked_signed == 0)
+        consult_fetch_list(c, c->has_texts ? CONSULT_MAY_ADD : CONSULT_NEEDED);
+    c->asked_signed |= lacking;
+    if (lacking & CARDS_INDEX)
+        fetch_file(c, CARDS_INDEX, COMPANION_INDEX);
+    if (lacking & CARDS_ERRATA)
+        fetch_file(c, CARDS_ERRATA, COMPANION_ERRATA);
+    return consult_has_index(&c->libraries[CONSULT_SIGNED]);
+}
