@@ -8,6 +8,7 @@
 #include "p2pdi/front/options/options.h"
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/membership.h"
+#include "p2pdi/front/setup/places.h"
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -15,21 +16,17 @@
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/front/console/event_format.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
-#include <pwd.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define SYSTEM_CONFIG "/etc/p2pdi.conf"
 
-static enum cli_exit (*const run[])(const struct options *o, struct events *e) = {
+static enum cli_exit (*const run[])(struct where *w, struct events *e) = {
 #define X(ID, name, ...) [COMMAND_##ID] = cmd_##name,
     COMMAND_MAP(X)
 #undef X
@@ -47,27 +44,6 @@ static void open_standard_streams(void)
     while (fd >= 0 && fd <= STDERR_FILENO);
     if (fd > STDERR_FILENO)
         close(fd);
-}
-
-/*
- * sudo and su may leave the HOME of the caller. Its files are not for this user to read, nor should
- * new ones there belong to this user. A home that belongs to root, as in containers, is anybody's.
- */
-static void leave_foreign_home(void)
-{
-    const char *home = getenv("HOME");
-    struct stat st;
-
-    if (home == NULL || *home == '\0')
-        return;
-    bool closed = access(home, X_OK) != 0 && errno == EACCES;
-    if (!closed && (stat(home, &st) != 0 || st.st_uid == geteuid() || st.st_uid == 0))
-        return;
-    const struct passwd *user = getpwuid(geteuid());
-    if (user != NULL)
-        (void)setenv("HOME", user->pw_dir, 1);
-    else if (closed)
-        (void)unsetenv("HOME");
 }
 
 static void raise_descriptor_limit(void)
@@ -100,20 +76,6 @@ static bool wants_json(int argc, char **argv)
     return false;
 }
 
-/* $XDG_CONFIG_HOME/p2pdi/config; NULL without a home. */
-static const char *user_config(char *out, size_t size)
-{
-    const char *xdg = getenv("XDG_CONFIG_HOME");
-    const char *home = getenv("HOME");
-    int n = -1;
-
-    if (xdg != NULL && *xdg == '/')
-        n = snprintf(out, size, "%s/p2pdi/config", xdg);
-    else if (home != NULL && *home != '\0')
-        n = snprintf(out, size, "%s/.config/p2pdi/config", home);
-    return n > 0 && (size_t)n < size ? out : NULL;
-}
-
 static void print_version(struct buf *out)
 {
     buf_printf(out, "p2pdi %s\n", p2pdi_version());
@@ -134,15 +96,35 @@ static void print_settings(struct buf *out, const struct options *o)
     buf_fini(&raw);
 }
 
+static enum cli_exit run_loaded(const struct options *o, const char *user_file, struct events *e)
+{
+    const struct needs *needs = needs_of(o->command);
+    enum cli_exit code = membership_begin(needs, o, e);
+    struct facts facts;
+
+    if (code == CLI_EXIT_OK) {
+        struct where w = home_choose(needs, o, user_file, &facts, e);
+
+        places_note(
+            o); /* before, since a peer may never end; and after, for a new library or key */
+        code = signals_exit_or(vouched_begin(&w, e));
+        if (code == CLI_EXIT_OK)
+            code = run[o->command](&w, e);
+        places_note(o);
+    }
+    net_keys_close();
+    return code;
+}
+
 static enum cli_exit run_command(struct events *e, enum command c, int argc, char **argv,
                                  struct buf *text)
 {
     struct options o;
     struct problem p = {0};
-    char path[4096];
+    char path[STATE_PATH_SIZE];
     enum cli_exit code = CLI_EXIT_OK;
 
-    const char *user_file = user_config(path, sizeof(path));
+    const char *user_file = places_begin(needs_of(c), path);
     enum di_err err =
         options_load(&o, c, argc, argv, user_file, SYSTEM_CONFIG, batch_is_script, &p);
     if (err != DI_OK) {
@@ -161,14 +143,7 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
-        code = membership_begin(&o, e);
-        if (code == CLI_EXIT_OK && c != COMMAND_MCP) /* that one chooses anew for each call */
-            code = home_choose(&o, user_file, e);
-        if (code == CLI_EXIT_OK)
-            code = vouched_begin(&o, e);
-        if (code == CLI_EXIT_OK)
-            code = run[c](&o, e);
-        net_keys_close();
+        code = run_loaded(&o, user_file, e);
     }
     options_fini(&o);
     return code;
@@ -249,7 +224,7 @@ int main(int argc, char **argv)
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
     open_standard_streams();
-    leave_foreign_home();
+    places_find_home();
     raise_descriptor_limit();
     tune_heap();
     sqlite_tune();

@@ -7,6 +7,7 @@
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/front/console/signals.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -371,4 +372,10 @@ enum cli_exit events_table(struct events *e, const struct buf *text, bool comple
                            "the table cannot be printed");
     events_result(e, text);
     return CLI_EXIT_OK;
+}
+
+bool events_can_ask(const struct events *e)
+{
+    return !e->json && e->line == NULL && e->level != EVENTS_QUIET && isatty(STDIN_FILENO) == 1 &&
+           isatty(STDERR_FILENO) == 1 && !signals_in_background(STDIN_FILENO);
 }

@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/typed.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -138,4 +139,20 @@ enum input_event input_sleep(int64_t us)
 {
     int64_t now_us = clock_mono_us();
     return wait_readable(false, us > INT64_MAX - 1 - now_us ? INT64_MAX - 1 : now_us + us);
+}
+
+bool input_agrees(bool by_default)
+{
+    struct input in;
+    struct slice line;
+    bool agrees = false;
+
+    input_init(&in, true);
+    if (input_line(&in, &line) == INPUT_LINE) {
+        const struct slice word = typed_word(&line);
+
+        agrees = word.n == 0 ? by_default : typed_is(word, "y") || typed_is(word, "yes");
+    }
+    input_fini(&in);
+    return agrees;
 }

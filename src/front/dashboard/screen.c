@@ -410,8 +410,8 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
     return CLI_EXIT_USAGE;
 }
 
-enum cli_exit screen_open(const struct options *o, struct events *e, bool wanted,
-                          struct screen **out)
+enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
+                          bool wanted, struct screen **out)
 {
     bool hidden = !wanted || e->json || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1;
     enum cli_exit code = hidden ? CLI_EXIT_OK : check_terminal(o, e);
@@ -432,8 +432,8 @@ enum cli_exit screen_open(const struct options *o, struct events *e, bool wanted
                                    .start_us = e->start_us};
         lock_init(&s->lines.lock);
         s->root = options_text(o, OPT_STATE);
-        s->library = options_text(o, OPT_SHARE);
-        s->has_index = options_run_peer(o) && options_flag(o, OPT_SEARCH);
+        s->library = library;
+        s->has_index = options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
         s->log.fd = -1;
         s->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -55,11 +55,6 @@ bool option_applies(enum option_id id, enum command c)
     return (options_[id].commands >> c & 1U) != 0;
 }
 
-bool options_run_peer(const struct options *o)
-{
-    return o->command == COMMAND_PEER || o->command == COMMAND_MIRROR;
-}
-
 struct slice options_words(const struct options *o, struct buf *out)
 {
     for (int i = 0; i < o->arg_count; i++)

@@ -402,6 +402,5 @@ void options_fini(struct options *o)
         free(o->path[i]);
     for (size_t i = 0; i < OPTION_COUNT; i++)
         free(o->set[i].value);
-    free(o->second_library);
     *o = (struct options){.command = o->command};
 }

@@ -14,6 +14,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define MOMENT_US (50 * CLOCK_US_PER_MS)   /* for the other servers, once one has answered */
 #define PROMPT_US (1500 * CLOCK_US_PER_MS) /* then the remembered peers are asked, too */
@@ -31,6 +32,7 @@ static const struct limits {
 };
 
 struct asking {
+    const struct where *where;
     const struct options *options;
     const struct limits *limits;
     struct asker *asker; /* is cancelled after the first answers */
@@ -89,19 +91,17 @@ static void recall(struct asking *a, const char *server)
     free(rows);
 }
 
-/* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
 static bool may_recall(const struct asking *a)
 {
-    return a->limits->peers_ms > 0 &&
-           (a->options->command != COMMAND_SEARCH || net_keys_are_used());
+    return a->limits->peers_ms > 0 && a->where->may_recall;
 }
 
 /* Resolves --rs, and recalls the lists also of servers whose names do not resolve. */
-static void list_servers(struct asking *a, const struct nearby *nearby, struct problem *p)
+static void list_servers(struct asking *a, struct problem *p)
 {
-    const struct options *o = a->options;
-    const bool is_found = nearby->has_searched && o->set[OPT_RS].source != SOURCE_DEFAULT;
-    struct slice rest = slice_of(options_text(o, OPT_RS));
+    const struct where *w = a->where;
+    const bool is_found = w->source == SERVERS_FOUND;
+    struct slice rest = {w->servers, w->servers != NULL ? strlen(w->servers) : 0};
 
     while (rest.p != NULL && a->count < PEER_RS_MAX) {
         const struct slice word = slice_trim(slice_split(rest, ',', &rest));
@@ -114,13 +114,13 @@ static void list_servers(struct asking *a, const struct nearby *nearby, struct p
             snprintf(s.name, sizeof(s.name), "%.*s:%u", (int)host.n, host.p, port);
         if (may_recall(a))
             recall(a, s.name);
-        const size_t count = setup_server(o, word, found, PEER_RS_MAX - a->count, p);
+        const size_t count = setup_server(w, word, found, PEER_RS_MAX - a->count, p);
         for (size_t i = 0; i < count; i++) {
             s.addr = found[i];
             a->servers[a->count++] = s;
         }
     }
-    if (nearby->has_searched && !is_found && may_recall(a))
+    if (w->facts->has_searched && !is_found && may_recall(a))
         recall(a, FIND_ANY);
     a->remembered.count = registrar_merge_rows(a->remembered.rows, a->remembered.count);
 }
@@ -242,9 +242,13 @@ static void explain(const struct server *s, enum di_err err, struct problem *p)
 static enum peers_source do_without_server(struct asking *a, struct events *e,
                                            struct peer_table *out, struct problem *p)
 {
-    const bool is_alone = a->options->command != COMMAND_PEERS && nearby_is_alone(a->options);
+    const bool is_alone = !a->where->needs->needs_server && nearby_is_alone(a->where);
 
-    if (is_alone)
+    if (a->where->source == SERVERS_NONE)
+        problem_set(p, "set that variable where this program is started",
+                    "your key or `trust` is not found", "%s is not set",
+                    a->where->facts->missing_variable);
+    else if (is_alone)
         problem_set(p, "p2pdi update to fill the library, or --rs with the server of a team",
                     "no registration server is named, and none runs here",
                     "nobody else can be asked");
@@ -257,16 +261,16 @@ static enum peers_source do_without_server(struct asking *a, struct events *e,
     return PEERS_REMEMBERED;
 }
 
-enum peers_source active_peers(const struct options *o, struct events *e,
+enum peers_source active_peers(const struct where *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,
                                struct problem *p)
 {
-    struct asking a = {.options = o, .limits = &limits[q->purpose]};
+    struct asking a = {.where = w, .options = w->options, .limits = &limits[q->purpose]};
     enum peers_source source = PEERS_UNKNOWN;
 
-    list_servers(&a, q->nearby, p);
+    list_servers(&a, p);
     const enum di_err err =
-        asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &a.asker);
+        asker_new(options_flag(w->options, OPT_TRACE) ? events_trace : NULL, e, &a.asker);
     if (err == DI_OK)
         ask_all(&a, q);
     if (a.count > 0 && !a.has_list)

@@ -1,8 +1,12 @@
-/* See home.h. */
+/* Looks at directories and at the state, and says what was decided. Main thread, but for home_remember. */
 #include "p2pdi/front/setup/home.h"
 
+#include "p2pdi/front/console/input.h"
 #include "p2pdi/front/options/config.h"
+#include "p2pdi/front/setup/places.h"
 
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/library/store/library.h"
@@ -13,12 +17,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-/* These keep ./rfcs as their default, since scripts rely on it. So does verify --repair. */
-#define ON_FILL (ON(UPDATE) | ON(GET) | ON(PEER) | ON(MIRROR))
-#define ON_WRITE (ON_FILL | ON(SIGN))
-/* These tell what is wrong with a directory, so any ./rfcs is theirs. */
-#define ON_CHECK (ON(VERIFY) | ON(LIBRARY) | ON(DOCTOR))
 
 /* ---- what is there --------------------------------------------------------------------------- */
 
@@ -63,9 +61,9 @@ static bool is_same(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
-bool home_remember(const struct options *o)
+bool home_remember(const struct where *w)
 {
-    const char *state = options_text(o, OPT_STATE), *library = options_text(o, OPT_SHARE);
+    const char *state = options_text(w->options, OPT_STATE), *library = w->library;
     char home[STATE_PATH_SIZE];
     if (state == NULL)
         return false;
@@ -76,91 +74,79 @@ bool home_remember(const struct options *o)
 
 /* ---- choosing -------------------------------------------------------------------------------- */
 
-static bool set(struct options *o, enum option_id id, const char *value, enum setting_source source)
+static struct candidate_library look_at(const char *library, const char *remembered)
 {
-    char *copy = strdup(value);
-    if (copy == NULL)
-        return false;
-    free(o->set[id].value);
-    o->set[id] = (struct setting){.value = copy, .source = source};
-    return true;
+    const bool exists = access(library, F_OK) == 0, is_remembered = is_same(library, remembered);
+    return (struct candidate_library){exists, exists && !is_remembered && home_has_rfcs(library),
+                                      is_remembered};
 }
 
-static void warn_of_second(const struct options *o, const char *home, const char *user_file,
-                           struct events *e)
+static void find_libraries(const struct options *o, const char *state, struct facts *f)
+{
+    /* A user's systemd units ask for this: nobody has chosen the directory in which they run. */
+    const char *wish = getenv("P2PDI_REMEMBERED");
+    f->takes_remembered = wish != NULL && strcmp(wish, "yes") == 0;
+    (void)state_running_find(state, &f->peer);
+    if (o->set[OPT_SHARE].source != SOURCE_DEFAULT || !state_home_load(state, f->remembered))
+        return;
+    f->remembered_has_rfcs = look_for_rfcs(f->remembered) != DI_NOT_FOUND;
+    f->share = look_at(options_text(o, OPT_SHARE), f->remembered);
+    f->running = look_at(f->peer.library, f->remembered);
+}
+
+static void warn_of_second(const struct where *w, const char *user_file, struct events *e)
 {
     struct buf value;
-    if (home_has_rfcs(options_text(o, OPT_SHARE)) || !home_has_rfcs(home))
-        return;
     buf_init(&value, (size_t)2 * STATE_PATH_SIZE);
-    config_append_value(&value, home);
+    config_append_value(&value, w->facts->remembered);
     events_say(e,
                "p2pdi: this begins a second library in %s, beside %s\n"
                "  To have only that one, put this line into %s:\n  share = %.*s",
-               options_text(o, OPT_SHARE), home,
+               w->library, w->facts->remembered,
                user_file != NULL ? user_file : "the configuration", (int)value.len,
                buf_bytes(&value));
     buf_fini(&value);
 }
 
-/* The library that lies near stays the first one if it has RFCs. Returns false without memory. */
-static bool add_home(struct options *o, const char *home, struct events *e)
+static void offer_remembered(struct where *w, struct events *e)
 {
-    const char *near = options_text(o, OPT_SHARE);
-    const bool is_there = access(near, F_OK) == 0, checks = (ON_CHECK >> o->command & 1U) != 0;
-    if (checks && is_there)
-        return true;
-    const bool is_first = is_there && home_has_rfcs(near);
-    if (look_for_rfcs(home) == DI_NOT_FOUND) {
-        if (!is_first && o->command != COMMAND_STATUS)
-            events_say(e, "p2pdi: your library %s is not found, or has no RFCs", home);
-        return true;
-    }
-    if (checks)
-        events_say(e, "there is no %s, so this is about %s", near, home);
-    if (is_there && (o->second_library = strdup(is_first ? home : near)) == NULL)
-        return false;
-    return is_first || set(o, OPT_SHARE, home, SOURCE_FOUND);
+    events_say(e, "Your library is %s.\nUse it, and begin no second one in %s? [Y/n]",
+               w->facts->remembered, w->library);
+    w->facts->takes_remembered = input_agrees(true);
+    where_update(w);
 }
 
-static bool choose(struct options *o, const char *state, const char *user_file, struct events *e)
+static void remark(struct where *w, const char *user_file, struct events *e)
 {
-    const enum setting_source source = o->set[OPT_SHARE].source;
-    const unsigned command = 1U << o->command;
-    const bool writes = (command & ON_WRITE) != 0 || options_flag(o, OPT_REPAIR);
-    const bool is_named = source != SOURCE_DEFAULT;
-    struct state_running peer;
-    char home[STATE_PATH_SIZE];
-
-    /* Only the command line and the environment go before the running peer. */
-    if (!writes && (command & ON_CHECK) == 0 && source != SOURCE_LINE &&
-        source != SOURCE_ENVIRONMENT && state_running_find(state, &peer)) {
-        if (!set(o, OPT_SHARE, peer.library, SOURCE_LINE) ||
-            (o->set[OPT_RS].source == SOURCE_DEFAULT && peer.rs[0] != '\0' &&
-             strcmp(peer.rs, options_text(o, OPT_RS)) != 0 &&
-             !set(o, OPT_RS, peer.rs, SOURCE_LINE)))
-            return false;
-    }
-    if (is_named || !state_home_load(state, home) || is_same(home, options_text(o, OPT_SHARE)))
-        return true;
-    /* A user's systemd units ask for this: nobody has chosen the directory in which they run. */
-    const char *wish = getenv("P2PDI_REMEMBERED");
-    if (writes && wish != NULL && strcmp(wish, "yes") == 0)
-        return set(o, OPT_SHARE, home, SOURCE_FOUND);
-    if ((command & ON_FILL) != 0)
-        warn_of_second(o, home, user_file, e);
-    return writes || add_home(o, home, e);
+    const struct facts *f = w->facts;
+    if (w->remark == WHERE_OFFER_REMEMBERED)
+        offer_remembered(w, e);
+    else if (w->remark == WHERE_BEGINS_SECOND)
+        warn_of_second(w, user_file, e);
+    else if (w->remark == WHERE_REMEMBERED_IS_GONE)
+        events_say(e, "p2pdi: your library %s is not found, or has no RFCs", f->remembered);
+    else if (w->remark == WHERE_CHECKS_REMEMBERED)
+        events_say(e, "there is no %s, so this is about %s", options_text(w->options, OPT_SHARE),
+                   f->remembered);
+    if (f->missing_variable != NULL)
+        log_write(
+            LOG_WARN, "%s is not set, so the key or `trust` that you have there is not in force%s",
+            f->missing_variable, w->needs->library == LIBRARY_READ ? ", and no peer is asked" : "");
 }
 
-enum cli_exit home_choose(struct options *o, const char *user_file, struct events *e)
+struct where home_choose(const struct needs *n, const struct options *o, const char *user_file,
+                         struct facts *f, struct events *e)
 {
-    const char *state = options_text(o, OPT_STATE);
-    if (state == NULL || !option_applies(OPT_SHARE, o->command))
-        return CLI_EXIT_OK;
-    if (!choose(o, state, user_file, e))
-        return events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM), "cannot start");
-    state_remove_left_behind(state, options_text(o, OPT_SHARE));
-    return CLI_EXIT_OK;
+    const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
+    *f = (struct facts){.has_key = net_keys_are_used(), .can_ask = events_can_ask(e)};
+    f->missing_variable = n->edits_key ? NULL : places_missing(o, f->has_key);
+    if (state != NULL)
+        find_libraries(o, state, f);
+    struct where w = where_decide(n, o, f);
+    remark(&w, user_file, e);
+    if (state != NULL)
+        state_remove_left_behind(state, w.library);
+    return w;
 }
 
 void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE])

@@ -52,7 +52,7 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     if (q->start_us == 0) {
         q->start_us = now_us;
         events_say(q->events, "indexing %zu texts of %s for this and all later searches", total,
-                   options_text(&q->options, OPT_SHARE));
+                   q->where->second != NULL ? "your libraries" : q->where->library);
     }
     if (done == total)
         events_bar(q->events, SLICE(""));
@@ -75,21 +75,22 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 
 void inquiry_find_peers(struct inquiry *q, enum consult_need need)
 {
-    const struct options *o = &q->options;
+    const struct where *w = q->where;
+    const struct options *o = w->options;
     if (q->has_looked || options_flag(o, OPT_CLASSIC))
         return;
     q->has_looked = true;
     /* Looking through the network would delay every answer of a library that is used alone. */
     if (!q->has_texts || options_flag(o, OPT_DISCOVER))
-        o = nearby_server(o, q->events, &q->nearby);
-    const struct peers_question question = {
-        &q->nearby, need == CONSULT_NEEDED ? PEERS_FOR_ANSWER : PEERS_FOR_EXTRAS, q->is_cancelled,
-        q->cancelled_arg};
-    const enum peers_source source = active_peers(o, q->events, &question, &q->peers, &q->server);
+        nearby_server(q->where, q->events);
+    const struct peers_question question = {need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
+                                                                   : PEERS_FOR_EXTRAS,
+                                            q->is_cancelled, q->cancelled_arg};
+    const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     if (q->has_server)
         q->server.what[0] = '\0';
-    else if (q->has_texts && o->set[OPT_RS].source != SOURCE_DEFAULT && !is_interrupted(NULL))
+    else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted(NULL))
         events_say(q->events, "p2pdi: no peer is asked: %s: %s", q->server.what, q->server.why);
 }
 
@@ -97,8 +98,7 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
 {
     struct inquiry *q = arg;
     q->has_texts |= walk->has_texts;
-    inquiry_find_peers(q, q->options.command == COMMAND_CHECK && !q->has_texts ? CONSULT_NEEDED
-                                                                               : walk->need);
+    inquiry_find_peers(q, q->where->needs->judges && !q->has_texts ? CONSULT_NEEDED : walk->need);
     for (size_t i = 0; i < q->peers.count && walk->visit(walk->arg, &q->peers.rows[i]); i++)
         continue;
     return true;
@@ -108,29 +108,25 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
 
 static enum di_err begin(struct inquiry *q)
 {
-    const struct options *o = &q->options;
-    /* These need only rfc-index.txt, and no library: get will make it. */
-    const bool needs_no_texts = o->command == COMMAND_GET || o->command == COMMAND_LS;
-    const struct consult_config cfg = {
-        .library = options_text(o, OPT_SHARE),
-        .second = o->second_library,
-        .state = options_text(o, OPT_STATE),
-        .arg = q,
-        .may_index = options_flag(o, OPT_SEARCH),
-        .skips_listing = needs_no_texts,
-        .walk_peers = walk_peers,
-        /* For this command nearby_server and active_peers take no peers that may be strangers. */
-        .walk_hearers = o->command == COMMAND_SEARCH ? walk_peers : NULL,
-        .late_us = o->command == COMMAND_CHECK ? CHECK_LATE_US : 0,
-        .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
-        .trace_arg = q->events,
-        .may_borrow = true,
-        .may_keep_signed = true,
-        .is_cancelled = is_cancelled,
-        .waiting = on_waiting,
-        .progress = on_progress};
-    if (!needs_no_texts && o->set[OPT_SHARE].source == SOURCE_LINE &&
-        access(cfg.library, F_OK) != 0)
+    const struct where *w = q->where;
+    const struct options *o = w->options;
+    const struct consult_config cfg = {.library = w->library,
+                                       .second = w->second,
+                                       .state = options_text(o, OPT_STATE),
+                                       .arg = q,
+                                       .may_index = options_flag(o, OPT_SEARCH),
+                                       .skips_listing = w->needs->skips_texts,
+                                       .walk_peers = walk_peers,
+                                       .walk_hearers = w->may_send_words ? walk_peers : NULL,
+                                       .late_us = w->needs->judges ? CHECK_LATE_US : 0,
+                                       .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
+                                       .trace_arg = q->events,
+                                       .may_borrow = true,
+                                       .may_keep_signed = true,
+                                       .is_cancelled = is_cancelled,
+                                       .waiting = on_waiting,
+                                       .progress = on_progress};
+    if (!w->needs->skips_texts && w->must_exist && access(cfg.library, F_OK) != 0)
         return DI_NOT_FOUND;
     return consult_new(&cfg, &q->consult);
 }
@@ -146,8 +142,9 @@ void inquiry_end_wait(struct inquiry *q)
 
 static enum cli_exit report(const struct inquiry *q, enum di_err err)
 {
-    const struct options *o = &q->options;
-    const char *library = options_text(o, OPT_SHARE), *state = options_text(o, OPT_STATE);
+    const struct where *w = q->where;
+    const struct options *o = w->options;
+    const char *library = w->library, *state = options_text(o, OPT_STATE);
     struct problem p;
     struct stat st;
     if (stat(library, &st) != 0 || !S_ISDIR(st.st_mode) || access(library, R_OK | X_OK) != 0) {
@@ -165,10 +162,10 @@ static enum cli_exit report(const struct inquiry *q, enum di_err err)
     return CLI_EXIT_OPEN;
 }
 
-enum cli_exit inquiry_run(const struct options *o, struct events *e,
+enum cli_exit inquiry_run(struct where *w, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
 {
-    struct inquiry q = {.options = *o, .events = e};
+    struct inquiry q = {.where = w, .events = e};
     buf_init(&q.gaps, EVENTS_RESULT_MAX);
     enum di_err err = begin(&q);
     if (err == DI_OK)
@@ -256,14 +253,15 @@ static const char *about_library(const struct inquiry *q, const struct consult_g
 {
     if (!gaps->has_texts)
         return "has no RFCs";
-    if (q->options.command != COMMAND_SEARCH)
+    if (!q->where->needs->sends_words)
         return "does not tell of it";
-    return options_flag(&q->options, OPT_SEARCH) ? "was searched" : "is not indexed (--search=no)";
+    return options_flag(q->where->options, OPT_SEARCH) ? "was searched"
+                                                       : "is not indexed (--search=no)";
 }
 
 enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
 {
-    const char *library = options_text(&q->options, OPT_SHARE), *peers = "", *hint = "";
+    const char *library = q->where->library, *peers = "", *hint = "";
     char why[sizeof q->server.why];
     if (has_nothing(q, gaps)) {
         events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
@@ -303,7 +301,7 @@ static bool has_file(const struct inquiry *q, uint32_t rfc)
 {
     char path[STATE_PATH_SIZE];
 
-    snprintf(path, sizeof(path), "%s/rfc%u.txt", options_text(&q->options, OPT_SHARE), rfc);
+    snprintf(path, sizeof(path), "%s/rfc%u.txt", q->where->library, rfc);
     return access(path, F_OK) == 0;
 }
 
@@ -366,7 +364,7 @@ enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
     if (is_trusting)
         return fail_by_list(e, rfc, doc->listing);
     snprintf(hint, sizeof(hint), "p2pdi %s %u", q->has_server ? "ls" : "get", rfc);
-    snprintf(why, sizeof(why), "its text is not in %.180s%s", options_text(&q->options, OPT_SHARE),
+    snprintf(why, sizeof(why), "its text is not in %.180s%s", q->where->library,
              q->has_server ? ", and no active peer that answers has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", rfc);
 }

@@ -79,7 +79,7 @@ bool membership_describe(char out[MEMBERSHIP_TEXT_SIZE])
     return count > 0;
 }
 
-enum cli_exit membership_begin(const struct options *o, struct events *e)
+enum cli_exit membership_begin(const struct needs *n, const struct options *o, struct events *e)
 {
     char why[KEY_WHY_SIZE], text[MEMBERSHIP_TEXT_SIZE];
 
@@ -89,7 +89,7 @@ enum cli_exit membership_begin(const struct options *o, struct events *e)
                    : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
                                  "cannot start");
 
-    const char *path = o->command != COMMAND_KEY ? key_file(o) : NULL;
+    const char *path = n->edits_key ? NULL : key_file(o);
     enum gate_web web = path != NULL ? GATE_WEB_LOCAL : GATE_WEB_ALL;
 
     if (options_text(o, OPT_WEB) != NULL)
@@ -106,8 +106,7 @@ enum cli_exit membership_begin(const struct options *o, struct events *e)
     if (err != DI_OK)
         return membership_fail(e, path, err, why);
     /* Others serve only for a moment, or not at all. */
-    if (o->command != COMMAND_GET && o->command != COMMAND_DOCTOR &&
-        option_applies(OPT_WEB, o->command) && membership_describe(text))
+    if ((n->is_server || n->peer.is_own) && membership_describe(text))
         events_say(e, "%s", text);
     return CLI_EXIT_OK;
 }

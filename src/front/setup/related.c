@@ -79,11 +79,11 @@ static enum di_err expand(struct inquiry *in, void *arg)
     return DI_OK;
 }
 
-enum cli_exit related_expand_series(const struct options *o, struct events *e, struct slice line,
+enum cli_exit related_expand_series(struct where *w, struct events *e, struct slice line,
                                     struct buf *out)
 {
     struct expanding x = {line, out, CLI_EXIT_OK};
-    enum cli_exit code = inquiry_run(o, e, expand, &x);
+    enum cli_exit code = inquiry_run(w, e, expand, &x);
     return code != CLI_EXIT_OK ? code : x.code;
 }
 
@@ -103,10 +103,9 @@ static enum di_err tell_absent(struct inquiry *in, void *arg)
     return DI_OK;
 }
 
-void related_tell_absent(const struct options *o, struct peer *peer, struct events *e,
-                         struct slice numbers)
+void related_tell_absent(struct where *w, struct peer *peer, struct events *e, struct slice numbers)
 {
-    (void)!inquiry_run(o, e, tell_absent, &(struct absent_question){numbers, peer});
+    (void)!inquiry_run(w, e, tell_absent, &(struct absent_question){numbers, peer});
 }
 
 /* ---- references ------------------------------------------------------------------------------ */
@@ -152,7 +151,7 @@ static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references wh
     return err;
 }
 
-enum di_err related_references(const struct options *o, struct peer *peer, struct events *e,
+enum di_err related_references(const struct where *w, struct peer *peer, struct events *e,
                                enum references which, const struct batch_command *asked,
                                struct batch_command *out)
 {
@@ -160,9 +159,10 @@ enum di_err related_references(const struct options *o, struct peer *peer, struc
     struct number_set cited = {0};
     bool is_undivided = false;
     struct consult *c = NULL;
-    enum di_err err = consult_new(&(struct consult_config){.library = options_text(o, OPT_SHARE),
-                                                           .state = options_text(o, OPT_STATE)},
-                                  &c);
+    enum di_err err =
+        consult_new(&(struct consult_config){.library = w->library,
+                                             .state = options_text(w->options, OPT_STATE)},
+                    &c);
     *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
     peer_walk_index(peer, see_entry, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
@@ -197,10 +197,9 @@ static bool is_stopped(void *arg)
     return stop;
 }
 
-void successors_init(struct successors *s, const struct options *o, const struct batch_command *c)
+void successors_init(struct successors *s, const struct where *w, const struct batch_command *c)
 {
-    *s = (struct successors){.state = options_text(o, OPT_STATE),
-                             .library = options_text(o, OPT_SHARE)};
+    *s = (struct successors){.state = options_text(w->options, OPT_STATE), .library = w->library};
     lock_init(&s->lock);
     cond_init(&s->changed);
     for (size_t i = 0; i < c->count && c->count <= FEW; i++)

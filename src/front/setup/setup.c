@@ -12,7 +12,9 @@
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <errno.h>
+#include <ftw.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -39,13 +41,14 @@ static enum di_err resolve(struct slice host, uint16_t port, struct addr *out, s
  * The RS lists a peer with the address that it registers from. So if the peer listens on an address
  * of one kind, it uses only the server's addresses of that kind, if there are any.
  */
-static void keep_kind(const struct options *o, struct addr *list, size_t *count)
+static void keep_kind(const struct where *w, struct addr *list, size_t *count)
 {
     struct problem ignored; /* opening the port reports it */
     struct addr own;
     size_t kept = 0;
 
-    if (options_text(o, OPT_LISTEN) == NULL || setup_listen(o, &own, &ignored) != CLI_EXIT_OK ||
+    if (options_text(w->options, OPT_LISTEN) == NULL ||
+        setup_listen(w, &own, &ignored) != CLI_EXIT_OK ||
         (addr_is_any(&own) && !addr_is_ipv4(&own)))
         return;
     for (size_t i = 0; i < *count; i++)
@@ -55,7 +58,7 @@ static void keep_kind(const struct options *o, struct addr *list, size_t *count)
         *count = kept;
 }
 
-size_t setup_server(const struct options *o, struct slice word, struct addr *out, size_t max,
+size_t setup_server(const struct where *w, struct slice word, struct addr *out, size_t max,
                     struct problem *p)
 {
     struct slice host = {0};
@@ -65,7 +68,7 @@ size_t setup_server(const struct options *o, struct slice word, struct addr *out
     if (!addr_split(word, &host, &port))
         return 0; /* cannot happen: options_load has checked it */
     if (resolve(host, port, out, max, &found) == DI_OK && found > 0) {
-        keep_kind(o, out, &found);
+        keep_kind(w, out, &found);
         return found;
     }
     bool has_zone = memchr(host.p, '%', host.n) != NULL;
@@ -78,19 +81,19 @@ size_t setup_server(const struct options *o, struct slice word, struct addr *out
     return 0;
 }
 
-enum cli_exit setup_servers(const struct options *o, struct addr out[PEER_RS_MAX], size_t *count,
+enum cli_exit setup_servers(const struct where *w, struct addr out[PEER_RS_MAX], size_t *count,
                             struct problem *p)
 {
-    struct slice rest = slice_of(options_text(o, OPT_RS));
+    struct slice rest = slice_of(w->servers);
 
     *count = 0;
     while (rest.p != NULL && *count < PEER_RS_MAX)
-        *count += setup_server(o, slice_trim(slice_split(rest, ',', &rest)), out + *count,
+        *count += setup_server(w, slice_trim(slice_split(rest, ',', &rest)), out + *count,
                                PEER_RS_MAX - *count, p);
     if (*count == 0)
         return CLI_EXIT_RS;
     /* One that is down costs no time. The original would take such a connection for a request. */
-    if (*count > 1 && !options_flag(o, OPT_CLASSIC))
+    if (*count > 1 && !options_flag(w->options, OPT_CLASSIC))
         (void)net_prefer(out, *count,
                          clock_mono_us() + PREFER_US + (int64_t)*count * NET_STAGGER_US);
     return CLI_EXIT_OK;
@@ -128,10 +131,10 @@ const char *setup_server_hint(enum di_err err)
     }
 }
 
-enum cli_exit setup_listen(const struct options *o, struct addr *out, struct problem *p)
+enum cli_exit setup_listen(const struct where *w, struct addr *out, struct problem *p)
 {
-    const char *text = options_text(o, OPT_LISTEN);
-    uint16_t port = o->command == COMMAND_RS ? RS_PORT : 0;
+    const char *text = options_text(w->options, OPT_LISTEN);
+    uint16_t port = w->needs->is_server ? RS_PORT : 0;
     struct addr found[PEER_RS_MAX];
     struct slice host = {0};
     size_t count = 0;
@@ -187,9 +190,10 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
         problem_hint(p, "p2pdi %s --%s OTHER-DIR", command_info(o->command)->name, name);
 }
 
-enum cli_exit setup_state(const struct options *o, const char *name, struct state_dir *out,
+enum cli_exit setup_state(const struct where *w, const char *name, struct state_dir *out,
                           struct problem *p)
 {
+    const struct options *o = w->options;
     const char *root = options_text(o, OPT_STATE);
     const char *command = command_info(o->command)->name;
     char why[256] = "";
@@ -202,10 +206,10 @@ enum cli_exit setup_state(const struct options *o, const char *name, struct stat
     enum di_err err = state_dir_open(root, name, out, why);
     if (err == DI_OK)
         return CLI_EXIT_OK;
-    bool is_peer = options_run_peer(o) || o->command == COMMAND_GET;
+    bool is_peer = w->needs->library == LIBRARY_FILLED;
     if (err == DI_IN_USE && is_peer) /* server and library make the directory's name */
         problem_set(p, "", "another p2pdi shares it, with the same server",
-                    "cannot use library %.150s", options_text(o, OPT_SHARE));
+                    "cannot use library %.150s", w->library);
     else
         problem_set(p, "", *why != '\0' ? why : di_err_text(err),
                     "cannot use state directory %.150s", root);
@@ -226,12 +230,14 @@ static bool is_about_port(const char *why)
     return strncmp(why, "cannot listen", strlen("cannot listen")) == 0;
 }
 
-enum cli_exit setup_failed(const struct options *o, enum di_err err, const char *why,
+enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *why,
                            struct problem *p)
 {
+    const struct options *o = w->options;
     const char *command = command_info(o->command)->name;
-    enum option_id option = o->command == COMMAND_RS ? OPT_STATE : OPT_SHARE;
-    const char *dir = options_text(o, option); /* NULL: the command needs none */
+    enum option_id option = w->needs->is_server ? OPT_STATE : OPT_SHARE;
+    const char *dir = w->needs->is_server ? options_text(o, OPT_STATE)
+                                          : w->library; /* NULL: the command needs none */
 
     problem_set(p, "", *why != '\0' ? why : di_err_text(err), "%s cannot start", command);
     if (is_about_port(why))
@@ -251,6 +257,12 @@ static void cancel_peer(void *arg)
     peer_cancel(arg);
 }
 
+static int remove_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    (void)st, (void)kind, (void)at;
+    return remove(path);
+}
+
 /* Unlocks the state, and removes a library that was made but stayed empty. */
 static void release(struct setup_peer *s)
 {
@@ -259,13 +271,15 @@ static void release(struct setup_peer *s)
     if (s->running_fd >= 0)
         (void)close(s->running_fd);
     state_dir_close(&s->state);
+    if (s->is_temporary)
+        (void)nftw(s->state.path, remove_file, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 /* Makes the library if need be: its real path is part of the state directory's name. */
-static enum cli_exit open_library(const struct options *o, struct setup_peer *out, char name[40],
+static enum cli_exit open_library(const struct where *w, struct setup_peer *out, char name[40],
                                   struct problem *p)
 {
-    const char *path = options_text(o, OPT_SHARE), *rs = options_text(o, OPT_RS);
+    const char *path = w->library, *rs = w->servers;
     enum di_err err = state_make_directory(path, 0777);
 
     if (err == DI_OK)
@@ -280,42 +294,42 @@ static enum cli_exit open_library(const struct options *o, struct setup_peer *ou
     if (err == DI_NOT_FOUND && !is_below_file)
         problem_hint(p, "mkdir -p %c%.200s%c", quote_of(path), path, quote_of(path));
     else
-        setup_hint_directory(o, OPT_SHARE, err, path, p);
+        setup_hint_directory(w->options, OPT_SHARE, err, path, p);
     return CLI_EXIT_OPEN;
 }
 
-/* What the peer of a command is for. The other commands start none. */
-static const struct role {
-    bool lasts;          /* it runs until it is stopped: it keeps its port and an index */
-    bool is_own;         /* it is the library's peer: it registers, and other commands find it */
-    bool is_private;     /* it listens on loopback and offers nothing */
-    bool is_alone;       /* it asks no server either */
-    bool may_only_serve; /* a library that cannot be written to will do */
-} roles[COMMAND_COUNT] = {
-    [COMMAND_PEER] = {.lasts = true, .is_own = true, .may_only_serve = true},
-    [COMMAND_MIRROR] = {.lasts = true, .is_own = true},
-    [COMMAND_OPEN] = {.lasts = true, .is_private = true, .is_alone = true, .may_only_serve = true},
-    [COMMAND_VERIFY] = {.is_private = true, .may_only_serve = true},
-    [COMMAND_GET] = {0},
-};
+/* Makes a state that goes with the peer, for a look-up in a home that can only be read. */
+static enum di_err open_temporary(struct setup_peer *out)
+{
+    const char *tmp = getenv("TMPDIR");
+    char root[STATE_PATH_SIZE], why[256];
+
+    snprintf(root, sizeof(root), "%s/p2pdi-XXXXXX", tmp != NULL && *tmp == '/' ? tmp : "/tmp");
+    if (mkdtemp(root) == NULL)
+        return di_err_from_errno(errno);
+    const enum di_err err = state_dir_open(root, ".", &out->state, why);
+
+    snprintf(out->state.path, sizeof(out->state.path), "%s", root);
+    out->is_temporary = true;
+    return err;
+}
 
 /*
  * Locks the peer's state. If another program has it, a command that ends by itself takes a state of
- * its own and only downloads: the other one offers the library already. A peer that is alone always
- * does, so that it keeps no other from starting.
+ * its own and only downloads: the other one offers the library already.
  */
-static enum cli_exit open_peer_state(const struct options *o, const char *name,
-                                     struct peer_config *cfg, struct state_dir *out,
-                                     struct problem *p)
+static enum cli_exit open_peer_state(const struct where *w, const struct role *role,
+                                     const char *name, struct peer_config *cfg,
+                                     struct setup_peer *own, struct problem *p)
 {
-    const char *root = options_text(o, OPT_STATE);
+    const char *root = options_text(w->options, OPT_STATE);
     char beside[64], why[256];
-    const struct role *role = &roles[o->command];
+    struct state_dir *out = &own->state;
 
     if (root == NULL || role->is_own)
-        return setup_state(o, name, out, p);
-    enum di_err err = role->is_alone ? DI_IN_USE : state_dir_open(root, name, out, why);
-    if (err == DI_IN_USE && !role->is_alone) {
+        return setup_state(w, name, out, p);
+    enum di_err err = role->keeps_aside ? DI_IN_USE : state_dir_open(root, name, out, why);
+    if (err == DI_IN_USE && !role->keeps_aside) {
         cfg->twin_port = state_port_load(out);
         cfg->only_downloads = true;
         cfg->listen = addr_ipv4(127, 0, 0, 1, 0);
@@ -324,17 +338,19 @@ static enum cli_exit open_peer_state(const struct options *o, const char *name,
         snprintf(beside, sizeof(beside), "beside-%u-%s", i, name);
         err = state_dir_open(root, beside, out, why);
     }
-    return err == DI_OK ? CLI_EXIT_OK : setup_state(o, name, out, p); /* which says why */
+    if ((err == DI_ACCESS || err == DI_READ_ONLY) && w->needs->library == LIBRARY_READ)
+        err = open_temporary(own);
+    return err == DI_OK ? CLI_EXIT_OK : setup_state(w, name, out, p); /* which says why */
 }
 
 /*
  * Starts the peer. Two ports are only wishes, and any other will do if they are taken: the one that
  * a peer had last time, and the one that the configuration names if the command ends by itself.
  */
-static enum di_err start_peer(const struct options *o, struct peer_config *cfg, struct peer **out,
-                              char why[256])
+static enum di_err start_peer(const struct options *o, const struct role *role,
+                              struct peer_config *cfg, struct peer **out, char why[256])
 {
-    const bool lasts = roles[o->command].lasts;
+    const bool lasts = role->lasts;
     const uint16_t last_port = lasts ? state_port_load(cfg->state) : 0;
     const bool is_wish = lasts ? cfg->listen.port == 0 : o->set[OPT_LISTEN].source != SOURCE_LINE;
 
@@ -342,7 +358,7 @@ static enum di_err start_peer(const struct options *o, struct peer_config *cfg, 
         cfg->listen.port = last_port;
     enum di_err err = peer_start(cfg, out, why);
     if (err != DI_OK && is_wish && cfg->listen.port != 0 && is_about_port(why)) {
-        if (roles[o->command].is_own)
+        if (role->is_own)
             log_write(LOG_WARN, "%s; this peer takes another port than last time", why);
         cfg->listen.port = 0;
         err = peer_start(cfg, out, why);
@@ -353,14 +369,16 @@ static enum di_err start_peer(const struct options *o, struct peer_config *cfg, 
     return err;
 }
 
-static struct peer_config config_of(const struct options *o, const struct role *role)
+static struct peer_config config_of(const struct where *w, const struct role *role, bool is_alone)
 {
+    const struct options *o = w->options;
     struct peer_config cfg = {
-        .library = options_text(o, OPT_SHARE),
+        .library = w->library,
         .may_only_serve = role->may_only_serve && !options_flag(o, OPT_REPAIR),
-        .hashes_anew = o->command == COMMAND_VERIFY,
-        .only_downloads = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
-        .keeps_words = role->is_private || o->set[OPT_RS].source == SOURCE_FOUND,
+        .hashes_anew = role->hashes_anew,
+        .only_downloads = is_alone || !w->may_offer,
+        .second_library = w->second,
+        .keeps_words = is_alone || !w->may_send_words,
         .search_state = role->lasts ? options_text(o, OPT_STATE) : NULL,
         .workers = (unsigned)options_number(o, OPT_WORKERS),
         .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
@@ -368,7 +386,7 @@ static struct peer_config config_of(const struct options *o, const struct role *
         .down_rate = options_number(o, OPT_DOWN),
         .announced_port = (uint16_t)options_number(o, OPT_ANNOUNCE),
         .classic = options_flag(o, OPT_CLASSIC),
-        .rs_names = role->is_alone ? NULL : options_text(o, OPT_RS),
+        .rs_names = is_alone ? NULL : w->servers,
     };
 
     cfg.indexes = cfg.search_state != NULL && options_flag(o, OPT_SEARCH);
@@ -376,20 +394,18 @@ static struct peer_config config_of(const struct options *o, const struct role *
         cfg.search_state != NULL && role->is_own && options_flag(o, OPT_PRECOMPRESS);
     /* Otherwise each mirror would repeat the work of the peer that it got the texts from. */
     cfg.only_uses_precompressed = o->set[OPT_PRECOMPRESS].source == SOURCE_DEFAULT &&
-                                  (o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR));
-    /* The original's RS never removes a record, and its peers crash once the list is long. */
-    cfg.only_downloads = cfg.only_downloads || (cfg.classic && o->command == COMMAND_GET);
+                                  (role->mirrors || options_flag(o, OPT_MIRROR));
     if (option_applies(OPT_COMPRESS, o->command))
         (void)options_parse_compress(options_text(o, OPT_COMPRESS), &cfg.compress);
     return cfg;
 }
 
 /* Resolves the servers and the address to listen on. */
-static enum cli_exit find_addresses(const struct options *o, const struct role *role,
+static enum cli_exit find_addresses(const struct where *w, const struct role *role,
                                     struct peer_config *cfg, struct problem *p)
 {
     enum cli_exit code =
-        role->is_alone ? CLI_EXIT_OK : setup_servers(o, cfg->rs, &cfg->rs_count, p);
+        cfg->rs_names == NULL ? CLI_EXIT_OK : setup_servers(w, cfg->rs, &cfg->rs_count, p);
 
     if (code == CLI_EXIT_RS && role->lasts) {
         /* After booting, a name may resolve only later: the peer looks it up again. */
@@ -397,37 +413,41 @@ static enum cli_exit find_addresses(const struct options *o, const struct role *
         code = CLI_EXIT_OK;
     }
     if (code == CLI_EXIT_OK && !role->is_private)
-        code = setup_listen(o, &cfg->listen, p);
-    if (role->is_private || (cfg->only_downloads && o->set[OPT_LISTEN].source == SOURCE_DEFAULT))
+        code = setup_listen(w, &cfg->listen, p);
+    if (role->is_private ||
+        (cfg->only_downloads && w->options->set[OPT_LISTEN].source == SOURCE_DEFAULT))
         cfg->listen = addr_ipv4(127, 0, 0, 1, 0); /* the user offers nothing to this network */
     return code;
 }
 
-static enum cli_exit open_as(const struct role *role, const struct options *o,
+static enum cli_exit open_as(const struct where *w, const struct role *role, bool is_alone,
                              peer_event_fn *on_event, peer_trace_fn *trace, void *arg,
                              struct setup_peer *out, struct problem *p)
 {
-    struct peer_config cfg = config_of(o, role);
-    char name[40], why[256] = "", site[BROWSER_SITE_SIZE];
+    struct peer_config cfg = config_of(w, role, is_alone);
+    char name[40] = "no-library", why[256] = "", site[BROWSER_SITE_SIZE];
+    /* A look-up makes none. Its peer then takes its own state directory, which has no documents. */
+    const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0;
 
     *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
     cfg.on_event = on_event;
-    cfg.trace = options_flag(o, OPT_TRACE) ? trace : NULL;
+    cfg.trace = options_flag(w->options, OPT_TRACE) ? trace : NULL;
     cfg.arg = arg;
-    enum cli_exit code = find_addresses(o, role, &cfg, p);
+    enum cli_exit code = find_addresses(w, role, &cfg, p);
     if (code == CLI_EXIT_OK)
-        code = open_library(o, out, name, p);
+        code = has_library ? open_library(w, out, name, p) : CLI_EXIT_OK;
     if (code == CLI_EXIT_OK)
-        code = open_peer_state(o, name, &cfg, &out->state, p);
+        code = open_peer_state(w, role, name, &cfg, out, p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
+        cfg.library = has_library ? cfg.library : out->state.path;
         if (role->is_own)
             out->running_fd = state_running_tell(
                 &out->state, cfg.library, cfg.only_downloads || cfg.classic ? "" : cfg.rs_names);
         net_connect_from(&cfg.listen);
-        enum di_err err = start_peer(o, &cfg, &out->peer, why);
+        enum di_err err = start_peer(w->options, role, &cfg, &out->peer, why);
         if (err != DI_OK)
-            code = setup_failed(o, err, why, p);
+            code = setup_failed(w, err, why, p);
     }
     if (code != CLI_EXIT_OK) {
         release(out);
@@ -439,19 +459,20 @@ static enum cli_exit open_as(const struct role *role, const struct options *o,
     return CLI_EXIT_OK;
 }
 
-enum cli_exit setup_peer_open(const struct options *o, peer_event_fn *on_event,
-                              peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                              struct problem *p)
+enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
+                              void *arg, struct setup_peer *out, struct problem *p)
 {
-    return open_as(&roles[o->command], o, on_event, trace, arg, out, p);
+    return open_as(w, &w->needs->peer, false, on_event, trace, arg, out, p);
 }
 
-enum cli_exit setup_peer_open_private(const struct options *o, peer_event_fn *on_event,
+enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct problem *p)
 {
-    return open_as(&(struct role){.is_private = true, .is_alone = true}, o, on_event, trace, arg,
-                   out, p);
+    struct role role = w->needs->peer;
+
+    role.is_private = role.keeps_aside = true;
+    return open_as(w, &role, true, on_event, trace, arg, out, p);
 }
 
 void setup_peer_close(struct setup_peer *s)

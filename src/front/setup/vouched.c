@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/survey.h"
 
@@ -28,15 +29,15 @@ static void look_for_list(const char *library)
     }
 }
 
-void vouched_look(const struct options *o)
+void vouched_look(const struct where *w)
 {
-    look_for_list(o->second_library);
-    if (option_applies(OPT_SHARE, o->command)) /* `top` learns of its library later */
-        look_for_list(options_text(o, OPT_SHARE));
+    look_for_list(w->second);
+    look_for_list(w->library); /* `top` learns of its library later */
 }
 
-enum cli_exit vouched_begin(const struct options *o, struct events *e)
+enum cli_exit vouched_begin(const struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     if (!option_applies(OPT_TRUST, o->command))
         return setenv("P2PDI_TRUST", TRUST_NOBODY, 1) == 0
                    ? CLI_EXIT_OK
@@ -49,22 +50,22 @@ enum cli_exit vouched_begin(const struct options *o, struct events *e)
     if (options_text(o, OPT_TRUST) != NULL)
         (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
     trust_begin(&cfg);
-    vouched_look(o);
-    if (trust_is_on() && trust_serial() == 0 && options_run_peer(o))
+    vouched_look(w);
+    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)
         events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
     return CLI_EXIT_OK;
 }
 
-enum cli_exit vouched_open_library(const struct options *o, struct events *e, int *out_fd)
+enum cli_exit vouched_open_library(const struct where *w, struct events *e, int *out_fd)
 {
     struct problem p;
 
-    *out_fd = open(options_text(o, OPT_SHARE), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    *out_fd = open(w->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (*out_fd >= 0)
         return CLI_EXIT_OK;
     problem_set(&p, "", di_err_text(di_err_from_errno(errno)), "cannot open library %.150s",
-                options_text(o, OPT_SHARE));
-    problem_hint(&p, "p2pdi %s --share OTHER-DIR", command_info(o->command)->name);
+                w->library);
+    problem_hint(&p, "p2pdi %s --share OTHER-DIR", command_info(w->options->command)->name);
     events_problem(e, &p);
     return CLI_EXIT_OPEN;
 }
@@ -134,4 +135,23 @@ bool vouched_has_unsigned(const char *dir, char what[VOUCHED_WHAT_SIZE])
     sums_unref(u.list);
     (void)close(dir_fd);
     return has_some;
+}
+
+void vouched_remind_to_sign(const struct where *w)
+{
+    char what[VOUCHED_WHAT_SIZE];
+
+    if ((!trust_is_on() || options_flag(w->options, OPT_UNLISTED)) &&
+        vouched_has_unsigned(w->library, what))
+        log_write(LOG_WARN, "%s; run " VOUCHED_SIGN_HINT, what);
+}
+
+const char *vouched_list(int dir_fd, struct sums **out, bool *is_trusted)
+{
+    *out = trust_is_on() ? trust_list() : NULL;
+
+    const char *why = *out == NULL ? sums_read(dir_fd, out) : NULL;
+
+    *is_trusted = why == NULL && trust_has_signer(&(*out)->signer);
+    return why;
 }

@@ -50,7 +50,11 @@ static enum di_err ask_info(struct consult *c, void *arg)
     if (err != DI_OK)
         return err;
     struct search from = l->from;
-    from.others = consult_others(c, consult_index_need(l));
+    struct rfc_card card;
+    /* What peers could add to a signed card would only make it unchecked. */
+    const bool is_whole = l == &c->libraries[CONSULT_SIGNED] && !q->reads_text &&
+                          l->from.cards != NULL && cards_get(l->from.cards, q->rfc, &card);
+    from.others = is_whole ? NULL : consult_others(c, consult_index_need(l));
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
     c->lacks->has_asked_few |= from.others != NULL && c->peer_count > OTHERS_MAX;

@@ -94,6 +94,6 @@ bool consult_lacks_index(struct consult_library *l, const struct others *asked)
 
 bool consult_may_build(const struct consult *c, const struct consult_library *l, bool has_answer)
 {
-    return c->cfg.may_index && l->indexer == NULL &&
+    return c->cfg.may_index && c->cfg.indexer == NULL &&
            !(has_answer && fulltext_is_written(l->from.fulltext));
 }

@@ -28,33 +28,43 @@ struct shelf {
     struct consult_gaps gaps;
 };
 
-static bool add_own(void *numbers, const struct rfc_entry *e)
+static bool add_own(void *here, const struct rfc_entry *e)
 {
-    numbers_add(numbers, e->rfc);
+    (void)number_set_add(here, e->rfc);
     return true;
 }
 
-static int compare_books(const void *a, const void *b)
+static bool add_card(void *here, const struct card_brief *card)
 {
-    return numbers_compare(&((const struct book *)a)->rfc, &((const struct book *)b)->rfc);
+    (void)number_set_add(here, card->rfc);
+    return true;
 }
 
 /* The caller frees s->books, also after a failure. */
 static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
 {
-    struct numbers all = {0};
+    struct number_set here = {0}, all = {0};
+    struct numbers elsewhere = {0};
     struct briefs briefs = {0};
-    catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &all);
-    *s = (struct shelf){.here = all.count};
-    enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &all);
-    if (err == DI_OK && (s->books = calloc(all.count + 1, sizeof *s->books)) == NULL)
+    catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &here);
+    enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
+    if (err == DI_OK && from->has_second)
+        err = consult_cards(from->consult, NULL, add_card, &here);
+    number_set_add_all(&all, &here);
+    for (size_t i = 0; i < elsewhere.count; i++)
+        (void)number_set_add(&all, elsewhere.n[i]);
+    *s = (struct shelf){.here = here.count};
+    if (err == DI_OK &&
+        (all.failed || (s->books = calloc(all.count + 1, sizeof *s->books)) == NULL))
         err = DI_NOMEM;
     for (; err == DI_OK && s->count < all.count; s->count++)
-        s->books[s->count] = (struct book){.rfc = all.n[s->count], .is_here = s->count < s->here};
-    numbers_fini(&all);
+        s->books[s->count] = (struct book){.rfc = all.at[s->count],
+                                           .is_here = number_set_has(&here, all.at[s->count])};
+    numbers_fini(&elsewhere);
+    number_set_fini(&here);
+    number_set_fini(&all);
     if (err != DI_OK)
         return err;
-    qsort(s->books, s->count, sizeof *s->books, compare_books);
     err =
         consult_briefs(from->consult, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX},
                        &briefs, &s->gaps);

@@ -33,6 +33,7 @@ struct page_source {
     struct rfc_cancel cancel; /* the peer ends, or the page is late */
     struct library *library;
     struct catalog *catalog;
+    bool has_second; /* the consult has texts that the library and the catalog do not know */
     struct consult_rfc
         *doc; /* the visit's RFC; it has the text if the route needs that, and somebody has it */
 };

@@ -142,8 +142,10 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
 {
     struct peer_env *env = w->with->env;
     struct consult_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
+                                 .second = env->cfg.second_library,
                                  .state = env->cfg.search_state,
                                  .arg = w,
+                                 .may_index = w->with->indexer != NULL,
                                  .indexer = w->with->indexer,
                                  .skips_listing = !lists_texts(w, v),
                                  /* Other peers do not ask for cards again, so these must be new. */
@@ -161,6 +163,7 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
         cfg.walk_peers = walk_peers;
         cfg.walk_hearers = walk_hearers;
         cfg.may_borrow = true;
+        cfg.may_keep_signed = env->cfg.only_downloads; /* other peers get them into their library */
     }
     return consult_new(&cfg, out);
 }
@@ -170,6 +173,7 @@ enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadli
 {
     struct consult_rfc doc = {.rfc = v->rfc};
     struct page_source from = {.doc = &doc,
+                               .has_second = w->with->env->cfg.second_library != NULL,
                                .cancel = {is_over, w},
                                .library = w->with->env->library,
                                .catalog = w->with->catalog};

@@ -1,13 +1,12 @@
-/* The commands. Each gets checked options and returns the exit code. Main thread. */
+/* The commands. Each gets checked options and where it works, and returns the exit code. Main thread. */
 #ifndef P2PDI_CLI_COMMANDS_H
 #define P2PDI_CLI_COMMANDS_H
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/problem.h"
-#include "p2pdi/front/options/options.h"
+#include "p2pdi/front/setup/where.h"
 
-#define X(ID, name, ...)                                                                           \
-    enum cli_exit cmd_##name(const struct options *o, struct events *e) DI_MUST_CHECK;
+#define X(ID, name, ...) enum cli_exit cmd_##name(struct where *w, struct events *e) DI_MUST_CHECK;
 COMMAND_MAP(X)
 #undef X
 

@@ -80,5 +80,7 @@ void events_bar(struct events *e, struct slice lines);
 void events_forget_numbers(struct events *e);
 /* For the "t" of an event. */
 int64_t events_since_start_us(const struct events *e);
+/* Does a person sit at the terminal who sees a question, and can answer? */
+bool events_can_ask(const struct events *e);
 
 #endif

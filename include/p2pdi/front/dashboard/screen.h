@@ -22,8 +22,8 @@ struct screen;
  * for --json. Call it before rs_start or peer_start, whose news it gets. A failure has been
  * reported.
  */
-enum cli_exit screen_open(const struct options *o, struct events *e, bool wanted,
-                          struct screen **out) DI_MUST_CHECK;
+enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
+                          bool wanted, struct screen **out) DI_MUST_CHECK;
 bool screen_is_hidden(const struct screen *s);
 void screen_free(struct screen *s);
 

@@ -136,8 +136,8 @@ enum option_kind {
  *   commands  those that take it; mirror takes the options of peer, but for ONLY_PEER
  */
 #define OPTION_MAP(X)                                                                              \
-    X(RS, 0, "rs", SERVERS, "HOST[:PORT][,...]", "127.0.0.1:65423", ANYWHERE, ON_ASK,              \
-      "registration server(s)")                                                                    \
+    X(RS, 0, "rs", SERVERS, "HOST[:PORT][,...]", "127.0.0.1:65423", ANYWHERE,                      \
+      ON_ASK | ON(OPEN) | ON(STATUS), "registration server(s)")                                    \
     X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
       "where to serve; port 0: any (peer :0, rs :65423)")                                          \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
@@ -187,7 +187,7 @@ enum option_kind {
       "list its MUST, SHOULD and MAY")                                                             \
     X(BIBTEX, 0, "bibtex", FLAG, NULL, "no", LINE, ON(INFO), "print an entry for BibTeX")          \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
-    X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS),                        \
+    X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS) | ON(OPEN),             \
       "find a server, or be found")                                                                \
     X(REPAIR, 0, "repair", FLAG, NULL, "no", LINE, ON(VERIFY),                                     \
       "replace what differs; the old files are kept")                                              \
@@ -265,7 +265,6 @@ void option_environment_name(enum option_id o, char out[OPTION_ENVIRONMENT_SIZE]
 enum setting_source {
     SOURCE_NONE,
     SOURCE_LINE,
-    SOURCE_FOUND, /* a server that answered in this network (nearby.h), or the home library (home.h) */
     SOURCE_ENVIRONMENT,
     SOURCE_USER,   /* $XDG_CONFIG_HOME/p2pdi/config */
     SOURCE_SYSTEM, /* /etc/p2pdi.conf */
@@ -282,14 +281,14 @@ struct setting {
 /* Is the text a script in the batch language? Hints use it to guess what the user meant. */
 typedef bool options_script_fn(struct slice text);
 
+/* What the user has said. It is constant after options_load; setup/where.h decides by it. */
 struct options {
     options_script_fn *is_script;
     enum command command;
     struct setting set[OPTION_COUNT];
     char **args; /* what is not an option; borrowed from argv */
     int arg_count;
-    char *path[2];        /* of the configuration files: the user's, the system's */
-    char *second_library; /* owned; has what that of --share lacks (home.h); may be NULL */
+    char *path[2]; /* of the configuration files: the user's, the system's */
 };
 
 /*
@@ -323,8 +322,6 @@ void option_hint_key(const struct options *o, const char *line, const char *valu
 
 /* Is it an option of this command? */
 bool option_applies(enum option_id id, enum command c);
-/* Is the command `peer` or `mirror`, which run until they are stopped? */
-bool options_run_peer(const struct options *o);
 /* Appends the arguments with blanks between them, and returns all that out has then. */
 struct slice options_words(const struct options *o, struct buf *out);
 /* NULL if it is not set and has no default. */

@@ -17,7 +17,6 @@ enum peers_purpose {
 };
 
 struct peers_question {
-    const struct nearby *nearby; /* what nearby_server has filled in; zeros if it was not called */
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
     void *cancelled_arg;
@@ -34,7 +33,7 @@ enum peers_source {
  * Fills the empty out. Unless the peers are those of a server, p says why; the user is told if they
  * are remembered ones. A signal ends the wait; afterwards signals_notify has no function.
  */
-enum peers_source active_peers(const struct options *o, struct events *e,
+enum peers_source active_peers(const struct where *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,
                                struct problem *p) DI_MUST_CHECK;
 

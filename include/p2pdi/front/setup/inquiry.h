@@ -1,6 +1,6 @@
 /*
- * Sets up a struct consult for a command, and prints what it reports. The command uses the library
- * that home_choose has set, and makes none. Main thread.
+ * Sets up a struct consult for a command, and prints what it reports. The command uses the libraries
+ * that were decided (where.h), and makes none. Main thread.
  */
 #ifndef P2PDI_SETUP_INQUIRY_H
 #define P2PDI_SETUP_INQUIRY_H
@@ -18,7 +18,7 @@ struct inquiry_screen {
 };
 
 struct inquiry {
-    struct options options;
+    struct where *where;
     struct events *events;
     struct consult *consult;
     const struct inquiry_screen *screen; /* the command sets it: nothing may be printed */
@@ -31,16 +31,15 @@ struct inquiry {
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */
-    bool has_texts;  /* a library has some */
-    struct buf gaps; /* the sentences that are still to be said, each with a NUL */
-    struct nearby nearby;
+    bool has_texts;               /* a library has some */
+    struct buf gaps;              /* the sentences that are still to be said, each with a NUL */
     bool is_waiting, is_given_up; /* on the screen */
     int64_t draw_us;
     int64_t start_us; /* of the indexing; 0: it has not been announced */
 };
 
 /* Calls ask, and reports the error that it returns. */
-enum cli_exit inquiry_run(const struct options *o, struct events *e,
+enum cli_exit inquiry_run(struct where *w, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
     DI_MUST_CHECK;
 /* Call it after each question of a screen, so that the next one works though the user ended it. */

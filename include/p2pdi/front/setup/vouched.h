@@ -3,17 +3,19 @@
 #define P2PDI_SETUP_VOUCHED_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/options/options.h"
+#include "p2pdi/front/setup/where.h"
+
+#include "p2pdi/library/companion/sums.h"
 
 /*
  * Hands --trust and --unlisted to the process, before a command runs. The child processes of a command
  * without these options trust nobody.
  */
-enum cli_exit vouched_begin(const struct options *o, struct events *e) DI_MUST_CHECK;
+enum cli_exit vouched_begin(const struct where *w, struct events *e) DI_MUST_CHECK;
 /* Takes the list of the library if that has changed since vouched_begin. */
-void vouched_look(const struct options *o);
-/* Opens the directory of --share, or reports why not. */
-enum cli_exit vouched_open_library(const struct options *o, struct events *e, int *out_fd)
+void vouched_look(const struct where *w);
+/* Opens the library, or reports why not. */
+enum cli_exit vouched_open_library(const struct where *w, struct events *e, int *out_fd)
     DI_MUST_CHECK;
 /* Prints what is the matter with a file (see SUMS_COMPANION). why may be NULL. */
 void vouched_print_file(struct events *e, const char *state, uint32_t file, const char *why);
@@ -25,5 +27,9 @@ void vouched_print_file(struct events *e, const char *state, uint32_t file, cons
 #define VOUCHED_WHAT_SIZE 256
 #define VOUCHED_SIGN_HINT "p2pdi sign, if you are the librarian"
 bool vouched_has_unsigned(const char *dir, char what[VOUCHED_WHAT_SIZE]);
+/* Warns of such files after an update. With --trust alone that brings nothing that is not signed. */
+void vouched_remind_to_sign(const struct where *w);
+/* Gives the list in force, or else that of the library, for sums_unref. Returns why there is none. */
+const char *vouched_list(int dir_fd, struct sums **out, bool *is_trusted);
 
 #endif

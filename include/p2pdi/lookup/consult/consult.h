@@ -52,10 +52,11 @@ struct consult_config {
     void *arg;           /* for all callbacks but trace */
 
     /* With neither of these two, the texts here are not searched. */
-    bool may_index;          /* the caller's thread may build the full-text index */
-    struct indexer *indexer; /* this peer's thread builds that of the first library */
-    bool skips_listing;      /* the libraries are not looked through for new texts */
-    bool takes_earlier;      /* while another reads new facts, the earlier ones will do */
+    bool may_index; /* the caller's thread may build the full-text index */
+    struct indexer *
+        indexer; /* this peer's thread builds that of the first library; the caller's then indexes only a few texts */
+    bool skips_listing; /* the libraries are not looked through for new texts */
+    bool takes_earlier; /* while another reads new facts, the earlier ones will do */
 
     consult_walk_fn *walk_peers;   /* those that may be asked for numbers */
     consult_walk_fn *walk_hearers; /* those that may also hear what the user has typed */

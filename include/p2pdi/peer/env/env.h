@@ -38,13 +38,14 @@ struct peer_config {
     const char *rs_names;
     bool classic; /* these are the original's, and speak only its one-line form */
     struct addr listen;
-    uint16_t announced_port; /* at which others reach it; 0: the one on which it listens */
-    const char *library;     /* directory */
-    bool may_only_serve;     /* if it cannot be written to; otherwise that is an error */
-    bool only_downloads;     /* never registers, and tells nobody where it listens */
-    bool keeps_words;        /* its user has not chosen the servers, so their peers get no search */
-    bool hashes_anew;        /* reads all files, whatever the cache of hashes says */
-    uint16_t twin_port;      /* of another peer that serves the same library; 0: there is none */
+    uint16_t announced_port;    /* at which others reach it; 0: the one on which it listens */
+    const char *library;        /* directory */
+    const char *second_library; /* for the pages of a peer that only its user reaches; or NULL */
+    bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
+    bool only_downloads;        /* never registers, and tells nobody where it listens */
+    bool keeps_words;   /* its user has not chosen the servers, so their peers get no search */
+    bool hashes_anew;   /* reads all files, whatever the cache of hashes says */
+    uint16_t twin_port; /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
     /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;

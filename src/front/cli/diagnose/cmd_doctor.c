@@ -7,6 +7,7 @@
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/membership.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/setup.h"
@@ -67,13 +68,13 @@ static void check_listen(struct doctor *d)
     }
     memcpy(cfg.rs, d->servers, sizeof(cfg.rs));
     cfg.rs_count = d->server_count;
-    cfg.rs_names = options_text(d->options, OPT_RS);
-    enum cli_exit code = setup_listen(d->options, &cfg.listen, &p);
+    cfg.rs_names = d->where->servers;
+    enum cli_exit code = setup_listen(d->where, &cfg.listen, &p);
     if (code == CLI_EXIT_OK) {
         net_connect_from(&cfg.listen);
         enum di_err err = peer_start(&cfg, &d->peer, why);
         if (err != DI_OK)
-            code = setup_failed(d->options, err, why, &p);
+            code = setup_failed(d->where, err, why, &p);
         if (err == DI_IN_USE)
             problem_hint(&p, "ss -ltnp to see which process has it; if that is your peer, stop it "
                              "while the doctor tries its port");
@@ -161,6 +162,18 @@ static void check_servers(struct doctor *d)
     }
 }
 
+/* A machine without a library most likely belongs to a team. */
+static void report_alone(struct doctor *d)
+{
+    if (d->where->facts->has_searched && !home_has_rfcs(d->where->library))
+        doctor_report(d, NOTE, "team", "p2pdi doctor --rs HOST; without a team, p2pdi update",
+                      "no server answers in this network; if one runs, a firewall here or there "
+                      "may drop the search");
+    else
+        doctor_report(d, NOTE, "team", "p2pdi doctor --rs HOST, if it should be part of one",
+                      "none: this machine works alone");
+}
+
 /* ---- who reaches whom ------------------------------------------------------------------------ */
 
 /* The port that the user has chosen for peers. 0: the system chooses. */
@@ -169,7 +182,7 @@ static uint16_t chosen_port(const struct doctor *d)
     struct addr listen = {0};
     struct problem p;
 
-    return setup_listen(d->options, &listen, &p) == CLI_EXIT_OK ? listen.port : 0;
+    return setup_listen(d->where, &listen, &p) == CLI_EXIT_OK ? listen.port : 0;
 }
 
 /* The server could not connect to the peer. From here the reason cannot be seen. */
@@ -356,17 +369,17 @@ static void cancel(void *arg)
         peer_cancel(d->peer);
 }
 
-enum cli_exit cmd_doctor(const struct options *o, struct events *e)
+enum cli_exit cmd_doctor(struct where *w, struct events *e)
 {
-    struct doctor d = {.options = o, .events = e, .state = {.lock_fd = -1}};
-    struct nearby nearby;
+    const struct options *o = w->options;
+    struct doctor d = {.where = w, .options = o, .events = e, .state = {.lock_fd = -1}};
     struct problem p;
 
     enum di_err err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &d.asker);
     if (err == DI_OK)
         asker_set_classic(d.asker, options_flag(o, OPT_CLASSIC));
     if (err != DI_OK) {
-        enum cli_exit code = setup_failed(o, err, "", &p);
+        enum cli_exit code = setup_failed(w, err, "", &p);
         events_problem(e, &p);
         return code;
     }
@@ -376,17 +389,16 @@ enum cli_exit cmd_doctor(const struct options *o, struct events *e)
     doctor_check_list(&d);
     doctor_check_state(&d);
     doctor_check_library(&d);
-    d.options = nearby_server(o, e, &nearby);
-    d.is_stranger = d.options != o && !nearby_is_wanted(o);
-    const bool is_alone = nearby_is_alone(d.options);
-    enum cli_exit resolved = setup_servers(d.options, d.servers, &d.server_count, &p);
+    nearby_server(w, e);
+    d.is_stranger = w->source == SERVERS_FOUND && !w->may_offer;
+    const bool is_alone = nearby_is_alone(w);
+    enum cli_exit resolved = setup_servers(w, d.servers, &d.server_count, &p);
     if (resolved != CLI_EXIT_OK)
         doctor_fail_problem(&d, resolved, "server", &p);
     check_listen(&d);
     signals_notify(cancel, &d); /* from now on d.peer does not change */
     if (is_alone)
-        doctor_report(&d, NOTE, "team", "p2pdi doctor --rs HOST, if it should be part of one",
-                      "none: this machine works alone");
+        report_alone(&d);
     else
         check_servers(&d);
     if (d.peer != NULL && d.answered != NULL && d.is_stranger)

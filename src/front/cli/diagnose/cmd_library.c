@@ -49,9 +49,9 @@ static void format(const struct events *e, const char *file, struct buf *out)
     buf_append_char(out, '\n');
 }
 
-enum cli_exit cmd_library(const struct options *o, struct events *e)
+enum cli_exit cmd_library(struct where *w, struct events *e)
 {
-    const char *dir = options_text(o, OPT_SHARE);
+    const char *dir = w->library;
     struct review l = {0};
     struct buf out;
     size_t documents = 0;
@@ -79,7 +79,7 @@ enum cli_exit cmd_library(const struct options *o, struct events *e)
         problem_set(&p, "p2pdi library --share OTHER-DIR", di_err_text(err),
                     "cannot read library %.150s", dir);
         if (err != DI_NOT_FOUND)
-            setup_hint_directory(o, OPT_SHARE, err, dir, &p);
+            setup_hint_directory(w->options, OPT_SHARE, err, dir, &p);
         events_problem(e, &p);
     }
     buf_fini(&out);

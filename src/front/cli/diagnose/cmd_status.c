@@ -7,6 +7,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/net/keys.h"
@@ -23,7 +24,7 @@
 #define UNUSED_SHOWN 3
 
 struct sheet {
-    const struct options *options;
+    const struct where *where;
     struct buf text, json;
     char library[PATH_MAX];
     struct consult_stock stock;
@@ -49,14 +50,23 @@ static void row(struct sheet *s, const char *label, const char *fmt, ...)
 static void add_library(struct sheet *s, const char *state)
 {
     const size_t count = s->stock.texts.count;
+    const bool has_team = s->where->source == SERVERS_NAMED;
     char home[STATE_PATH_SIZE];
 
     json_text(&s->json, "library", s->library);
     json_u64(&s->json, "rfcs", count);
     if (count > 0)
         row(s, "library", "%s, with %zu RFC%s", s->library, count, count == 1 ? "" : "s");
+    else if (has_team)
+        row(s, "library",
+            "%s has no RFCs; they come from the team when you ask, and `p2pdi mirror` gets all",
+            s->library);
     else
         row(s, "library", "%s has no RFCs; `p2pdi update` fills it", s->library);
+    if (has_team) {
+        row(s, "server", "%s; `p2pdi doctor` tries it", s->where->servers);
+        json_text(&s->json, "rs", s->where->servers);
+    }
     if (state == NULL || !state_home_load(state, home))
         return;
     json_text(&s->json, "remembered", home);
@@ -99,10 +109,11 @@ static void add_companions(struct sheet *s, int dir_fd)
 static void add_list(struct sheet *s, int dir_fd)
 {
     char date[SUMS_DATE_SIZE], signer[SSHSIG_SIGNER_SIZE];
-    struct sums *list = trust_is_on() ? trust_list() : NULL;
+    struct sums *list = NULL;
+    bool is_trusted = false;
     size_t listed = 0, here = 0;
     uint64_t serial = 0;
-    const char *why = list == NULL ? sums_read(dir_fd, &list) : NULL;
+    const char *why = vouched_list(dir_fd, &list, &is_trusted);
 
     json_bool(&s->json, "signed", why == NULL);
     if (why != NULL) {
@@ -118,14 +129,14 @@ static void add_list(struct sheet *s, int dir_fd)
     sums_format_date(list->serial, date);
     sshsig_format_signer(&list->signer, signer);
     row(s, "signed", "list of %s, by a signer whom --trust %s", date,
-        trust_has_signer(&list->signer) ? "names" : "does not name");
+        is_trusted ? "names" : "does not name");
     row(s, "", "%s", signer);
     if (here < listed || here < s->stock.texts.count)
         row(s, "", "RFCs: %zu missing here, %zu here but not in the list", listed - here,
             s->stock.texts.count - here);
     json_text(&s->json, "signer", signer);
     json_u64(&s->json, "serial", list->serial);
-    json_bool(&s->json, "trusted", trust_has_signer(&list->signer));
+    json_bool(&s->json, "trusted", is_trusted);
     json_u64(&s->json, "missing", listed - here);
     json_u64(&s->json, "unlisted", s->stock.texts.count - here);
     sums_unref(list);
@@ -135,7 +146,7 @@ static void add_index(struct sheet *s)
 {
     const size_t count = s->stock.texts.count, indexed = count - s->stock.unindexed;
 
-    if (!options_flag(s->options, OPT_SEARCH))
+    if (!options_flag(s->where->options, OPT_SEARCH))
         row(s, "search", "the texts are not indexed (--search=no)");
     else if (indexed == count)
         row(s, "search", "all texts are indexed");
@@ -249,8 +260,8 @@ static void add_disk(struct sheet *s, const char *state)
 static enum di_err fill(struct inquiry *q, void *arg)
 {
     struct sheet *s = arg;
-    const char *library = options_text(s->options, OPT_SHARE);
-    const char *state = options_text(s->options, OPT_STATE);
+    const char *library = s->where->library;
+    const char *state = options_text(s->where->options, OPT_STATE);
     const enum di_err err = consult_stock(q->consult, false, &s->stock);
 
     if (err != DI_OK)
@@ -274,15 +285,15 @@ static enum di_err fill(struct inquiry *q, void *arg)
     return DI_OK;
 }
 
-enum cli_exit cmd_status(const struct options *o, struct events *e)
+enum cli_exit cmd_status(struct where *w, struct events *e)
 {
-    struct sheet s = {.options = o};
+    struct sheet s = {.where = w};
 
     buf_init(&s.text, EVENTS_RESULT_MAX);
     buf_init(&s.json, EVENTS_RESULT_MAX);
     event_json_begin(&s.json, "overview", events_since_start_us(e));
 
-    enum cli_exit code = inquiry_run(o, e, fill, &s);
+    enum cli_exit code = inquiry_run(w, e, fill, &s);
 
     event_json_end(&s.json);
     if (code == CLI_EXIT_OK)

@@ -42,13 +42,13 @@ static void on_event(void *arg, const struct peer_event *ev)
 /* What a file is that has an RFC's name, although the library does not count it as that RFC. */
 enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_NO_TEXT, OTHER_FORBIDDEN, OTHER_READ_ERROR };
 
-static enum other_file other_file(const struct options *o, uint32_t rfc)
+static enum other_file other_file(const struct where *w, uint32_t rfc)
 {
     char path[STATE_PATH_SIZE], bytes[1 << 14];
     struct stat st;
     ssize_t got = 1;
 
-    snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", options_text(o, OPT_SHARE), rfc);
+    snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", w->library, rfc);
     if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
         return OTHER_NONE;
     if (st.st_size == 0)
@@ -93,9 +93,9 @@ static enum cli_exit fail_unreadable(struct events *e, size_t count)
 /* ---- with what the peers have ---------------------------------------------------------------- */
 
 /* Names the folders and files that the peer has left out because it cannot read them. */
-static size_t tell_unreadable(const struct options *o, struct events *e)
+static size_t tell_unreadable(const struct where *w, struct events *e)
 {
-    const char *dir = options_text(o, OPT_SHARE);
+    const char *dir = w->library;
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct unreadable u = {.events = e};
     const enum di_err err =
@@ -109,13 +109,14 @@ static size_t tell_unreadable(const struct options *o, struct events *e)
 }
 
 /* The RFC seems to be missing, but the user has a file that differs from what the others have. */
-static void check_other_file(const struct options *o, struct events *e, struct peer *peer,
+static void check_other_file(const struct where *w, struct events *e, struct peer *peer,
                              uint32_t rfc, enum other_file other, struct verified *v)
 {
     const struct peer_get get = {.ranges = &(struct rfc_range){rfc, rfc}, .count = 1};
     struct peer_result result;
 
-    if (options_flag(o, OPT_REPAIR) && peer_get(peer, &get, &result) == DI_OK && result.done == 1) {
+    if (options_flag(w->options, OPT_REPAIR) && peer_get(peer, &get, &result) == DI_OK &&
+        result.done == 1) {
         v->copies.replaced++;
     } else if (other == OTHER_READ_ERROR) {
         return; /* tell_unreadable names it */
@@ -146,7 +147,7 @@ static void print_missing(struct events *e, const struct numbers *missing, struc
 }
 
 /* Goes through what others have and the library does not offer, and prints the totals. */
-static enum cli_exit print_rest(const struct options *o, struct events *e, struct peer *peer,
+static enum cli_exit print_rest(const struct where *w, struct events *e, struct peer *peer,
                                 struct verified *v)
 {
     struct numbers lacking = {0}, missing = {0};
@@ -154,11 +155,11 @@ static enum cli_exit print_rest(const struct options *o, struct events *e, struc
 
     (void)select_known(peer_modules(peer).catalog, 1, WIRE_RFC_MAX, NULL, &lacking);
     for (size_t i = 0; i < lacking.count; i++) {
-        const enum other_file other = other_file(o, lacking.n[i]);
+        const enum other_file other = other_file(w, lacking.n[i]);
         if (other == OTHER_NONE)
             numbers_add(&missing, lacking.n[i]);
         else if (other != OTHER_FORBIDDEN)
-            check_other_file(o, e, peer, lacking.n[i], other, v);
+            check_other_file(w, e, peer, lacking.n[i], other, v);
     }
     v->missing = missing.count;
     buf_init(&out, EVENTS_RESULT_MAX);
@@ -176,16 +177,16 @@ static enum cli_exit print_rest(const struct options *o, struct events *e, struc
     return code;
 }
 
-static enum cli_exit conclude(const struct options *o, struct events *e, struct peer *peer,
+static enum cli_exit conclude(const struct where *w, struct events *e, struct peer *peer,
                               const struct verified *v)
 {
     struct sched_tried silent;
     char name[ADDR_TEXT_SIZE];
-    const size_t unreadable = tell_unreadable(o, e);
+    const size_t unreadable = tell_unreadable(w, e);
 
     if (v->copies.differing > 0)
         return events_fail(e, CLI_EXIT_MISMATCH,
-                           options_flag(o, OPT_REPAIR)
+                           options_flag(w->options, OPT_REPAIR)
                                ? "p2pdi doctor, with the same options"
                                : "p2pdi verify --repair, with the same options",
                            "", "the library differs from what the others have");
@@ -206,14 +207,14 @@ static enum cli_exit conclude(const struct options *o, struct events *e, struct 
     return CLI_EXIT_OK;
 }
 
-static enum cli_exit verify(const struct options *o, struct events *e, struct peer *peer)
+static enum cli_exit verify(const struct where *w, struct events *e, struct peer *peer)
 {
     struct peer_status status;
     struct verified v = {0};
 
     if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
         return CLI_EXIT_RS;
-    enum di_err err = peer_verify(peer, options_flag(o, OPT_REPAIR), &v.copies);
+    enum di_err err = peer_verify(peer, options_flag(w->options, OPT_REPAIR), &v.copies);
     if (err == DI_CANCELLED)
         return CLI_EXIT_INCOMPLETE;
     if (err != DI_OK)
@@ -221,8 +222,8 @@ static enum cli_exit verify(const struct options *o, struct events *e, struct pe
                            "verify");
     peer_status(peer, &status);
     v.held = status.held;
-    enum cli_exit code = print_rest(o, e, peer, &v);
-    return code == CLI_EXIT_OK ? conclude(o, e, peer, &v) : code;
+    enum cli_exit code = print_rest(w, e, peer, &v);
+    return code == CLI_EXIT_OK ? conclude(w, e, peer, &v) : code;
 }
 
 /* ---- with --trust ---------------------------------------------------------------------------- */
@@ -270,7 +271,7 @@ static enum di_err sort_numbers(struct numbers *s)
 }
 
 /* A listed RFC is not just missing if it has a file that is empty or cannot be read. */
-static enum di_err compare_other_files(const struct options *o, struct comparison *c)
+static enum di_err compare_other_files(const struct where *w, struct comparison *c)
 {
     struct sums *list = trust_list();
 
@@ -278,7 +279,7 @@ static enum di_err compare_other_files(const struct options *o, struct compariso
         const uint32_t rfc = list->entries[i].file;
         const bool is_here = c->here.count > 0 && bsearch(&rfc, c->here.n, c->here.count,
                                                           sizeof(rfc), numbers_compare) != NULL;
-        const enum other_file other = is_here ? OTHER_NONE : other_file(o, rfc);
+        const enum other_file other = is_here ? OTHER_NONE : other_file(w, rfc);
         if (other == OTHER_EMPTY) {
             (void)compare_file(c, &(struct surveyed){.file = rfc, .doubt = "it is empty"});
             (void)sort_numbers(&c->here);
@@ -290,12 +291,12 @@ static enum di_err compare_other_files(const struct options *o, struct compariso
     return c->here.err != DI_OK ? c->here.err : sort_numbers(&c->differing);
 }
 
-static enum cli_exit compare(const struct options *o, struct events *e, struct comparison *c)
+static enum cli_exit compare(const struct where *w, struct events *e, struct comparison *c)
 {
-    const char *dir = options_text(o, OPT_SHARE);
+    const char *dir = w->library;
     uint64_t serial = 0;
     int dir_fd = -1;
-    enum cli_exit code = vouched_open_library(o, e, &dir_fd);
+    enum cli_exit code = vouched_open_library(w, e, &dir_fd);
 
     if (code != CLI_EXIT_OK)
         return code;
@@ -309,7 +310,7 @@ static enum cli_exit compare(const struct options *o, struct events *e, struct c
     } else {
         enum di_err err = library_survey(dir, dir_fd, compare_file, c);
         if (err == DI_OK)
-            err = compare_other_files(o, c);
+            err = compare_other_files(w, c);
         if (err != DI_OK)
             code = events_fail(e, CLI_EXIT_INCOMPLETE, "p2pdi doctor, with the same options",
                                di_err_text(err), "cannot read library %.150s", dir);
@@ -354,16 +355,16 @@ static enum cli_exit print_totals(struct events *e, const struct comparison *c, 
 }
 
 /* Needs no network. replaced: what a repair has done before. */
-static enum cli_exit verify_by_list(const struct options *o, struct events *e, size_t replaced)
+static enum cli_exit verify_by_list(const struct where *w, struct events *e, size_t replaced)
 {
     struct comparison c = {.events = e, .unreadable.events = e};
-    enum cli_exit code = compare(o, e, &c);
+    enum cli_exit code = compare(w, e, &c);
 
     if (code == CLI_EXIT_OK)
         code = print_totals(e, &c, replaced);
     if (code == CLI_EXIT_OK && c.differing.count > 0)
         code = events_fail(e, CLI_EXIT_MISMATCH,
-                           options_flag(o, OPT_REPAIR)
+                           options_flag(w->options, OPT_REPAIR)
                                ? "the same command again, when the signer's peer runs"
                                : "p2pdi verify --repair, with the same options",
                            "", "the library differs from the signed list");
@@ -388,7 +389,7 @@ static size_t replace(struct peer *peer, const struct numbers *files)
     return result.done;
 }
 
-static enum cli_exit repair_by_list(const struct options *o, struct events *e, struct peer *peer)
+static enum cli_exit repair_by_list(const struct where *w, struct events *e, struct peer *peer)
 {
     struct copies_result unlisted = {0};
     struct comparison c = {0};
@@ -397,25 +398,24 @@ static enum cli_exit repair_by_list(const struct options *o, struct events *e, s
         return CLI_EXIT_RS;
     if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
         return CLI_EXIT_INCOMPLETE;
-    enum cli_exit code = compare(o, e, &c);
+    enum cli_exit code = compare(w, e, &c);
     if (code == CLI_EXIT_OK)
-        code = verify_by_list(o, e, unlisted.replaced + replace(peer, &c.differing));
+        code = verify_by_list(w, e, unlisted.replaced + replace(peer, &c.differing));
     comparison_fini(&c);
     return code;
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-enum cli_exit cmd_verify(const struct options *o, struct events *e)
+enum cli_exit cmd_verify(struct where *w, struct events *e)
 {
     struct setup_peer own;
-    struct nearby nearby;
     struct problem p;
 
-    if (trust_is_on() && !options_flag(o, OPT_REPAIR))
-        return signals_exit_or(verify_by_list(o, e, 0));
-    o = nearby_server(o, e, &nearby);
-    enum cli_exit code = setup_peer_open(o, on_event, events_trace, e, &own, &p);
+    if (trust_is_on() && !options_flag(w->options, OPT_REPAIR))
+        return signals_exit_or(verify_by_list(w, e, 0));
+    nearby_server(w, e);
+    enum cli_exit code = setup_peer_open(w, on_event, events_trace, e, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
@@ -424,7 +424,7 @@ enum cli_exit cmd_verify(const struct options *o, struct events *e)
         code = events_fail(e, CLI_EXIT_OPEN, "p2pdi verify --share OTHER-DIR",
                            di_err_text(DI_NOT_FOUND), "cannot open library %.150s", own.made);
     else
-        code = trust_is_on() ? repair_by_list(o, e, own.peer) : verify(o, e, own.peer);
+        code = trust_is_on() ? repair_by_list(w, e, own.peer) : verify(w, e, own.peer);
     setup_peer_close(&own);
     return signals_exit_or(code);
 }

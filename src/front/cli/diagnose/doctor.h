@@ -8,6 +8,7 @@
 #define NOTE (-1)
 
 struct doctor {
+    const struct where *where;
     const struct options *options;
     struct events *events;
     struct asker *asker;

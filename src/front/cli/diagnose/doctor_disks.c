@@ -63,13 +63,13 @@ void doctor_check_state(struct doctor *d)
     char peer[40], name[48];
 
     /* A directory for each server: a cookie is shown only to the server that it came from. */
-    enum di_err err = state_peer_name(options_text(d->options, OPT_RS), "/", peer);
+    enum di_err err = state_peer_name(d->where->servers, "/", peer);
     enum cli_exit code = CLI_EXIT_OPEN;
     if (err != DI_OK) {
         problem_set(&p, "", di_err_text(err), "no place to keep state");
     } else {
         snprintf(name, sizeof(name), "doctor-%s", peer);
-        code = setup_state(d->options, name, &d->state, &p);
+        code = setup_state(d->where, name, &d->state, &p);
     }
     if (code != CLI_EXIT_OK) {
         doctor_fail_problem(d, code, "state", &p);
@@ -80,8 +80,7 @@ void doctor_check_state(struct doctor *d)
     if (fstat(d->state.lock_fd, &st) == 0 && (st.st_mode & (S_IRGRP | S_IROTH)) != 0)
         doctor_report(d, NOTE, "cookie", "--state OTHER-DIR",
                       "others on this machine may be able to read it: this disk keeps no modes");
-    state_left_behind(options_text(d->options, OPT_STATE), options_text(d->options, OPT_SHARE),
-                      report_left, d);
+    state_left_behind(options_text(d->options, OPT_STATE), d->where->library, report_left, d);
 }
 
 /* Says on what kind of disk the library is, and what follows from it. */
@@ -133,7 +132,7 @@ static void check_writing(struct doctor *d, const char *path, int dir_fd)
 
 void doctor_check_library(struct doctor *d)
 {
-    const char *path = options_text(d->options, OPT_SHARE);
+    const char *path = d->where->library;
     struct problem p;
 
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

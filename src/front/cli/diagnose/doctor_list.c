@@ -46,7 +46,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
 
 void doctor_check_list(struct doctor *d)
 {
-    const char *dir = options_text(d->options, OPT_SHARE);
+    const char *dir = d->where->library;
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char date[SUMS_DATE_SIZE];
 

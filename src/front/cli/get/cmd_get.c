@@ -4,7 +4,6 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/active_peers.h"
-#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/related.h"
 #include "p2pdi/front/setup/setup.h"
@@ -162,12 +161,12 @@ static enum cli_exit download(struct get *g, struct peer *peer, const struct bat
 }
 
 /* Gets what the RFCs of the command cite. What is lacking of that makes the result incomplete. */
-static enum cli_exit download_references(const struct options *o, struct get *g,
+static enum cli_exit download_references(const struct where *w, struct get *g,
                                          enum references which, const struct batch_command *c)
 {
     struct batch_command cited;
     enum cli_exit code = CLI_EXIT_OK;
-    enum di_err err = related_references(o, g->peer, g->events, which, c, &cited);
+    enum di_err err = related_references(w, g->peer, g->events, which, c, &cited);
 
     if (err != DI_OK)
         code = events_fail(g->events, CLI_EXIT_INCOMPLETE, "the same command again",
@@ -179,67 +178,56 @@ static enum cli_exit download_references(const struct options *o, struct get *g,
 }
 
 /* In another network the remembered addresses are strangers, so nothing is offered to them. */
-static enum cli_exit open_without_server(const struct options *o, struct get *g,
+static enum cli_exit open_without_server(const struct where *w, struct get *g,
                                          const struct peer_table *peers, struct setup_peer *out,
                                          struct problem *p)
 {
-    const enum cli_exit code = setup_peer_open_private(o, on_event, on_trace, g, out, p);
+    const enum cli_exit code = setup_peer_open_private(w, on_event, on_trace, g, out, p);
     if (code != CLI_EXIT_OK)
         return code;
     const enum di_err err = peer_do_without_server(out->peer, peers->rows, peers->count);
     if (err == DI_OK)
         return CLI_EXIT_OK;
     setup_peer_close(out);
-    return setup_failed(o, err, "", p);
-}
-
-/* In another folder than the library's, the user has no need to fill one. */
-static void hint_at_home(const struct options *o, struct problem *p)
-{
-    char home[STATE_PATH_SIZE];
-
-    if (o->set[OPT_SHARE].source == SOURCE_DEFAULT && options_text(o, OPT_STATE) != NULL &&
-        state_home_load(options_text(o, OPT_STATE), home) &&
-        !home_has_rfcs(options_text(o, OPT_SHARE)) && home_has_rfcs(home))
-        problem_hint(p, "p2pdi read, which finds your library %.150s from here", home);
+    return setup_failed(w, err, "", p);
 }
 
 /* Asks the server before the peer starts, since the answer decides what the peer may offer. */
-static enum cli_exit open_peer(const struct options *o, struct get *g, const struct nearby *n,
-                               const struct batch_command *c, struct setup_peer *out,
-                               struct problem *p)
+static enum cli_exit open_peer(const struct where *w, struct get *g, const struct batch_command *c,
+                               struct setup_peer *out, struct problem *p)
 {
     struct peer_table peers = {0};
     enum peers_source source = PEERS_OF_SERVER;
     enum cli_exit code = CLI_EXIT_OK;
 
-    if (c->from.n == 0 && !options_flag(o, OPT_CLASSIC))
-        source = active_peers(o, g->events,
-                              &(struct peers_question){.nearby = n, .purpose = PEERS_FOR_DOWNLOAD},
+    if (c->from.n == 0 && !options_flag(w->options, OPT_CLASSIC))
+        source = active_peers(w, g->events, &(struct peers_question){.purpose = PEERS_FOR_DOWNLOAD},
                               &peers, &g->server);
-    if (source == PEERS_ALONE)
-        hint_at_home(o, &g->server);
+    /* In another folder than the library's, the user has no need to fill one. */
+    if (source == PEERS_ALONE && w->remark == WHERE_BEGINS_SECOND)
+        problem_hint(&g->server, "p2pdi read, which finds your library %.150s from here",
+                     w->facts->remembered);
     if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {
         g->no_server = &g->server;
-        code = open_without_server(o, g, &peers, out, p);
+        code = open_without_server(w, g, &peers, out, p);
     } else {
-        code = setup_peer_open(o, on_event, on_trace, g, out, p);
+        code = setup_peer_open(w, on_event, on_trace, g, out, p);
     }
     peer_table_fini(&peers);
     return code;
 }
 
-static enum cli_exit run(const struct options *o, struct get *g, const struct nearby *n,
-                         const struct batch_command *c, struct slice numbers)
+static enum cli_exit run(struct where *w, struct get *g, const struct batch_command *c,
+                         struct slice numbers)
 {
-    const char *with = options_text(o, OPT_WITH_REFERENCES);
+    const char *with = options_text(w->options, OPT_WITH_REFERENCES);
     enum references which = REFERENCES_NONE;
     struct setup_peer own;
     struct problem p;
 
     if (with != NULL && !c->all)
         (void)options_parse_references(with, &which);
-    enum cli_exit code = open_peer(o, g, n, c, &own, &p);
+    enum cli_exit code = open_peer(w, g, c, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(g->events, &p);
         return code;
@@ -247,9 +235,9 @@ static enum cli_exit run(const struct options *o, struct get *g, const struct ne
     g->peer = own.peer;
     code = download(g, own.peer, c);
     if (code == CLI_EXIT_NOBODY || code == CLI_EXIT_INCOMPLETE)
-        related_tell_absent(o, own.peer, g->events, numbers);
+        related_tell_absent(w, own.peer, g->events, numbers);
     if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
-        enum cli_exit second = download_references(o, g, which, c);
+        enum cli_exit second = download_references(w, g, which, c);
         code = second != CLI_EXIT_OK ? second : code;
     }
     successors_tell(&g->successors, own.peer, g->events);
@@ -257,13 +245,13 @@ static enum cli_exit run(const struct options *o, struct get *g, const struct ne
     return code;
 }
 
-enum cli_exit cmd_get(const struct options *o, struct events *e)
+enum cli_exit cmd_get(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct get g = {.events = e,
                     .bell = options_flag(o, OPT_BELL) && isatty(STDERR_FILENO) == 1,
                     .bar = !e->json && e->level == EVENTS_NORMAL && progress_is_wanted()};
     struct batch_command c = {0};
-    struct nearby nearby;
     struct buf typed, text;
 
     progress_init(&g.progress, e);
@@ -274,15 +262,15 @@ enum cli_exit cmd_get(const struct options *o, struct events *e)
     struct slice line = {buf_bytes(&typed), typed.len};
     bool has_series = err == DI_OK && buf_status(&typed) == DI_OK && related_has_series(line);
     if (has_series) { /* the peers may have to tell its parts */
-        o = nearby_server(o, e, &nearby);
-        code = related_expand_series(o, e, line, &text);
+        nearby_server(w, e);
+        code = related_expand_series(w, e, line, &text);
     }
     if (code == CLI_EXIT_OK)
         code = parse(o, e, has_series ? &text : &typed, err, &c);
     if (code == CLI_EXIT_OK) {
-        o = has_series ? o : nearby_server(o, e, &nearby);
-        successors_init(&g.successors, o, &c);
-        code = run(o, &g, &nearby, &c,
+        nearby_server(w, e);
+        successors_init(&g.successors, w, &c);
+        code = run(w, &g, &c,
                    (struct slice){buf_bytes(&typed) + strlen("get"), line.n - strlen("get")});
         successors_fini(&g.successors);
     }

@@ -10,7 +10,6 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/library/update/update.h"
 
@@ -160,26 +159,17 @@ static void tell_result(struct telling *t, const struct update_result *r, bool i
         say_totals(t, r, is_whole);
 }
 
-static enum cli_exit tell_failure(const struct options *o, struct events *e, enum di_err err,
+static enum cli_exit tell_failure(const struct where *w, struct events *e, enum di_err err,
                                   const struct update_result *r)
 {
     struct problem p;
     problem_set(&p, r->hint, r->why, "%s", r->what);
     if (r->hint[0] == '\0' && err != DI_IN_USE && err != DI_REMOTE)
-        setup_hint_directory(o, OPT_SHARE, err, options_text(o, OPT_SHARE), &p);
+        setup_hint_directory(w->options, OPT_SHARE, err, w->library, &p);
     events_problem(e, &p);
     if (err == DI_REMOTE)
         return CLI_EXIT_INCOMPLETE;
     return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
-}
-
-/* With --trust alone an update brings nothing that is not signed. */
-static void remind_to_sign(const struct options *o)
-{
-    char what[VOUCHED_WHAT_SIZE];
-    if ((!trust_is_on() || options_flag(o, OPT_UNLISTED)) &&
-        vouched_has_unsigned(options_text(o, OPT_SHARE), what))
-        log_write(LOG_WARN, "%s; run " VOUCHED_SIGN_HINT, what);
 }
 
 /* ---- what follows ---------------------------------------------------------------------------- */
@@ -208,8 +198,9 @@ static enum di_err build_index(struct inquiry *q, void *arg)
         events_say(q->events, "the first search will index the rest");
     else if (err != DI_OK)
         log_write(LOG_WARN, "the texts are not indexed for searching: %s; see p2pdi doctor",
-                  options_text(&q->options, OPT_STATE) != NULL ? di_err_text(err)
-                                                               : "there is no state directory");
+                  options_text(q->where->options, OPT_STATE) != NULL
+                      ? di_err_text(err)
+                      : "there is no state directory");
     return DI_OK;
 }
 
@@ -227,9 +218,9 @@ static void say_next(const struct options *o, const struct telling *t, bool is_h
 }
 
 /* Remembers the library, says where it is, and makes it ready for questions. */
-static enum cli_exit hand_over(const struct options *o, const struct telling *t, bool is_whole)
+static enum cli_exit hand_over(struct where *w, const struct telling *t, bool is_whole)
 {
-    const bool is_home = home_remember(o);
+    const bool is_home = home_remember(w);
     enum cli_exit code = signals_exit_or(CLI_EXIT_OK);
     struct stock s = {0};
     if (code != CLI_EXIT_OK || library_texts(t->library, count_text, NULL, &s) != DI_OK)
@@ -237,22 +228,22 @@ static enum cli_exit hand_over(const struct options *o, const struct telling *t,
     if (!t->events->json)
         events_say(t->events, "the library is %s, with %zu RFC%s", t->real, s.count,
                    s.count == 1 ? "" : "s");
-    if (s.count > 0 && options_flag(o, OPT_SEARCH))
-        code = inquiry_run(o, t->events, build_index, NULL);
+    if (s.count > 0 && options_flag(w->options, OPT_SEARCH))
+        code = inquiry_run(w, t->events, build_index, NULL);
     if (s.count > 0 && code == CLI_EXIT_OK && is_whole && !t->events->json)
-        say_next(o, t, is_home, s.example);
+        say_next(w->options, t, is_home, s.example);
     return code;
 }
 
-enum cli_exit cmd_update(const struct options *o, struct events *e)
+enum cli_exit cmd_update(struct where *w, struct events *e)
 {
     struct telling t = {.events = e,
-                        .library = options_text(o, OPT_SHARE),
+                        .library = w->library,
                         .has_bar = !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
                         .shown_us = clock_mono_us()};
     const struct update_config cfg = {
         .library = t.library,
-        .from = options_text(o, OPT_FROM),
+        .from = options_text(w->options, OPT_FROM),
         .cancel_fd = signals_fd(),
         .progress = on_progress,
         .changed = on_changed,
@@ -271,11 +262,11 @@ enum cli_exit cmd_update(const struct options *o, struct events *e)
     if (result.offered > 0 || t.lacking > 0)
         tell_result(&t, &result, err == DI_OK);
     if (result.offered > 0 && err != DI_CANCELLED && e->level != EVENTS_QUIET)
-        remind_to_sign(o);
+        vouched_remind_to_sign(w);
     buf_fini(&t.new_rfcs);
     buf_fini(&t.others);
-    const enum cli_exit code = result.offered > 0 ? hand_over(o, &t, err == DI_OK) : CLI_EXIT_OK;
+    const enum cli_exit code = result.offered > 0 ? hand_over(w, &t, err == DI_OK) : CLI_EXIT_OK;
     if (err == DI_OK || err == DI_CANCELLED)
         return signals_exit_or(code);
-    return signals_exit_or(tell_failure(o, e, err, &result));
+    return signals_exit_or(tell_failure(w, e, err, &result));
 }

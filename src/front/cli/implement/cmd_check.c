@@ -321,7 +321,7 @@ static enum cli_exit print(struct check *c, size_t files)
     return c->lacks_index || c->lacks_errata ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
 }
 
-enum cli_exit cmd_check(const struct options *o, struct events *e)
+enum cli_exit cmd_check(struct where *w, struct events *e)
 {
     struct check c = {.events = e};
     enum cli_exit code = CLI_EXIT_OK;
@@ -329,9 +329,9 @@ enum cli_exit cmd_check(const struct options *o, struct events *e)
 
     buf_init(&c.paths, EVENTS_RESULT_MAX);
     buf_init(&c.findings, EVENTS_RESULT_MAX);
-    c.code = source_files_read(o, e, add_file, &c, &files);
+    c.code = source_files_read(w, e, add_file, &c, &files);
     if (c.count > 0)
-        code = inquiry_run(o, e, check_all, &c);
+        code = inquiry_run(w, e, check_all, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
         code = print(&c, files);
     free(c.cited);

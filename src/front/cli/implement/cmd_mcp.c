@@ -11,7 +11,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define READ_BYTES 16384
@@ -86,22 +85,14 @@ static enum di_err ask(struct inquiry *in, void *arg)
  * Each call begins as a command does. So it finds a library, a peer or a signed list that has come
  * since the server started, and its words go to peers by the rules of `p2pdi search`.
  */
-static enum cli_exit run_call(struct server *s, const struct options *given)
+static enum cli_exit run_call(struct server *s, const struct options *o)
 {
-    struct options o = {.command = s->call.tool == MCP_SEARCH ? COMMAND_SEARCH : COMMAND_READ};
-    enum cli_exit code = CLI_EXIT_OK;
-    for (enum option_id id = 0; id < OPTION_COUNT && code == CLI_EXIT_OK; id++) {
-        o.set[id] = given->set[id];
-        if (o.set[id].value != NULL && (o.set[id].value = strdup(o.set[id].value)) == NULL)
-            code = events_fail(s->events, CLI_EXIT_OPEN, "", di_err_text(DI_NOMEM), "cannot start");
-    }
-    if (code == CLI_EXIT_OK)
-        code = home_choose(&o, NULL, s->events);
-    if (code == CLI_EXIT_OK) {
-        vouched_look(&o);
-        code = inquiry_run(&o, s->events, ask, s);
-    }
-    options_fini(&o);
+    struct needs needs = *needs_of(o->command);
+    struct facts facts;
+    needs.sends_words = s->call.tool == MCP_SEARCH;
+    struct where w = home_choose(&needs, o, NULL, &facts, s->events);
+    vouched_look(&w);
+    const enum cli_exit code = inquiry_run(&w, s->events, ask, s);
     return code != CLI_EXIT_OK ? code : s->code;
 }
 
@@ -125,7 +116,7 @@ static void answer_call(struct server *s, const struct options *o)
     buf_fini(&s->text);
 }
 
-enum cli_exit cmd_mcp(const struct options *o, struct events *e)
+enum cli_exit cmd_mcp(struct where *w, struct events *e)
 {
     struct server s = {.events = e};
     if (isatty(STDIN_FILENO) == 1)
@@ -134,7 +125,7 @@ enum cli_exit cmd_mcp(const struct options *o, struct events *e)
     mcp_session_init(&s.session);
     while (!s.is_gone) {
         if (mcp_session_next(&s.session, &s.call))
-            answer_call(&s, o);
+            answer_call(&s, w->options);
         else if (s.has_ended && s.session.out.len == 0)
             break;
         else

@@ -90,16 +90,16 @@ static void read_folder(struct walk *w, const char *folder) /* NOLINT(misc-no-re
     free((void *)names);
 }
 
-enum cli_exit source_files_read(const struct options *o, struct events *e, source_file_fn *visit,
+enum cli_exit source_files_read(const struct where *where, struct events *e, source_file_fn *visit,
                                 void *arg, size_t *count)
 {
     struct walk w = {.events = e, .visit = visit, .arg = arg};
     int skipped = 0;
 
-    (void)stat(options_text(o, OPT_SHARE), &w.library);
+    (void)stat(where->library, &w.library);
     buf_init(&w.text, TEXT_MAX);
-    for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {
-        const char *path = o->args[i];
+    for (int i = 0; i < where->options->arg_count && signals_exit_code() == 0; i++) {
+        const char *path = where->options->args[i];
         struct stat st;
 
         if (lstat(path, &st) != 0)
@@ -108,7 +108,8 @@ enum cli_exit source_files_read(const struct options *o, struct events *e, sourc
             read_folder(&w, path);
         else if (S_ISREG(st.st_mode))
             read_file(&w, path);
-        else if (++skipped == o->arg_count) /* a link among the names of "*" is no failure */
+        else if (++skipped ==
+                 where->options->arg_count) /* a link among the names of "*" is no failure */
             fail(&w, path, "only regular files and folders are read, and no link is followed");
         else
             events_say(e, "p2pdi: %.200s is skipped: it is no regular file or folder", path);

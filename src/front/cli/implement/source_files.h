@@ -11,7 +11,7 @@ typedef void source_file_fn(void *arg, const char *path, const char *text);
  * skips binary files, hidden folders and the library. It reports what it cannot read, goes on, and
  * then returns CLI_EXIT_OPEN. A signal ends it.
  */
-enum cli_exit source_files_read(const struct options *o, struct events *e, source_file_fn *visit,
+enum cli_exit source_files_read(const struct where *w, struct events *e, source_file_fn *visit,
                                 void *arg, size_t *count) DI_MUST_CHECK;
 
 #endif

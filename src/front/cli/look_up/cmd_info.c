@@ -251,7 +251,7 @@ static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
 {
     struct consult_rfc doc = {.rfc = rfc};
     char what[48];
-    const bool is_cited = options_flag(&in->options, OPT_BIBTEX);
+    const bool is_cited = options_flag(in->where->options, OPT_BIBTEX);
     enum di_err err = consult_open(in->consult, is_cited ? CONSULT_INFO : CONSULT_CONTENTS, &doc);
     const bool is_known = doc.info_err == DI_OK && !(is_cited && doc.info.card.title[0] == '\0');
     (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
@@ -312,14 +312,14 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
                        "cannot tell about `%.*s`", shown(word), word.p);
 }
 
-enum cli_exit cmd_info(const struct options *o, struct events *e)
+enum cli_exit cmd_info(struct where *w, struct events *e)
 {
     struct asked a = {0};
     struct buf text;
     buf_init(&text, EVENTS_RESULT_MAX);
-    enum cli_exit code = read_arguments(options_words(o, &text), e, &a);
+    enum cli_exit code = read_arguments(options_words(w->options, &text), e, &a);
     if (code == CLI_EXIT_OK)
-        code = inquiry_run(o, e, tell_all, &a);
+        code = inquiry_run(w, e, tell_all, &a);
     buf_fini(&text);
     number_set_fini(&a.rfcs);
     return code != CLI_EXIT_OK ? code : a.code;

@@ -16,13 +16,13 @@
 #include <stdio.h>
 
 /* Fills the peers, unless no server answers. *is_alone: none is named, and none runs here. */
-static enum cli_exit ask_server(const struct options *o, struct events *e, struct peer_table *out,
+static enum cli_exit ask_server(struct where *w, struct events *e, struct peer_table *out,
                                 struct problem *p, bool *is_alone)
 {
-    struct nearby nearby = {0};
-    const struct peers_question question = {.nearby = &nearby, .purpose = PEERS_FOR_LIST};
-    const enum peers_source source =
-        active_peers(nearby_server(o, e, &nearby), e, &question, out, p);
+    nearby_server(w, e);
+
+    const struct peers_question question = {.purpose = PEERS_FOR_LIST};
+    const enum peers_source source = active_peers(w, e, &question, out, p);
 
     *is_alone = source == PEERS_ALONE;
     if (source == PEERS_UNKNOWN && signals_exit_code() == 0)
@@ -30,13 +30,13 @@ static enum cli_exit ask_server(const struct options *o, struct events *e, struc
     return source == PEERS_UNKNOWN ? signals_exit_or(CLI_EXIT_RS) : CLI_EXIT_OK;
 }
 
-enum cli_exit cmd_peers(const struct options *o, struct events *e)
+enum cli_exit cmd_peers(struct where *w, struct events *e)
 {
     struct peer_table t = {0};
     struct problem p;
     struct buf out;
     bool is_alone = false;
-    enum cli_exit code = ask_server(o, e, &t, &p, &is_alone);
+    enum cli_exit code = ask_server(w, e, &t, &p, &is_alone);
 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (code == CLI_EXIT_OK) {
@@ -62,7 +62,7 @@ struct listing {
 
 static enum cli_exit fail_alone(struct inquiry *in, const struct listing *l)
 {
-    const char *library = options_text(&in->options, OPT_SHARE);
+    const char *library = in->where->library;
     const struct slice pattern = l->holders.pattern;
     char why[RFC_SET_WHY_SIZE];
 
@@ -128,7 +128,7 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
     struct listing *l = arg;
 
     in->has_looked = true;
-    l->code = ask_server(&in->options, in->events, &in->peers, &in->server, &l->is_alone);
+    l->code = ask_server(in->where, in->events, &in->peers, &in->server, &l->is_alone);
 
     const enum di_err err =
         signals_exit_code() == 0 ? consult_holders(in->consult, &l->holders) : DI_CANCELLED;
@@ -143,8 +143,9 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
     return err;
 }
 
-enum cli_exit cmd_ls(const struct options *o, struct events *e)
+enum cli_exit cmd_ls(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct listing l = {.holders = {.visit = index_table_add, .arg = &l.table}};
     struct buf text;
 
@@ -162,7 +163,7 @@ enum cli_exit cmd_ls(const struct options *o, struct events *e)
     if (o->arg_count == 1 && l.holders.pattern.n == 0 && typed_is(slice_of(o->args[0]), "all"))
         events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");
 
-    const enum cli_exit code = inquiry_run(o, e, list_documents, &l);
+    const enum cli_exit code = inquiry_run(w, e, list_documents, &l);
 
     briefs_fini(&l.holders.briefs);
     index_table_fini(&l.table);

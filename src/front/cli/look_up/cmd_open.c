@@ -1,6 +1,7 @@
 /*
  * `p2pdi open`: shows a page of the library in the browser. The pages come from the user's running
- * peer, or else from a peer of this process that nobody else can reach. Main thread.
+ * peer, or else from a peer of this process that nobody else can reach. Only that one may show a second
+ * library. Main thread.
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -12,6 +13,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/common/service/gate.h"
+#include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/rfc/place.h"
 
 #include <ctype.h>
@@ -85,23 +87,35 @@ static void on_event(void *arg, const struct peer_event *ev)
         events_peer(e, ev);
 }
 
-static enum cli_exit serve(const struct options *o, struct events *e, struct slice typed)
+/* Without a library here, the pages show that of the team. */
+static enum cli_exit serve(struct where *w, struct events *e, struct slice typed)
 {
     char site[BROWSER_SITE_SIZE];
     struct setup_peer own;
     struct problem p;
+    const bool has_library = access(w->library, F_OK) == 0;
 
-    if (access(options_text(o, OPT_SHARE), F_OK) != 0)
-        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi update fills one, and --share names one", "",
-                           "there is no library %.150s", options_text(o, OPT_SHARE));
+    if (!has_library && !w->must_exist)
+        nearby_server(w, e);
+
+    const bool is_alone = nearby_is_alone(w);
+
+    if (!has_library && (is_alone || w->must_exist))
+        return events_fail(
+            e, CLI_EXIT_NOBODY,
+            "p2pdi update fills one, --share names one, and --rs the server of a team", "",
+            "there is no library %.150s", w->library);
     gate_set_web(GATE_WEB_LOCAL);
-    enum cli_exit code = setup_peer_open(o, on_event, NULL, e, &own, &p);
+    enum cli_exit code =
+        (is_alone ? setup_peer_open_private : setup_peer_open)(w, on_event, NULL, e, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
     }
     if (peer_wait_scanned(own.peer) == DI_OK && browser_site(peer_addr(own.peer), false, site)) {
-        events_say(e, "showing %s to this machine until Ctrl-C", options_text(o, OPT_SHARE));
+        events_say(e, "showing %s%s to this machine until Ctrl-C",
+                   has_library ? w->library : "the RFCs of the server ",
+                   has_library ? "" : w->servers);
         code = show(e, site, typed);
     }
     if (code == CLI_EXIT_OK)
@@ -110,8 +124,9 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct sli
     return signals_exit_or(code);
 }
 
-enum cli_exit cmd_open(const struct options *o, struct events *e)
+enum cli_exit cmd_open(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     enum cli_exit code = CLI_EXIT_OK;
     struct state_running peer;
     struct buf words;
@@ -123,11 +138,11 @@ enum cli_exit cmd_open(const struct options *o, struct events *e)
     if (buf_status(&words) != DI_OK)
         code =
             events_fail(e, CLI_EXIT_USAGE, "p2pdi open 9110", "these words are too long", "open");
-    else if (options_text(o, OPT_STATE) != NULL &&
-             state_running_find_site(options_text(o, OPT_STATE), options_text(o, OPT_SHARE), &peer))
+    else if (w->second == NULL && options_text(o, OPT_STATE) != NULL &&
+             state_running_find_site(options_text(o, OPT_STATE), w->library, &peer))
         code = signals_exit_or(show(e, peer.site, typed));
     else
-        code = serve(o, e, typed);
+        code = serve(w, e, typed);
     buf_fini(&words);
     return code;
 }

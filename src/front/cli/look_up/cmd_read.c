@@ -289,25 +289,36 @@ static enum cli_exit show(struct events *e, struct reading *r)
     return r->code != CLI_EXIT_OK ? r->code : top_screen_run(&r->screen, e, &cfg);
 }
 
+static enum cli_exit fail_empty(const struct where *w, struct events *e)
+{
+    const bool has_team = w->source == SERVERS_NAMED;
+    char why[512];
+
+    snprintf(why, sizeof(why), "%.200s has no RFCs%s%.200s", w->library,
+             has_team ? "; they come from the peers of the server " : "",
+             has_team ? w->servers : "");
+    return events_fail(
+        e, CLI_EXIT_USAGE,
+        has_team ? "p2pdi search WORDS, p2pdi 9110, or p2pdi open; p2pdi mirror gets them all"
+                 : "p2pdi update, which fills one, or p2pdi --help",
+        why, "there is no library to open");
+}
+
 /* Shows the list of the library. It asks no other machine. */
 static enum di_err browse(struct inquiry *in, struct reading *r)
 {
-    const struct librarian_config with = {.state = options_text(&in->options, OPT_STATE),
-                                          .library = options_text(&in->options, OPT_SHARE),
-                                          .second = in->options.second_library,
-                                          .has_index = options_flag(&in->options, OPT_SEARCH),
+    const struct librarian_config with = {.state = options_text(in->where->options, OPT_STATE),
+                                          .library = in->where->library,
+                                          .second = in->where->second,
+                                          .has_index = options_flag(in->where->options, OPT_SEARCH),
                                           .wake_fd = r->screen.wake};
     struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
     const enum di_err err = consult_cards(in->consult, NULL, add_row, r);
-    char why[256];
 
     if (err != DI_OK || r->code != CLI_EXIT_OK)
         return err;
     if (r->screen.board.content.rfcs.count == 0) {
-        snprintf(why, sizeof(why), "%.200s has no RFCs", with.library);
-        r->code = events_fail(in->events, CLI_EXIT_USAGE,
-                              "p2pdi update, which fills one, or p2pdi --help", why,
-                              "there is no library to open");
+        r->code = fail_empty(in->where, in->events);
         return DI_OK;
     }
     in->has_looked = true;
@@ -325,7 +336,7 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 static enum cli_exit read_text(struct events *e, struct reading *r)
 {
     const struct rfc_text *t = r->doc.text;
-    const struct options *o = &r->inquiry->options;
+    const struct options *o = r->inquiry->where->options;
     const struct rfc_section *s = rfc_anchor_find(t, r->place.anchor);
     char number[RFC_SECTION_SIZE];
 
@@ -393,7 +404,7 @@ static enum di_err read_any(struct inquiry *in, void *arg)
     struct reading *r = arg;
 
     r->inquiry = in;
-    if (in->options.arg_count == 0)
+    if (in->where->options->arg_count == 0)
         return browse(in, r);
 
     const enum di_err err =
@@ -404,17 +415,17 @@ static enum di_err read_any(struct inquiry *in, void *arg)
     return err;
 }
 
-enum cli_exit cmd_read(const struct options *o, struct events *e)
+enum cli_exit cmd_read(struct where *w, struct events *e)
 {
     struct reading r = {0};
     const enum di_err err = top_screen_init(&r.screen);
     enum cli_exit code =
-        err == DI_OK ? parse(o, e, &r)
+        err == DI_OK ? parse(w->options, e, &r)
                      : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
 
     r.screen.filled = true; /* no other thread fills it */
     if (code == CLI_EXIT_OK)
-        code = inquiry_run(o, e, read_any, &r);
+        code = inquiry_run(w, e, read_any, &r);
     top_screen_fini(&r.screen);
     number_set_fini(&r.parts);
     briefs_fini(&r.briefs);

@@ -98,7 +98,7 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
                             const struct consult_gaps *gaps)
 {
     size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
-    if (in->options.set[OPT_LIMIT].source != SOURCE_DEFAULT)
+    if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
     for (size_t i = 0; i < gaps->count; i++)
         taken += rows_of(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
@@ -151,8 +151,9 @@ static enum di_err find(struct inquiry *in, void *arg)
     return err;
 }
 
-enum cli_exit cmd_search(const struct options *o, struct events *e)
+enum cli_exit cmd_search(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct searched s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
                                      .limit = (size_t)options_number(o, OPT_LIMIT)}};
     struct buf typed;
@@ -176,6 +177,6 @@ enum cli_exit cmd_search(const struct options *o, struct events *e)
     if (query_is_empty(&s.request.query))
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
                            "nothing found");
-    enum cli_exit code = inquiry_run(o, e, find, &s);
+    enum cli_exit code = inquiry_run(w, e, find, &s);
     return code != CLI_EXIT_OK ? code : s.code;
 }

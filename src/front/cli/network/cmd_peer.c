@@ -75,7 +75,7 @@ static enum cli_exit choose_source(const struct options *o, struct events *e, st
 static bool is_mirror(const struct options *o, const struct source *source)
 {
     bool has_script = source->input || source->text != NULL;
-    return o->command == COMMAND_MIRROR ||
+    return needs_of(o->command)->peer.mirrors ||
            (options_flag(o, OPT_MIRROR) &&
             (!has_script || o->set[OPT_MIRROR].source == SOURCE_LINE));
 }
@@ -120,9 +120,10 @@ static void on_trace(void *arg, bool received, const struct addr *remote, const 
     screen_on_trace(((struct audience *)arg)->screen, received, remote, bytes, len);
 }
 
-static enum cli_exit run(const struct options *o, struct events *e, const struct source *source,
+static enum cli_exit run(const struct where *w, struct events *e, const struct source *source,
                          struct audience *a)
 {
+    const struct options *o = w->options;
     struct screen *screen = a->screen;
     struct setup_peer own;
     struct problem p;
@@ -131,7 +132,7 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
     const bool mirrors = is_mirror(o, source);
 
     e->is_mirror = mirrors;
-    enum cli_exit code = setup_peer_open(o, on_event, on_trace, a, &own, &p);
+    enum cli_exit code = setup_peer_open(w, on_event, on_trace, a, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
@@ -141,7 +142,7 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
     if (source->text == NULL && browser_site(peer_addr(own.peer), true, site))
         events_say(e, "in a browser: %s/", site);
     if (screen_is_hidden(screen))
-        screen_serve_peer(screen, own.peer, own.state.path, options_text(o, OPT_SHARE));
+        screen_serve_peer(screen, own.peer, own.state.path, w->library);
     input_init(&input, source->input);
     struct batch_command hold = {.verb = BATCH_HOLD};
     state_note_forget(own.state.path, MIRROR_NOTE);
@@ -170,26 +171,26 @@ static enum cli_exit run(const struct options *o, struct events *e, const struct
     return signals_exit_or(batch_end(&s, code));
 }
 
-enum cli_exit cmd_peer(const struct options *o, struct events *e)
+enum cli_exit cmd_peer(struct where *w, struct events *e)
 {
     struct source source;
     struct audience a = {0};
     struct batch_session check = {.events = e}; /* without a peer */
-    struct nearby nearby;
 
-    enum cli_exit code = choose_source(o, e, &source);
+    enum cli_exit code = choose_source(w->options, e, &source);
     /* An error in a script is reported before anything starts. */
     if (code == CLI_EXIT_OK && source.text != NULL)
         code = script_run_text(&check, source.name, 1, slice_of(source.text));
     if (code == CLI_EXIT_OK) {
-        o = nearby_server(o, e, &nearby);
+        nearby_server(w, e);
         code = signals_exit_or(CLI_EXIT_OK);
     }
     if (code == CLI_EXIT_OK)
-        code = screen_open(o, e, source.text == NULL && !source.input, &a.screen);
+        code =
+            screen_open(w->options, w->library, e, source.text == NULL && !source.input, &a.screen);
     if (code == CLI_EXIT_OK) {
-        mirror_report_init(&a.report, o, e);
-        code = run(o, e, &source, &a);
+        mirror_report_init(&a.report, w, e);
+        code = run(w, e, &source, &a);
         mirror_report_fini(&a.report);
     }
     screen_free(a.screen);
@@ -198,7 +199,7 @@ enum cli_exit cmd_peer(const struct options *o, struct events *e)
     return code;
 }
 
-enum cli_exit cmd_mirror(const struct options *o, struct events *e)
+enum cli_exit cmd_mirror(struct where *w, struct events *e)
 {
-    return cmd_peer(o, e);
+    return cmd_peer(w, e);
 }

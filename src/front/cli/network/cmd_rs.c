@@ -59,7 +59,7 @@ static struct finder *answer_finders(const struct options *o, const struct rs *r
 }
 
 /* Serves in the opened state directory. */
-static enum cli_exit serve(const struct options *o, struct events *e, struct screen *screen,
+static enum cli_exit serve(const struct where *w, struct events *e, struct screen *screen,
                            struct rs_config *cfg)
 {
     struct problem p;
@@ -71,7 +71,7 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct scr
         log_set_level(LOG_INFO);
     enum di_err err = rs_start(cfg, &rs, why);
     if (err != DI_OK) {
-        code = setup_failed(o, err, why, &p);
+        code = setup_failed(w, err, why, &p);
         events_problem(e, &p);
         return code;
     }
@@ -81,7 +81,7 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct scr
     if (browser_site(rs_addr(rs), true, site))
         events_say(e, "in a browser: %s/library", site);
     tell_command(e, rs, !screen_is_hidden(screen));
-    struct finder *finder = answer_finders(o, rs);
+    struct finder *finder = answer_finders(w->options, rs);
     if (screen_is_hidden(screen)) {
         (void)input_sleep(INT64_MAX);
         screen_serve_end(screen);
@@ -93,8 +93,9 @@ static enum cli_exit serve(const struct options *o, struct events *e, struct scr
     return signals_exit_or(code);
 }
 
-enum cli_exit cmd_rs(const struct options *o, struct events *e)
+enum cli_exit cmd_rs(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct problem p;
     struct state_dir state = {.lock_fd = -1};
     struct screen *screen = NULL;
@@ -102,17 +103,17 @@ enum cli_exit cmd_rs(const struct options *o, struct events *e)
                             .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
                             .trace_arg = e};
 
-    enum cli_exit code = screen_open(o, e, true, &screen);
+    enum cli_exit code = screen_open(o, NULL, e, true, &screen);
     if (code != CLI_EXIT_OK)
         return code;
     cfg.news = screen_on_news;
     cfg.news_arg = screen;
-    code = setup_listen(o, &cfg.listen, &p);
+    code = setup_listen(w, &cfg.listen, &p);
     if (code == CLI_EXIT_OK)
-        code = setup_state(o, "rs", &state, &p);
+        code = setup_state(w, "rs", &state, &p);
     if (code == CLI_EXIT_OK) {
         cfg.state = state.path;
-        code = serve(o, e, screen, &cfg);
+        code = serve(w, e, screen, &cfg);
     } else {
         events_problem(e, &p);
     }

@@ -107,8 +107,9 @@ static const struct daemon *find_port(const struct daemons *all, uint16_t port)
     return NULL;
 }
 
-enum cli_exit cmd_top(const struct options *o, struct events *e)
+enum cli_exit cmd_top(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct daemons all = {0};
     struct slice host = {0};
     uint16_t port = PEER_RS_PORT;

@@ -86,7 +86,7 @@ static void tell(const struct mirror_report *r, const struct peer_standing *s, e
 {
     struct buf line;
 
-    (void)home_remember(r->options);
+    (void)home_remember(r->where);
     (void)!state_note_save(r->own->state.path, MIRROR_NOTE, sentence); /* status does without */
     if (!r->events->json) {
         events_say(r->events, "the mirror %s", sentence);
@@ -134,7 +134,7 @@ static void run(void *arg)
         const int64_t now_us = clock_mono_us();
         peer_standing(r->own->peer, &s);
         buf_clear(&text);
-        const enum phase phase = describe(&s, options_flag(r->options, OPT_UNLISTED), &text);
+        const enum phase phase = describe(&s, options_flag(r->where->options, OPT_UNLISTED), &text);
         const struct slice sentence = {buf_bytes(&text), text.len};
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
 
@@ -153,9 +153,9 @@ static void run(void *arg)
     buf_fini(&text);
 }
 
-void mirror_report_init(struct mirror_report *r, const struct options *o, struct events *e)
+void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e)
 {
-    *r = (struct mirror_report){.options = o, .events = e};
+    *r = (struct mirror_report){.where = w, .events = e};
     lock_init(&r->lock);
     cond_init(&r->wake);
 }
@@ -184,7 +184,7 @@ void mirror_report_stop(struct mirror_report *r)
     lock_release(&r->lock);
     thread_join(&r->thread);
     if (r->own != NULL)
-        (void)home_remember(r->options);
+        (void)home_remember(r->where);
 }
 
 void mirror_report_fini(struct mirror_report *r)

@@ -324,8 +324,9 @@ static const struct action {
 };
 
 /* No message repeats an argument: it may be a key. */
-enum cli_exit cmd_key(const struct options *o, struct events *e)
+enum cli_exit cmd_key(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct key_command k = {.events = e, .path = options_text(o, OPT_KEY)};
     const struct action *a = NULL;
     char why[KEY_WHY_SIZE];

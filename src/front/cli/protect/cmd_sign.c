@@ -137,8 +137,6 @@ static enum cli_exit ask(const struct options *o, const struct signing *s, const
 {
     const char *why = "some texts have changed, or are doubtful";
     const char *hint = "look at them, then p2pdi sign --yes, with the same options";
-    struct input in;
-    struct slice line;
     bool yes = options_flag(o, OPT_YES);
 
     if (is_other_signer(s, &list->signer)) {
@@ -158,10 +156,7 @@ static enum cli_exit ask(const struct options *o, const struct signing *s, const
         if (s->changed + s->doubted > 0)
             events_say(s->events, "peers that trust this key will replace their copies with these");
         events_say(s->events, "%s. Sign? [y/N]", why);
-        input_init(&in, true);
-        if (input_line(&in, &line) == INPUT_LINE)
-            (void)options_parse_typed_flag(line, &yes);
-        input_fini(&in);
+        yes = input_agrees(false);
     }
     return yes ? CLI_EXIT_OK
                : events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, why, "nothing is signed");
@@ -237,9 +232,9 @@ static enum cli_exit sign_and_write(const struct options *o, const struct signin
     return code;
 }
 
-static enum cli_exit sign(const struct options *o, struct signing *s)
+static enum cli_exit sign(const struct where *w, struct signing *s)
 {
-    const char *dir = options_text(o, OPT_SHARE);
+    const char *dir = w->library;
     const enum di_err err = library_survey(dir, s->dir_fd, on_file, s);
 
     if (err == DI_CANCELLED)
@@ -249,12 +244,12 @@ static enum cli_exit sign(const struct options *o, struct signing *s)
                            err != DI_OK ? di_err_text(err) : "it has no RFC",
                            "cannot sign library %.150s", dir);
     tell_removed(s);
-    return sign_and_write(o, s);
+    return sign_and_write(w->options, s);
 }
 
-enum cli_exit cmd_sign(const struct options *o, struct events *e)
+enum cli_exit cmd_sign(struct where *w, struct events *e)
 {
-    struct signing s = {.events = e, .key.path = options_text(o, OPT_WITH)};
+    struct signing s = {.events = e, .key.path = options_text(w->options, OPT_WITH)};
     struct sums *last = NULL;
     struct problem p;
 
@@ -262,17 +257,17 @@ enum cli_exit cmd_sign(const struct options *o, struct events *e)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi sign --with ~/.ssh/id_ed25519",
                            "--with must name an SSH key", "sign");
 
-    enum cli_exit code = vouched_open_library(o, e, &s.dir_fd);
+    enum cli_exit code = vouched_open_library(w, e, &s.dir_fd);
 
     if (code != CLI_EXIT_OK)
         return code;
-    code = read_last(options_text(o, OPT_SHARE), &s, &last);
+    code = read_last(w->library, &s, &last);
     if (code == CLI_EXIT_OK && !sign_key_is_readable(&s.key, &p)) {
         events_problem(e, &p);
         code = CLI_EXIT_USAGE;
     }
     if (code == CLI_EXIT_OK)
-        code = sign(o, &s);
+        code = sign(w, &s);
     sums_unref(last);
     free(s.next.entries);
     (void)close(s.dir_fd);

@@ -368,8 +368,9 @@ static enum cli_exit join(struct session *s)
 
 /* ---- the commands ---------------------------------------------------------------------------- */
 
-enum cli_exit cmd_experiment(const struct options *o, struct events *e)
+enum cli_exit cmd_experiment(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct session s = {.o = o, .e = e};
     struct lab_config cfg;
     const char *dir = options_text(o, OPT_OUT);
@@ -396,9 +397,9 @@ enum cli_exit cmd_experiment(const struct options *o, struct events *e)
     return code;
 }
 
-enum cli_exit cmd_demo(const struct options *o, struct events *e)
+enum cli_exit cmd_demo(struct where *w, struct events *e)
 {
-    struct session s = {.o = o, .e = e};
+    struct session s = {.o = w->options, .e = e};
     struct experiment x = {0};
     struct lab_config cfg;
 

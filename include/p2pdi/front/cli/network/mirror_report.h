@@ -9,7 +9,7 @@
 #define MIRROR_SENTENCE_SIZE 400
 
 struct mirror_report {
-    const struct options *options;
+    const struct where *where;
     struct events *events;
     const struct setup_peer *own;
     struct thread thread;
@@ -19,7 +19,7 @@ struct mirror_report {
     bool has_news, stop;
 };
 
-void mirror_report_init(struct mirror_report *r, const struct options *o, struct events *e);
+void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e);
 /* Starts the thread "report". The peer runs until mirror_report_stop. */
 void mirror_report_start(struct mirror_report *r, const struct setup_peer *own);
 /* The peer has reported an event. Any thread, from init to fini. */

@@ -1,0 +1,163 @@
+/* The table of what each command needs, and the one function that decides by it. Pure. */
+#include "p2pdi/front/setup/where.h"
+
+#include <string.h>
+
+/* A command without a row has no library and starts no peer. docs/LIBRARY.md tells users the same. */
+static const struct needs table[COMMAND_COUNT] = {
+    [COMMAND_SEARCH] = {.library = LIBRARY_READ, .sends_words = true},
+    [COMMAND_READ] = {.library = LIBRARY_READ},
+    [COMMAND_INFO] = {.library = LIBRARY_READ},
+    [COMMAND_LS] = {.library = LIBRARY_READ, .skips_texts = true},
+    [COMMAND_CHECK] = {.library = LIBRARY_READ, .judges = true},
+    [COMMAND_MCP] = {.library = LIBRARY_READ}, /* each tool says whether it sends words */
+    [COMMAND_STATUS] = {.library = LIBRARY_READ, .names_libraries = true},
+    [COMMAND_OPEN] =
+        {.library = LIBRARY_READ,
+         .sends_words = true,
+         .peer = {.lasts = true, .is_private = true, .keeps_aside = true, .may_only_serve = true}},
+
+    [COMMAND_DOCTOR] = {.library = LIBRARY_CHECKED},
+    [COMMAND_LIBRARY] = {.library = LIBRARY_CHECKED},
+    [COMMAND_VERIFY] = {.library = LIBRARY_CHECKED,
+                        .needs_server = true,
+                        .peer = {.is_private = true, .may_only_serve = true, .hashes_anew = true}},
+
+    [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN},
+    [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered = true},
+    [COMMAND_GET] = {.library = LIBRARY_FILLED, .skips_texts = true},
+    [COMMAND_PEER] = {.library = LIBRARY_FILLED,
+                      .sends_words = true,
+                      .needs_server = true,
+                      .peer = {.lasts = true, .is_own = true, .may_only_serve = true}},
+    [COMMAND_MIRROR] = {.library = LIBRARY_FILLED,
+                        .offers_remembered = true,
+                        .sends_words = true,
+                        .needs_server = true,
+                        .peer = {.lasts = true, .is_own = true, .mirrors = true}},
+
+    [COMMAND_PEERS] = {.needs_server = true},
+    [COMMAND_RS] = {.is_server = true},
+    [COMMAND_KEY] = {.edits_key = true},
+};
+
+const struct needs *needs_of(enum command c)
+{
+    return &table[c];
+}
+
+/* ---- the libraries --------------------------------------------------------------------------- */
+
+static enum library_use use_of(const struct where *w)
+{
+    return options_flag(w->options, OPT_REPAIR) ? LIBRARY_WRITTEN : w->needs->library;
+}
+
+/* Only the command line and the environment go before the running peer. */
+static bool follows_peer(const struct where *w)
+{
+    const enum setting_source source = w->options->set[OPT_SHARE].source;
+
+    return use_of(w) == LIBRARY_READ && w->facts->peer.library[0] != '\0' &&
+           source != SOURCE_LINE && source != SOURCE_ENVIRONMENT;
+}
+
+static void choose_for_writing(struct where *w, const struct candidate_library *near)
+{
+    const struct facts *f = w->facts;
+
+    if (f->takes_remembered)
+        w->library = f->remembered;
+    else if (use_of(w) == LIBRARY_FILLED && !near->has_rfcs && f->remembered_has_rfcs)
+        w->remark = w->needs->offers_remembered && f->can_ask ? WHERE_OFFER_REMEMBERED
+                                                              : WHERE_BEGINS_SECOND;
+}
+
+/* The library that lies near stays the first one if it has RFCs. */
+static void choose_for_reading(struct where *w, const struct candidate_library *near)
+{
+    const struct facts *f = w->facts;
+    const bool checks = use_of(w) == LIBRARY_CHECKED;
+
+    if (checks && near->exists)
+        return;
+    if (!f->remembered_has_rfcs) {
+        if (!near->has_rfcs && !w->needs->names_libraries)
+            w->remark = WHERE_REMEMBERED_IS_GONE;
+    } else if (near->has_rfcs) {
+        w->second = f->remembered;
+    } else {
+        w->second = near->exists ? w->library : NULL;
+        w->library = f->remembered;
+        w->remark = checks ? WHERE_CHECKS_REMEMBERED : WHERE_NO_REMARK;
+    }
+}
+
+static void choose_libraries(struct where *w)
+{
+    const struct facts *f = w->facts;
+    const enum setting_source source = w->options->set[OPT_SHARE].source;
+    const struct candidate_library *near = follows_peer(w) ? &f->running : &f->share;
+
+    w->library = follows_peer(w) ? f->peer.library : options_text(w->options, OPT_SHARE);
+    w->must_exist = follows_peer(w) || source == SOURCE_LINE;
+    if (source != SOURCE_DEFAULT || f->remembered[0] == '\0' || near->is_remembered)
+        return;
+    if (use_of(w) >= LIBRARY_WRITTEN)
+        choose_for_writing(w, near);
+    else
+        choose_for_reading(w, near);
+}
+
+/* ---- the servers ----------------------------------------------------------------------------- */
+
+static void choose_servers(struct where *w, bool has_agreed)
+{
+    const struct facts *f = w->facts;
+    const struct needs *n = w->needs;
+
+    w->servers = options_text(w->options, OPT_RS);
+    w->source = w->options->set[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
+    /* Other commands are only warned: scripts that write have never had the moved files. */
+    if (w->servers == NULL || (f->missing_variable != NULL && n->library == LIBRARY_READ)) {
+        w->servers = NULL;
+        w->source = SERVERS_NONE;
+    } else if (w->source == SERVERS_NAMED) {
+        return;
+    } else if (follows_peer(w) && f->peer.rs[0] != '\0' && strcmp(f->peer.rs, w->servers) != 0) {
+        w->servers = f->peer.rs;
+        w->source = SERVERS_NAMED;
+    } else if (f->found[0] != '\0' && (has_agreed || !n->sends_words || n->peer.lasts)) {
+        w->servers = f->found; /* a search has no use for a server whose peers get no words */
+        w->source = SERVERS_FOUND;
+    }
+}
+
+struct where where_decide(const struct needs *n, const struct options *o, struct facts *f)
+{
+    struct where w = {.needs = n, .options = o, .facts = f};
+    const bool is_told = options_text(o, OPT_DISCOVER) != NULL;
+    const bool is_classic = options_flag(o, OPT_CLASSIC);
+
+    if (n->library != LIBRARY_UNUSED)
+        choose_libraries(&w);
+    w.wants_found = is_told ? options_flag(o, OPT_DISCOVER) : f->has_key;
+    choose_servers(&w, w.wants_found || f->has_agreed);
+
+    const bool is_chosen =
+        w.source == SERVERS_FOUND ? w.wants_found || f->has_agreed : w.source != SERVERS_NONE;
+
+    w.may_look = w.source == SERVERS_DEFAULT && !is_classic && !f->has_searched &&
+                 (w.wants_found || !is_told);
+    /* The original's RS never removes a record, and its peers crash once the list is long. */
+    w.may_offer = is_chosen && !n->peer.is_private && (n->peer.lasts || !is_classic);
+    w.may_send_words = is_chosen && n->sends_words;
+    /* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
+    w.may_recall = !n->sends_words || f->has_key;
+    return w;
+}
+
+void where_update(struct where *w)
+{
+    *w = where_decide(w->needs, w->options, w->facts);
+}
