@@ -21,8 +21,7 @@ under() {
 # environments
 under -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME -- 0 nohome peer --print-config
 under HOME= XDG_CONFIG_HOME=relative XDG_STATE_HOME=relative -- 0 relative peer --print-config
-under -u HOME -u XDG_STATE_HOME -- 6 nostate peer -c status --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs
-has nostate.err --state
+has nohome.log "$(getent passwd "$(id -u)" | cut -d: -f6)/.local/state/p2pdi"
 under P2PDI_WORKERS= -- 0 empty peer --print-config
 under P2PDI_WORKERS=many -- 2 many peer --print-config
 has many.err P2PDI_WORKERS

@@ -3,6 +3,8 @@
 
 #include "sync.h"
 
+#include "p2pdi/common/base/buf.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -263,6 +265,52 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     }
     *out = db;
     return DI_OK;
+}
+
+/* Without a log SQLite would have to make one, unless it is told that the file does not change. */
+enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
+{
+    struct buf uri;
+    sqlite3 *db = NULL;
+    buf_init(&uri, (size_t)4 * PATH_SIZE);
+    buf_append_str(&uri, "file:");
+    for (const char *p = path; *p != '\0'; p++)
+        buf_printf(&uri, "%%%02X", (unsigned char)*p);
+    buf_printf(&uri, "?immutable=%d%c", !has_log(path), '\0');
+    enum di_err err = buf_status(&uri);
+    if (err == DI_OK) {
+        const int rc =
+            sqlite3_open_v2(buf_bytes(&uri), &db,
+                            SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL);
+        err = sqlite_to_err(db, rc);
+    }
+    buf_fini(&uri);
+    if (err == DI_OK) {
+        (void)sqlite3_busy_timeout(db, SHARED_WAIT_MS);
+        err = sqlite_run(db, "PRAGMA temp_store = MEMORY");
+    }
+    if (err == DI_OK)
+        err = check_schema(db, schema);
+    if (err == DI_OK)
+        *out = db;
+    else
+        (void)sqlite3_close_v2(db);
+    return err;
+}
+
+enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out)
+{
+    sqlite3 *copy = NULL;
+    sqlite3_backup *backup = sqlite3_open(":memory:", &copy) == SQLITE_OK
+                                 ? sqlite3_backup_init(copy, "main", db, "main")
+                                 : NULL;
+    const bool is_whole = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
+    if (sqlite3_backup_finish(backup) == SQLITE_OK && is_whole) {
+        *out = copy;
+        return DI_OK;
+    }
+    (void)sqlite3_close_v2(copy);
+    return DI_IO;
 }
 
 void sqlite_delete(const char *path)

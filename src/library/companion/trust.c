@@ -142,7 +142,7 @@ void trust_begin(const struct trust_config *cfg)
         return;
     /* This only makes the directory: all processes share it. */
     const enum di_err err = state_dir_open(cfg->state, "trust", &memory, why);
-    if (err == DI_OK || err == DI_IN_USE)
+    if (err != DI_LIMIT) /* one that can only be read still has the lists */
         trust.memory_fd = open(memory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (err == DI_OK)
         state_dir_close(&memory);

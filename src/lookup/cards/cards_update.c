@@ -328,6 +328,7 @@ static void update(struct cards *c, unsigned parts)
         has_news |= (parts & l->part) && list_is_stale(c, l);
     if (!has_news && !lists_texts)
         return;
+    db_make_writable(&c->db);
     if ((parts & CARDS_NO_WAIT) && !db_wait_for_writer(&c->db, WRITER_US)) {
         c->is_stale = has_news;
         db_fail(&c->db, earlier_will_do(c, parts) ? DI_OK : DI_IN_USE);

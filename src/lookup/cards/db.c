@@ -96,8 +96,9 @@ void db_fail(struct db *db, enum di_err err)
 {
     if (db->err != DI_OK)
         return;
-    db->err = err;
-    if (err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
+    db->err =
+        err == DI_CORRUPT && db->is_read_only ? DI_READ_ONLY : err; /* it cannot be made anew */
+    if (db->err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
     if (inode_of(db->path) == db->inode) /* else another process has made it anew already */
         delete_locked(db);
@@ -121,7 +122,11 @@ static enum di_err open_locks(struct db *db, const char *name)
         return DI_LIMIT;
     (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
     db->lock_fd = open(locks, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    return db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
+    err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
+    db->is_read_only = err == DI_ACCESS || err == DI_READ_ONLY;
+    if (db->is_read_only) /* to see whether others write */
+        db->lock_fd = open(locks, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    return err;
 }
 
 static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema)
@@ -134,6 +139,8 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
 static enum di_err open_file(struct db *db, const char *name, const struct sqlite_schema *schema)
 {
     enum di_err err = open_locks(db, name);
+    if (db->is_read_only)
+        return sqlite_open_reading(db->path, schema, &db->sql) == DI_OK ? DI_OK : err;
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
     if (err == DI_OK) {
@@ -160,6 +167,18 @@ void db_open(struct db *db, const struct search_place *place, const char *name,
     db_script(db, "PRAGMA cache_size = 24");
     if (db->err == DI_OK)
         sqlite3_progress_handler(db->sql, STEPS_BETWEEN_LOOKS, is_cancelled, &db->place);
+}
+
+void db_make_writable(struct db *db)
+{
+    sqlite3 *copy = NULL;
+    if (!db->is_read_only || db->err != DI_OK)
+        return;
+    db_fail(db, sqlite_copy(db->sql, &copy));
+    if (copy == NULL)
+        return;
+    db_close(db);
+    *db = (struct db){.sql = copy, .place = db->place, .lock_fd = -1};
 }
 
 void db_close(struct db *db)
@@ -286,7 +305,7 @@ void db_set_note(struct db *db, const char *name, int64_t value)
 void db_begin(struct db *db)
 {
     if (db->err == DI_OK)
-        db_fail(db, wait_for_lock(db, DB_LOCK_WRITE));
+        db_fail(db, db->is_read_only ? DI_READ_ONLY : wait_for_lock(db, DB_LOCK_WRITE));
     db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
 }
 

@@ -56,14 +56,14 @@ enum di_err consult_open_index(struct consult *c, struct consult_library *l)
         return go_on_without_index(l, err);
     const bool is_complete = fulltext_is_complete(from->fulltext);
     const bool has_work = !is_complete || fulltext_unread(from->fulltext) > 0;
-    if (l->indexer != NULL) {
+    if (l->indexer != NULL && !fulltext_is_read_only(from->fulltext)) {
         from->is_partial = !is_complete || indexer_is_behind(l->indexer);
         if (has_work || from->is_partial)
             indexer_hurry(l->indexer);
     } else if (has_work) {
         fulltext_pending(from->fulltext, &l->pending);
         from->is_partial = l->pending.count > 0;
-        if (l->pending.count < FEW_TEXTS &&
+        if (l->pending.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
             fulltext_take_over(from->fulltext, from->is_partial ? TAKE_OVER_US : 0))
             err = consult_build_index(c, l);
     }
@@ -94,6 +94,6 @@ bool consult_lacks_index(struct consult_library *l, const struct others *asked)
 
 bool consult_may_build(const struct consult *c, const struct consult_library *l, bool has_answer)
 {
-    return c->cfg.may_index && c->cfg.indexer == NULL &&
+    return c->cfg.may_index && c->cfg.indexer == NULL && !fulltext_is_read_only(l->from.fulltext) &&
            !(has_answer && fulltext_is_written(l->from.fulltext));
 }

@@ -115,6 +115,16 @@ static void say_library(const struct consult_library *l, struct consult_gaps *g)
                     why_not_kept(l, l->cards_err));
 }
 
+/* Does an index lack texts that nobody is going to add? */
+static bool is_stuck(const struct consult *c)
+{
+    bool is = false;
+    for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES; l++)
+        is |= l->from.is_partial && fulltext_is_read_only(l->from.fulltext) &&
+              !fulltext_is_written(l->from.fulltext);
+    return is;
+}
+
 enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err err)
 {
     const struct consult_lacks lacks = g->lacks;
@@ -124,7 +134,7 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
                                .lacks_later = lacks.uncompared.count > 0,
                                .has_texts = c->has_texts,
                                .has_asked_peers = c->others != NULL,
-                               .is_early = lacks.lacks_index,
+                               .is_early = lacks.lacks_index && !is_stuck(c),
                                .lacks = lacks};
     if (lacks.unlisted != 0)
         consult_say(g, "the text of RFC %u is unchecked: the signed list does not name it",
@@ -138,7 +148,10 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     say_rfcs(g, "", &lacks.unread, "here cannot be read", "here cannot be read");
     say_rfcs(g, MISSING, &lacks.uncompared, "is not at hand, so no section was compared with it",
              "are not at hand, so no section was compared with them");
-    if (lacks.lacks_index)
+    if (lacks.lacks_index && is_stuck(c))
+        consult_say(g,
+                    MISSING "some texts are not in the search index, which cannot be written here");
+    else if (lacks.lacks_index)
         consult_say(g, MISSING "the texts are still being indexed");
     if (lacks.has_kept_words)
         consult_say(g, MISSING

@@ -93,6 +93,11 @@ bool fulltext_is_written(const struct fulltext *f)
     return db_is_written(&f->db);
 }
 
+bool fulltext_is_read_only(const struct fulltext *f)
+{
+    return f->db.is_read_only;
+}
+
 bool fulltext_take_over(struct fulltext *f, int64_t wait_us)
 {
     db_press(&f->db);

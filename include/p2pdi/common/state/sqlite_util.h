@@ -27,6 +27,14 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc);
  */
 enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
     DI_MUST_CHECK;
+/*
+ * Opens such a file where nothing can be written, not even a lock. If another process begins to write
+ * meanwhile, statements may fail with DI_CORRUPT.
+ */
+enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
+    DI_MUST_CHECK;
+/* Opens a copy in memory. */
+enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
 /* Deletes a database with its logs. */
 void sqlite_delete(const char *path);
 /* Runs fixed statements without results. */

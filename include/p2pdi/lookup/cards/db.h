@@ -21,6 +21,7 @@ struct db {
     char path[STATE_PATH_SIZE];
     ino_t inode; /* of the file that is open */
     int lock_fd;
+    bool is_read_only; /* the state directory is, so db_begin fails */
     struct {
         const char *text;
         sqlite3_stmt *stmt;
@@ -33,6 +34,8 @@ struct db {
  */
 void db_open(struct db *db, const struct search_place *place, const char *name,
              const struct sqlite_schema *schema);
+/* Goes on with a private copy in memory, if the file can only be read. No rows may be open. */
+void db_make_writable(struct db *db);
 void db_close(struct db *db);
 /* Notes a failure, unless there was one before. DI_OK changes nothing. */
 void db_fail(struct db *db, enum di_err err);

@@ -64,6 +64,8 @@ size_t fulltext_unread(struct fulltext *f);
 size_t fulltext_cut(struct fulltext *f);
 /* Does another thread or process update it at the moment? */
 bool fulltext_is_written(const struct fulltext *f);
+/* Can its file only be read? It then answers as it is. */
+bool fulltext_is_read_only(const struct fulltext *f);
 /* Asks work in the background to give way, and waits at most that long. False: another still writes. */
 bool fulltext_take_over(struct fulltext *f, int64_t wait_us);
 /*
