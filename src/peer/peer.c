@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/companion/sums.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
@@ -70,15 +70,13 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     indexer_start(p->indexer);
 }
 
-static void on_listed(void *arg, uint64_t serial)
+static void on_listed(void *arg, uint64_t serial, const struct sums *list)
 {
     struct peer *p = arg;
-    struct sums *list = trust_list();
     emit(&p->env, (struct peer_event){.kind = PEER_EV_LIST,
                                       .serial = list->serial,
                                       .files = list->count,
                                       .sha256 = list->signer});
-    sums_unref(list);
     p->list_serial = serial;
     neighbours_tell_news(p->neighbours);
     if (downloads_wants_all(p->downloads))

@@ -33,7 +33,8 @@ void peer_standing(struct peer *p, struct peer_standing *out)
 
     /* What comes in between makes it look busy: a peer's rows are there before it counts as heard. */
     const struct neighbours_survey others = neighbours_survey(p->neighbours, 1);
-    *out = (struct peer_standing){.serial = trust_is_on() ? trust_serial() : 0,
+    *out = (struct peer_standing){.is_trusting = trust_is_on(),
+                                  .serial = trust_is_on() ? trust_serial() : 0,
                                   .has_unasked = others.any_unasked || others.any_first_index,
                                   .silent = neighbours_silent(p->neighbours, NULL, NULL, 0)};
     out->has_heard = neighbours_asked(p->neighbours, NULL, 0) > out->silent;

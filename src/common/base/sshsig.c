@@ -155,3 +155,16 @@ bool sshsig_parse_signer(struct slice text, struct sha256 *out)
     sshsig_format_signer(out, again);
     return slice_equal(text, slice_of(again));
 }
+
+bool sshsig_parse_signers(const char *text, struct sshsig_signers *out)
+{
+    struct slice rest = slice_of(text);
+    out->count = 0;
+    if (slice_equal(rest, SLICE(SSHSIG_NOBODY)))
+        return true;
+    while (rest.p != NULL)
+        if (out->count == SSHSIG_SIGNERS_MAX ||
+            !sshsig_parse_signer(slice_trim(slice_split(rest, ',', &rest)), &out->at[out->count++]))
+            return false;
+    return true;
+}

@@ -2,9 +2,9 @@
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/sshsig.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/experiment.h"
-#include "p2pdi/library/companion/trust.h"
 #include "p2pdi/lookup/answer/answer.h"
 
 #include <ctype.h>
@@ -253,7 +253,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     case KIND_REFERENCES:
         return options_parse_references(text, &references);
     case KIND_SIGNERS:
-        return trust_parse_signers(text, &(struct trust_config){0});
+        return sshsig_parse_signers(text, &(struct sshsig_signers){0});
     case KIND_TASK:
         return experiment_parse_tasks(slice_of(text), &tasks);
     case KIND_COMPRESS:

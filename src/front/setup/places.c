@@ -4,7 +4,7 @@
  */
 #include "p2pdi/front/setup/places.h"
 
-#include "p2pdi/common/state/libraries.h"
+#include "p2pdi/common/base/sshsig.h"
 
 #include <errno.h>
 #include <pwd.h>
@@ -162,7 +162,7 @@ static bool trusts(const struct options *o, const struct note *before)
     const enum setting_source source = o->set[OPT_TRUST].source;
 
     if (source == SOURCE_USER)
-        return strcmp(options_text(o, OPT_TRUST), "none") != 0;
+        return strcmp(options_text(o, OPT_TRUST), SSHSIG_NOBODY) != 0;
     return (!option_applies(OPT_TRUST, o->command) || source == SOURCE_LINE ||
             source == SOURCE_ENVIRONMENT) &&
            strstr(before->lines[PLACE_COUNT], TRUST) != NULL;

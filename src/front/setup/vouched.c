@@ -39,7 +39,7 @@ enum cli_exit vouched_begin(const struct where *w, struct events *e)
 {
     const struct options *o = w->options;
     if (!option_applies(OPT_TRUST, o->command))
-        return setenv("P2PDI_TRUST", TRUST_NOBODY, 1) == 0
+        return setenv("P2PDI_TRUST", SSHSIG_NOBODY, 1) == 0
                    ? CLI_EXIT_OK
                    : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
                                  "cannot start");
@@ -48,7 +48,7 @@ enum cli_exit vouched_begin(const struct where *w, struct events *e)
                                .state = options_text(o, OPT_STATE)};
 
     if (options_text(o, OPT_TRUST) != NULL)
-        (void)trust_parse_signers(options_text(o, OPT_TRUST), &cfg);
+        (void)sshsig_parse_signers(options_text(o, OPT_TRUST), &cfg.signers);
     trust_begin(&cfg);
     vouched_look(w);
     if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)

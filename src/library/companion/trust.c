@@ -27,29 +27,15 @@ static struct {
     _Atomic(uint64_t) serial; /* of that list */
 } trust = {.memory_fd = -1, .changing = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
 
-bool trust_parse_signers(const char *text, struct trust_config *out)
-{
-    struct slice rest = slice_of(text);
-    out->count = 0;
-    if (slice_equal(rest, SLICE(TRUST_NOBODY)))
-        return true;
-    while (rest.p != NULL)
-        if (out->count == TRUST_SIGNERS_MAX ||
-            !sshsig_parse_signer(slice_trim(slice_split(rest, ',', &rest)),
-                                 &out->signers[out->count++]))
-            return false;
-    return true;
-}
-
 bool trust_is_on(void)
 {
-    return trust.cfg.count > 0;
+    return trust.cfg.signers.count > 0;
 }
 
 bool trust_has_signer(const struct sha256 *signer)
 {
-    for (size_t i = 0; i < trust.cfg.count; i++)
-        if (sha256_equal(signer, &trust.cfg.signers[i]))
+    for (size_t i = 0; i < trust.cfg.signers.count; i++)
+        if (sha256_equal(signer, &trust.cfg.signers.at[i]))
             return true;
     return false;
 }
@@ -71,11 +57,11 @@ static void set_list_locked(struct sums *list)
 /* Takes a newer list if this process or another one has remembered one. */
 static void recall_locked(void)
 {
-    for (size_t i = 0; i < trust.cfg.count && trust.memory_fd >= 0; i++) {
+    for (size_t i = 0; i < trust.cfg.signers.count && trust.memory_fd >= 0; i++) {
         char name[SHA256_HEX_SIZE], *body = NULL;
         struct sums *list = NULL;
         struct file_id id;
-        sha256_format(&trust.cfg.signers[i], name);
+        sha256_format(&trust.cfg.signers.at[i], name);
         const enum di_err err = beneath_read(trust.memory_fd, name, SUMS_MAX, &body, &id);
         const char *why = err == DI_OK
                               ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)
@@ -138,7 +124,7 @@ void trust_begin(const struct trust_config *cfg)
     struct state_dir memory;
     char why[256];
     trust.cfg = *cfg;
-    if (cfg->count == 0 || cfg->state == NULL)
+    if (cfg->signers.count == 0 || cfg->state == NULL)
         return;
     /* This only makes the directory: all processes share it. */
     const enum di_err err = state_dir_open(cfg->state, "trust", &memory, why);

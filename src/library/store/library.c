@@ -50,8 +50,10 @@ static void follow_list(struct library *lib)
     if (lib->write && !lib->gone)
         trust_keep(lib->dir_fd);
     doc_table_tell_anew(lib);
+    struct sums *list = trust_list();
     if (lib->events.listed != NULL)
-        lib->events.listed(lib->arg, serial);
+        lib->events.listed(lib->arg, serial, list);
+    sums_unref(list);
 }
 
 static void run(void *arg)

@@ -42,8 +42,7 @@ static const struct sqlite_schema schema = {
     "CREATE TABLE folder (name PRIMARY KEY) WITHOUT ROWID;",
 };
 
-/* Never returns 0. */
-static int64_t stamp_bytes(const void *bytes, size_t len)
+int64_t cards_stamp_bytes(const void *bytes, size_t len)
 {
     return (int64_t)(hash_sip13((const uint64_t[2]){0}, bytes, len) >> 2 | 1);
 }
@@ -56,7 +55,7 @@ static int64_t stamp_of(const struct cards *c, const char *name)
     if (linked_stat(c->dir_fd, name, &id, &is_link) != DI_OK)
         return 0;
     id.inode = 0;
-    return stamp_bytes(&id, sizeof id);
+    return cards_stamp_bytes(&id, sizeof id);
 }
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
@@ -99,27 +98,11 @@ static int64_t list_stamp(const struct cards *c, const struct list *l)
     return stamp_of(c, companion_name(l->companion)) + received_stamp(c, l) / 2;
 }
 
-/* Returns a stamp of the digest that the signed list has for that file; 0 if there is none. */
-static int64_t signed_stamp(const struct list *l)
-{
-    struct sums *sums = trust_is_on() ? trust_list() : NULL;
-    const struct sha256 *digest =
-        sums != NULL ? sums_find(sums, SUMS_COMPANION(l->companion)) : NULL;
-    const int64_t stamp = digest != NULL ? stamp_bytes(digest, sizeof *digest) : 0;
-    sums_unref(sums);
-    return stamp;
-}
-
-static bool is_refused(const struct list *l, const struct cards_edition *e)
-{
-    return e->is_read && trust_judge(SUMS_COMPANION(l->companion), &e->sha256) == TRUST_DIFFERS;
-}
-
 static bool list_is_stale(struct cards *c, const struct list *l)
 {
     const struct cards_edition e = cards_edition(c, l->part);
-    return e.stamp != list_stamp(c, l) || is_refused(l, &e) ||
-           (e.chosen_by != 0 && e.chosen_by != signed_stamp(l));
+    return e.stamp != list_stamp(c, l) || cards_is_refused(l->companion, &e) ||
+           (e.chosen_by != 0 && e.chosen_by != cards_signed_stamp(l->companion));
 }
 
 /*
@@ -146,9 +129,9 @@ static void store_list(struct cards *c, const struct list *l, struct slice text,
 {
     sha256_of(text.p, text.n, &e->sha256);
     e->is_read = true;
-    if (is_refused(l, e)) {
+    if (cards_is_refused(l->companion, e)) {
         e->is_read = false;
-        e->chosen_by = signed_stamp(l);
+        e->chosen_by = cards_signed_stamp(l->companion);
     } else if (l->companion == COMPANION_INDEX) {
         e->verdict = rfc_index_txt_read(text, clock_wall_s(), put_listed, c).verdict;
     } else {
@@ -167,7 +150,7 @@ static struct cards_edition read_list(struct cards *c, const struct list *l)
     (void)snprintf(file.path, sizeof file.path, "%s%s", has_own ? "" : HIDDEN_FOLDER "/",
                    companion_name(l->companion));
     if (has_own && received_stamp(c, l) != 0) {
-        e.chosen_by = signed_stamp(l);
+        e.chosen_by = cards_signed_stamp(l->companion);
         is_final = choose_file(c, l, &file);
     }
     const enum di_err err = companion_read(c->dir_fd, file.path, l->companion, &bytes, &file.id);
@@ -232,7 +215,7 @@ static void on_text(void *arg, uint32_t rfc, const char *name)
     struct db *db = &l->cards->db;
     int64_t stamp = stamp_of(l->cards, name);
     (void)number_set_add(&l->found, rfc);
-    l->stamp = stamp_bytes((const int64_t[]){l->stamp, rfc, stamp}, 3 * sizeof(int64_t));
+    l->stamp = cards_stamp_bytes((const int64_t[]){l->stamp, rfc, stamp}, 3 * sizeof(int64_t));
     for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
         (void)db_run(db, "INSERT OR IGNORE INTO folder VALUES (?)", "b",
                      (struct slice){name, (size_t)(slash - name)});
@@ -315,7 +298,7 @@ static bool earlier_will_do(struct cards *c, unsigned parts)
                    (db_note(&c->db, NOTE_LISTED) != 0 || cards_edition(c, CARDS_INDEX).is_read);
     for (const struct list *l = lists; l < lists + LIST_COUNT; l++) {
         const struct cards_edition e = cards_edition(c, l->part);
-        will_do &= !(parts & l->part) || !is_refused(l, &e);
+        will_do &= !(parts & l->part) || !cards_is_refused(l->companion, &e);
     }
     return will_do;
 }
@@ -367,6 +350,7 @@ static enum di_err open_once(const struct search_place *place, unsigned parts, s
         return DI_NOMEM;
     }
     c->dir_fd = dir_fd;
+    cards_signed_init(c);
     db_open(&c->db, place, (parts & CARDS_IN_MEMORY) ? NULL : "cards.db", &schema);
     update(c, parts);
     enum di_err err = c->db.err;

@@ -249,7 +249,7 @@ static bool visit_all(struct survey *s, struct consult_holders *h, struct number
             e.title = title;
         if (!fits(s, &e))
             continue;
-        has_loose_title |= c->is_trusting && !is_known && (!e.own || consult_is_unlisted(e.rfc));
+        has_loose_title |= c->is_trusting && !is_known && (!e.own || !cards_is_listed(e.rfc));
         (void)number_set_add(visited, e.rfc);
         s->lacks_memory = !h->visit(h->arg, &e);
     }

@@ -82,7 +82,7 @@ static enum di_err add_citers(struct consult *c, struct consult_rfc *doc)
 static enum di_err add_notes(struct consult *c, struct consult_rfc *doc)
 {
     const enum di_err err = consult_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
-    if (consult_is_unlisted(doc->rfc))
+    if (!cards_is_listed(doc->rfc))
         c->lacks->unlisted = doc->rfc;
     return err;
 }
@@ -131,7 +131,7 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
     consult_step(c, NULL);
     if (err != DI_OK && is_needed)
         consult_name(&c->lacks->uncompared, rfc);
-    c->lacks->has_loose_facts |= err == DI_OK && consult_is_unlisted(rfc);
+    c->lacks->has_loose_facts |= err == DI_OK && !cards_is_listed(rfc);
     return err;
 }
 
@@ -184,7 +184,7 @@ enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *
     for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++)
         if (parts & s->parts)
             err = s->add(c, doc);
-    doc->info.is_unchecked |= doc->shown != NULL && consult_is_unlisted(doc->rfc);
+    doc->info.is_unchecked |= doc->shown != NULL && !cards_is_listed(doc->rfc);
     return consult_end(c, &doc->gaps, err);
 }
 

@@ -28,11 +28,6 @@ void consult_signed_init(struct consult *c)
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-bool consult_is_unlisted(uint32_t rfc)
-{
-    return trust_judge(rfc, NULL) != TRUST_RIGHT;
-}
-
 enum consult_listing consult_listing_of(uint32_t rfc)
 {
     if (!trust_is_on())

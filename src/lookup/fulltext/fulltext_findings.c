@@ -22,14 +22,14 @@ static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
     char title[RFC_TITLE_SIZE];
     const uint64_t text = (uint64_t)cards_text_stamp(cards, rfc, title);
     *stamp = (int64_t)hash_sip13((const uint64_t[]){(uint64_t)*stamp, text}, &rfc, sizeof rfc);
-    return text != 0 && trust_judge(rfc, NULL) == TRUST_RIGHT;
+    return text != 0 && cards_is_listed(rfc);
 }
 
 /* Returns false if the RFC is neither obsolete nor updated. */
 static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
 {
     struct rfc_card card;
-    *out = (struct sources){.stamp = (int64_t)trust_serial()};
+    *out = (struct sources){.stamp = cards_list_stamp()};
     (void)cards_get(cards, rfc, &card);
     out->notes.updated_by = card.relatives[RFC_UPDATED_BY];
     lineage_list_current(cards_lineage(cards), rfc, &out->notes.current);
@@ -81,7 +81,8 @@ static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
 {
     struct number_set texts = {0};
-    const int64_t stamp = (cards_stamp(f->cards) ^ (int64_t)(trust_serial() << 1)) | 1;
+    const int64_t stamp =
+        (cards_stamp(f->cards) ^ (int64_t)((uint64_t)cards_list_stamp() << 1)) | 1;
     bool gives_way = false;
     if (db_note(&f->db, NOTE_COMPARED) == stamp)
         return fulltext_status(f);

@@ -19,4 +19,15 @@ const char *sshsig_check(struct slice signature, const char *namespace, struct s
 void sshsig_format_signer(const struct sha256 *signer, char out[SSHSIG_SIGNER_SIZE]);
 bool sshsig_parse_signer(struct slice text, struct sha256 *out);
 
+#define SSHSIG_SIGNERS_MAX 8
+#define SSHSIG_NOBODY "none"
+
+struct sshsig_signers {
+    struct sha256 at[SSHSIG_SIGNERS_MAX];
+    size_t count;
+};
+
+/* Reads fingerprints between commas, or SSHSIG_NOBODY. False: the text is neither. */
+bool sshsig_parse_signers(const char *text, struct sshsig_signers *out);
+
 #endif

@@ -102,7 +102,7 @@ enum option_kind {
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_KEY,  /* a file, or OPTION_NO_KEY */
     KIND_WEB,
-    KIND_SIGNERS,    /* as trust_parse_signers takes them */
+    KIND_SIGNERS,    /* as sshsig_parse_signers takes them */
     KIND_SSH_KEY,    /* a file */
     KIND_REFERENCES, /* --flag alone means the normative ones */
     KIND_TASK,

@@ -9,18 +9,12 @@
 
 #include "p2pdi/library/companion/sums.h"
 
-#define TRUST_SIGNERS_MAX 8
-#define TRUST_NOBODY "none"
-
 struct trust_config {
-    struct sha256 signers[TRUST_SIGNERS_MAX];
-    size_t count;
+    struct sshsig_signers signers;
     bool takes_unlisted;
     const char *state; /* a directory in which the newest lists are remembered; may be NULL */
 };
 
-/* Reads fingerprints between commas, or TRUST_NOBODY. False: the text is neither. */
-bool trust_parse_signers(const char *text, struct trust_config *out);
 /* Call it before other threads use this module. Takes the newest list that is remembered. */
 void trust_begin(const struct trust_config *cfg);
 bool trust_is_on(void);

@@ -17,6 +17,7 @@
 #define LIBRARY_DOCUMENT_MAX BENEATH_FILE_MAX
 
 struct library;
+struct sums;
 
 enum library_format { LIBRARY_TXT, LIBRARY_PDF, LIBRARY_XML, LIBRARY_HTML, LIBRARY_FORMATS };
 const char *library_format_suffix(enum library_format f); /* "txt" */
@@ -57,7 +58,7 @@ struct library_events {
     /* The first scan is complete: so many documents are offered, and so many files are not. */
     void (*scanned)(void *arg, size_t documents, size_t left_out);
     /* That signed list is in force (companion/trust.h), and the calls above agree with it. May be NULL. */
-    void (*listed)(void *arg, uint64_t serial);
+    void (*listed)(void *arg, uint64_t serial, const struct sums *list);
 };
 
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:

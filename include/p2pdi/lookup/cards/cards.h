@@ -93,6 +93,8 @@ bool cards_is_unchecked(struct cards *c, uint32_t rfc);
 enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text);
 /* Reads and hashes the text. One that cannot be read counts as TRUST_UNLISTED. */
 enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc);
+/* Does the list name that text? Without --trust it returns true. */
+bool cards_is_listed(uint32_t rfc);
 
 bool cards_has_texts(struct cards *c);
 bool cards_has_text(struct cards *c, uint32_t rfc);
@@ -110,6 +112,8 @@ enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, in
 /* For the full-text index. A stamp is a number that changes with what it stands for. */
 
 const struct search_place *cards_place(const struct cards *c);
+/* Returns a stamp of the signed list. */
+int64_t cards_list_stamp(void);
 /* Returns a stamp of all texts and their titles. */
 int64_t cards_stamp(struct cards *c);
 /* Returns the stamp of a text's file, and writes its title. Returns 0 if the text is not here. */

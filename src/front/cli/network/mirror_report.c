@@ -10,7 +10,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/companion/sums.h"
 #include "p2pdi/peer/standing.h"
 
 #include <string.h>
@@ -49,7 +49,7 @@ static void append_lacking(struct buf *out, const struct peer_standing *s)
 /* Appends what follows "the mirror". With --trust alone, other peers add nothing to the goal. */
 static enum phase describe(const struct peer_standing *s, bool takes_unlisted, struct buf *out)
 {
-    const bool needs_peers = !trust_is_on() || takes_unlisted;
+    const bool needs_peers = !s->is_trusting || takes_unlisted;
     char date[SUMS_DATE_SIZE];
 
     if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
@@ -60,7 +60,7 @@ static enum phase describe(const struct peer_standing *s, bool takes_unlisted, s
         return PHASE_WORKING;
     }
     sums_format_date(s->serial, date);
-    if (trust_is_on() && s->serial == 0) {
+    if (s->is_trusting && s->serial == 0) {
         buf_append_str(out, "waits for a signed list: no peer that answers has one");
     } else if (s->lacking > 0 || s->companions != 0) {
         buf_append_str(out, "still lacks");
