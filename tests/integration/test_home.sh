@@ -70,7 +70,20 @@ within third 0 third update --from "$work/stick"
 [[ ! -e third/rfcs ]] || fail "the line of configuration does not prevent a second library"
 rm config/p2pdi/config
 
-echo "so does the variable that a user's systemd units set, unless a library is named"
+echo "on a terminal update asks first"
+answer() { # DIR WORD ARGUMENT...
+    mkdir -p "$1"
+    (cd "$1" && echo "$2" | script -qec "$(printf '%q ' "$P2PDI" update --from "$work/stick" "${@:3}")" /dev/null) >asked.log
+}
+answer agrees ''
+has asked.log "Your library is $home" "the library is $home,"
+[[ ! -e agrees/rfcs ]] || fail "a second library was begun"
+answer refuses n
+[[ -e refuses/rfcs/rfc8610.txt ]] || fail "no second library was begun"
+answer quiet '' -q
+has_not asked.log 'Y/n'
+
+echo "the variable that a user's systemd units set takes the remembered one, unless a library is named"
 P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/stick"
 has unit.err "the library is $home,"
 P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/few" --share named --search=no

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 
 #define WORDS_MAX 32
-#define COMMAND_MAX 16384
+#define BROWSER_WORDS_MAX 16384
 #define LOOK_US (20 * CLOCK_US_PER_MS)
 
 bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SITE_SIZE])
@@ -84,7 +84,7 @@ static bool run_command(struct slice command, const char *address)
     struct buf words;
     size_t at = 0;
 
-    buf_init(&words, COMMAND_MAX);
+    buf_init(&words, BROWSER_WORDS_MAX);
     split_command(command, address, &words);
     for (size_t i = 0; buf_status(&words) == DI_OK && i < WORDS_MAX && at < words.len; i++) {
         argv[i] = buf_bytes(&words) + at;

@@ -150,7 +150,8 @@ struct where where_decide(const struct needs *n, const struct options *o, struct
     w.may_look = w.source == SERVERS_DEFAULT && !is_classic && !f->has_searched &&
                  (w.wants_found || !is_told);
     /* The original's RS never removes a record, and its peers crash once the list is long. */
-    w.may_offer = is_chosen && !n->peer.is_private && (n->peer.lasts || !is_classic);
+    w.may_offer = is_chosen && use_of(&w) != LIBRARY_READ && !n->peer.is_private &&
+                  (n->peer.lasts || !is_classic);
     w.may_send_words = is_chosen && n->sends_words;
     /* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
     w.may_recall = !n->sends_words || f->has_key;

@@ -1,0 +1,63 @@
+#!/bin/bash
+# An assistant's sandbox has a home that can only be read, and no XDG variables. Look-ups work there, and stay protected.
+# shellcheck source=tests/integration/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/integration/signed.sh
+source "$(dirname "$0")/signed.sh"
+export HOME=$work/home XDG_STATE_HOME=$work/home/moved/state XDG_CONFIG_HOME=$work/home/moved/config
+mkdir -p home "$XDG_CONFIG_HOME/p2pdi"
+P2PDI=$(respecting_modes)
+boxed() { (unset XDG_STATE_HOME XDG_CONFIG_HOME && expect "$@"); }
+
+for number in 8609 8610; do document stick "$number"; done
+echo '   Marmalade is spread.' >>stick/rfc8610.txt
+signer librarian
+sign stick
+expect 0 key key new
+start_rs rs
+printf 'rs = %s\ntrust = %s\n' "$rs" "$signer" >"$XDG_CONFIG_HOME/p2pdi/config"
+document b.rfcs 8700
+start_peer b --trust none
+offer b 1
+expect 0 update update --from stick --share home/shelf
+
+echo "the library, the key and trust are found together"
+boxed 0 found search marmalade
+has found.log 'RFC 8610'
+boxed 0 member read 8700 --unlisted
+boxed 4 trusting read 8700
+has trusting.err 'not in the signed list'
+
+echo "a complete index is used as it is"
+chmod -R a-w home/moved home/.local # not the texts, which would then count as changed
+chmod a-w home home/shelf
+boxed 0 found search marmalade
+has found.log 'RFC 8610' Marmalade
+[[ ! -s found.err ]] || fail "search says: $(<found.err)"
+boxed 0 status status
+has status.log 'all texts are indexed'
+boxed 0 listed ls 8609
+(unset XDG_STATE_HOME XDG_CONFIG_HOME && start page open --json && event page page &&
+    curl -fsS --noproxy '*' "$(field url)search?q=marmalade" >page.html; kill -TERM "${pid[page]}" && ended page 143)
+has page.html 'read/8610'
+
+echo "one that lacks a text says so"
+chmod u+w home/shelf
+document home/shelf 8611
+boxed 0 partial search marmalade --unlisted
+has partial.log 'RFC 8610'
+has partial.err 'not in the search index, which cannot be written'
+chmod -R u+w home
+
+echo "if the configuration is out of reach, the variable is named and no peer is asked"
+mv "$XDG_CONFIG_HOME" hidden
+boxed 4 hidden read 8700 --rs "$rs" --trace
+has hidden.err 'XDG_CONFIG_HOME is not set' 'no peer is asked'
+has_not hidden.err PQUERY
+boxed 0 own read 8610
+has own.err 'XDG_CONFIG_HOME is not set'
+
+echo "naming the default place ends that"
+XDG_CONFIG_HOME=$HOME/.config expect 0 status status
+boxed 0 own read 8610
+[[ ! -s own.err ]] || fail "read says: $(<own.err)"
