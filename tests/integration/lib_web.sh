@@ -21,7 +21,7 @@ memo() {
 }
 
 # get URL [ARGUMENT...]: prints the status. The body is in the file page, the head in the file head.
-get() { curl -sS --noproxy '*' --retry 20 -o page -D head -w '%{http_code}' "$@" 2>/dev/null; }
+get() { curl -sS --noproxy '*' -o page -D head -w '%{http_code}' "$@" 2>/dev/null; }
 
 answers() { # STATUS URL ARGUMENT...
     local want=$1 got

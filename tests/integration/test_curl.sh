@@ -49,4 +49,4 @@ has metrics 'p2pdi_peers_active'
 ask -f -o page "$server/"
 secret=$(tr -dc 0-9 <"$(echo "$work"/b.state/*/cookie)")
 for file in peers.json peers.tsv page metrics index.json; do has_not "$file" "$secret"; done
-if command -v jq >/dev/null; then jq -e . index.json >/dev/null; jq -e . peers.json >/dev/null; fi
+jq -e . index.json peers.json >/dev/null

@@ -63,7 +63,7 @@ has repeated.log Range 'Of 3 runs'
 expect 0 json experiment --task 1 --peers 3 --files 4 --json
 [[ $(wc -l <json.log) == 1 ]] || fail "not one line: $(<json.log)"
 [[ $(<json.log) == '{"v":1,"event":"experiment","t":'* ]] || fail "no event: $(head -c 200 json.log)"
-! command -v jq >/dev/null || jq -e '.runs | length == 1' json.log >/dev/null
+jq -e '.runs | length == 1' json.log >/dev/null
 expect 0 files experiment --task 1 --peers 3 --files 4 -v
 has files.log 'Cumulative'
 

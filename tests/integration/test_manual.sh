@@ -7,18 +7,14 @@ expect 0 version --version
 grep -qxE 'p2pdi [0-9]+\.[0-9]+\.[0-9]+(\+[0-9a-f]{7,}(-dirty)?)?' version.log || fail "version: $(<version.log)"
 
 "$P2PDI" man >p2pdi.1
-if command -v mandoc >/dev/null; then
-    mandoc -T lint -W warning p2pdi.1 >lint.log || fail "mandoc: $(<lint.log)"
-    mandoc -T utf8 p2pdi.1 | col -b >page.log 2>/dev/null || mandoc -T ascii p2pdi.1 >page.log
-    has page.log --downloads rfcquery 'EXIT STATUS'
-fi
+mandoc -T lint -W warning p2pdi.1 >lint.log || fail "mandoc: $(<lint.log)"
+mandoc -T utf8 p2pdi.1 | sed 's/.\x08//g' >page.log
+has page.log --downloads rfcquery 'EXIT STATUS'
+groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n p2pdi.1 >page.log 2>groff.log
+[[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
 # shellcheck disable=SC1111 # the page has these quotes
-if groff -mdoc -Tutf8 </dev/null >/dev/null 2>&1; then
-    groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n p2pdi.1 >page.log 2>groff.log
-    [[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
-    has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’." \
-        'Renew the registration.' 'The program asks first if' 'The object has rfc, tried.'
-fi
+has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’." \
+    'Renew the registration.' 'The program asks first if' 'The object has rfc, tried.'
 "$P2PDI" completion bash >bash.completion
 bash -n bash.completion
 # shellcheck source=/dev/null
@@ -43,8 +39,8 @@ if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseu
         '<--batch=only-a-file><.>'
 fi
 "$P2PDI" completion zsh >zsh.completion
-! command -v zsh >/dev/null || zsh -n zsh.completion
+zsh -n zsh.completion
 "$P2PDI" completion fish >fish.completion
-! command -v fish >/dev/null || fish --no-execute fish.completion
+fish --no-execute fish.completion
 expect 2 shell completion tcsh
 has shell.err 'bash, zsh, fish'

@@ -23,8 +23,7 @@ settled() {
         ((SECONDS < until)) || fail "p2pdi $*: no whole answer"
     done
 }
-# A peer answers 503 while it indexes, and curl asks again.
-get() { curl -sS --noproxy '*' --retry 20 -o page -w '%{http_code}' "$@"; }
+get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
 
 memo a.rfcs 10 'Pigeon Post' '' 'A pigeon carries one message.'
 memo b.rfcs 20 'Pigeon Post, Revised' 'Obsoletes: 10' $'A pigeon carries \033[2J two "messages".'

@@ -2,7 +2,7 @@
 """teams.py SEED COUNT: starts COUNT teams of real programs, and compares what newcomers get with team_model.py.
 
 Team i has the seed SEED + i. $P2PDI is the program, $P2PDI_MODES the same without root's right to read everything,
-and $RELEASED, if set, a released one. A further feature joins by a function in ACTIONS.
+and $RELEASED, if set, released ones between colons. A further feature joins by a function in ACTIONS.
 """
 import collections
 import json
@@ -121,7 +121,8 @@ class Lab:
 
     def start_holder(self, name, holder):
         self.fill(name, holder)
-        program = holder.is_released and os.environ.get("RELEASED") or os.environ["P2PDI"]
+        releases = os.environ.get("RELEASED", "").split(":")
+        program = holder.is_released and releases[len(holder.library) % len(releases)] or os.environ["P2PDI"]
         process = self.start("peer", "--batch", "--json", "--listen", "127.0.0.1:0", "--workers", "2",
                              *self.options(name, holder), program=program)
         await_event(process, "library")

@@ -72,6 +72,17 @@ expect_found src/net/x.c '    n = recv(fd, bytes, len, 0);'
 expect_found src/net/x.c '    (void)sendmsg(fd, &m, 0);'
 expect_found src/lab/x.c '    exit(1);'
 expect_found src/lab/x.c '/* so */ exit (EXIT_FAILURE); // there'
+expect_found src/front/cli/get/x.c '    if (trust_is_on())'
+# What is decided in one place.
+expect_found src/front/setup/x.c '    if (o->command == COMMAND_GET)'
+expect_found src/front/cli/get/x.c '    dir = options_text(w->options, OPT_SHARE);'
+mapfile -t door < <(yes 'void consult_ask(void);' | head -n 15)
+plant include/p2pdi/lookup/consult/consult.h "${door[@]}"
+if "$check" "$tree" >/dev/null; then
+    echo "a door with 15 functions was not found"
+    failures=$((failures + 1))
+fi
+plant include/p2pdi/lookup/consult/consult.h "${door[@]:1}"
 
 expect_clean 'the tree without its violations'
 
