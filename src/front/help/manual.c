@@ -345,8 +345,8 @@ static const struct {
     {"THE LIBRARY",
      "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
      "that is gone. A command that only reads takes the first of these: `--share`, the library of "
-     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. `read` "
-     "and `info` take from the remembered one what `./rfcs` lacks.\n"
+     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. What "
+     "`./rfcs` lacks, it takes from the remembered one.\n"
      "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
      "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one "
      "library. `p2pdi status` tells which library counts.\n"
@@ -434,7 +434,8 @@ static const struct {
     {"ENVIRONMENT",
      "An option can also be set by `P2PDI_NAME`, such as `P2PDI_RS`, unless it is for the command "
      "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
-     "state are found. If `HOME` belongs to another user, as it may after sudo, the user's own "
+     "state are found. A look-up without them uses the places of earlier commands. "
+     "If `HOME` is not set or belongs to another user, as it may after sudo, the user's own "
      "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
      "in place of `./rfcs`.",
      NULL, NULL},
