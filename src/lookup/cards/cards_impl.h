@@ -25,7 +25,6 @@ struct cards {
     bool has_lineage;
     struct number_set not_issued, without_text;
     bool knows_absent; /* these two are filled */
-    bool is_trusting;
     bool is_stale;
     bool is_changed; /* the table `relation` may have changed, so `lineage` must be made anew */
 };
@@ -39,10 +38,6 @@ void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed);
 void cards_pack_lineage(struct cards *c);
 /* Never returns 0. */
 int64_t cards_stamp_bytes(const void *bytes, size_t len);
-
-/* These are in cards_signed.c. */
-
-void cards_signed_init(struct cards *c);
 /* Returns a stamp of the digest that the signed list has for that file; 0 if there is none. */
 int64_t cards_signed_stamp(enum companion file);
 /* Does the signed list name another edition of that file? */

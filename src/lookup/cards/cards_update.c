@@ -2,7 +2,6 @@
 #include "cards_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/hash.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/library/store/library.h"
@@ -41,11 +40,6 @@ static const struct sqlite_schema schema = {
     "CREATE TABLE text (rfc INTEGER PRIMARY KEY, name, stamp);"
     "CREATE TABLE folder (name PRIMARY KEY) WITHOUT ROWID;",
 };
-
-int64_t cards_stamp_bytes(const void *bytes, size_t len)
-{
-    return (int64_t)(hash_sip13((const uint64_t[2]){0}, bytes, len) >> 2 | 1);
-}
 
 /* Returns 0 if there is no such file. */
 static int64_t stamp_of(const struct cards *c, const char *name)
@@ -350,7 +344,6 @@ static enum di_err open_once(const struct search_place *place, unsigned parts, s
         return DI_NOMEM;
     }
     c->dir_fd = dir_fd;
-    cards_signed_init(c);
     db_open(&c->db, place, (parts & CARDS_IN_MEMORY) ? NULL : "cards.db", &schema);
     update(c, parts);
     enum di_err err = c->db.err;

@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define LONG_US CLOCK_US_PER_S
@@ -41,7 +42,11 @@ enum di_err consult_new(const struct consult_config *cfg, struct consult **out)
     c->libraries[CONSULT_SECOND].place.library = cfg->second;
     c->at = c->libraries;
     c->lacks = &c->unsaid;
-    consult_signed_init(c);
+    c->is_trusting = cards_are_judged();
+    if (c->is_trusting && cfg->may_keep_signed && cfg->state != NULL &&
+        snprintf(c->signed_dir, sizeof c->signed_dir, "%s/signed", cfg->state) <
+            (int)sizeof c->signed_dir)
+        c->libraries[CONSULT_SIGNED].place.library = c->signed_dir;
     *out = c;
     return DI_OK;
 }

@@ -98,7 +98,6 @@ void consult_turn_to_text(struct consult *c, uint32_t rfc, unsigned parts);
 
 /* ---- consult_signed.c ------------------------------------------------------------------------ */
 
-void consult_signed_init(struct consult *c);
 enum consult_listing consult_listing_of(uint32_t rfc);
 bool consult_allows(const struct wire_index_row *offer);
 /* The same, but it first asks the holder for a list if the one here does not allow it. Any thread. */

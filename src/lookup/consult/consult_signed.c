@@ -9,22 +9,11 @@
 #include "p2pdi/library/folder/beneath.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <unistd.h>
 
-#define SIGNED_DIRECTORY "signed" /* in the state directory */
 #define FIELD_US (4 * CLOCK_US_PER_S)
 #define LIST_US (15 * CLOCK_US_PER_S)
 #define FILE_US (60 * CLOCK_US_PER_S)
-
-void consult_signed_init(struct consult *c)
-{
-    c->is_trusting = trust_is_on();
-    if (c->is_trusting && c->cfg.may_keep_signed && c->cfg.state != NULL &&
-        snprintf(c->signed_dir, sizeof c->signed_dir, "%s/" SIGNED_DIRECTORY, c->cfg.state) <
-            (int)sizeof c->signed_dir)
-        c->libraries[CONSULT_SIGNED].place.library = c->signed_dir;
-}
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
@@ -177,5 +166,5 @@ bool consult_fetch_signed(struct consult *c, unsigned parts)
         fetch_file(c, CARDS_INDEX, COMPANION_INDEX);
     if (lacking & CARDS_ERRATA)
         fetch_file(c, CARDS_ERRATA, COMPANION_ERRATA);
-    return consult_has_index(&c->libraries[CONSULT_SIGNED]);
+    return cards_have_index(c->signed_dir);
 }

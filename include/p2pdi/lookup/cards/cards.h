@@ -85,6 +85,8 @@ enum rfc_absence cards_absence(struct cards *c, uint32_t rfc);
 
 /* These are for --trust. Without it they return false or TRUST_RIGHT. */
 
+/* Is --trust on? */
+bool cards_are_judged(void);
 /* Was that part read from the file that the signed list names? */
 bool cards_are_signed(struct cards *c, enum cards_part part);
 /* Has the RFC a card that comes neither from the signed index nor from a signed text? */

@@ -234,7 +234,7 @@ static enum cli_exit run(struct where *w, struct get *g, const struct batch_comm
     }
     g->peer = own.peer;
     code = download(g, own.peer, c);
-    if (code == CLI_EXIT_NOBODY || code == CLI_EXIT_INCOMPLETE)
+    if (code != CLI_EXIT_OK && signals_exit_code() == 0)
         related_tell_absent(w, own.peer, g->events, numbers);
     if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
         enum cli_exit second = download_references(w, g, which, c);
