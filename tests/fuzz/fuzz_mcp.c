@@ -1,6 +1,7 @@
 /*
  * Feeds arbitrary bytes to the server for assistants, whole and in pieces. Each line that it writes is
- * a response of JSON-RPC, the pieces change nothing, and a ping after any input is answered.
+ * a message of JSON-RPC or a batch of responses, the pieces change nothing, and a ping after any
+ * input is answered.
  */
 #include "p2pdi/front/mcp/session.h"
 
@@ -35,9 +36,16 @@ static void serve(struct mcp_session *s, struct slice input, size_t piece)
     while (mcp_session_next(s, &call)) {
         check(call.page > 0 && call.search.limit > 0 && call.search.limit <= SEARCH_LIMIT_MAX);
         check(call.tool == MCP_SEARCH || (call.rfc > 0 && call.rfc <= RFC_NUMBER_MAX));
+        mcp_session_progress(s, 1, 2);
         mcp_session_finish(s, &text, false);
     }
     buf_fini(&text);
+}
+
+static bool is_response(const json_t *message)
+{
+    return json_is_object(json_object_get(message, "result")) !=
+           json_is_object(json_object_get(message, "error"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -54,8 +62,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         json_t *response =
             json_loadb(line.p, line.n, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, NULL);
 
-        check(rest.p != NULL && json_is_object(json_object_get(response, "result")) !=
-                                    json_is_object(json_object_get(response, "error")));
+        check(rest.p != NULL);
+        check(is_response(response) || json_array_size(response) > 0 ||
+              json_object_get(json_object_get(response, "params"), "progressToken") != NULL);
+        for (size_t i = 0; i < json_array_size(response); i++)
+            check(is_response(json_array_get(response, i)));
         json_decref(response);
     }
     mcp_session_fini(&pieces);

@@ -31,7 +31,8 @@ done <<END
 "error":{"code":-32700|{"jsonrpc":"2.0","id":1,"method":"$(printf '\xff')"}
 "error":{"code":-32700|$(printf '[%.0s' {1..5000})
 "error":{"code":-32600|7
-"error":{"code":-32600|[$ping]
+"error":{"code":-32600|[]
+"error":{"code":-32600|[$ping,true]
 "error":{"code":-32600|{"jsonrpc":"2.0","id":null,"method":"ping"}
 "error":{"code":-32600|{"jsonrpc":"2.0","id":1.5,"method":"ping"}
 "id":1,"error":{"code":-32600|{"id":1,"method":"ping"}
@@ -51,11 +52,38 @@ say m '' $'\r' '{"jsonrpc":"2.0","method":"notifications/unknown"}' '{"jsonrpc":
 pings m
 
 # A client gets the revision that it asks for, or else the latest one that has `initialize`.
-for pair in 2025-06-18:2025-06-18 2024-11-05:2025-11-25; do
+for pair in 2025-06-18:2025-06-18 2025-03-26:2025-03-26 2024-11-05:2024-11-05 2024-01-01:2025-11-25 2026-07-28:2025-11-25; do
     say m '{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"'"${pair%:*}"'"}}'
     reply m
     has reply.log "\"protocolVersion\":\"${pair#*:}\""
 done
+
+# A batch gets one array, without its notifications and cancelled calls.
+stop='{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":3}}'
+say m "[$stop]" "[$(request 2 info '{"rfc":10}'),$ping,$stop,$(request 3 info '{"rfc":20}'),$(request 4 info null),{}]"
+reply m
+python3 - <<'END'
+import json
+answers = json.load(open("reply.log"))
+assert [a.get("id") for a in answers] == [2, "still", 4, None], answers
+assert "OBSOLETE" in answers[0]["result"]["content"][0]["text"] and answers[2]["result"]["isError"]
+END
+pings m
+
+# If the meaning is plain, the call is answered, and the answer says what was ignored.
+while IFS='|' read -r tool arguments want note; do
+    call m "$tool" "$arguments" '"isError":false' "$want" "$note"
+    [[ -n $note ]] || has_not reply.log 'Notes on this call'
+done <<'END'
+read|{"rfc":20.0,"section":2.0,"page":"1.0"}|They are dry|
+read|{"rfc":"20#2","section":"","page":""}|20#2 Lofts|page is empty or 0, and was ignored
+read|{"rfc":10,"section":0,"page":0}|Birds fly home|section is empty or 0
+read|{"rfc":10,"section":[],"page":false}|Birds fly home|section is empty or 0
+read|{"rfc":10,"share":".","\u001bid":1}|\" id\" is unknown|only these arguments: rfc section page
+search|{"query":"capsule","limit":0,"current":""}|# RFC 10|limit is empty or 0
+search|{"query":"capsule","limit":5e1,"current":1}|# RFC 20|lowered to 20
+search|{"query":"capsule","current":false}|# RFC 10|
+END
 
 # An assistant learns what is wrong with its call. No argument is a path.
 while IFS='|' read -r tool arguments want; do
@@ -64,14 +92,17 @@ done <<END
 search|{}|query is missing
 search|{"query":"?!"}|query is wrong
 search|{"query":"$(printf 'bird %.0s' {1..60})"}|at most 256 bytes
-search|{"query":"bird","limit":21}|limit is wrong
+search|{"query":"bird","limit":-1}|limit is wrong
 read|{"rfc":"lib/rfc-index.txt"}|rfc is wrong
 read|{"rfc":"10-20"}|rfc is wrong
 read|{"rfc":-20}|rfc is wrong
-read|{"rfc":20,"share":"."}|only these arguments: rfc section page
-read|{"rfc":20,"section":3.10}|section is wrong
+read|{"rfc":20.5}|rfc is wrong
+read|{"number":20}|only these arguments: rfc section page
+read|{"rfc":20,"section":3.10}|If you mean 3.10, send a string
+read|{"rfc":20,"section":["3"]}|section is wrong
+read|{"rfc":20,"section":"0"}|has no section 0
 read|{"rfc":20,"section":"../\u001b"}|RFC 20 has no section ../;
-read|{"rfc":20,"page":0}|page is wrong
+read|{"rfc":20,"page":1.5}|page is wrong
 read|{"rfc":20,"section":"3","page":2}|the last is 1
 requirements|{"rfc":30}|cannot read RFC 30
 END

@@ -131,7 +131,23 @@ async function cancelling({ client, call, text }) {
     has(await text('read', { rfc: 20, section: '2' }), 'They are dry.');
 }
 
+// Early editions of the first package hang up unless they get a revision that they know. package.json names each by its
+// last one. They are only ES modules.
+async function earlyClient(revision) {
+    const load = file => import(path.join(process.env.NODE_PATH, `sdk-${revision}`, file));
+    const folder = revision === '2024-11-05' ? 'dist/client' : 'dist/esm/client';
+    const { Client } = await load(`${folder}/index.js`);
+    const { StdioClientTransport } = await load(`${folder}/stdio.js`);
+    const client = new Client({ name: 'test', version: '1' }, { capabilities: {} });
+    await client.connect(new StdioClientTransport({ command, args: [...args, '--state', path.resolve('state')] }));
+    assert.ok((await client.listTools()).tools.length > 0);
+    const { content } = await client.callTool({ name: 'read', arguments: { rfc: 20, section: '2' } });
+    has(content[0].text, 'They are dry.');
+    await client.close();
+}
+
 async function main() {
+    for (const revision of ['2024-11-05', '2025-03-26']) await earlyClient(revision);
     for (const way of ways) {
         console.log(way.name, way.revision);
         const server = await connect(way, 'state');

@@ -9,6 +9,8 @@
 
 #define HITS_DEFAULT 5
 #define HITS_MAX 20
+#define DIGITS_SIZE 32
+#define NAMED_MAX 8 /* unknown arguments that a note names */
 
 static const struct {
     const char *name, *title, *description;
@@ -63,7 +65,6 @@ static void write_schema(struct buf *out, enum mcp_tool tool)
 {
     json_object_begin(out, "inputSchema");
     json_text(out, "type", "object");
-    json_bool(out, "additionalProperties", false);
     json_object_begin(out, "properties");
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++) {
         if (!takes(tool, a))
@@ -121,53 +122,107 @@ static bool take_rfc(struct slice text, struct mcp_call *call)
     return is_place;
 }
 
-/* Assistants mix up 9110 and "9110", so each value is read as text. Returns whether it is good. */
-static bool take(enum argument a, const json_t *value, struct mcp_call *call)
+/* Assistants mix up 9110, 9110.0 and "9110", so each value is read as text. p NULL: it has none. */
+static struct slice text_of(enum argument a, const json_t *value, char digits[DIGITS_SIZE])
 {
-    char digits[24];
-    struct slice text = {json_string_value(value), json_string_length(value)};
-    uint32_t limit = 0;
-    if (json_is_integer(value) || json_is_boolean(value))
-        text = (struct slice){digits, json_dumpb(value, digits, sizeof digits, JSON_ENCODE_ANY)};
+    struct slice text = {json_string_value(value), json_string_length(value)}, fraction;
+    if (json_is_number(value))
+        text = (struct slice){
+            digits, (size_t)snprintf(digits, DIGITS_SIZE, "%.15g", json_number_value(value))};
+    if (json_is_boolean(value))
+        text = slice_of(json_is_true(value) ? "true" : "false");
+    if (text.p == NULL || strcmp(arguments[a].type, "integer") != 0)
+        return text;
+    const struct slice whole = slice_split(slice_trim(text), '.', &fraction);
+    return fraction.p == NULL || slice_equal(fraction, SLICE("0")) ? whole : text;
+}
+
+/* Is it what clients fill an unused argument with? Some RFCs have a section "0". */
+static bool is_filler(enum argument a, const json_t *value, struct slice text)
+{
     if (text.p == NULL)
-        return false;
+        return json_array_size(value) + json_object_size(value) == 0;
+    return slice_trim(text).n == 0 || json_is_false(value) ||
+           (slice_equal(text, SLICE("0")) && !(a == SECTION && json_is_string(value)));
+}
+
+/* Returns whether the value is good. */
+static bool take(enum argument a, struct slice text, struct mcp_call *call, struct buf *notes)
+{
+    uint64_t limit = 0;
     switch (a) {
     case QUERY:
         return query_parse(text, &call->search.query) == DI_OK &&
                !query_is_empty(&call->search.query);
     case LIMIT:
-        call->search.limit = text_parse_u32(text, HITS_MAX, &limit) ? limit : 0;
-        return call->search.limit > 0;
+        if (!text_parse_u64(text, UINT64_MAX, &limit) || limit == 0)
+            return false;
+        if (limit > HITS_MAX)
+            buf_printf(notes, "The limit was lowered to %d, which is the most.\n", HITS_MAX);
+        call->search.limit = limit > HITS_MAX ? HITS_MAX : (uint32_t)limit;
+        return true;
     case CURRENT:
-        call->search.only_current = slice_equal(text, SLICE("true"));
-        return call->search.only_current || slice_equal(text, SLICE("false"));
+        call->search.only_current =
+            slice_equal_nocase(text, SLICE("true")) || slice_equal(text, SLICE("1"));
+        return call->search.only_current || slice_equal_nocase(text, SLICE("false"));
     case RFC:
         return take_rfc(text, call);
     case SECTION:
-        if (text.n > 0)
-            (void)text_clean(call->anchor, sizeof call->anchor, slice_trim(text));
+        (void)text_clean(call->anchor, sizeof call->anchor, slice_trim(text));
         return true;
     default:
         return text_parse_u32(text, UINT32_MAX, &call->page) && call->page > 0;
     }
 }
 
-void mcp_call_read(enum mcp_tool tool, json_t *given, struct mcp_call *out, struct buf *why)
+static void read_argument(enum argument a, const json_t *value, struct mcp_call *call,
+                          struct buf *why, struct buf *notes)
 {
-    size_t known = 0;
-    *out = (struct mcp_call){.tool = tool, .search.limit = HITS_DEFAULT, .page = 1};
-    for (enum argument a = 0; a < ARGUMENT_COUNT; a++) {
-        const json_t *value = takes(tool, a) ? json_object_get(given, arguments[a].name) : NULL;
-        const bool is_missing = value == NULL || json_is_null(value);
-        known += value != NULL;
-        if (takes(tool, a) && (is_missing ? arguments[a].is_required : !take(a, value, out)))
-            buf_printf(why, "The argument %s is %s. %s\n", arguments[a].name,
-                       is_missing ? "missing" : "wrong", arguments[a].description);
+    char digits[DIGITS_SIZE];
+    const char *name = arguments[a].name;
+    const struct slice text = text_of(a, value, digits);
+    const bool is_missing = value == NULL || json_is_null(value);
+    if (!arguments[a].is_required && is_filler(a, value, text)) {
+        if (!is_missing && a != CURRENT)
+            buf_printf(notes, "The argument %s is empty or 0, and was ignored.\n", name);
+    } else if (text.p == NULL || !take(a, text, call, notes)) {
+        buf_printf(why, "The argument %s is %s. %s\n", name, is_missing ? "missing" : "wrong",
+                   arguments[a].description);
+    } else if (a == SECTION && json_is_real(value) && strchr(digits, '.') != NULL) {
+        buf_printf(notes, "The section came as the number %s. If you mean %s0, send a string.\n",
+                   digits, digits);
     }
-    if (known == json_object_size(given))
+}
+
+static void note_unknown(enum mcp_tool tool, json_t *given, struct buf *notes)
+{
+    size_t unknown = 0;
+    for (void *at = json_object_iter(given); at != NULL; at = json_object_iter_next(given, at)) {
+        const char *key = json_object_iter_key(at);
+        char name[48];
+        enum argument a = 0;
+        while (a < ARGUMENT_COUNT && !(takes(tool, a) && strcmp(key, arguments[a].name) == 0))
+            a++;
+        if (a < ARGUMENT_COUNT || ++unknown > NAMED_MAX)
+            continue;
+        (void)text_clean(name, sizeof name, slice_of(key));
+        buf_printf(notes, "The argument \"%s\" is unknown, and was ignored.\n", name);
+    }
+    if (unknown == 0)
         return;
-    buf_printf(why, "The tool %s takes only these arguments:", tools[tool].name);
+    buf_printf(notes, "The tool %s takes only these arguments:", tools[tool].name);
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (takes(tool, a))
-            buf_printf(why, " %s", arguments[a].name);
+            buf_printf(notes, " %s", arguments[a].name);
+    buf_append_char(notes, '\n');
+}
+
+void mcp_call_read(enum mcp_tool tool, json_t *given, struct mcp_call *out, struct buf *why,
+                   struct buf *notes)
+{
+    *out = (struct mcp_call){.tool = tool, .search.limit = HITS_DEFAULT, .page = 1};
+    for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
+        if (takes(tool, a))
+            read_argument(a, json_object_get(given, arguments[a].name), out, why, notes);
+    note_unknown(tool, given, notes);
 }

@@ -20,7 +20,11 @@ struct mcp_call {
 void mcp_tools_list(struct buf *out);
 /* Returns MCP_TOOL_COUNT if there is no tool of that name. */
 enum mcp_tool mcp_tool_find(struct slice name);
-/* Reads the given arguments, which are an object or NULL. If they are wrong, it appends why. */
-void mcp_call_read(enum mcp_tool tool, struct json_t *given, struct mcp_call *out, struct buf *why);
+/*
+ * Reads the given arguments, which are an object, null or NULL. If they are wrong, it appends why. It
+ * appends to notes what it has ignored or changed.
+ */
+void mcp_call_read(enum mcp_tool tool, struct json_t *given, struct mcp_call *out, struct buf *why,
+                   struct buf *notes);
 
 #endif
