@@ -1,9 +1,10 @@
 /*
- * See citations.h. Few bytes of a source tree are near a citation. So the reader looks for "rfc", and
- * then for a section before and behind it.
+ * Finds citations. Few bytes of a source tree are near one. So the reader looks for "rfc", and then
+ * for a section before and behind it. Pure.
  */
 #include "p2pdi/rfc/citations.h"
 
+#include "code_names.h"
 #include "parse.h"
 
 #include <stdio.h>
@@ -27,6 +28,9 @@ struct finder {
     const char *done;    /* the end of the last citation */
     const char *counted; /* the lines are counted up to here */
     size_t line;
+    const char *mark, *mark_end; /* the next mark, and the end of what it covers; NULL: none */
+    const char *mark_line;       /* where its line begins */
+    struct code_names names;
     rfc_citation_fn *each;
     void *arg;
 };
@@ -198,14 +202,50 @@ static bool is_in_name(const struct finder *f, const char *s, const char *end)
            (*end == '-' && is_upper(end[1]) && is_upper(end[2]));
 }
 
-static void report(struct finder *f, const char *begin, uint32_t rfc, const struct sections *found)
+static const char *find_mark(const char *s)
+{
+    while ((s = strstr(s, "p2pdi:")) != NULL && scan_word(s + 6, " ignore|ignore") == 0)
+        s++;
+    return s;
+}
+
+/* Takes the first mark from this line on. One that follows an RFC is only for its own line. */
+static void next_mark(struct finder *f, const char *line)
+{
+    f->mark = find_mark(line);
+    if (f->mark == NULL)
+        return;
+
+    const char *before = memrchr(line, '\n', (size_t)(f->mark - line));
+    bool follows_rfc = false;
+
+    f->mark_line = before != NULL ? before + 1 : line;
+    for (const char *s = f->mark_line; s < f->mark && !follows_rfc; s++)
+        follows_rfc = scan_word(s, "rfc") > 0;
+    f->mark_end = strchrnul(f->mark, '\n');
+    if (!follows_rfc && *f->mark_end != '\0')
+        f->mark_end = strchrnul(f->mark_end + 1, '\n');
+}
+
+static bool is_marked(struct finder *f, const char *begin, const char *end)
+{
+    while (f->mark != NULL && f->mark_end < begin)
+        next_mark(f, strchrnul(f->mark, '\n'));
+    return f->mark != NULL && f->mark_line < end;
+}
+
+static void report(struct finder *f, const char *begin, const char *end, uint32_t rfc,
+                   const struct sections *found)
 {
     for (const char *s; (s = memchr(f->counted, '\n', (size_t)(begin - f->counted))) != NULL;
          f->counted = s + 1)
         f->line++;
     f->counted = begin;
     for (size_t i = 0; i == 0 || i < found->count; i++) {
-        struct rfc_citation c = {.line = f->line, .rfc = rfc};
+        struct rfc_citation c = {.line = f->line,
+                                 .offset = (size_t)(begin - f->text),
+                                 .rfc = rfc,
+                                 .is_meant = is_marked(f, begin, end)};
 
         if (i < found->count) {
             memcpy(c.anchor, found->numbers[i], sizeof(c.anchor));
@@ -230,26 +270,37 @@ static void read_citation(struct finder *f, const char *s)
     if (end == digits || is_alnum(*end) || (link == NULL && is_in_name(f, s, end)))
         return;
 
+    const struct slice word = {s, (size_t)(end - s)};
     const char *begin = find_sections_before(f, link != NULL ? link : s, &found);
 
     if (link != NULL || *end == '#' || scan_word(end, ".txt|.html") > 0)
         end = read_anchor(end, &found);
     if (found.count == 0)
         end = read_sections_behind(end, &found);
-    report(f, begin != NULL ? begin : s, rfc, &found);
+    if (link == NULL && found.count == 0 && end == word.p + word.n && digits - s <= 4 &&
+        strchr("cC-", digits[-1]) != NULL && code_names_has(&f->names, word))
+        return;
+    report(f, begin != NULL ? begin : s, end, rfc, &found);
     /* "RFCs 793 and 1122", "RFC 1034/1035" */
     while (found.count == 0 && (is_plural || *end == '/') && (s = next_item(end)) != NULL &&
            scan_number(s, &rfc) >= 3 && !is_alnum(s[scan_number(s, &rfc)])) {
         end = s + scan_number(s, &rfc);
-        report(f, s, rfc, &found);
+        report(f, s, end, rfc, &found);
     }
     f->done = end;
 }
 
 void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
 {
-    struct finder f = {text, text, text, 1, each, arg};
+    struct finder f = {.text = text,
+                       .done = text,
+                       .counted = text,
+                       .line = 1,
+                       .names = {.text = text},
+                       .each = each,
+                       .arg = arg};
 
+    next_mark(&f, text);
     for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL; s = s < f.done ? f.done : s + 3)
         if (s == text || (!is_alnum(s[-1]) && (s[-1] != '_' || s - text < 2 || !is_alnum(s[-2]))))
             read_citation(&f, s);

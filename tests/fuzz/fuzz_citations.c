@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define CHECK(good) ((good) ? (void)0 : abort())
 
 struct seen {
-    size_t line, lines;
+    size_t line, lines, len;
 };
 
 static void check_citation(void *arg, const struct rfc_citation *c)
@@ -18,6 +18,7 @@ static void check_citation(void *arg, const struct rfc_citation *c)
     char clean[RFC_ANCHOR_SIZE], number[RFC_SECTION_SIZE];
 
     CHECK(c->rfc > 0 && c->line >= seen->line && c->line <= seen->lines);
+    CHECK(c->offset < seen->len);
     seen->line = c->line;
     text_clean(clean, sizeof(clean), slice_of(c->anchor));
     CHECK(strcmp(clean, c->anchor) == 0);
@@ -27,7 +28,7 @@ static void check_citation(void *arg, const struct rfc_citation *c)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = calloc(1, size + 1);
-    struct seen seen = {1, 1};
+    struct seen seen = {1, 1, size};
 
     if (text == NULL)
         return 0;

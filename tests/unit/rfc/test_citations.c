@@ -6,13 +6,13 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-/* Writes "LINE:RFC#ANCHOR ", with a "?" if the anchor may mean something else. */
+/* Writes "LINE:RFC#ANCHOR ", with a "?" if the anchor may mean something else, and "!" if marked. */
 static void add(void *out, const struct rfc_citation *c)
 {
     const bool has_anchor = c->anchor[0] != '\0';
 
-    buf_printf(out, "%zu:%u%s%s%s ", c->line, c->rfc, has_anchor ? "#" : "", c->anchor,
-               has_anchor && !c->is_sure ? "?" : "");
+    buf_printf(out, "%zu:%u%s%s%s%s ", c->line, c->rfc, has_anchor ? "#" : "", c->anchor,
+               has_anchor && !c->is_sure ? "?" : "", c->is_meant ? "!" : "");
 }
 
 static void expect_all(const char *const (*cases)[2], size_t count)
@@ -86,6 +86,43 @@ TEST(a_name_is_no_citation)
     static const char *const cases[][2] = {
         {"rfc822Name time.RFC822 USE_RFC822 rfc822_parse rfc822(x) RFC822.SIZE RFC1213-MIB", ""},
         {"message/rfc822 draft-ietf-x-rfc6265bis-1 RFC 0 RFC 12345678 RFC", ""},
+        {"// Date::RFC850 $rfc822 x->rfc822 --rfc-2822 --date=rfc2822 `Rfc2822`", ""},
+        {"/* a */ pub struct Rfc2822 of ours", ""},
+        {"# a\nopenssl x509 -nameopt RFC2253", ""},
+        {"kinds: ['rfc822', \"(RFC822)\"]", ""},
+        {"rfc2965 = 1\nwhile old and not rfc2965:", ""},
+        {"public static final String RFC1123 = x", ""},
+        {"switch (x) {\ncase RFC850:\n  put(RFC850)\n  y = RFC850\n  RFC850,\n  int rfc850;", ""},
+        {"accept = \"*/*\"\nput(RFC850)", ""},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
+TEST(the_same_word_in_a_comment_or_a_sentence_is_a_citation)
+{
+    static const char *const cases[][2] = {
+        {"x = 1; /* RFC850 */ y = 2;// Rfc851", "1:850 1:851 "},
+        {"x = 1 # \"RFC850\"\ny = 2 -- ref=RFC851\nz(2) ; RFC852", "1:850 2:851 3:852 "},
+        {"/*\n  RFC850: a=b;\n*/\nr\"\"\"\n  RFC851: a=b\n\"\"\"\nf(RFC852)", "2:850 5:851 "},
+        {"fail(\"violates RFC850\");", "1:850 "},
+        {"Set a=b, as RFC850 says;\nRFC851\n| a=b | [RFC852] |", "1:850 2:851 3:852 "},
+        {"x = \"RFC 850\"; y = \"RFC851 section 2\";", "1:850 1:851#2 "},
+        {"// a -> RFC850, b->RFC 851, old--RFC852", "1:850 1:851 1:852 "},
+    };
+
+    expect_all(cases, COUNT(cases));
+}
+
+TEST(a_mark_accepts_its_line_and_the_next)
+{
+    static const char *const cases[][2] = {
+        {"RFC 10\n// p2pdi: ignore\nRFC 11, RFC 12\nRFC 13", "1:10 3:11! 3:12! 4:13 "},
+        {"RFC 10 p2pdi:ignore\nRFC 11", "1:10! 2:11 "},
+        {"p2pdi: ignore, RFC 10 is meant\r\nRFC 11", "1:10! 2:11! "},
+        {"p2pdi: ignore\np2pdi: ignore\nRFC 11\np2pdi: ignore\n\nRFC 12", "3:11! 6:12 "},
+        {"// RFC 10,\n// section 2 (p2pdi: ignore)", "1:10#2! "},
+        {"p2pdi: cannot read RFC 10", "1:10 "},
     };
 
     expect_all(cases, COUNT(cases));
