@@ -48,15 +48,15 @@ cat >src/lamp.c <<'EOF'
 // [RFC 8601](https://example.org/rfc/rfc8601#section-2), RFC 8602 section 9, RFC 8602 2.5 litres
 // RFC 8602 section 2
 EOF
-echo 'RFC 8602 sections 1 and 3, RFC 8603' >src/sub/fine.md
+echo 'RFC 8602 sections 1 and 3' >src/sub/fine.md
 echo 'RFC 8601' | tee src/.hidden/a outside/a >src/sub/$'red\e[31m\n"name'
-printf 'RFC 8601\n\0' >src/binary
+printf 'RFC 8601\n\0\1' >src/binary
 ln -s ../outside src/folder-link
 ln -s ../outside/a src/file-link
 mkfifo src/pipe
 cat >wanted <<'EOF'
-src/lamp.c:1: RFC 8601 section 2 is obsolete; in force: 8602#3 Trimming Wicks
-src/lamp.c:3: RFC 8601 section 2 is obsolete; in force: 8602#3 Trimming Wicks
+src/lamp.c:1: RFC 8601 section 2 is obsolete; in force: 8602#3 Trimming Wicks (found by comparing the texts)
+src/lamp.c:3: RFC 8601 section 2 is obsolete; in force: 8602#3 Trimming Wicks (found by comparing the texts)
 src/lamp.c:3: RFC 8602 section 9 does not exist
 src/lamp.c:4: RFC 8602 section 2 has a verified technical erratum: 5
 src/sub/red [31m "name:1: RFC 8601 is obsolete; in force: RFC 8602
@@ -121,10 +121,18 @@ cp b.rfcs/rfc{8602,-index}.txt listed.rfcs
 echo 'RFC 8602 section 2' >corrected
 expect 1 no_errata check corrected --share listed.rfcs --rs "$rs"
 has no_errata.err 'an erratum may pass'
+mkdir forged.rfcs
+sed 's/(Obsoleted by RFC8602)//; s/(Obsoletes RFC8601)//' b.rfcs/rfc-index.txt >forged.rfcs/rfc-index.txt
+expect 1 forged check outside --share forged.rfcs --state "$work/forged.state" --classic --trust "$signer" --json
+has forged.err 'the signed list does not vouch for'
+cp -r b.rfcs hiding.rfcs
+sed -i 's/RFC8602/RFC8601/g' hiding.rfcs/errata.json
+expect 1 hiding check corrected --share hiding.rfcs --classic --trust "$signer"
+echo 'RFC 8603' >listed
+expect 0 listed check listed "${own[@]}"
 expect 4 textless check textless "${own[@]}"
 expect 6 missing check nothing src "${own[@]}"
 diff wanted missing.log
-expect 6 link check src/file-link "${own[@]}"
 expect 3 alone check src --rs 127.0.0.1:1
 mkdir texts.rfcs
 sed '/^Request for Comments/a\                                                               June 2019' \

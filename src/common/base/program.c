@@ -1,6 +1,7 @@
 /* Starts other programs. Any thread. */
 #include "p2pdi/common/base/program.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
@@ -26,7 +27,10 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
         posix_spawn_file_actions_adddup2(&files, setup->input_fd, STDIN_FILENO);
     if (setup->output_fd != 0) {
         posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDOUT_FILENO);
-        posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
+        if (setup->drops_errors)
+            posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+        else
+            posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
     }
     const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
     posix_spawn_file_actions_destroy(&files);

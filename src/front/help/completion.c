@@ -9,6 +9,8 @@ static const char *words_of(enum option_kind k)
 {
     if (k == KIND_WEB)
         return "local all off";
+    if (k == KIND_FORMAT)
+        return "text json sarif baseline";
     if (k == KIND_REFERENCES)
         return "normative all";
     return k == KIND_TASK       ? "centralised best worst swarm all"
@@ -23,7 +25,8 @@ static bool is_optional(enum option_kind k)
 
 static bool is_file(enum option_kind k)
 {
-    return k == KIND_FILE || k == KIND_KEY || k == KIND_SSH_KEY;
+    return k == KIND_FILE || k == KIND_KEY || k == KIND_SSH_KEY || k == KIND_BASELINE ||
+           k == KIND_GLOBS;
 }
 
 #define KEY_WORDS "new add show drop"

@@ -152,6 +152,9 @@ void help_command(struct buf *out, enum command c)
 
     buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n", info->name,
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
+    if (c == COMMAND_CHECK)
+        buf_append_str(
+            out, "To accept one, write \"p2pdi: ignore\" in its line or in the line above.\n");
     for (enum option_group group = 0; group < GROUPS; group++)
         explain_options(out, c, group);
     buf_printf(out, "Examples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);

@@ -63,6 +63,18 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_REQUIREMENTS] = "Prints only the sentences with a key word of BCP 14 in capitals, such as "
                          "MUST, as a checklist in Markdown.",
     [OPT_BIBTEX] = "Prints an entry for BibTeX in place of the facts.",
+    [OPT_EXCLUDE] =
+        "Skips the files and folders that match a pattern, such as `vendor`, `*.min.js` "
+        "or `tests/data`. Several patterns stand between commas, or in several options. "
+        "What the command line names is read all the same.",
+    [OPT_NO_IGNORE] = "Does not ask git. So `check` also reads what git ignores, and skips all "
+                      "hidden folders.",
+    [OPT_BASELINE] = "Accepts the findings that this file lists, wherever their lines have moved. "
+                     "`--format baseline` prints such a file. To accept a single citation, write "
+                     "`p2pdi: ignore` in its line or in the line above.",
+    [OPT_FORMAT] =
+        "Prints the findings as `text`, as `json` like `--json`, as `sarif` for code "
+        "scanning, or as a `baseline`. With `baseline`, findings do not change the status.",
     [OPT_CLASSIC] = "Speaks as the programs of the original experiment do. You need it if the "
                     "registration server is one of them.",
     [OPT_DISCOVER] =

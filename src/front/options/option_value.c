@@ -92,12 +92,16 @@ static void tidy_servers(char *text)
 
 enum di_err option_value_copy(enum option_kind kind, const char *text, char **out)
 {
-    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY || kind == KIND_SSH_KEY)
+    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY || kind == KIND_SSH_KEY ||
+        kind == KIND_BASELINE)
         return expand_home(text, out);
     *out = strdup(text);
     if (*out == NULL)
         return DI_NOMEM;
-    tidy(*out, kind == KIND_FLAG || kind == KIND_WEB || kind == KIND_TASK || kind == KIND_COMPRESS);
+    if (kind == KIND_GLOBS)
+        return DI_OK;
+    tidy(*out, kind == KIND_FORMAT || kind == KIND_FLAG || kind == KIND_WEB || kind == KIND_TASK ||
+                   kind == KIND_COMPRESS);
     if (kind == KIND_SERVERS)
         tidy_servers(*out);
     return DI_OK;
@@ -168,6 +172,20 @@ bool options_parse_web(const char *text, enum gate_web *out)
     return found;
 }
 
+bool options_parse_format(const char *text, enum check_format *out)
+{
+    static const char *const words[] = {[FORMAT_TEXT] = "text",
+                                        [FORMAT_JSON] = "json",
+                                        [FORMAT_SARIF] = "sarif",
+                                        [FORMAT_BASELINE] = "baseline",
+                                        NULL};
+    size_t at = 0;
+    bool found = find_word(text, words, &at);
+
+    *out = found ? (enum check_format)at : FORMAT_TEXT;
+    return found;
+}
+
 static bool is_number(const char *text, uint64_t least, uint64_t most)
 {
     uint64_t n = 0;
@@ -218,10 +236,14 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
         [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",
+        [KIND_GLOBS] = "a pattern such as vendor or *.min.js",
+        [KIND_BASELINE] = "the name of a file",
+        [KIND_FORMAT] = "text, json, sarif or baseline",
         [KIND_SCRIPT] = "", /* its commands are checked before any of them runs */
     };
     struct slice host = {0};
     enum peer_compress compress;
+    enum check_format format;
     enum gate_web web;
     enum references references;
     unsigned tasks = 0;
@@ -256,6 +278,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return sshsig_parse_signers(text, &(struct sshsig_signers){0});
     case KIND_TASK:
         return experiment_parse_tasks(slice_of(text), &tasks);
+    case KIND_FORMAT:
+        return options_parse_format(text, &format);
     case KIND_COMPRESS:
         return options_parse_compress(text, &compress);
     default:

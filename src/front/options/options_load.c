@@ -69,14 +69,13 @@ static bool has_dash(const char *word)
            isalpha((unsigned char)rest.p[0]);
 }
 
-/* Several -c are one script. */
-static enum di_err add_script(struct options *o, const char *commands)
+/* Several -c are one script, and several --exclude one list. */
+static enum di_err add_to(struct setting *s, const char *between, const char *more)
 {
-    struct setting *s = &o->set[OPT_COMMAND];
     char *joined = NULL;
 
-    if (asprintf(&joined, "%s%s%s", s->value == NULL ? "" : s->value, s->value == NULL ? "" : "\n",
-                 commands) < 0)
+    if (asprintf(&joined, "%s%s%s", s->value == NULL ? "" : s->value,
+                 s->value == NULL ? "" : between, more) < 0)
         return DI_NOMEM;
     free(s->value);
     *s = (struct setting){.value = joined, .source = SOURCE_LINE};
@@ -124,8 +123,8 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
         option_hint_unknown(o, word, p);
         return DI_INVALID;
     }
-    if (id == OPT_COMMAND)
-        return add_script(o, optarg);
+    if (id == OPT_COMMAND || id == OPT_EXCLUDE)
+        return add_to(&o->set[id], id == OPT_COMMAND ? "\n" : ",", optarg);
     if (optarg == NULL && option_info(id)->anywhere)
         *flag = option_info(id)->name;
     snprintf(where, sizeof(where), "--%s", option_info(id)->name);

@@ -57,6 +57,17 @@ static const struct {
     {"doctor", "rs listen share state announce key trust unlisted web classic discover trace"},
     {"demo", "rfcs peers files seed"},
     {"experiment", "up task repeat machines join rfcs peers files seed out"},
+    /* 872906d2; its other commands have the options of 59a7c775 */
+    {"update", "from share state key trust unlisted search"},
+    {"read", "requirements share rs state key trust unlisted search classic discover trace"},
+    {"info", "bibtex share rs state key trust unlisted search classic discover trace"},
+    {"open", "share state key trust unlisted search"},
+    {"ls", "share rs state key trust unlisted classic discover trace"},
+    {"check", "share rs state key trust unlisted search classic discover trace"},
+    {"mcp", "share rs state key trust unlisted search classic discover trace"},
+    {"top", "state key trust unlisted trace"},
+    {"status", "share state key trust unlisted search"},
+    {"library", "share state"},
 };
 
 static const char *const samples[] = {

@@ -7,9 +7,10 @@
 
 /* Zeroed: the program has our standard streams and our terminal. */
 struct program_setup {
-    int input_fd;     /* becomes its standard input */
-    int output_fd;    /* becomes its standard output and standard error */
-    bool own_session; /* Ctrl-C at our terminal does not reach it */
+    int input_fd;      /* becomes its standard input */
+    int output_fd;     /* becomes its standard output and standard error */
+    bool drops_errors; /* with output_fd: its standard error goes nowhere */
+    bool own_session;  /* Ctrl-C at our terminal does not reach it */
 };
 
 /*

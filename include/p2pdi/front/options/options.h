@@ -41,7 +41,7 @@
     X(LS, ls, "[N... | A-B | WORD...]", 0, INT_MAX,                                                \
       "Lists RFCs and who has them, by number or title.", "p2pdi ls 8609 8620-8650",               \
       "p2pdi ls title year 2000")                                                                  \
-    X(CHECK, check, "PATH...", 1, INT_MAX, "Finds citations of RFCs that need attention.",         \
+    X(CHECK, check, "PATH... | -", 1, INT_MAX, "Finds citations of RFCs that need attention.",     \
       "p2pdi check src docs", "p2pdi check . --json --rs rs.example.org")                          \
     X(MCP, mcp, "", 0, 0, "Serves the library to a coding assistant.", "p2pdi mcp",                \
       "p2pdi mcp --rs rs.example.org --share ~/rfcs")                                              \
@@ -108,6 +108,9 @@ enum option_kind {
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
+    KIND_GLOBS,    /* between commas; the option may be repeated */
+    KIND_BASELINE, /* a file */
+    KIND_FORMAT,
     KIND_SCRIPT
 };
 
@@ -186,6 +189,13 @@ enum option_kind {
     X(REQUIREMENTS, 0, "requirements", FLAG, NULL, "no", LINE, ON(READ),                           \
       "list its MUST, SHOULD and MAY")                                                             \
     X(BIBTEX, 0, "bibtex", FLAG, NULL, "no", LINE, ON(INFO), "print an entry for BibTeX")          \
+    X(EXCLUDE, 0, "exclude", GLOBS, "GLOB[,...]", NULL, LINE, ON(CHECK),                           \
+      "skip these files and folders")                                                              \
+    X(NO_IGNORE, 0, "no-ignore", FLAG, NULL, "no", LINE, ON(CHECK), "also read what git ignores")  \
+    X(BASELINE, 0, "baseline", BASELINE, "FILE", NULL, LINE, ON(CHECK),                            \
+      "accept the findings that it lists")                                                         \
+    X(FORMAT, 0, "format", FORMAT, "FORM", "text", LINE, ON(CHECK),                                \
+      "json, sarif, or baseline to make one")                                                      \
     X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS) | ON(OPEN),             \
       "find a server, or be found")                                                                \
@@ -347,6 +357,9 @@ bool options_parse_compress(const char *text, enum peer_compress *out);
 enum references { REFERENCES_NONE, REFERENCES_NORMATIVE, REFERENCES_ALL };
 /* "normative" or "all"; also as a flag. */
 bool options_parse_references(const char *text, enum references *out);
+enum check_format { FORMAT_TEXT, FORMAT_JSON, FORMAT_SARIF, FORMAT_BASELINE };
+/* "text", "json", "sarif" or "baseline". */
+bool options_parse_format(const char *text, enum check_format *out);
 /* "local", "all" or "off". */
 bool options_parse_web(const char *text, enum gate_web *out);
 

@@ -2,14 +2,14 @@
  * `p2pdi check`: collects the citations of RFCs in some files, looks each RFC up once, and prints the
  * citations that need attention. Main thread.
  */
+#include "baseline.h"
 #include "p2pdi/front/cli/commands.h"
-#include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "source_files.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/citations.h"
 #include "p2pdi/rfc/errata_place.h"
 
@@ -17,46 +17,79 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define BASELINE_MAX ((size_t)64 << 20)
+
 struct cited {
     struct rfc_citation at;
-    size_t order;    /* among all citations */
-    size_t path;     /* where its name begins in check.paths */
-    size_t from, to; /* its finding in check.findings; may be empty */
+    size_t order; /* among all citations */
+    size_t path;  /* where its path begins in check.paths; its name follows */
+    uint32_t hash;
+    enum finding_kind kind;
+    size_t from, text, to; /* in check.findings: its line in a baseline, and then what is printed */
 };
 
 struct check {
     struct events *events;
+    enum check_format format;
+    struct baseline baseline;
     struct cited *cited;
     size_t count, cap;
     const char *path; /* of the file that is being read, until it is in paths */
     size_t path_at;   /* and then there */
+    const char *text; /* of that file */
     struct buf paths; /* each with its NUL */
     struct buf findings;
-    size_t rfcs;
-    bool lacks_memory, lacks_index, lacks_errata, is_unchecked;
-    enum cli_exit code; /* why something was not checked */
+    struct source_counts files;
+    size_t rfcs, marked, accepted;
+    bool has_index, lacks_memory, lacks_index, lacks_errata, is_unchecked;
+    struct consult_gaps why_unknown; /* of the last RFC that nobody knew */
+    enum cli_exit code;              /* why something was not checked */
 };
 
 /* What is known about the RFC whose citations are being judged. */
 struct known {
     struct consult_rfc doc; /* has no text if no section is cited */
     struct rfc_anchors anchors;
+    bool is_unknown;
 };
 
 /* ---- collecting ------------------------------------------------------------------------------ */
+
+/* A file has the same name in a baseline and in SARIF, however the user has written its path. */
+static void append_name(struct buf *out, const char *path)
+{
+    char here[PATH_MAX], whole[PATH_MAX];
+
+    if (strcmp(path, "-") != 0 && realpath(".", here) != NULL && realpath(path, whole) != NULL) {
+        const size_t n = strlen(here);
+
+        if (strncmp(whole, here, n) == 0 && whole[n] == '/')
+            path = whole + n + 1;
+    }
+    buf_append(out, path, strlen(path) + 1);
+}
 
 static void add_citation(void *arg, const struct rfc_citation *at)
 {
     struct check *c = arg;
 
+    if (at->is_meant) {
+        c->marked++;
+        return;
+    }
     if (c->path != NULL) {
         c->path_at = c->paths.len;
         buf_append(&c->paths, c->path, strlen(c->path) + 1);
+        append_name(&c->paths, c->path);
         c->path = NULL;
     }
     c->lacks_memory |= buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->cited, c->count, c->cap);
     if (!c->lacks_memory) {
-        c->cited[c->count] = (struct cited){.at = *at, .order = c->count, .path = c->path_at};
+        c->cited[c->count] = (struct cited){.at = *at,
+                                            .order = c->count,
+                                            .path = c->path_at,
+                                            .hash = baseline_hash(c->text, at->offset),
+                                            .kind = FINDING_NONE};
         c->count++;
     }
 }
@@ -66,7 +99,9 @@ static void add_file(void *arg, const char *path, const char *text)
     struct check *c = arg;
 
     c->path = path;
-    rfc_citations_find(text, add_citation, c);
+    c->text = text;
+    if (!baseline_is(text)) /* its paths may look like citations */
+        rfc_citations_find(text, add_citation, c);
 }
 
 static int by_order(const void *a, const void *b)
@@ -86,13 +121,6 @@ static int by_rfc(const void *a, const void *b)
 
 /* ---- judging --------------------------------------------------------------------------------- */
 
-struct verdict {
-    const char *kind; /* NULL: all is well */
-    char section[RFC_SECTION_SIZE];
-    const struct rfc_finding *successor;
-    struct number_set errata;
-};
-
 /* Does a line begin with "4.2"? Then it may be a heading or a numbered paragraph all the same. */
 static bool begins_line(const struct rfc_text *t, const char *number)
 {
@@ -108,7 +136,7 @@ static bool begins_line(const struct rfc_text *t, const char *number)
     return false;
 }
 
-static void judge(struct known *k, const struct rfc_citation *at, struct verdict *v)
+static void judge(struct known *k, const struct rfc_citation *at, struct finding *v)
 {
     const struct rfc_text *t = k->doc.text;
     struct rfc_section place;
@@ -117,15 +145,15 @@ static void judge(struct known *k, const struct rfc_citation *at, struct verdict
             ? rfc_text_section_at(t, place.line)
             : NULL;
 
-    if (k->doc.info.absence == RFC_NOT_ISSUED) {
-        v->kind = "not_issued";
+    if (k->is_unknown) {
+        v->kind = k->doc.info.absence == RFC_NOT_ISSUED ? FINDING_NOT_ISSUED : FINDING_UNKNOWN;
     } else if (s != NULL) {
         memcpy(v->section, s->number, sizeof(v->section));
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
     } else if (!at->is_sure || !rfc_anchor_number(at->anchor, v->section)) {
         v->section[0] = '\0';
     } else if (t != NULL && !begins_line(t, v->section)) {
-        v->kind = "no_section";
+        v->kind = FINDING_NO_SECTION;
     }
     for (size_t i = 0; s != NULL && i < k->doc.notes.errata_count; i++) {
         const struct rfc_erratum_place *p = &k->doc.places[i];
@@ -134,72 +162,28 @@ static void judge(struct known *k, const struct rfc_citation *at, struct verdict
             p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(t, p->line) == s)
             (void)number_set_add(&v->errata, p->erratum->id);
     }
-    if (v->kind == NULL && k->doc.notes.current.count > 0)
-        v->kind = "obsolete";
-    else if (v->kind == NULL && v->errata.count > 0)
-        v->kind = "erratum";
+    if (v->kind == FINDING_NONE && k->doc.notes.current.count > 0)
+        v->kind = FINDING_OBSOLETE;
+    else if (v->kind == FINDING_NONE && v->errata.count > 0)
+        v->kind = FINDING_ERRATUM;
 }
 
-static void append_sentence(struct buf *out, uint32_t rfc, const struct known *k,
-                            const struct verdict *v)
-{
-    const bool is_obsolete = k->doc.notes.current.count > 0;
-
-    buf_printf(out, "RFC %u", rfc);
-    if (v->section[0] != '\0')
-        buf_printf(out, " %s %s", text_is_digit(v->section[0]) ? "section" : "appendix",
-                   v->section);
-    buf_append_str(out, k->doc.info.absence == RFC_NOT_ISSUED ? " was never issued" : "");
-    if (strcmp(v->kind, "no_section") == 0)
-        buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
-    if (is_obsolete) {
-        buf_append_str(out, " is obsolete; in force: ");
-        if (v->successor != NULL)
-            buf_printf(out, "%u#%s %s", v->successor->rfc, v->successor->section,
-                       v->successor->title);
-        else
-            rfc_notes_list(out, &k->doc.notes.current);
-    } else if (v->errata.count > 0) {
-        buf_printf(out, " has %s",
-                   v->errata.count == 1 ? "a verified technical erratum:"
-                                        : "verified technical errata:");
-        for (size_t i = 0; i < v->errata.count; i++)
-            buf_printf(out, "%s %u", i > 0 ? "," : "", v->errata.at[i]);
-    }
-    buf_append_str(out, k->doc.gaps.is_unchecked ? " (unchecked)" : "");
-}
-
-static void append_finding(struct check *c, const struct cited *cited, const struct known *k,
-                           const struct verdict *v)
+/* The notes do not last, so a finding is written at once, and printed later in the files' order. */
+static void keep(struct check *c, struct cited *x, const struct finding *f)
 {
     struct buf *out = &c->findings;
-    const char *path = buf_bytes(&c->paths) + cited->path;
 
-    if (!c->events->json) {
-        event_append_clean(out, slice_of(path));
-        buf_printf(out, ":%zu: ", cited->at.line);
-        append_sentence(out, cited->at.rfc, k, v);
-        buf_append_char(out, '\n');
-        return;
-    }
-    event_json_begin(out, "finding", events_since_start_us(c->events));
-    json_text(out, "file", path);
-    json_u64(out, "line", cited->at.line);
-    json_u64(out, "rfc", cited->at.rfc);
-    json_text(out, "section", v->section);
-    json_text(out, "kind", v->kind);
-    json_numbers(out, "current", k->doc.notes.current.rfcs, k->doc.notes.current.count);
-    if (v->successor != NULL) {
-        json_object_begin(out, "successor");
-        json_u64(out, "rfc", v->successor->rfc);
-        json_text(out, "section", v->successor->section);
-        json_text(out, "title", v->successor->title);
-        json_object_end(out);
-    }
-    json_numbers(out, "errata", v->errata.at, v->errata.count);
-    if (k->doc.gaps.is_unchecked)
-        json_bool(out, "unchecked", true);
-    event_json_end(out);
+    x->kind = f->kind;
+    x->from = out->len;
+    baseline_append(out, f);
+    x->text = out->len;
+    if (c->format == FORMAT_SARIF)
+        finding_append_sarif(out, f);
+    else if (c->format == FORMAT_JSON)
+        finding_append_event(out, f, events_since_start_us(c->events));
+    else
+        finding_append_line(out, f);
+    x->to = out->len;
 }
 
 /* A link often stands beside its words. Does its neighbour in the line say the same, or more? */
@@ -233,37 +217,73 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
     enum di_err err = consult_open(
         in->consult,
         needs_text ? CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS : CONSULT_NOTES, doc);
-    const bool is_unknown = err == DI_OK && doc->notes.year == 0 && doc->text == NULL;
 
-    if (is_unknown)
+    k.is_unknown = err == DI_OK && doc->notes.year == 0 && doc->text == NULL;
+    if (k.is_unknown) {
         err = consult_open(in->consult, CONSULT_ABSENCE, doc);
-    if (is_unknown && doc->info.absence != RFC_NOT_ISSUED) {
-        char what[256];
-
-        snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
-                 buf_bytes(&c->paths) + first->path, first->at.line, rfc);
-        c->code = inquiry_nobody(in, &doc->gaps, what);
-    } else if (err == DI_OK && !is_unknown) {
+        c->why_unknown = doc->gaps;
+    } else if (err == DI_OK) {
         c->code = doc->text_err == DI_OK ? c->code : inquiry_no_text(in, doc);
+        c->has_index |= doc->notes.has_index;
         c->lacks_index |= !doc->notes.has_index;
         c->lacks_errata |= needs_text && !doc->notes.has_errata;
         c->is_unchecked |= doc->gaps.is_unchecked;
     }
     for (struct cited *x = first; x < end && err == DI_OK; x++) {
-        struct verdict v = {0};
+        const char *path = buf_bytes(&c->paths) + x->path;
+        struct finding f = {.path = path,
+                            .name = path + strlen(path) + 1,
+                            .line = x->at.line,
+                            .hash = x->hash,
+                            .rfc = rfc,
+                            .kind = FINDING_NONE,
+                            .notes = &doc->notes,
+                            .is_unchecked = doc->gaps.is_unchecked};
 
         if ((x > first && is_said_by(x, x - 1)) || (x + 1 < end && is_said_by(x, x + 1)))
             continue;
-        judge(&k, &x->at, &v);
-        x->from = c->findings.len;
-        if (v.kind != NULL)
-            append_finding(c, x, &k, &v);
-        x->to = c->findings.len;
-        number_set_fini(&v.errata);
+        judge(&k, &x->at, &f);
+        if (f.kind != FINDING_NONE)
+            keep(c, x, &f);
+        number_set_fini(&f.errata);
     }
     free(k.anchors.at);
     inquiry_close(in, doc);
     return err;
+}
+
+static void accept_by_baseline(struct check *c, bool needs_hash)
+{
+    for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
+        const struct slice line = {buf_bytes(&c->findings) + x->from, x->text - x->from};
+
+        if (x->kind != FINDING_NONE && baseline_accepts(&c->baseline, line, needs_hash)) {
+            x->kind = FINDING_NONE;
+            c->accepted++;
+        }
+    }
+}
+
+/*
+ * Reports each RFC that nobody knows, at its first citation. A new baseline lists it instead, but not
+ * without an index: then any RFC may be unknown, and that baseline would check nothing.
+ */
+static void report_unknown(struct inquiry *in, struct check *c)
+{
+    uint32_t reported = 0;
+
+    for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
+        char what[256];
+
+        if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_index))
+            continue;
+        x->kind = FINDING_NONE;
+        snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
+                 buf_bytes(&c->paths) + x->path, x->at.line, x->at.rfc);
+        if (x->at.rfc != reported && c->code != CLI_EXIT_RS)
+            c->code = inquiry_nobody(in, &c->why_unknown, what);
+        reported = x->at.rfc;
+    }
 }
 
 static enum di_err check_all(struct inquiry *in, void *arg)
@@ -279,32 +299,56 @@ static enum di_err check_all(struct inquiry *in, void *arg)
                                        : check_rfc(in, c, c->cited + i, c->cited + end);
         c->rfcs++;
     }
+    if (err != DI_OK || buf_status(&c->findings) != DI_OK)
+        return err;
+    accept_by_baseline(c, true);
+    accept_by_baseline(c, false);
+    report_unknown(in, c);
     qsort(c->cited, c->count, sizeof(*c->cited), by_order);
-    if (err == DI_OK)
-        inquiry_tell_gaps(in);
-    return err;
+    inquiry_tell_gaps(in);
+    return DI_OK;
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum cli_exit print(struct check *c, size_t files)
+static enum cli_exit print_findings(const struct check *c, bool is_whole, size_t *found)
 {
-    struct events *e = c->events;
     struct buf out;
-    size_t found = 0;
 
     buf_init(&out, EVENTS_RESULT_MAX);
+    if (c->format == FORMAT_SARIF)
+        finding_begin_sarif(&out);
+    buf_append_str(&out, c->format == FORMAT_BASELINE ? BASELINE_HEAD : "");
     for (size_t i = 0; i < c->count; i++) {
         const struct cited *x = &c->cited[i];
 
-        buf_append(&out, buf_bytes(&c->findings) + x->from, x->to - x->from);
-        found += x->to > x->from;
+        if (x->kind == FINDING_NONE)
+            continue;
+        buf_append_str(&out, c->format == FORMAT_SARIF && *found > 0 ? "," : "");
+        if (c->format == FORMAT_BASELINE)
+            buf_append(&out, buf_bytes(&c->findings) + x->from, x->text - x->from);
+        else
+            buf_append(&out, buf_bytes(&c->findings) + x->text, x->to - x->text);
+        (*found)++;
     }
+    if (c->format == FORMAT_SARIF)
+        finding_end_sarif(&out, is_whole);
 
     const enum cli_exit code =
-        events_table(e, &out, !c->lacks_memory && buf_status(&c->findings) == DI_OK);
+        events_table(c->events, &out, !c->lacks_memory && buf_status(&c->findings) == DI_OK);
 
     buf_fini(&out);
+    return code;
+}
+
+static enum cli_exit print(const struct check *c)
+{
+    struct events *e = c->events;
+    const bool has_gaps = c->lacks_index || c->lacks_errata || c->is_unchecked;
+    size_t found = 0;
+    const enum cli_exit code = print_findings(c, !has_gaps && c->code == CLI_EXIT_OK, &found);
+    const bool fails = found > 0 && c->format != FORMAT_BASELINE;
+
     if (c->lacks_index)
         events_gap(
             e, "something may be missing: without a whole rfc-index.txt an obsolete RFC may pass");
@@ -312,30 +356,62 @@ static enum cli_exit print(struct check *c, size_t files)
         events_gap(e, "something may be missing: without a whole errata.json an erratum may pass");
     if (c->is_unchecked)
         events_gap(e, "some RFCs were judged by facts that the signed list does not vouch for");
-    if (code != CLI_EXIT_OK || c->code != CLI_EXIT_OK)
+    if (code != CLI_EXIT_OK || c->code == CLI_EXIT_RS)
         return code != CLI_EXIT_OK ? code : c->code;
-    events_say(e, "files: %zu, citations: %zu, RFCs: %zu, findings: %zu", files, c->count, c->rfcs,
-               found);
-    if (found > 0)
-        return CLI_EXIT_FINDINGS;
-    return c->lacks_index || c->lacks_errata ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
+    if (fails)
+        events_say(e, "To accept a citation, write \"" RFC_CITATION_MARK
+                      "\" in or above its line, or use --baseline.");
+    events_say(e,
+               "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
+               c->files.read, c->files.skipped, c->count + c->marked, c->rfcs,
+               c->marked + c->accepted, found);
+    if (c->code != CLI_EXIT_OK || fails)
+        return c->code != CLI_EXIT_OK ? c->code : CLI_EXIT_FINDINGS;
+    return has_gaps ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
+}
+
+static enum cli_exit load_baseline(struct check *c, const char *path)
+{
+    const char *hint = "p2pdi check . --format baseline >FILE, which makes one";
+    char *text = NULL;
+    size_t line = 0;
+    enum di_err err = text_file_read(path, BASELINE_MAX, &text);
+
+    if (err == DI_OK)
+        err = baseline_init(&c->baseline, text, &line);
+    if (err == DI_INVALID && line > 0)
+        return events_fail(c->events, CLI_EXIT_USAGE, hint, "this is no line of a baseline",
+                           "%.200s:%zu", path, line);
+    if (err != DI_OK)
+        return events_fail(c->events, CLI_EXIT_OPEN, hint, cli_unreadable(err),
+                           "cannot read %.200s", path);
+    return CLI_EXIT_OK;
 }
 
 enum cli_exit cmd_check(struct where *w, struct events *e)
 {
+    const struct options *o = w->options;
     struct check c = {.events = e};
     enum cli_exit code = CLI_EXIT_OK;
-    size_t files = 0;
 
+    (void)options_parse_format(options_text(o, OPT_FORMAT), &c.format);
+    if (e->json && o->set[OPT_FORMAT].source != SOURCE_LINE)
+        c.format = FORMAT_JSON;
+    events_configure(e, c.format == FORMAT_JSON, e->level);
     buf_init(&c.paths, EVENTS_RESULT_MAX);
     buf_init(&c.findings, EVENTS_RESULT_MAX);
-    c.code = source_files_read(w, e, add_file, &c, &files);
+    /* A new baseline lists all findings, and the shell may have emptied the old one already. */
+    if (options_text(o, OPT_BASELINE) != NULL && c.format != FORMAT_BASELINE)
+        code = load_baseline(&c, options_text(o, OPT_BASELINE));
+    if (code == CLI_EXIT_OK)
+        c.code = source_files_read(w, e, add_file, &c, &c.files);
     if (c.count > 0)
         code = inquiry_run(w, e, check_all, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
-        code = print(&c, files);
+        code = print(&c);
     free(c.cited);
+    baseline_fini(&c.baseline);
     buf_fini(&c.findings);
     buf_fini(&c.paths);
-    return code;
+    return signals_exit_or(code);
 }

@@ -1,11 +1,15 @@
-/* See source_files.h. */
+/* Walks the folders, decides what to skip, and reads the rest as text. Main thread. */
 #include "source_files.h"
 
+#include "git_files.h"
 #include "p2pdi/front/console/signals.h"
+#include "source_text.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -18,10 +22,19 @@ struct walk {
     struct events *events;
     source_file_fn *visit;
     void *arg;
-    struct stat library;
-    struct buf text;
-    size_t count;
+    struct slice excluded; /* patterns between commas; p may be NULL */
+    bool asks_git;
+    struct stat libraries[2];
+    size_t top; /* where a path begins below the folder that the user has named */
+    struct buf bytes, text;
+    struct source_counts counts;
     enum cli_exit code;
+};
+
+/* What git has said about a folder. */
+struct checkout {
+    struct git_files files;
+    size_t top; /* where a path begins below that folder */
 };
 
 static void fail(struct walk *w, const char *path, const char *why)
@@ -29,46 +42,183 @@ static void fail(struct walk *w, const char *path, const char *why)
     w->code = events_fail(w->events, CLI_EXIT_OPEN, "", why, "cannot read %.230s", path);
 }
 
-static void read_file(struct walk *w, const char *path)
+static void skip(struct walk *w, const char *path, const char *why)
 {
-    /* The flags matter if a link or a pipe has taken the file's place. */
-    const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    bool is_binary = false;
-    ssize_t n = fd < 0 ? -1 : 1;
+    char clean[PATH_MAX];
 
-    buf_clear(&w->text);
-    for (char *room; n > 0 && !is_binary && (room = buf_reserve(&w->text, PIECE)) != NULL;) {
-        n = read(fd, room, PIECE);
-        if (n >= 0) {
-            is_binary = memchr(room, '\0', (size_t)n) != NULL;
-            buf_commit(&w->text, (size_t)n);
-        }
-    }
-    buf_append_char(&w->text, '\0');
-    if (n < 0) {
-        fail(w, path, strerror(errno));
-    } else if (!is_binary && buf_status(&w->text) != DI_OK) {
-        fail(w, path,
-             buf_status(&w->text) == DI_LIMIT ? "it has 256 MiB or more" : di_err_text(DI_NOMEM));
-    } else if (!is_binary) {
-        w->count++;
-        w->visit(w->arg, path, buf_bytes(&w->text));
-    }
-    if (fd >= 0)
-        close(fd);
+    w->counts.skipped++;
+    if (w->events->level != EVENTS_VERBOSE)
+        return;
+    (void)text_clean(clean, sizeof(clean), slice_of(path));
+    events_say(w->events, "skipped %s: %s", clean, why);
 }
 
-/* The longest path that the system takes limits the depth. */
-static void read_folder(struct walk *w, const char *folder) /* NOLINT(misc-no-recursion) */
+/* ---- files ----------------------------------------------------------------------------------- */
+
+/* Reads as read does, but waits for a pipe. A signal ends the file. */
+static ssize_t read_piece(int fd, char *room)
+{
+    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signals_fd(), .events = POLLIN}};
+
+    /* Standard input would block. A pipe with a name would never wake poll without a writer. */
+    for (bool waits = fd == STDIN_FILENO;; waits = true) {
+        if (waits && poll(fds, 2, -1) > 0 && fds[1].revents != 0)
+            return 0;
+
+        const ssize_t n = read(fd, room, PIECE);
+
+        if (n == 0 && !waits && poll(fds, 1, 0) == 0) {
+            errno = EPIPE;
+            return -1;
+        }
+        if (n >= 0 || (errno != EAGAIN && errno != EINTR))
+            return n;
+    }
+}
+
+static void read_open_file(struct walk *w, const char *path, int fd)
+{
+    size_t judged = 0; /* the bytes are judged whenever they have doubled */
+
+    buf_clear(&w->bytes);
+    for (ssize_t n = 1; n > 0;) {
+        char *room = buf_reserve(&w->bytes, PIECE);
+
+        n = room != NULL ? read_piece(fd, room) : 0;
+        if (n < 0) {
+            fail(w, path, errno == EPIPE ? "nothing writes to this pipe" : strerror(errno));
+            return;
+        }
+        if (n > 0)
+            buf_commit(&w->bytes, (size_t)n);
+        if (w->bytes.len == judged || (n > 0 && w->bytes.len < 2 * judged))
+            continue;
+        judged = w->bytes.len;
+        if (source_is_binary((struct slice){buf_bytes(&w->bytes), judged})) {
+            skip(w, path, "it is binary");
+            return;
+        }
+    }
+
+    const struct buf *text =
+        buf_status(&w->bytes) == DI_OK ? source_text_make(&w->bytes, &w->text) : &w->bytes;
+
+    if (buf_status(text) != DI_OK) {
+        fail(w, path,
+             buf_status(text) == DI_LIMIT ? "it has 256 MiB or more" : di_err_text(DI_NOMEM));
+        return;
+    }
+    w->counts.read++;
+    w->visit(w->arg, path, buf_bytes(text));
+}
+
+static void read_file(struct walk *w, const char *path, int flags)
+{
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | flags);
+
+    if (fd < 0) {
+        fail(w, path, strerror(errno));
+        return;
+    }
+    read_open_file(w, path, fd);
+    close(fd);
+}
+
+/* main has put /dev/null in the place of an input that is closed, or that a background job lacks. */
+static void read_input(struct walk *w, const char *path)
+{
+    struct stat st;
+
+    if (fstat(STDIN_FILENO, &st) == 0 && S_ISCHR(st.st_mode) && isatty(STDIN_FILENO) == 0)
+        fail(w, path, "standard input is closed, or a device such as /dev/null");
+    else
+        read_open_file(w, path, STDIN_FILENO);
+}
+
+/* ---- folders --------------------------------------------------------------------------------- */
+
+/*
+ * A pattern without a slash is for a name. One that begins with "./" or "/" is for the whole path, as
+ * it is printed or below the named folder. Any other is for the end of the path.
+ */
+static bool matches(const struct walk *w, struct slice given, const char *path)
+{
+    char pattern[PATH_MAX];
+
+    while (given.n > 1 && given.p[given.n - 1] == '/')
+        given.n--;
+    snprintf(pattern, sizeof(pattern), "%.*s", (int)given.n, given.p);
+
+    const char *slash = strchr(pattern, '/');
+
+    if (slash == NULL)
+        return fnmatch(pattern, strrchr(path, '/') + 1, 0) == 0;
+    if (fnmatch(pattern, path, 0) == 0)
+        return true;
+    if (slash == pattern || strncmp(pattern, "./", 2) == 0)
+        return fnmatch(slash + 1, path, 0) == 0 || fnmatch(slash + 1, path + w->top, 0) == 0;
+    for (const char *s = strchr(path, '/'); s != NULL; s = strchr(s + 1, '/'))
+        if (fnmatch(pattern, s + 1, 0) == 0)
+            return true;
+    return false;
+}
+
+/* Returns why an entry of a folder is skipped; NULL: it is read. */
+static const char *why_skipped(const struct walk *w, const struct checkout *git, const char *path,
+                               const struct stat *st)
+{
+    char below[PATH_MAX + 1];
+
+    snprintf(below, sizeof(below), "%s%s", path + git->top, S_ISDIR(st->st_mode) ? "/" : "");
+    for (struct slice rest = w->excluded; rest.p != NULL;)
+        if (matches(w, slice_trim(slice_split(rest, ',', &rest)), path))
+            return "--exclude names it";
+    if (git_ignores(&git->files, below))
+        return "git ignores it";
+    if (S_ISREG(st->st_mode))
+        return NULL;
+    if (!S_ISDIR(st->st_mode))
+        return S_ISLNK(st->st_mode) ? "it is a link" : "it is no regular file";
+    if (strrchr(path, '/')[1] == '.' && !git_tracks_below(&git->files, below))
+        return "it is hidden";
+    for (size_t i = 0; i < 2; i++)
+        if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)
+            return "it is the library";
+    return NULL;
+}
+
+static void ask_git(struct walk *w, const char *folder, struct git_files *out)
+{
+    const enum di_err err = git_files_ask(folder, out);
+    char clean[200], sentence[300];
+
+    if (err == DI_OK || err == DI_NOT_FOUND || signals_exit_code() != 0)
+        return;
+    (void)text_clean(clean, sizeof(clean), slice_of(folder));
+    snprintf(sentence, sizeof(sentence),
+             "`git ls-files` fails in %s, so what git ignores there is read, too", clean);
+    events_gap(w->events, sentence);
+}
+
+/* outer: NULL if the user has named the folder. The longest path of the system limits the depth. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void read_folder(struct walk *w, const char *folder, const struct checkout *outer)
 {
     struct dirent **names = NULL;
-    const int count = scandir(folder, &names, NULL, alphasort);
     const char *slash = folder[strlen(folder) - 1] == '/' ? "" : "/";
+    struct checkout own = {.top = strlen(folder) + strlen(slash)};
+    const bool is_checkout = w->asks_git && git_is_checkout(folder, outer == NULL);
+    const struct checkout *git = is_checkout || outer == NULL ? &own : outer;
+    const int count = scandir(folder, &names, NULL, alphasort);
 
+    if (outer == NULL)
+        w->top = own.top;
     if (count < 0)
         fail(w, folder, strerror(errno));
+    else if (is_checkout)
+        ask_git(w, folder, &own.files);
     for (int i = 0; i < count; free(names[i++])) {
-        const char *name = names[i]->d_name;
+        const char *name = names[i]->d_name, *why;
         char *path = NULL;
         struct stat st;
 
@@ -80,41 +230,46 @@ static void read_folder(struct walk *w, const char *folder) /* NOLINT(misc-no-re
         }
         if (lstat(path, &st) != 0)
             fail(w, path, strerror(errno));
-        else if (S_ISREG(st.st_mode))
-            read_file(w, path);
-        else if (S_ISDIR(st.st_mode) && name[0] != '.' &&
-                 (st.st_dev != w->library.st_dev || st.st_ino != w->library.st_ino))
-            read_folder(w, path);
+        else if ((why = why_skipped(w, git, path, &st)) != NULL)
+            skip(w, path, why);
+        else if (S_ISDIR(st.st_mode))
+            read_folder(w, path, git);
+        else
+            read_file(w, path, O_NOFOLLOW); /* a link may have taken the file's place */
         free(path);
     }
     free((void *)names);
+    git_files_fini(&own.files);
 }
 
 enum cli_exit source_files_read(const struct where *where, struct events *e, source_file_fn *visit,
-                                void *arg, size_t *count)
+                                void *arg, struct source_counts *counts)
 {
-    struct walk w = {.events = e, .visit = visit, .arg = arg};
-    int skipped = 0;
+    const struct options *o = where->options;
+    struct walk w = {
+        .events = e, .visit = visit, .arg = arg, .asks_git = !options_flag(o, OPT_NO_IGNORE)};
 
-    (void)stat(where->library, &w.library);
+    if (options_text(o, OPT_EXCLUDE) != NULL)
+        w.excluded = slice_of(options_text(o, OPT_EXCLUDE));
+    (void)stat(where->library, &w.libraries[0]);
+    if (where->second != NULL)
+        (void)stat(where->second, &w.libraries[1]);
+    buf_init(&w.bytes, TEXT_MAX);
     buf_init(&w.text, TEXT_MAX);
-    for (int i = 0; i < where->options->arg_count && signals_exit_code() == 0; i++) {
-        const char *path = where->options->args[i];
+    for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {
+        const char *path = o->args[i];
         struct stat st;
 
-        if (lstat(path, &st) != 0)
-            fail(&w, path, strerror(errno));
-        else if (S_ISDIR(st.st_mode))
-            read_folder(&w, path);
-        else if (S_ISREG(st.st_mode))
-            read_file(&w, path);
-        else if (++skipped ==
-                 where->options->arg_count) /* a link among the names of "*" is no failure */
-            fail(&w, path, "only regular files and folders are read, and no link is followed");
+        /* /dev/stdin cannot be opened if it is a socket. */
+        if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0)
+            read_input(&w, path);
+        else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+            read_folder(&w, path, NULL);
         else
-            events_say(e, "p2pdi: %.200s is skipped: it is no regular file or folder", path);
+            read_file(&w, path, 0);
     }
     buf_fini(&w.text);
-    *count = w.count;
+    buf_fini(&w.bytes);
+    *counts = w.counts;
     return w.code;
 }

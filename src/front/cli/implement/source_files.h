@@ -4,14 +4,22 @@
 
 #include "p2pdi/front/cli/commands.h"
 
+/* The path of standard input is "-". */
 typedef void source_file_fn(void *arg, const char *path, const char *text);
 
+struct source_counts {
+    size_t read;
+    size_t skipped; /* a folder counts once */
+};
+
 /*
- * Visits the regular files in the order of their names, and counts them. It follows no link, and
- * skips binary files, hidden folders and the library. It reports what it cannot read, goes on, and
- * then returns CLI_EXIT_OPEN. A signal ends it.
+ * Visits what the arguments name, whatever it is, and the regular files in their folders in the order
+ * of their names. In a folder it follows no link, and skips what git ignores, what --exclude names,
+ * the library, and hidden folders without tracked files. It skips binary files everywhere. -v lists
+ * what it skips. It reports what it cannot read, goes on, and then returns CLI_EXIT_OPEN. A signal
+ * ends it.
  */
-enum cli_exit source_files_read(const struct where *w, struct events *e, source_file_fn *visit,
-                                void *arg, size_t *count) DI_MUST_CHECK;
+enum cli_exit source_files_read(const struct where *where, struct events *e, source_file_fn *visit,
+                                void *arg, struct source_counts *counts) DI_MUST_CHECK;
 
 #endif

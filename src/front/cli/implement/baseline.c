@@ -1,0 +1,98 @@
+/* Writes and reads baselines, and matches findings with their lines. Pure. */
+#include "baseline.h"
+
+#include "p2pdi/common/base/sha256.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define HASH_DIGITS 8
+#define NEAR 80 /* bytes of a long line that count on each side */
+
+struct baseline_use {
+    bool is_used;
+    size_t passed[2]; /* so many lines from here on are known to be used; without and with hash */
+};
+
+bool baseline_is(const char *text)
+{
+    const size_t n = sizeof(BASELINE_HEAD) - 2;
+
+    return strncmp(text, BASELINE_HEAD, n) == 0 && strchr("\r\n", text[n]) != NULL;
+}
+
+static bool is_good(struct slice line)
+{
+    struct slice word = {0};
+    size_t words = 0;
+
+    if (line.n == 0 || line.p[0] == '#')
+        return true;
+    for (; line.p != NULL; words++)
+        word = slice_split(line, ' ', &line);
+    return words == 4 && word.n == HASH_DIGITS && strspn(word.p, "0123456789abcdef") == word.n;
+}
+
+enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
+{
+    struct slice rest = slice_of(text);
+    bool is_baseline = baseline_is(text);
+
+    for (*line = 1; is_baseline && rest.p != NULL; *line += is_baseline ? 1 : 0)
+        is_baseline = is_good(slice_split(rest, '\n', &rest));
+
+    const enum di_err err = sorted_lines_init(&b->lines, text, strlen(text), '\n');
+
+    b->uses = calloc(b->lines.count + 1, sizeof(*b->uses));
+    if (err != DI_OK || b->uses == NULL)
+        return DI_NOMEM;
+    return is_baseline ? DI_OK : DI_INVALID;
+}
+
+void baseline_fini(struct baseline *b)
+{
+    sorted_lines_fini(&b->lines);
+    free(b->uses);
+    b->uses = NULL;
+}
+
+uint32_t baseline_hash(const char *text, size_t offset)
+{
+    const char *at = text + offset, *s = at;
+    char bytes[2 * NEAR];
+    size_t len = 0;
+    struct sha256 hash;
+
+    while (s > text && at - s < NEAR && s[-1] != '\n')
+        s--;
+    for (; *s != '\0' && *s != '\n' && s - at < NEAR; s++)
+        if ((uint8_t)*s > ' ')
+            bytes[len++] = *s;
+    sha256_of(bytes, len, &hash);
+    return (uint32_t)hash.byte[0] << 24 | (uint32_t)hash.byte[1] << 16 |
+           (uint32_t)hash.byte[2] << 8 | hash.byte[3];
+}
+
+void baseline_append(struct buf *out, const struct finding *f)
+{
+    finding_append_uri(out, f->name);
+    buf_printf(out, " %s %u%s%s %08x\n", finding_kind_name(f->kind), f->rfc,
+               f->section[0] != '\0' ? "#" : "", f->section, f->hash);
+}
+
+bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
+{
+    const struct slice start = {line.p, line.n - 1 - (needs_hash ? 0 : HASH_DIGITS)};
+    const size_t first = sorted_lines_find(&b->lines, start);
+
+    while (b->uses != NULL &&
+           sorted_lines_begin(&b->lines, first + b->uses[first].passed[needs_hash], start)) {
+        struct baseline_use *use = &b->uses[first + b->uses[first].passed[needs_hash]++];
+
+        if (!use->is_used) {
+            use->is_used = true;
+            return true;
+        }
+    }
+    return false;
+}

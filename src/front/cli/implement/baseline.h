@@ -1,0 +1,40 @@
+/*
+ * The findings that a project has accepted. Pure. Behind BASELINE_HEAD each has a line:
+ *
+ *     src/http.c obsolete 7231#6.5.1 4f1c09ab
+ *
+ * The file is written as in a URI. The last word is a hash of the citation's line. Nothing in it
+ * changes if that line moves, or if the index names another successor or erratum.
+ */
+#ifndef P2PDI_CLI_BASELINE_H
+#define P2PDI_CLI_BASELINE_H
+
+#include "finding.h"
+#include "sorted_lines.h"
+
+#define BASELINE_HEAD "# p2pdi check: baseline 1\n"
+
+/* Zeroed, it accepts nothing. */
+struct baseline {
+    struct sorted_lines lines;
+    struct baseline_use *uses; /* one for each line */
+};
+
+/* Does the text begin as a baseline does? */
+bool baseline_is(const char *text);
+/*
+ * Takes the text. DI_INVALID: *line, from 1, is not as in a baseline. Call baseline_fini in any case.
+ */
+enum di_err baseline_init(struct baseline *b, char *text, size_t *line) DI_MUST_CHECK;
+void baseline_fini(struct baseline *b);
+/* Returns the hash of the line around that offset. Its blanks do not count. */
+uint32_t baseline_hash(const char *text, size_t offset);
+void baseline_append(struct buf *out, const struct finding *f);
+/*
+ * Is there an unused line like this one of baseline_append? It is used then. Ask for all findings with
+ * needs_hash first, and then for the rest without. So an edited line stays accepted, and of two
+ * citations of the same section the new one is reported.
+ */
+bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
+
+#endif

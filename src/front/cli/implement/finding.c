@@ -1,0 +1,140 @@
+/* Writes a finding of `check` in each of its forms. Pure. */
+#include "finding.h"
+
+#include "p2pdi/front/console/event_format.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/version.h"
+#include "p2pdi/common/html/html.h"
+
+#define SENTENCE_MAX ((size_t)64 << 10)
+
+static const struct {
+    const char *name, *level, *meaning;
+} kinds[] = {
+#define X(KIND, name, level, meaning) {name, level, meaning},
+    FINDING_MAP(X)
+#undef X
+        {"unknown", "", ""}};
+
+const char *finding_kind_name(enum finding_kind kind)
+{
+    return kinds[kind].name;
+}
+
+void finding_append_uri(struct buf *out, const char *path)
+{
+    buf_append_str(out, path[0] == '/' ? "file://" : "");
+    for (struct slice rest = slice_of(path); rest.p != NULL;) {
+        html_url_part(out, slice_split(rest, '/', &rest));
+        buf_append_str(out, rest.p != NULL ? "/" : "");
+    }
+}
+
+static void append_sentence(struct buf *out, const struct finding *f)
+{
+    const bool is_obsolete = f->notes->current.count > 0;
+
+    buf_printf(out, "RFC %u", f->rfc);
+    if (f->section[0] != '\0')
+        buf_printf(out, " %s %s", text_is_digit(f->section[0]) ? "section" : "appendix",
+                   f->section);
+    buf_append_str(out, f->kind == FINDING_NOT_ISSUED ? " was never issued" : "");
+    if (f->kind == FINDING_NO_SECTION)
+        buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
+    if (is_obsolete) {
+        buf_append_str(out, " is obsolete; in force: ");
+        if (f->successor != NULL)
+            buf_printf(out, "%u#%s %s (found by comparing the texts)", f->successor->rfc,
+                       f->successor->section, f->successor->title);
+        else
+            rfc_notes_list(out, &f->notes->current);
+    } else if (f->errata.count > 0) {
+        buf_printf(out, " has %s",
+                   f->errata.count == 1 ? "a verified technical erratum:"
+                                        : "verified technical errata:");
+        for (size_t i = 0; i < f->errata.count; i++)
+            buf_printf(out, "%s %u", i > 0 ? "," : "", f->errata.at[i]);
+    }
+    buf_append_str(out, f->is_unchecked ? " (unchecked)" : "");
+}
+
+void finding_append_line(struct buf *out, const struct finding *f)
+{
+    event_append_clean(out, slice_of(f->path));
+    buf_printf(out, ":%zu: ", f->line);
+    append_sentence(out, f);
+    buf_append_char(out, '\n');
+}
+
+void finding_append_event(struct buf *out, const struct finding *f, int64_t since_start_us)
+{
+    event_json_begin(out, "finding", since_start_us);
+    json_text(out, "file", f->path);
+    json_u64(out, "line", f->line);
+    json_u64(out, "rfc", f->rfc);
+    json_text(out, "section", f->section);
+    json_text(out, "kind", kinds[f->kind].name);
+    json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
+    if (f->successor != NULL) {
+        json_object_begin(out, "successor");
+        json_u64(out, "rfc", f->successor->rfc);
+        json_text(out, "section", f->successor->section);
+        json_text(out, "title", f->successor->title);
+        json_object_end(out);
+    }
+    json_numbers(out, "errata", f->errata.at, f->errata.count);
+    if (f->is_unchecked)
+        json_bool(out, "unchecked", true);
+    event_json_end(out);
+}
+
+/* ---- SARIF ----------------------------------------------------------------------------------- */
+
+static void write_message(struct buf *out, const char *key, struct slice text)
+{
+    json_object_begin(out, key);
+    json_slice(out, "text", text);
+    json_object_end(out);
+}
+
+void finding_begin_sarif(struct buf *out)
+{
+    buf_append_str(out,
+                   "{\"version\":\"2.1.0\",\"$schema\":\"https://docs.oasis-open.org/sarif/sarif/"
+                   "v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json\",\"runs\":[{\"tool\":{");
+    json_object_begin(out, "driver");
+    json_text(out, "name", "p2pdi");
+    json_text(out, "version", p2pdi_version());
+    json_array_begin(out, "rules");
+    for (enum finding_kind k = 0; k < FINDING_UNKNOWN; k++) {
+        json_object_begin(out, NULL);
+        json_text(out, "id", kinds[k].name);
+        write_message(out, "shortDescription", slice_of(kinds[k].meaning));
+        json_object_end(out);
+    }
+    buf_append_str(out, "]}},\"results\":[\n");
+}
+
+void finding_append_sarif(struct buf *out, const struct finding *f)
+{
+    struct buf sentence;
+
+    buf_init(&sentence, SENTENCE_MAX);
+    append_sentence(&sentence, f);
+    buf_append_char(out, '{');
+    json_text(out, "ruleId", kinds[f->kind].name);
+    json_text(out, "level", kinds[f->kind].level);
+    write_message(out, "message", (struct slice){buf_bytes(&sentence), sentence.len});
+    buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
+    finding_append_uri(out, f->name);
+    buf_printf(out, "\"},\"region\":{\"startLine\":%zu}}}]}\n", f->line);
+    buf_fini(&sentence);
+}
+
+void finding_end_sarif(struct buf *out, bool is_whole)
+{
+    buf_append_str(out, "],\"invocations\":[{");
+    json_bool(out, "executionSuccessful", is_whole);
+    buf_append_str(out, "}]}]}\n");
+}

@@ -1,0 +1,50 @@
+/* A citation that needs attention, as a line for people, as an event, and in SARIF. Pure. */
+#ifndef P2PDI_CLI_FINDING_H
+#define P2PDI_CLI_FINDING_H
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/number_set.h"
+#include "p2pdi/rfc/findings.h"
+
+/* X(KIND, name, level in SARIF, meaning) */
+#define FINDING_MAP(X)                                                                             \
+    X(OBSOLETE, "obsolete", "warning", "The cited RFC is obsolete.")                               \
+    X(NO_SECTION, "no_section", "error", "The cited section does not exist.")                      \
+    X(ERRATUM, "erratum", "warning", "The cited section has a verified technical erratum.")        \
+    X(NOT_ISSUED, "not_issued", "error", "The cited RFC was never issued.")
+
+enum finding_kind {
+#define X(KIND, ...) FINDING_##KIND,
+    FINDING_MAP(X)
+#undef X
+        FINDING_UNKNOWN, /* the index does not list the RFC: an error, unless a baseline accepts it */
+    FINDING_NONE
+};
+
+struct finding {
+    const char *path; /* as the user has named it */
+    const char *name; /* from the working directory, if the file is below that */
+    size_t line;
+    uint32_t hash; /* of that line */
+    uint32_t rfc;
+    char section[RFC_SECTION_SIZE];
+    enum finding_kind kind;
+    const struct rfc_notes *notes;
+    const struct rfc_finding *successor; /* may be NULL */
+    struct number_set errata;
+    bool is_unchecked;
+};
+
+const char *finding_kind_name(enum finding_kind kind);
+/* Appends a path with all bytes encoded that are no part of a plain URI. */
+void finding_append_uri(struct buf *out, const char *path);
+void finding_append_line(struct buf *out, const struct finding *f);
+void finding_append_event(struct buf *out, const struct finding *f, int64_t since_start_us);
+
+/* A log of SARIF 2.1.0 is its beginning, results with commas between them, and its end. */
+void finding_begin_sarif(struct buf *out);
+void finding_append_sarif(struct buf *out, const struct finding *f);
+/* is_whole: everything was checked. */
+void finding_end_sarif(struct buf *out, bool is_whole);
+
+#endif

@@ -1,0 +1,77 @@
+/* Tells binary files from texts, and decodes these. Pure. */
+#include "source_text.h"
+
+#include "p2pdi/common/base/text_file.h"
+
+#include <endian.h>
+#include <string.h>
+
+#define PADDING 8 /* so many NULs in a row are in no text, not even in UTF-32 */
+#define UTF32_LE SLICE("\xff\xfe\0\0")
+#define UTF32_BE SLICE("\0\0\xfe\xff")
+
+/* Does it begin as UTF-16 or UTF-32 does? Its text may then have any byte. */
+static bool is_wide(struct slice s)
+{
+    size_t alternating = 1;
+
+    while (alternating < s.n && (s.p[alternating] == '\0') != (s.p[alternating - 1] == '\0'))
+        alternating++;
+    return alternating >= PADDING || slice_starts_with(s, SLICE("\xff\xfe")) ||
+           slice_starts_with(s, SLICE("\xfe\xff")) || slice_starts_with(s, UTF32_BE);
+}
+
+/* A NUL alone does not make a file binary: UTF-16 may lack its mark, and a string may have one. */
+bool source_is_binary(struct slice s)
+{
+    const bool has_any_byte = is_wide(s);
+    size_t nuls = 0;
+
+    if (memchr(s.p, '\0', s.n) == NULL)
+        return false;
+    for (size_t i = 0; i < s.n; i++) {
+        const uint8_t c = (uint8_t)s.p[i];
+
+        nuls = c == 0 ? nuls + 1 : 0;
+        if (nuls == PADDING || (c < ' ' && !has_any_byte && strchr("\t\n\v\f\r\x1b", c) == NULL))
+            return true;
+    }
+    return false;
+}
+
+static void decode(struct slice s, struct buf *out)
+{
+    const bool is_big = slice_starts_with(s, UTF32_BE);
+
+    if (is_big || slice_starts_with(s, UTF32_LE)) {
+        for (size_t at = 4; at + 4 <= s.n; at += 4) {
+            uint32_t c = 0;
+
+            memcpy(&c, s.p + at, sizeof(c));
+            text_append_utf8(out, (is_big ? be32toh(c) : le32toh(c)) % 0x110000);
+        }
+    } else if (is_wide(s)) {
+        (void)text_decode(&(struct text_decoder){0}, s, true, out);
+    } else {
+        buf_append(out, s.p, s.n);
+    }
+}
+
+const struct buf *source_text_make(struct buf *bytes, struct buf *spare)
+{
+    struct buf *text = bytes;
+
+    if (memchr(buf_bytes(bytes), '\0', bytes->len) != NULL) {
+        size_t len = 0;
+
+        text = spare;
+        buf_clear(text);
+        decode((struct slice){buf_bytes(bytes), bytes->len}, text);
+        for (size_t i = 0; i < text->len; i++)
+            if (text->data[i] != '\0')
+                text->data[len++] = text->data[i];
+        text->len = len;
+    }
+    buf_append_char(text, '\0');
+    return text;
+}
