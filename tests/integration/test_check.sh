@@ -130,6 +130,7 @@ sed -i 's/RFC8602/RFC8601/g' hiding.rfcs/errata.json
 expect 1 hiding check corrected --share hiding.rfcs --classic --trust "$signer"
 echo 'RFC 8603' >listed
 expect 0 listed check listed "${own[@]}"
+expect 0 listed check listed "${own[@]}" --trust "$signer"
 expect 4 textless check textless "${own[@]}"
 expect 6 missing check nothing src "${own[@]}"
 diff wanted missing.log

@@ -121,6 +121,16 @@ ended m 0
 [[ ! -s m.log ]] || fail 'the server has said more than its answers'
 has m.err PQUERY
 
+# A call that has to index tells how far it is, if the client asks for that.
+request 1 search '{"query":"capsule"},"_meta":{"progressToken":"t"}' |
+    timeout "$patience" "$P2PDI" mcp "${here[@]}" --state "$work/progress.state" >progress.log
+python3 - <<'END'
+import json
+*notes, answer = map(json.loads, open("progress.log"))
+done = [n["params"]["progress"] for n in notes if n["params"]["progressToken"] == "t" and n["params"]["total"] == 3]
+assert done and done == sorted(set(done)) and len(done) == len(notes) and answer["id"] == 1, notes
+END
+
 # It finds a library that is filled after its start.
 start late mcp --rs "$rs" --state "$work/late.state"
 call late read '{"rfc":30}' '"isError":true'

@@ -47,6 +47,8 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct inquiry *q = arg;
     const int64_t now_us = clock_mono_us();
+    if (q->progress != NULL)
+        q->progress(q->cancelled_arg, done, total);
     if (total < MANY_TEXTS || q->is_cancelled != NULL)
         return;
     if (q->start_us == 0) {

@@ -82,7 +82,7 @@ static enum di_err add_citers(struct consult *c, struct consult_rfc *doc)
 static enum di_err add_notes(struct consult *c, struct consult_rfc *doc)
 {
     const enum di_err err = consult_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
-    if (!cards_is_listed(doc->rfc))
+    if ((doc->shown != NULL || (doc->parts & CONSULT_BYTES) != 0) && !cards_is_listed(doc->rfc))
         c->lacks->unlisted = doc->rfc;
     return err;
 }

@@ -24,7 +24,8 @@ struct inquiry {
     const struct inquiry_screen *screen; /* the command sets it: nothing may be printed */
     /* The command sets these if a program asks, which may give up. Long waits are not named then. */
     bool (*is_cancelled)(void *arg);
-    void *cancelled_arg;
+    void (*progress)(void *arg, size_t done, size_t total); /* of the indexing; may be NULL */
+    void *cancelled_arg;                                    /* for both */
     bool has_looked; /* for peers; a command that knows them sets both this and the next */
     struct peer_table peers;
     bool has_server;       /* it has told the peers, perhaps earlier */

@@ -61,6 +61,13 @@ static bool is_cancelled(void *arg)
     return s->is_gone || s->session.running == NULL;
 }
 
+static void on_progress(void *arg, size_t done, size_t total)
+{
+    struct server *s = arg;
+    mcp_session_progress(&s->session, done, total);
+    exchange(s, false);
+}
+
 /* The lines of --trace and -v are for the user, all others for the assistant. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
@@ -77,6 +84,7 @@ static enum di_err ask(struct inquiry *in, void *arg)
 {
     struct server *s = arg;
     in->is_cancelled = is_cancelled;
+    in->progress = on_progress;
     in->cancelled_arg = s;
     return mcp_answer(in, &s->call, &s->text, &s->code);
 }
