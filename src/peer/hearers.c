@@ -13,22 +13,26 @@
 #define SERVER_US (800 * CLOCK_US_PER_MS)
 
 struct hearers {
-    struct registrar *registrar;
+    struct peer *peer;
     int64_t since_us;
     bool (*visit)(void *arg, const struct wire_peer_row *row);
     void *arg;
+    bool has_left_out;
 };
 
 static bool pass_if_named(void *arg, const struct wire_peer_row *row)
 {
-    const struct hearers *h = arg;
-    return !registrar_names(h->registrar, &row->addr, h->since_us) || h->visit(h->arg, row);
+    struct hearers *h = arg;
+    const bool may_hear = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
+                          registrar_names(h->peer->registrar, &row->addr, h->since_us);
+    h->has_left_out |= !may_hear;
+    return !may_hear || h->visit(h->arg, row);
 }
 
 bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *arg)
 {
-    struct hearers h = {p->registrar, clock_mono_us(), visit, arg};
+    struct hearers h = {p, clock_mono_us(), visit, arg, false};
     const struct patience patience = {.deadline_us = h.since_us + SERVER_US,
                                       .waker = p->env.stop.waker};
     bool changed = false;
@@ -38,8 +42,8 @@ bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wir
         neighbours_walk(p->neighbours, visit, arg);
         return true;
     }
-    if (neighbours_refresh(p->neighbours, &patience, false, &changed) != DI_OK)
-        return neighbours_active(p->neighbours) == 0; /* then nobody is left out */
+    registrar_want_whole_lists(p->registrar);
+    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed); /* else it names nobody */
     neighbours_walk(p->neighbours, pass_if_named, &h);
-    return true;
+    return !h.has_left_out;
 }

@@ -17,6 +17,8 @@ bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
 
     while ((n = scan_word(anchor, "rfc.|section|appendix|sec|\xc2\xa7|-|.| ")) > 0)
         anchor += n;
+    if (anchor[0] == 's' && text_is_digit(anchor[1])) /* "s8.3" */
+        anchor++;
     snprintf(upper, sizeof(upper), "%s", anchor);
     for (char *s = upper; *s != '\0'; s++)
         *s = (char)(is_lower(*s) ? *s - 'a' + 'A' : *s);

@@ -13,13 +13,16 @@ for number in 8609 8610; do document stick "$number"; done
 echo '   Marmalade is spread.' >>stick/rfc8610.txt
 signer librarian
 sign stick
+expect 0 update update --from stick --share home/shelf
+echo "trust = $signer" >"$XDG_CONFIG_HOME/p2pdi/config" # no command has seen this file
+boxed 0 early status
+has early.log 'whom --trust names'
 expect 0 key key new
 start_rs rs
 printf 'rs = %s\ntrust = %s\n' "$rs" "$signer" >"$XDG_CONFIG_HOME/p2pdi/config"
 document b.rfcs 8700
 start_peer b --trust none
 offer b 1
-expect 0 update update --from stick --share home/shelf
 
 echo "the library, the key and trust are found together"
 boxed 0 found search marmalade
@@ -41,9 +44,12 @@ boxed 0 listed ls 8609
     curl -fsS --noproxy '*' "$(field url)search?q=marmalade" >page.html; kill -TERM "${pid[page]}" && ended page 143)
 has page.html 'read/8610'
 
-echo "one that lacks a text says so"
+echo "a small library is indexed in memory, and a larger one says what its index lacks"
 chmod u+w home/shelf
 document home/shelf 8611
+boxed 0 few search 8611 --unlisted
+has few.log 'RFC 8611'
+for number in {100..150}; do document home/shelf "$number" 1; done
 boxed 0 partial search marmalade --unlisted
 has partial.log 'RFC 8610'
 has partial.err 'not in the search index, which cannot be written'

@@ -129,7 +129,7 @@ void peer_walk_peers(struct peer *p, bool (*visit)(void *arg, const struct wire_
                      void *arg);
 /*
  * Visits only the peers that may hear what the user has typed (docs/SECURITY.md). Without a key it asks
- * the servers first, and returns false if none answers.
+ * the servers first, and returns false if it leaves some out.
  */
 bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *arg);

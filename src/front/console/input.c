@@ -145,7 +145,7 @@ bool input_agrees(bool by_default)
 {
     struct input in;
     struct slice line;
-    bool agrees = false;
+    bool agrees = by_default;
 
     input_init(&in, true);
     if (input_line(&in, &line) == INPUT_LINE) {

@@ -263,7 +263,8 @@ static const char *about_library(const struct inquiry *q, const struct consult_g
 
 enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
 {
-    const char *library = q->where->library, *peers = "", *hint = "";
+    const char *library = q->where->library, *second = q->where->second;
+    const char *peers = "", *hint = "";
     char why[sizeof q->server.why];
     if (has_nothing(q, gaps)) {
         events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
@@ -277,8 +278,9 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps,
         hint = "the same command in a moment";
     else if (!gaps->has_texts)
         hint = "p2pdi get all";
-    (void)snprintf(why, sizeof why, "the library %.200s %s%s", library, about_library(q, gaps),
-                   peers);
+    (void)snprintf(why, sizeof why, "the library %.100s%s%.100s%s %s%s", library,
+                   second != NULL ? " (with " : "", second != NULL ? second : "",
+                   second != NULL ? ")" : "", about_library(q, gaps), peers);
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
 }
 

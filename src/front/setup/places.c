@@ -178,7 +178,7 @@ void places_note(const struct options *o)
     for (enum place p = 0; p < PLACE_COUNT; p++) {
         now[p] = is_given[p] ? moved_to(p) : before.lines[p];
         /* A try with an empty directory does not replace the user's own. */
-        if (*now[p] != '\0' && !is_in_use(p, now[p]))
+        if (*now[p] != '\0' && *before.lines[p] != '\0' && !is_in_use(p, now[p]))
             now[p] = before.lines[p];
     }
 
@@ -190,8 +190,10 @@ void places_note(const struct options *o)
              is_read ? "" : before.lines[PLACE_COUNT],
              is_read && is_moved && has_file(now[PLACE_CONFIG], "p2pdi/key") ? KEY : "",
              is_read && is_moved && trusts(o, &before) ? TRUST : "");
-    if (!find_note_directory(dir))
-        return;
+    if (!find_note_directory(dir) ||
+        (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
+         !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG])))
+        return; /* there is nothing to find */
     if (strcmp(text, "\n\n") == 0)
         state_note_forget(dir, NOTE);
     else if (!state_note_load(dir, NOTE, old, sizeof(old)) || strcmp(old, text) != 0)

@@ -31,6 +31,7 @@ struct info_question {
     uint32_t rfc;
     bool reads_text;
     struct rfc_info *info;
+    struct consult_library *of_text;
 };
 
 /* Lets the gaps tell why a text that is here was not used. */
@@ -57,6 +58,7 @@ static enum di_err ask_info(struct consult *c, void *arg)
     from.others = is_whole ? NULL : consult_others(c, consult_index_need(l));
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
+    from.second = q->of_text != l && q->of_text->from.cards != NULL ? &q->of_text->from : NULL;
     c->lacks->has_asked_few |= from.others != NULL && c->peer_count > OTHERS_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
@@ -74,8 +76,9 @@ enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
                               struct rfc_info *out)
 {
     out->card.rfc = rfc;
-    consult_turn_to_text(c, rfc, CARDS_ALL);
-    return consult_ask(c, CARDS_ALL, ask_info, &(struct info_question){rfc, reads_text, out});
+    struct consult_library *of_text = consult_turn_to_facts(c, rfc);
+    return consult_ask(c, CARDS_ALL, ask_info,
+                       &(struct info_question){rfc, reads_text, out, of_text});
 }
 
 /* Only a machine without an index asks the peers. */
@@ -336,13 +339,8 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     struct notes_request n = {.rfc = rfc, .notes = out};
     struct rfc_notes heard = {0};
     char path[32];
-    consult_turn_to_index(c, CARDS_ALL);
-    const struct consult_library *asked = c->at;
-    enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
-    if (err == DI_OK && out->year == 0) /* a text may be newer than the index */
-        consult_turn_to_text(c, rfc, CARDS_ALL);
-    if (c->at != asked)
-        err = consult_ask(c, CARDS_ALL, ask_notes, &n);
+    (void)consult_turn_to_facts(c, rfc);
+    const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     c->lacks->has_loose_facts |= n.is_unchecked;
     struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
                            ? NULL

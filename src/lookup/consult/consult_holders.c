@@ -228,10 +228,14 @@ static void note_text(void *arg, uint32_t rfc, const char *name)
 static enum di_err add_library(struct survey *s, const struct consult_library *l)
 {
     struct lack_question q = {s, s->consult->peer_count == 0};
-    if (l->place.library != NULL && !q.has_more)
+    bool are_offered = s->few_count > 0;
+    for (size_t i = 0; i < s->few_count; i++)
+        are_offered &= number_set_has(&s->offered, s->few[i]);
+    if (l->place.library == NULL || are_offered)
+        return DI_OK;
+    if (!q.has_more)
         (void)!library_texts(l->place.library, note_text, NULL, &q);
-    return l->place.library != NULL && q.has_more ? consult_list_own(s->consult, l, on_own, s)
-                                                  : DI_OK;
+    return q.has_more ? consult_list_own(s->consult, l, on_own, s) : DI_OK;
 }
 
 /* ---- the answer ------------------------------------------------------------------------------ */

@@ -93,8 +93,8 @@ void consult_say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 bool consult_has_index(const struct consult_library *l);
 /* Turns to the first library with an rfc-index.txt, else to the first. parts: what is needed. */
 void consult_turn_to_index(struct consult *c, unsigned parts);
-/* Turns to the library that has the text, if possible with an index. Else as above. */
-void consult_turn_to_text(struct consult *c, uint32_t rfc, unsigned parts);
+/* Turns to the library that knows most of an RFC. Returns the one that has its text, if any has. */
+struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc);
 
 /* ---- consult_signed.c ------------------------------------------------------------------------ */
 

@@ -24,26 +24,27 @@ void consult_turn_to_index(struct consult *c, unsigned parts)
         c->at = &all[CONSULT_SIGNED];
 }
 
-static bool has_text(struct consult *c, struct consult_library *l, uint32_t rfc, unsigned parts)
+static struct cards *open_all(struct consult *c, struct consult_library *l)
 {
     c->at = l;
-    return consult_ask(c, parts | CARDS_TEXTS, NULL, NULL) == DI_OK && l->from.cards != NULL &&
-           cards_has_text(l->from.cards, rfc);
+    return consult_ask(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->from.cards : NULL;
 }
 
-/* The text counts more than the index, since it has the sections and the references. */
-void consult_turn_to_text(struct consult *c, uint32_t rfc, unsigned parts)
+/* An index knows more than a text, unless the text is newer. */
+struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc)
 {
-    struct consult_library *first = &c->libraries[CONSULT_FIRST];
-    struct consult_library *second = &c->libraries[CONSULT_SECOND];
-    const bool is_in_first = has_text(c, first, rfc, parts);
-    if (second->place.library != NULL && !(is_in_first && consult_has_index(first)) &&
-        has_text(c, second, rfc, parts) && (!is_in_first || consult_has_index(second)))
-        c->at = second;
-    else if (is_in_first)
-        c->at = first;
-    else
-        consult_turn_to_index(c, parts);
+    struct consult_library *of_text = NULL;
+    struct rfc_card card;
+    for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && of_text == NULL;
+         which++) {
+        struct cards *cards = open_all(c, &c->libraries[which]);
+        of_text = cards != NULL && cards_has_text(cards, rfc) ? c->at : NULL;
+    }
+    consult_turn_to_index(c, CARDS_ALL);
+    if (of_text != NULL && of_text != c->at &&
+        (open_all(c, c->at) == NULL || !cards_get(c->at->from.cards, rfc, &card) || card.year == 0))
+        c->at = of_text;
+    return of_text != NULL ? of_text : c->at;
 }
 
 /* ---- cards ----------------------------------------------------------------------------------- */

@@ -75,7 +75,7 @@ static enum di_err ask_citers(struct consult *c, void *arg)
 
 static enum di_err add_citers(struct consult *c, struct consult_rfc *doc)
 {
-    consult_turn_to_text(c, doc->rfc, CARDS_ALL);
+    (void)consult_turn_to_facts(c, doc->rfc);
     return consult_ask(c, CARDS_ALL, ask_citers, &doc->info);
 }
 

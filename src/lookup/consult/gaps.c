@@ -154,8 +154,8 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     else if (lacks.lacks_index)
         consult_say(g, MISSING "the texts are still being indexed");
     if (lacks.has_kept_words)
-        consult_say(g, MISSING
-                    "no other peer was asked, since the registration server does not answer");
+        consult_say(g, MISSING "some peers were not asked: the registration server does not "
+                               "answer, or this machine has moved");
     if (c->others != NULL)
         say_peers(c, g);
     (void)snprintf(limit, sizeof limit, "only the first %zu MiB are read", INFO_TEXT_MAX >> 20);

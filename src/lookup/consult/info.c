@@ -75,7 +75,7 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
         (s->is_trusting && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
-    return s->skips_text ? DI_OK : read_text(s->cards, info);
+    return s->skips_text ? DI_OK : read_text(s->second != NULL ? s->second->cards : s->cards, info);
 }
 
 /* Takes from a peer's answer what is lacking, and leaves it what to free. */

@@ -10,7 +10,7 @@ struct others;
 struct search {
     struct cards *cards;
     struct fulltext *fulltext;
-    const struct search *second; /* another library here, for search_find */
+    const struct search *second; /* another library here; for search_info, the one with the text */
     struct others *others;       /* others_impl.h */
     bool is_trusting;            /* what peers say is marked as unchecked */
     bool is_partial;             /* the full-text index lacks texts that are here */

@@ -13,7 +13,8 @@
 #define NOTE_CUT "cut"           /* how many rows of `doc` have is_cut */
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
 #define MERGE_PAGES 500                  /* of the index in one transaction */
-#define DEAD_FEW 100                     /* so many dead rows are never a reason to begin anew */
+#define PRIVATE_MAX 50 /* where nothing can be written, fewer texts are indexed in memory */
+#define DEAD_FEW 100   /* so many dead rows are never a reason to begin anew */
 
 /* Give it a new version when rfc_text finds other sections or parts, or findings change. */
 static const struct sqlite_schema schema = {
@@ -40,6 +41,15 @@ static const struct sqlite_schema schema = {
     " PRIMARY KEY (rfc, own, kind, later)) WITHOUT ROWID;",
 };
 
+static bool has_few_texts(struct cards *cards)
+{
+    struct number_set texts = {0};
+    cards_texts(cards, &texts);
+    const bool has_few = texts.count < PRIVATE_MAX;
+    number_set_fini(&texts);
+    return has_few;
+}
+
 enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
 {
     struct fulltext *f = calloc(1, sizeof *f);
@@ -47,6 +57,11 @@ enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
         return DI_NOMEM;
     f->cards = cards;
     db_open(&f->db, cards_place(cards), "search.db", &schema);
+    if ((f->db.is_read_only || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY) &&
+        has_few_texts(cards) && !fulltext_is_complete(f)) {
+        db_close(&f->db);
+        db_open(&f->db, cards_place(cards), NULL, &schema);
+    }
     enum di_err err = f->db.err;
     if (err == DI_OK)
         *out = f;

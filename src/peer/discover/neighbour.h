@@ -31,7 +31,10 @@ struct neighbour {
     bool named;               /* by the user */
     bool distrusted;          /* it sent what it had not announced: it is never used again */
     int64_t expires_us;       /* when the RS's record runs out */
-    uint64_t seen;            /* the last whole list that named it */
+    /* Only if this peer's pages may send it words: see neighbours_is_where_it_was. */
+    struct addr source; /* this machine's address towards it, when it was listed */
+    int64_t moved_us;   /* when that was first seen to differ; 0: it does not */
+    uint64_t seen;      /* the last whole list that named it */
 
     /* How it is asked. */
     uint32_t lot; /* random; the lowest ones become partners */

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/registrar.h"
@@ -64,6 +65,8 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
     struct neighbour *e = neighbours_get_locked(n, &row->addr);
     if (e == NULL)
         return DI_NOMEM;
+    if (addr_is_any(&e->source) && n->env->cfg.search_state != NULL)
+        (void)net_source(&e->addr, &e->source); /* sends nothing, and does not wait */
     if (!e->listed || e->row.peer != row->peer) {
         n->active += e->listed ? 0 : 1;
         seen->changed = true;
@@ -244,6 +247,22 @@ void neighbours_walk(struct neighbours *n,
     for (size_t i = 0; i < count && visit(arg, &rows[i]); i++)
         continue;
     free(rows);
+}
+
+bool neighbours_is_where_it_was(struct neighbours *n, const struct addr *peer)
+{
+    struct addr source = {0};
+    (void)net_source(peer, &source);
+    lock_acquire(&n->lock);
+    struct neighbour *e = neighbours_find_locked(n, peer);
+    if (e != NULL && e->moved_us != 0 &&
+        e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S > e->moved_us)
+        e->source = source;
+    const bool is = e != NULL && addr_same_host(&source, &e->source);
+    if (e != NULL && (is || e->moved_us == 0))
+        e->moved_us = is ? 0 : clock_mono_us() + CLOCK_US_PER_S; /* TTLs are whole seconds */
+    lock_release(&n->lock);
+    return is;
 }
 
 enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct addr *out)

@@ -150,8 +150,8 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct p
             registrar_on_listed(m, reply.head.ttl_s, asked_us);
         err = take_answer(m, &reply, since, limit);
         lock_acquire(&r->lock);
-        if (err == DI_OK && m->roster.asked_us < asked_us)
-            m->roster.asked_us = asked_us;
+        if (err == DI_OK)
+            m->roster.heard_us = clock_mono_us();
         lock_release(&r->lock);
     } else if (*unknown) {
         registrar_forget_cookie(m, q.cookie, &reply.body);
@@ -238,9 +238,11 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct pat
     struct progress p;
     int64_t good_us = 0;
     lock_acquire(&r->lock);
+    const bool all = limit == 0 || r->wants_all;
+    r->wants_all = false;
     begin_locked(r, limit, patience);
     do
-        p = look_locked(r, limit == 0);
+        p = look_locked(r, all);
     while (registrar_wait_more_locked(r, &p, &good_us, patience->deadline_us));
     lock_release(&r->lock);
     *is_partial = p.hopeful > 0;
@@ -400,13 +402,22 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
     return err;
 }
 
+void registrar_want_whole_lists(struct registrar *r)
+{
+    lock_acquire(&r->lock);
+    r->wants_all = true;
+    for (size_t i = 0; i < r->count; i++)
+        r->with[i].roster.version[0] = '\0';
+    lock_release(&r->lock);
+}
+
 bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)
 {
     bool names = false;
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
-        for (size_t k = 0; k < l->rows.count && l->asked_us >= since_us && !names; k++)
+        for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
             names = addr_equal(&l->rows.list[k].addr, peer);
     }
     lock_release(&r->lock);

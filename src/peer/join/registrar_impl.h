@@ -26,7 +26,7 @@ struct rows {
 struct roster {
     struct rows rows;
     int64_t aged_us;                    /* the rows say what is left of TTLs at that time */
-    int64_t asked_us;                   /* when the request of the last answer was sent */
+    int64_t heard_us;                   /* when the last answer came */
     bool is_sample;                     /* the rows are some of the active peers */
     uint64_t active;                    /* active peers */
     char version[CHANGES_VERSION_SIZE]; /* empty: the next answer is a whole list */
@@ -118,6 +118,7 @@ struct registrar {
     struct cond changed;
     bool wanted;    /* the user wants this peer to be registered */
     bool stop;      /* the threads end */
+    bool wants_all; /* the next call for the lists waits for all servers */
     uint64_t lists; /* merged so far (peer_lists.c) */
     struct prng prng;
     size_t count;

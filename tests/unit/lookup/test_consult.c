@@ -179,6 +179,26 @@ TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the
     assert_int_equal(shelf_teardown(&other), 0);
 }
 
+TEST_WITH(the_index_of_the_second_library_tells_of_a_text_in_the_first, shelf_setup, shelf_teardown)
+{
+    void *other = NULL;
+    struct consult_rfc doc = {.rfc = 1};
+    assert_int_equal(shelf_setup(&other), 0);
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    shelf_write(other, "errata.json", ERRATA(7));
+    shelf_write(other, "rfc-index.txt",
+                "(CREATED ON: 01/02/2020.)\n\n1 Fish. A. Pike. May 2019. (Format: TXT) (Obsoleted "
+                "by\n     RFC2) (Status: UNKNOWN) (DOI: 10.17487/RFC1)\n\n");
+    struct consult *c =
+        open_door(*state, (struct consult_config){.second = ((struct shelf *)other)->library});
+    assert_int_equal(consult_open(c, CONSULT_CONTENTS | CONSULT_NOTES, &doc), DI_OK);
+    assert_true(doc.info.has_text && doc.info.erratum_count == 1 && doc.notes.errata_count == 1);
+    assert_true(doc.info.lists[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
+    consult_close(&doc);
+    consult_free(c);
+    assert_int_equal(shelf_teardown(&other), 0);
+}
+
 /* ---- other peers ----------------------------------------------------------------------------- */
 
 #define TEXT_OF_PEER "Request for Comments: 5\n\n" BODY("A pike eats a carp.")

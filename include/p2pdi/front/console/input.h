@@ -39,7 +39,7 @@ enum input_event input_line_within(struct input *in, int64_t us, struct slice *l
 enum input_event input_wait_end(struct input *in);
 /* Waits for a signal, at most so long. */
 enum input_event input_sleep(int64_t us);
-/* Reads the answer to a question. An empty line means the default, and all but a yes means no. */
+/* Reads the answer to a question. An empty line or none means the default, and all but a yes means no. */
 bool input_agrees(bool by_default);
 
 #endif

@@ -41,7 +41,7 @@ struct consult_walk {
     consult_peer_fn *visit;
     void *arg;
 };
-/* Returns false if it leaves out all peers, since no server vouches for them at the moment. */
+/* Returns false if it leaves out peers, since no server vouches for them at the moment. */
 typedef bool consult_walk_fn(void *arg, const struct consult_walk *walk);
 
 /* Each field that is left zero turns something off. The strings stay the caller's. */

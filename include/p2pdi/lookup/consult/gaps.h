@@ -20,7 +20,7 @@ struct consult_lacks {
     bool lacks_index;     /* some texts were searched neither here nor by a peer */
     bool has_searched;    /* the answer depends on the words in the index */
     bool has_asked_few;   /* it depends on peers, and they were too many */
-    bool has_kept_words;  /* no peer got them, since no server vouches for any */
+    bool has_kept_words;  /* from peers that no server vouches for */
     bool has_loose_facts; /* the signed list does not vouch for them */
     uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
     struct consult_named differing, unread,

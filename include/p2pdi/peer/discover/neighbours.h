@@ -186,5 +186,10 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
  * requested from it.
  */
 void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us);
+/*
+ * Does this machine reach the peer from the same address as when it was listed? If not, the peer's address
+ * may be a stranger's in another network, until the server has heard from the peer again.
+ */
+bool neighbours_is_where_it_was(struct neighbours *n, const struct addr *peer);
 
 #endif

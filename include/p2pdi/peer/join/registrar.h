@@ -85,7 +85,9 @@ struct merged_list {
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct patience *patience, struct merged_list *out)
     DI_MUST_CHECK;
-/* Does a server list that peer, in its answer to a request that was sent since then? */
+/* The next call waits for each server that is up, and gets true TTLs: a renewal is no news. */
+void registrar_want_whole_lists(struct registrar *r);
+/* Does a server list that peer, in an answer that has come since then? */
 bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us);
 /*
  * Leaves each peer once, of rows that several servers gave, one server after another. Ids differ
