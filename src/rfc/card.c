@@ -69,3 +69,11 @@ unsigned rfc_month_parse(struct slice word)
             return month;
     return 0;
 }
+
+bool rfc_relatives_has(const struct rfc_relatives *list, uint32_t rfc)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->rfcs[i] == rfc)
+            return true;
+    return false;
+}

@@ -1,7 +1,8 @@
-/* See findings.h. */
+/* Reads the later RFCs, and gathers what moves.c and updates.c find in them. Pure. */
 #include "p2pdi/rfc/findings.h"
 
 #include "moves.h"
+#include "p2pdi/rfc/updates.h"
 
 #include <stdlib.h>
 
@@ -46,29 +47,37 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
     return err == DI_LIMIT ? DI_OK : err;
 }
 
-/* Takes for each section of t the last place that names it: an introduction only sums up. */
+/* For each section of a text, the best place of a later one that names it. */
+struct named_sections {
+    const struct rfc_text *t;
+    struct rfc_mention *best;
+};
+
+static void take_mention(void *arg, const char *number, struct rfc_mention mention)
+{
+    const struct named_sections *named = arg;
+    const struct rfc_section *s = rfc_text_section(named->t, number);
+
+    if (s != NULL)
+        rfc_mention_keep_better(&named->best[s - named->t->sections], mention);
+}
+
 static enum di_err add_update(struct rfc_notes *notes, const struct rfc_text *t,
                               const struct rfc_text *later)
 {
-    bool *is_named = calloc(t->section_count + 1, sizeof(*is_named));
-    bool has_room = is_named != NULL;
+    struct named_sections named = {t, calloc(t->section_count + 1, sizeof(*named.best))};
+    bool has_room = named.best != NULL;
 
-    for (size_t i = later->link_count; i-- > 0 && has_room;) {
-        const struct rfc_link *link = &later->links[i];
-        const struct rfc_section *s =
-            link->rfc == t->rfc ? rfc_text_section(t, link->section) : NULL;
+    if (has_room)
+        rfc_mentions_find(later, t->rfc, take_mention, &named);
+    for (size_t i = 0; i < t->section_count && has_room; i++)
+        if (named.best[i].weight != RFC_MENTION_NONE) {
+            const struct rfc_finding f =
+                rfc_finding_of(later, named.best[i].place, RFC_FINDING_UPDATE, i);
 
-        if (s == NULL || is_named[s - t->sections] ||
-            later->lines[link->line].part > RFC_PART_ABSTRACT)
-            continue;
-
-        const struct rfc_finding f = rfc_finding_of(later, rfc_text_section_at(later, link->line),
-                                                    RFC_FINDING_UPDATE, (size_t)(s - t->sections));
-
-        is_named[f.from] = true;
-        has_room = rfc_notes_add_finding(notes, &f);
-    }
-    free(is_named);
+            has_room = rfc_notes_add_finding(notes, &f);
+        }
+    free(named.best);
     return has_room ? DI_OK : DI_NOMEM;
 }
 
@@ -80,6 +89,8 @@ static int compare_findings(const void *x, const void *y)
         return a->from < b->from ? -1 : 1;
     if (a->kind != b->kind)
         return a->kind < b->kind ? -1 : 1;
+    if (a->rank != b->rank)
+        return a->rank < b->rank ? -1 : 1;
     return (a->rfc > b->rfc) - (a->rfc < b->rfc);
 }
 

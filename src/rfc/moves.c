@@ -1,16 +1,23 @@
 /*
- * See moves.h. Each section is a vector of its words, weighted by tf-idf. The score of an old and a
- * new section is the cosine of their vectors, and a bonus each for like titles and like parents.
+ * Finds the successors of sections. Each section is a vector of its words, weighted by tf-idf. The
+ * score of an old and a new section is the cosine of their vectors, and a bonus each for like titles
+ * and like parents. Pure.
+ *
+ * A new section's *origin* is the old one that is most like it. If that is another one than ours, the
+ * new section must also have the words that tell ours from that one. If it is ours, and the new
+ * section has words of ours that the best one lacks, then our section was split.
  *
  * Words are known only by a short hash. Two that share one add a little noise, and no work.
  */
 #include "moves.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/change_list.h"
 #include "parse.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define WORD_BITS 16
 #define SECTIONS_MAX 4000 /* of all texts together, as the next one */
@@ -23,17 +30,30 @@
 #define SAME_TITLE_BONUS 0.18F
 #define TITLE_LIMIT 2.0F /* times the cosine of the texts: "Syntax" alone proves nothing */
 #define PARENT_BONUS 0.12F
+#define SAME_TITLE 0.99F /* the cosine of such titles */
+
+/* These are shares of the weight of an old section's words. */
+#define OWN_WORDS_MIN 0.2F   /* of those that the origin lacks: so much has a successor */
+#define PART_WORDS_MIN 0.07F /* of all: so much adds a further part of a split section */
+#define PART_COSINE_MIN 0.2F
+#define PARTS_TRIED 5
+
+/* A successor may lack at most so much of our subject if it has another origin, or a weak cosine. */
+#define SISTER_LACK_MAX 0.1F
+#define WEAK_LACK_MAX 0.6F
+#define WEAK_COSINE 0.35F
 
 /* A section is named if it reaches one of these scores, and each rival stays below that share. */
 static const struct {
     float score, rival_share;
     bool needs_all_texts; /* the true successor might be in one that is missing */
-} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.22F, 0.7F, true}};
+} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
 /* A word in a section. */
 struct use {
     uint16_t word, section;
-    float weight; /* until weigh: how often it stands there */
+    bool is_subject; /* it is in the title, and in the text below that */
+    float weight;    /* until weigh: how often it stands there */
 };
 
 struct vectors {
@@ -42,7 +62,7 @@ struct vectors {
     uint32_t first[SECTIONS_MAX + 1]; /* by section: where its uses begin */
     uint32_t last[1 << WORD_BITS];    /* by word: its last use, counted from 1 */
     uint16_t spread[1 << WORD_BITS];  /* by word: in how many sections it stands */
-    struct use *by_word;              /* the uses of the new sections; then `last` is of these */
+    struct use *by_word;              /* then by section; `last` is then of these */
 };
 
 /* The sections of a text are added from its end, so a section comes behind its subsections. */
@@ -52,7 +72,9 @@ struct moves {
     size_t count, cap;
     size_t old_count; /* these come first */
     uint32_t old_rfc;
-    uint16_t parents[SECTIONS_MAX]; /* 0: it has none */
+    uint16_t parents[SECTIONS_MAX];   /* 0: it has none */
+    uint16_t origins[SECTIONS_MAX];   /* of the new sections */
+    bool lists_changes[SECTIONS_MAX]; /* it has no successor, and is none */
     enum di_err err;
 };
 
@@ -87,13 +109,13 @@ static void add_word(struct moves *m, struct vectors *v, uint16_t word, float ti
     } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
         m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
     } else {
-        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, times};
+        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, false, times};
         v->last[word] = (uint32_t)v->count;
         v->spread[word]++;
     }
 }
 
-/* Ignores the case, and a final "s". */
+/* Ignores the case, and a final "s" unless a title has it in quotes, as "https". */
 static void add_words(struct moves *m, struct vectors *v, const char *p)
 {
     while (*p != '\0') {
@@ -103,9 +125,10 @@ static void add_words(struct moves *m, struct vectors *v, const char *p)
             stem = hash;
             hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
         }
+        if (hash != 0 && (p[-1] | 0x20) == 's' && (*p != '"' || v == &m->texts))
+            hash = stem;
         if (hash != 0)
-            add_word(m, v, (uint16_t)(((p[-1] | 0x20) == 's' ? stem : hash) >> (32 - WORD_BITS)),
-                     1);
+            add_word(m, v, (uint16_t)(hash >> (32 - WORD_BITS)), 1);
         p += *p != '\0';
     }
 }
@@ -114,21 +137,34 @@ static void add_section(struct moves *m, const struct rfc_text *t, const struct 
 {
     const size_t index = (size_t)(s - t->sections);
     const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
+    const enum rfc_change_list list = rfc_change_list_grade(s->title, 0);
     struct vectors *v = &m->texts;
 
     m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
+    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_PERHAPS;
+    /* What tells one version of a protocol from another may be copied into the next RFC. */
+    const bool has_lists_below =
+        m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
+
     add_words(m, &m->titles, s->title);
-    add_words(m, v, s->title);
     for (size_t i = s->line + (s->text_at > 0 ? 0 : s->heading_lines); i < end; i++)
         if (t->lines[i].note == RFC_NOTE_NONE)
             add_words(m, v, line_words(&t->lines[i]));
     for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
                                 t->sections[m->sections[sub].from].line < s->end;) {
+        m->lists_changes[sub] |= has_lists_below;
         if (m->parents[sub] != 0)
             continue;
         m->parents[sub] = (uint16_t)m->count;
         for (size_t k = v->first[sub]; k < v->first[sub + 1]; k++)
             add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
+    }
+    for (size_t k = m->titles.first[m->count]; k < m->titles.count; k++) {
+        const struct use *u = &m->titles.uses[k];
+
+        if (v->last[u->word] > v->first[m->count])
+            v->uses[v->last[u->word] - 1].is_subject = true;
+        add_word(m, v, u->word, u->weight);
     }
     m->count++;
     v->first[m->count] = (uint32_t)v->count;
@@ -178,33 +214,67 @@ static void weigh(struct vectors *v, size_t sections)
     }
 }
 
-/* Sorts the uses from that one on. Returns false if there is no memory. */
-static bool sort_by_word(struct vectors *v, size_t from)
+/* Returns false if there is no memory. */
+static bool sort_by_word(struct vectors *v)
 {
     uint32_t end = 0;
 
-    v->by_word = calloc(v->count - from + 1, sizeof(*v->by_word));
+    v->by_word = calloc(v->count + 1, sizeof(*v->by_word));
     if (v->by_word == NULL)
         return false;
-    for (size_t k = 0; k < from; k++)
-        v->spread[v->uses[k].word]--;
     for (size_t word = 0; word < 1 << WORD_BITS; end += v->spread[word++])
         v->last[word] = end;
-    for (size_t k = from; k < v->count; k++)
+    for (size_t k = 0; k < v->count; k++)
         v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
     return true;
+}
+
+static int compare_sections(const void *a, const void *b)
+{
+    return ((const struct use *)a)->section - ((const struct use *)b)->section;
+}
+
+static bool has_word(const struct vectors *v, size_t section, uint16_t word)
+{
+    return bsearch(&(struct use){.section = (uint16_t)section},
+                   v->by_word + v->last[word] - v->spread[word], v->spread[word],
+                   sizeof(struct use), compare_sections) != NULL;
+}
+
+/* The weight of an old section's words that some other sections lack. That of all words is 1. */
+struct rest {
+    float all, found; /* found: in the new section */
+};
+
+static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t *others,
+                              size_t count, size_t new)
+{
+    struct rest rest = {0};
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
+        size_t i = 0;
+
+        while (i < count && !has_word(v, others[i], u->word))
+            i++;
+        if (i < count)
+            continue;
+        rest.all += u->weight * u->weight;
+        rest.found += has_word(v, new, u->word) ? u->weight * u->weight : 0;
+    }
+    return rest;
 }
 
 /* Writes the cosine of an old section and each new one. */
 static void find_cosines(const struct moves *m, const struct vectors *v, size_t old, float *out)
 {
-    for (size_t i = m->old_count; i < m->count; i++)
+    for (size_t i = 0; i < m->count; i++)
         out[i] = 0;
     for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
         const struct use own = v->uses[k];
-        const struct use *end = v->by_word + v->last[own.word];
 
-        for (const struct use *u = end - v->spread[own.word]; own.weight > 0 && u < end; u++)
+        /* The old sections come first, and one of them has the word. */
+        for (const struct use *u = v->by_word + v->last[own.word] - 1;
+             own.weight > 0 && u->section >= m->old_count; u--)
             out[u->section] += own.weight * u->weight;
     }
 }
@@ -216,38 +286,141 @@ static bool is_within(const struct moves *m, size_t inner, size_t outer)
     return inner == outer;
 }
 
-/* Returns the new section with the best score; m->count if that is in doubt. */
-static size_t choose(const struct moves *m, const float *scores, bool is_whole)
+/* A section above or below another one leads the reader to the same place. */
+static bool is_same_place(const struct moves *m, size_t a, size_t b)
 {
-    size_t best = m->old_count;
-    float rival = 0;
-
-    for (size_t i = best; i < m->count; i++)
-        best = scores[i] > scores[best] ? i : best;
-    /* A section above or below the best one is no rival: it leads the reader to the same place. */
-    for (size_t i = m->old_count; i < m->count; i++)
-        if (scores[i] > rival && !is_within(m, i, best) && !is_within(m, best, i))
-            rival = scores[i];
-    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
-        if (scores[best] >= certainties[i].score &&
-            rival < scores[best] * certainties[i].rival_share &&
-            (is_whole || !certainties[i].needs_all_texts))
-            return best;
-    return m->count;
+    return is_within(m, a, b) || is_within(m, b, a);
 }
 
-/* cosines has a row for each old section, and a column for each section. */
-static void score(const struct moves *m, size_t old, const float *cosines, float *out)
+/* The search for the successors of one old section. The arrays have a column for each section. */
+struct choice {
+    size_t old;
+    bool has_namesake; /* a new section has its title */
+    const float *cosines;
+    float *titles, *scores;
+    size_t found[RFC_SUCCESSORS_MAX], count;
+};
+
+/* cosines has a row for each old section. */
+static void score(const struct moves *m, const float *cosines, struct choice *c)
 {
-    const float *own = cosines + old * m->count, *above = cosines + m->parents[old] * m->count;
+    const float *above = cosines + m->parents[c->old] * m->count;
 
-    find_cosines(m, &m->titles, old, out);
+    find_cosines(m, &m->titles, c->old, c->titles);
     for (size_t i = m->old_count; i < m->count; i++) {
-        const float titles = TITLE_BONUS * out[i] + (out[i] > 0.99F ? SAME_TITLE_BONUS : 0);
+        const float titles =
+            TITLE_BONUS * c->titles[i] + (c->titles[i] > SAME_TITLE ? SAME_TITLE_BONUS : 0);
 
-        out[i] = own[i] + fminf(titles, TITLE_LIMIT * own[i]);
-        if (m->parents[old] != 0 && m->parents[i] != 0)
-            out[i] += PARENT_BONUS * above[m->parents[i]];
+        c->scores[i] = c->cosines[i] + fminf(titles, TITLE_LIMIT * c->cosines[i]);
+        if (m->parents[c->old] != 0 && m->parents[i] != 0)
+            c->scores[i] += PARENT_BONUS * above[m->parents[i]];
+        c->has_namesake |= c->titles[i] > SAME_TITLE;
+        if (m->lists_changes[i])
+            c->scores[i] = 0;
+    }
+}
+
+/* Returns the best new section at a place that was not found yet; 0: there is none. */
+static size_t best_other(const struct moves *m, const struct choice *c)
+{
+    size_t best = 0;
+    float most = 0;
+
+    for (size_t i = m->old_count; i < m->count; i++) {
+        bool is_other = c->scores[i] > most;
+
+        for (size_t k = 0; k < c->count && is_other; k++)
+            is_other = !is_same_place(m, i, c->found[k]);
+        if (is_other) {
+            best = i;
+            most = c->scores[i];
+        }
+    }
+    return best;
+}
+
+/* Returns which share of the weight of an old section's subject a new section lacks. */
+static float lack_of_subject(const struct vectors *v, size_t old, size_t new)
+{
+    float all = 0, lacking = 0;
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
+        if (u->is_subject) {
+            all += u->weight * u->weight;
+            lacking += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
+        }
+    return lacking > 0 ? lacking / all : 0;
+}
+
+/* Is the new section only like ours because both are like its origin? */
+static bool is_of_sister(const struct moves *m, const struct choice *c, size_t new)
+{
+    const size_t origin = m->origins[new];
+
+    if (is_same_place(m, origin, c->old))
+        return false;
+
+    const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
+
+    if (own.found >= OWN_WORDS_MIN * own.all)
+        return false;
+    return lack_of_subject(&m->texts, c->old, new) > SISTER_LACK_MAX ||
+           (c->has_namesake && c->titles[new] <= SAME_TITLE &&
+            strcasecmp(m->sections[origin].title, m->sections[new].title) == 0);
+}
+
+static bool is_further_part(const struct moves *m, const struct choice *c, size_t new)
+{
+    return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
+           weigh_rest(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
+}
+
+static bool is_certain(float score, float rival, bool is_whole)
+{
+    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
+        if (score >= certainties[i].score && rival < score * certainties[i].rival_share &&
+            (is_whole || !certainties[i].needs_all_texts))
+            return true;
+    return false;
+}
+
+/* Fills c->found, with the best first. It finds none if that one is in doubt. */
+static void choose(const struct moves *m, struct choice *c, bool is_whole)
+{
+    size_t next = best_other(m, c);
+    float rival = 0;
+
+    if (next != 0 && is_of_sister(m, c, next)) {
+        /* Only a section with our title remains. It may say that ours is withdrawn. */
+        for (size_t i = m->old_count; i < m->count; i++)
+            c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;
+        next = best_other(m, c);
+    }
+    if (next == 0 || (c->cosines[next] < WEAK_COSINE &&
+                      lack_of_subject(&m->texts, c->old, next) > WEAK_LACK_MAX))
+        return;
+    c->found[c->count++] = next;
+    for (size_t i = 0; i < PARTS_TRIED && (next = best_other(m, c)) != 0; i++) {
+        if (c->count < RFC_SUCCESSORS_MAX && is_further_part(m, c, next))
+            c->found[c->count++] = next;
+        else
+            rival = fmaxf(rival, c->scores[next]);
+        c->scores[next] = 0;
+    }
+    if (!is_certain(c->scores[c->found[0]], rival, is_whole))
+        c->count = 0;
+}
+
+/* Fills a row of cosines for each old section, and finds the origins. */
+static void compare_all(struct moves *m, float *cosines)
+{
+    for (size_t old = 0; old < m->old_count; old++) {
+        float *row = cosines + old * m->count;
+
+        find_cosines(m, &m->texts, old, row);
+        for (size_t i = m->old_count; i < m->count; i++)
+            if (row[i] > cosines[m->origins[i] * m->count + i])
+                m->origins[i] = (uint16_t)old;
     }
 }
 
@@ -259,22 +432,26 @@ enum di_err moves_find(struct moves *m, bool is_whole, struct rfc_notes *notes)
     weigh(&m->texts, m->count);
     weigh(&m->titles, m->count);
 
-    float *cosines = calloc((m->old_count + 1) * m->count, sizeof(*cosines));
-    bool has_room = cosines != NULL && sort_by_word(&m->texts, m->texts.first[m->old_count]) &&
-                    sort_by_word(&m->titles, m->titles.first[m->old_count]);
+    float *cosines = calloc((m->old_count + 2) * m->count, sizeof(*cosines));
+    bool has_room = cosines != NULL && sort_by_word(&m->texts) && sort_by_word(&m->titles);
 
+    if (has_room)
+        compare_all(m, cosines);
     for (size_t old = m->old_count; old-- > 0 && has_room;) {
-        float *scores = cosines + m->old_count * m->count;
+        struct choice c = {.old = old,
+                           .cosines = cosines + old * m->count,
+                           .titles = cosines + m->old_count * m->count,
+                           .scores = cosines + (m->old_count + 1) * m->count};
 
-        find_cosines(m, &m->texts, old, cosines + old * m->count);
-        score(m, old, cosines, scores);
-
-        const size_t best = choose(m, scores, is_whole);
-
-        if (best < m->count) {
-            struct rfc_finding found = m->sections[best];
+        if (m->lists_changes[old])
+            continue;
+        score(m, cosines, &c);
+        choose(m, &c, is_whole);
+        for (size_t i = 0; i < c.count && has_room; i++) {
+            struct rfc_finding found = m->sections[c.found[i]];
 
             found.from = m->sections[old].from;
+            found.rank = (unsigned)i;
             has_room = rfc_notes_add_finding(notes, &found);
         }
     }

@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/notes.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/json.h"
 #include "p2pdi/rfc/changes.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "parse.h"
@@ -110,6 +111,43 @@ const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t 
     return f != NULL && f->kind == RFC_FINDING_SUCCESSOR ? f : NULL;
 }
 
+size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, size_t from,
+                                 bool has_titles)
+{
+    size_t count, i = 0;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    for (; i < count && f[i].kind == RFC_FINDING_SUCCESSOR; i++) {
+        buf_printf(out, "%s%u#%s", i > 0 ? ", " : "", f[i].rfc, f[i].section);
+        if (has_titles && f[i].title[0] != '\0')
+            buf_printf(out, " %s", f[i].title);
+    }
+    return i;
+}
+
+void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f)
+{
+    json_object_begin(out, key);
+    json_u64(out, "rfc", f->rfc);
+    json_text(out, "section", f->section);
+    json_text(out, "title", f->title);
+    json_object_end(out);
+}
+
+void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_t from)
+{
+    size_t count;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    if (rfc_notes_successor(n, from) == NULL)
+        return;
+    json_array_begin(out, "successors");
+    for (size_t i = 0; i < count && f[i].kind == RFC_FINDING_SUCCESSOR; i++)
+        rfc_finding_json(out, NULL, &f[i]);
+    json_array_end(out);
+    rfc_finding_json(out, "successor", f);
+}
+
 void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
                         const struct rfc_section *s)
 {
@@ -121,9 +159,10 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
         const bool is_successor = f->kind == RFC_FINDING_SUCCESSOR;
 
         if (is_successor)
-            buf_append_str(out, "In force, by p2pdi's comparison of the texts: ");
+            buf_append_str(out, i == 0 ? "In force, " RFC_COMPARED ": " : "and a part of it in ");
         else if (i == 0 || f[-1].kind != f->kind)
-            buf_append_str(out, "Named by RFCs that update this one (there may be more): ");
+            buf_append_str(
+                out, "Named by RFCs that update this one (found by p2pdi; there may be more): ");
         buf_printf(out, "RFC %u%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section);
         if (is_successor && f->title[0] != '\0')
             buf_printf(out, " (%s)", f->title);

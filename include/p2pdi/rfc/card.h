@@ -72,4 +72,6 @@ struct rfc_card {
     } relatives[RFC_RELATION_COUNT];
 };
 
+bool rfc_relatives_has(const struct rfc_relatives *list, uint32_t rfc);
+
 #endif

@@ -7,6 +7,10 @@
 #include "p2pdi/rfc/errata_json.h"
 #include "p2pdi/rfc/text.h"
 
+/* Stands beside each successor that is shown. */
+#define RFC_COMPARED "by p2pdi's comparison of the texts"
+#define RFC_SUCCESSORS_MAX 3 /* of a section that was split */
+
 enum rfc_finding_kind {
     RFC_FINDING_SUCCESSOR = 1, /* the section in force; it always has a number */
     RFC_FINDING_UPDATE = 2,    /* an RFC that updates this one names the section there */
@@ -16,6 +20,7 @@ enum rfc_finding_kind {
 struct rfc_finding {
     size_t from; /* the section's index in its text */
     enum rfc_finding_kind kind;
+    unsigned rank; /* among the successors of a section; 0 is the best */
     uint32_t rfc;
     char section[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
 };
@@ -30,7 +35,7 @@ struct rfc_notes {
     struct rfc_erratum *errata; /* without rejected ones */
     char **strings;             /* of each erratum, in one block */
     size_t errata_count, errata_cap, strings_cap;
-    struct rfc_finding *findings; /* by section, then by kind and RFC */
+    struct rfc_finding *findings; /* by section, then by kind, rank and RFC */
     size_t finding_count, finding_cap;
 };
 
@@ -49,8 +54,15 @@ struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc
 bool rfc_notes_add_finding(struct rfc_notes *n, const struct rfc_finding *f);
 /* Returns the findings of a section: *count of them. */
 const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t from, size_t *count);
-/* Returns the section in force for a section. NULL: none was found. */
+/* Returns the best section in force for a section. NULL: none was found. */
 const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t from);
+/* Appends them all: "9110#5.6.4 Quoted Strings, 9110#5.6.2 Tokens". Returns how many there are. */
+size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, size_t from,
+                                 bool has_titles);
+/* Appends the members "successor" and "successors" of a JSON object, if there is one. */
+void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_t from);
+/* Appends the place as a JSON object; key is NULL within an array. */
+void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f);
 /* Appends the findings of a section of t as sentences, each with a line break behind it. */
 void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
                         const struct rfc_section *s);
