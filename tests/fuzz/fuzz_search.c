@@ -29,7 +29,7 @@ static void try_scores(struct slice bytes, const struct search_query *q)
 {
     struct holdings holdings = {0};
     struct scores scores = {0};
-    struct ranking r = {.query = q, .lineage = &holdings.lineage, .limit = SEARCH_LIMIT_MAX};
+    struct ranking r = {.query = q, .lineage = &holdings.lineage};
     (void)search_json_read_holdings(bytes, &holdings);
     (void)search_json_read_scores(bytes, &scores);
     number_set_add_all(&scores.held, &holdings.rfcs);

@@ -502,18 +502,19 @@ static void draw_header(const struct reader *r, struct rect header)
 }
 
 /* This line stays while the text scrolls. */
-static void draw_obsolete(const struct rfc_notes *notes, struct rect line)
+static void draw_standing(const struct rfc_notes *notes, struct rect line)
 {
-    unsigned style = STYLE_BAD | STYLE_REVERSE | STYLE_BOLD;
+    const bool is_obsolete = notes->current.count > 0;
+    const unsigned style = (is_obsolete ? STYLE_BAD | STYLE_BOLD : STYLE_BUSY) | STYLE_REVERSE;
+    const char *words = is_obsolete ? " OBSOLETE: replaced by " : " UPDATED by ";
     struct buf text;
 
     buf_init(&text, 4096);
-    buf_append_str(&text, " OBSOLETE: replaced by ");
-    rfc_notes_list(&text, &notes->current);
+    buf_append_str(&text, words);
+    rfc_notes_list(&text, is_obsolete ? &notes->current : &notes->updated_by);
     buf_append_char(&text, '\0');
     draw_blank(line.y, line.x, line.w, style);
-    draw_text(line.y, line.x, line.w, style,
-              buf_status(&text) == DI_OK ? buf_bytes(&text) : " OBSOLETE");
+    draw_text(line.y, line.x, line.w, style, buf_status(&text) == DI_OK ? buf_bytes(&text) : words);
     buf_fini(&text);
 }
 
@@ -534,7 +535,7 @@ void reader_draw(struct reader *r, struct rect all)
     const struct document *d = r->document;
     bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
-    bool has_notice = all.h >= 5 && d->notes.current.count > 0;
+    bool has_notice = all.h >= 5 && d->notes.current.count + d->notes.updated_by.count > 0;
     int above = has_header + has_notice;
 
     r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
@@ -544,7 +545,7 @@ void reader_draw(struct reader *r, struct rect all)
     if (has_header)
         draw_header(r, (struct rect){all.y, all.x, 1, all.w});
     if (has_notice)
-        draw_obsolete(&d->notes, (struct rect){all.y + 1, all.x, 1, all.w});
+        draw_standing(&d->notes, (struct rect){all.y + 1, all.x, 1, all.w});
     if (r->contents)
         draw_contents(r, r->body);
     else

@@ -1,12 +1,13 @@
 /*
  * See hits.h. A hit has a row for the RFC, one for its best section, up to two of context, one for
- * each further section, and an empty one.
+ * the updates of that section, one for each further section, and an empty one.
  */
 #include "hits.h"
 
 #include "p2pdi/front/widget/hints.h"
 #include "p2pdi/front/widget/parts.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/lookup/answer/hit_updates.h"
 #include "views.h"
 
 #include <stdio.h>
@@ -54,7 +55,9 @@ static const char *context_of(const struct hits *h, const struct search_hit *hit
 /* Returns the row of a hit, from its first on, in which its further sections begin. */
 static int further_row(const struct hits *h, const struct search_hit *hit)
 {
-    return text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+    const int row = text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+
+    return hit->sections[0].update_count > 0 ? row + 1 : row;
 }
 
 /* Without the empty row. */
@@ -146,6 +149,18 @@ static int draw_section(const struct hits *h, int y, int x, const struct search_
     return text_cells(text);
 }
 
+/* Returns how many cells it takes, with a gap. */
+static int draw_updates(const struct hits *h, int y, int x, const struct hit_section *s)
+{
+    const int w = h->body.x + h->body.w - x;
+    char text[HIT_UPDATES_SIZE];
+
+    if (s->update_count == 0 || y >= h->body.y + h->body.h || w <= 0)
+        return 0;
+    hit_updates_describe(s, text);
+    return draw_text(y, x, w, STYLE_BAD, text) + 2;
+}
+
 static void draw_contexts(const struct hits *h, int y, const struct search_hit *hit)
 {
     const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = further_row(h, hit);
@@ -156,9 +171,12 @@ static void draw_contexts(const struct hits *h, int y, const struct search_hit *
     snprintf(line, sizeof(line), "%.*s", (int)len, text);
     draw_marked(h, y + 2, x, STYLE_TEXT, line);
     draw_marked(h, y + 3, x, STYLE_TEXT, text + len + (text[len] == ' '));
+    (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
-        const int row = y + further + (int)i - 1, taken = draw_section(h, row, x, hit, i) + 2;
+        const int row = y + further + (int)i - 1;
+        int taken = draw_section(h, row, x, hit, i) + 2;
 
+        taken += draw_updates(h, row, x + taken, &hit->sections[i]);
         draw_marked(h, row, x + taken, STYLE_DIM,
                     visible_part(h, hit->sections[i].text, w - taken));
     }

@@ -51,6 +51,18 @@ static struct slice text_at(const json_t *object, const char *key)
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
+/* The longer list comes from the library that knows more. */
+static void read_relatives(const json_t *list, struct rfc_relatives *to)
+{
+    struct rfc_relatives r = {0};
+    for (size_t i = 0; i < json_array_size(list) && r.count < RFC_RELATIVES_MAX; i++) {
+        r.rfcs[r.count] = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+        r.count += r.rfcs[r.count] != 0;
+    }
+    if (r.count > to->count)
+        *to = r;
+}
+
 static void write_successors(struct buf *out, const struct lineage *lineage)
 {
     json_array_begin(out, "successors");
@@ -189,6 +201,33 @@ void search_json_correction(struct buf *out, const struct search_results *r)
         json_text(out, "corrected", r->query.typed);
 }
 
+static void write_updates(struct buf *out, const struct hit_section *s)
+{
+    json_array_begin(out, "updated_by");
+    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
+        json_object_begin(out, NULL);
+        json_u64(out, "rfc", u->rfc);
+        if (u->section[0] != '\0')
+            json_text(out, "section", u->section);
+        if (u->is_change)
+            json_bool(out, "says_change", true);
+        json_object_end(out);
+    }
+    json_array_end(out);
+}
+
+static void read_updates(const json_t *list, struct hit_section *s)
+{
+    for (size_t i = 0; i < json_array_size(list) && s->update_count < HIT_UPDATES_MAX; i++) {
+        const json_t *from = json_array_get(list, i);
+        struct hit_update u = {.rfc = READ_NUMBER(from, "rfc", RFC_NUMBER_MAX),
+                               .is_change = READ_FLAG(from, "says_change")};
+        READ_TEXT(from, "section", u.section);
+        if (u.rfc != 0)
+            s->updates[s->update_count++] = u;
+    }
+}
+
 void search_json_hit(struct buf *out, const struct search_hit *hit)
 {
     json_u64(out, "rfc", hit->rfc);
@@ -197,12 +236,15 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_u64(out, "year", hit->year);
     json_bool(out, "obsolete", hit->is_obsolete);
     json_numbers(out, "current", hit->current, hit->current_count);
+    write_updates(out, &hit->sections[0]);
     json_array_begin(out, "sections");
     for (const struct hit_section *s = hit->sections; s < hit->sections + hit->section_count; s++) {
         json_object_begin(out, NULL);
         json_text(out, "section", s->number);
         json_text(out, "title", s->title);
         json_text(out, "text", s->text);
+        if (s->update_count > 0)
+            write_updates(out, s);
         json_object_end(out);
     }
     json_array_end(out);
@@ -224,6 +266,8 @@ void search_json_results(struct buf *out, const struct search_query *q,
     for (size_t i = 0; i < r->count; i++) {
         json_object_begin(out, NULL);
         search_json_hit(out, &r->hits[i]);
+        if (r->hits[i].updaters.count > 0)
+            json_numbers(out, "updaters", r->hits[i].updaters.rfcs, r->hits[i].updaters.count);
         json_object_end(out);
     }
     json_array_end(out);
@@ -241,6 +285,7 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         READ_TEXT(told, "section", s->number);
         READ_TEXT(told, list == NULL ? "section_title" : "title", s->title);
         READ_TEXT(told, "text", s->text);
+        read_updates(json_object_get(told, "updated_by"), s);
     }
 }
 
@@ -260,6 +305,7 @@ bool search_json_read_results(struct slice json, struct search_results *out)
         hit->year = READ_NUMBER(from, "year", 9999);
         READ_TEXT(from, "title", hit->title);
         read_hit_sections(from, hit);
+        read_relatives(json_object_get(from, "updaters"), &hit->updaters);
     }
     json_decref(root);
     return out->hits != NULL;
@@ -451,18 +497,6 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
         json_object_end(out);
     }
     json_array_end(out);
-}
-
-/* The longer list comes from the library that knows more. */
-static void read_relatives(const json_t *list, struct rfc_relatives *to)
-{
-    struct rfc_relatives r = {0};
-    for (size_t i = 0; i < json_array_size(list) && r.count < RFC_RELATIVES_MAX; i++) {
-        r.rfcs[r.count] = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
-        r.count += r.rfcs[r.count] != 0;
-    }
-    if (r.count > to->count)
-        *to = r;
 }
 
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)

@@ -5,6 +5,8 @@
  */
 #include "others_impl.h"
 
+#include "p2pdi/lookup/answer/hit_updates.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +22,7 @@ struct searching {
     size_t count;
     struct lineage lineage; /* of all of them; empty if there is only one */
     struct ranking ranking;
+    size_t described; /* so many of the best become hits */
 };
 
 static void append_path(struct buf *out, const char *page, const struct search_query *q)
@@ -80,7 +83,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
     const struct ranking *r = &s->ranking;
     for (size_t i = 0; i < o->count; i++) {
         struct number_set rfcs = {0};
-        for (size_t k = 0; k < r->count; k++)
+        for (size_t k = 0; k < s->described; k++)
             if (r->best[k].library == s->own_count + i)
                 (void)number_set_add(&rfcs, r->best[k].rfc);
         buf_clear(&o->at[i].question);
@@ -97,7 +100,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
         if (o->at[i].question.len > 0 && o->at[i].state == OTHER_ANSWERED &&
             !search_json_read_results(other_answer(&o->at[i]), &theirs))
             o->at[i].state = OTHER_SILENT;
-        for (size_t k = 0; k < r->count; k++)
+        for (size_t k = 0; k < s->described; k++)
             for (size_t h = 0; h < theirs.count && r->best[k].library == s->own_count + i; h++)
                 if (theirs.hits[h].rfc == hits[k].rfc) {
                     hits[k] = theirs.hits[h];
@@ -105,6 +108,15 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
                 }
         free(theirs.hits);
     }
+}
+
+/* The longer list comes from the library that knows more, but a signed index decides. */
+static void add_updaters(const struct search *own, struct search_hit *hit)
+{
+    struct rfc_card card;
+    if (own != NULL && own->cards != NULL && cards_get(own->cards, hit->rfc, &card) &&
+        (card.relatives[RFC_UPDATED_BY].count > hit->updaters.count || has_signed_index(own)))
+        hit->updaters = card.relatives[RFC_UPDATED_BY];
 }
 
 static bool copy_brief(void *arg, const struct card_brief *brief)
@@ -127,6 +139,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
             hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
         if (own != NULL && own->cards != NULL)
             cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
+        add_updaters(own, hit);
     }
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
     lineage_current(lineage, hit->rfc, &current);
@@ -144,15 +157,17 @@ static void locate(const struct searching *s, size_t library, struct search_resu
     for (size_t i = 0; i < r->count; i++)
         if (s->ranking.best[i].library == library)
             own[count++] = &r->hits[i];
-    if (count > 0)
-        fulltext_locate(s->own[library]->fulltext, s->query, &s->libraries[library], own, count);
+    if (count == 0)
+        return;
+    fulltext_locate(s->own[library]->fulltext, s->query, &s->libraries[library], own, count);
+    fulltext_find_updates(s->own[library]->fulltext, own, count);
 }
 
 static void make_hits(const struct searching *s, struct search_results *out)
 {
     const struct ranking *r = &s->ranking;
     bool needs_peers = false;
-    for (out->count = 0; out->count < r->count; out->count++) {
+    for (out->count = 0; out->count < s->described; out->count++) {
         out->hits[out->count].rfc = r->best[out->count].rfc;
         needs_peers |= r->best[out->count].library >= s->own_count;
     }
@@ -162,6 +177,7 @@ static void make_hits(const struct searching *s, struct search_results *out)
         add_card(s->from, r->lineage, &out->hits[i]);
     for (size_t i = 0; i < s->own_count; i++)
         locate(s, i, out);
+    hit_updates_weigh(out, r);
 }
 
 enum di_err search_status(const struct search *s)
@@ -239,6 +255,15 @@ static void write_remark(const struct searching *s, struct search_results *r)
                        q->is_within ? "no RFC that you named has" : "no RFC has");
 }
 
+static size_t count_described(size_t limit, size_t ranked)
+{
+    if (limit < HIT_UPDATES_WINDOW)
+        limit = HIT_UPDATES_WINDOW;
+    if (limit > SEARCH_LIMIT_MAX)
+        limit = SEARCH_LIMIT_MAX;
+    return ranked < limit ? ranked : limit;
+}
+
 enum di_err search_find(const struct search *from, const struct search_request *request,
                         struct search_results *out)
 {
@@ -261,16 +286,17 @@ enum di_err search_find(const struct search *from, const struct search_request *
     out->is_corrected = understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
-                                 .only_current = request->only_current,
-                                 .limit = request->limit < SEARCH_LIMIT_MAX ? request->limit
-                                                                            : SEARCH_LIMIT_MAX};
+                                 .only_current = request->only_current};
     enum di_err err = search_status(from);
     if (err == DI_OK)
         err = rank(s.libraries, count, &s.ranking);
-    if (err == DI_OK && (out->hits = calloc(s.ranking.count + 1, sizeof *out->hits)) == NULL)
+    s.described = count_described(request->limit, s.ranking.count);
+    if (err == DI_OK && (out->hits = calloc(s.described + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;
     if (err == DI_OK)
         make_hits(&s, out);
+    if (out->count > request->limit)
+        out->count = request->limit;
     out->has_all_words = s.ranking.has_all_words;
     for (size_t i = 0; i < count; i++)
         out->has_searched |= s.libraries[i].held.count > 0;
@@ -322,6 +348,7 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
     }
     fulltext_scores(s->fulltext, q, 0, &known);
     fulltext_locate(s->fulltext, q, &known, hits, count);
+    fulltext_find_updates(s->fulltext, hits, count);
     scores_fini(&known);
     return search_status(s);
 }

@@ -1,13 +1,19 @@
 /*
- * Keeps the findings of all RFCs here, so that a page need not wait for them. Run by the thread that
- * opened the index.
+ * Keeps the findings of all RFCs here, so that a page need not wait for them, and finds the updates
+ * of a search's hits. Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/rfc/findings.h"
+#include "p2pdi/rfc/updates.h"
+
+#include <string.h>
 
 #define NOTE_COMPARED "compared" /* for which cards and signed list all findings are kept */
+#define RULES 1           /* in each stamp. Count it up when the same texts give other findings. */
+#define RANK_SHIFT 8      /* the column `kind` has the rank above the kind */
+#define TEXTS_READ_MAX 16 /* for the updates of one hit */
 
 /* What the findings of an RFC are made from. */
 struct sources {
@@ -15,6 +21,11 @@ struct sources {
     int64_t stamp;          /* of all their texts, and of the signed list */
     bool is_whole;          /* its own text is here, and each one in force */
 };
+
+static int64_t rules_stamp(void)
+{
+    return (int64_t)hash_sip13((const uint64_t[]){RULES, (uint64_t)cards_list_stamp()}, "", 0);
+}
 
 /* Returns whether the text is here. */
 static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
@@ -29,7 +40,7 @@ static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
 static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
 {
     struct rfc_card card;
-    *out = (struct sources){.stamp = cards_list_stamp()};
+    *out = (struct sources){.stamp = rules_stamp()};
     (void)cards_get(cards, rfc, &card);
     out->notes.updated_by = card.relatives[RFC_UPDATED_BY];
     lineage_list_current(cards_lineage(cards), rfc, &out->notes.current);
@@ -59,7 +70,8 @@ static void keep(struct db *db, const struct rfc_text *t, const struct sources *
     for (size_t i = 0; i < s->notes.finding_count; i++) {
         const struct rfc_finding *f = &s->notes.findings[i];
         (void)db_run(db, "INSERT INTO finding VALUES (?, ?, ?, ?, ?, ?)", "uiuuss", t->rfc,
-                     (int64_t)f->from, f->kind, f->rfc, f->section, f->title);
+                     (int64_t)f->from, f->kind | f->rank << RANK_SHIFT, f->rfc, f->section,
+                     f->title);
     }
     db_end(db);
 }
@@ -81,8 +93,7 @@ static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
 {
     struct number_set texts = {0};
-    const int64_t stamp =
-        (cards_stamp(f->cards) ^ (int64_t)((uint64_t)cards_list_stamp() << 1)) | 1;
+    const int64_t stamp = (cards_stamp(f->cards) ^ rules_stamp()) | 1;
     bool gives_way = false;
     if (db_note(&f->db, NOTE_COMPARED) == stamp)
         return fulltext_status(f);
@@ -114,15 +125,93 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
     sqlite3_stmt *rows = db_ask(&f->db,
                                 "SELECT own, kind, later, section, title FROM compared"
                                 " LEFT JOIN finding USING (rfc)"
-                                " WHERE rfc = ? AND stamp = ? AND size = ? ORDER BY 1, 2, 3",
-                                "uii", t->rfc, s.stamp, (int64_t)t->size_bytes);
+                                " WHERE rfc = ? AND stamp = ? AND size = ? "
+                                " ORDER BY own, kind % ?, kind, later",
+                                "uiiu", t->rfc, s.stamp, (int64_t)t->size_bytes, 1U << RANK_SHIFT);
     for (; db_next(&f->db, rows); is_kept = true) {
-        struct rfc_finding found = {
-            .from = db_u32(rows, 0), .kind = db_u32(rows, 1), .rfc = db_u32(rows, 2)};
+        struct rfc_finding found = {.from = db_u32(rows, 0),
+                                    .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
+                                    .rank = db_u32(rows, 1) >> RANK_SHIFT,
+                                    .rfc = db_u32(rows, 2)};
         (void)text_clean(found.section, sizeof found.section, slice_of(db_text(rows, 3)));
         (void)text_clean(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
         if (found.rfc != 0 && found.from < t->section_count)
             s.is_whole &= rfc_notes_add_finding(notes, &found);
     }
     return is_kept && s.is_whole;
+}
+
+/* ---- the updates of hits --------------------------------------------------------------------- */
+
+/* Adds the RFCs that cite a section of the hit, or one above that. */
+static void find_citers(struct fulltext *f, const struct search_hit *hit, struct number_set *out)
+{
+    for (size_t i = 0; i < hit->section_count; i++) {
+        char number[RFC_SECTION_SIZE];
+        memcpy(number, hit->sections[i].number, sizeof number);
+        for (char *end = number + strlen(number); end != NULL && end > number;
+             end = strrchr(number, '.')) {
+            *end = '\0';
+            sqlite3_stmt *rows =
+                db_ask(&f->db, "SELECT row FROM cite WHERE cited = ? AND section = ?", "uu",
+                       hit->rfc, passage_key(number));
+            while (db_next(&f->db, rows))
+                (void)number_set_add(out, row_rfc(sqlite3_column_int64(rows, 0)));
+        }
+    }
+}
+
+/* The later RFCs come from the newest on. A change goes before a mere mention. */
+static void add_update(struct hit_section *s, const struct rfc_text *later, struct rfc_mention m)
+{
+    struct hit_update update = {.rfc = later->rfc, .is_change = m.weight >= RFC_MENTION_SUMMARY};
+    size_t at = s->update_count;
+    if (m.place != NULL)
+        memcpy(update.section, m.place->number, sizeof update.section);
+    while (update.is_change && at > 0 && !s->updates[at - 1].is_change)
+        at--;
+    if (m.weight != RFC_MENTION_NONE)
+        hit_insert_update(s, at, update);
+}
+
+void hit_insert_update(struct hit_section *s, size_t at, struct hit_update update)
+{
+    if (at >= HIT_UPDATES_MAX)
+        return;
+    if (s->update_count < HIT_UPDATES_MAX)
+        s->update_count++;
+    memmove(s->updates + at + 1, s->updates + at, (s->update_count - at - 1) * sizeof update);
+    s->updates[at] = update;
+}
+
+static void find_updates(struct fulltext *f, struct search_hit *hit)
+{
+    const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    struct number_set citers = {0};
+    size_t texts = 0;
+    find_citers(f, hit, &citers);
+    for (size_t i = hit->updaters.count; i-- > 0 && texts < TEXTS_READ_MAX;) {
+        struct rfc_text *later = NULL;
+        if (!number_set_has(&citers, hit->updaters.rfcs[i]))
+            continue;
+        texts++;
+        db_fail(&f->db,
+                rfc_findings_read(hit->updaters.rfcs[i], read_text, f->cards, cancel, &later));
+        for (size_t k = 0; later != NULL && k < hit->section_count; k++)
+            add_update(&hit->sections[k], later,
+                       rfc_mention_of(later, hit->rfc, hit->sections[k].number));
+        rfc_text_free(later);
+    }
+    number_set_fini(&citers);
+}
+
+void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count)
+{
+    db_script(&f->db, "BEGIN"); /* or each statement locks the file */
+    cards_hold(f->cards, true);
+    for (size_t i = 0; i < count; i++)
+        if (hits[i]->updaters.count > 0)
+            find_updates(f, hits[i]);
+    cards_hold(f->cards, false);
+    db_end(&f->db);
 }

@@ -194,11 +194,9 @@ static void choose(const struct tally *t, struct ranking *r)
         size_t holder = holder_of(t->libraries, t->count, rfc);
         if (holder < t->count && matches(r->query, rfc, &t->sums[i]) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
-            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), holder};
+            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), t->sums[i].text, holder};
     }
     qsort(r->best, r->count, sizeof *r->best, by_score);
-    if (r->count > r->limit)
-        r->count = r->limit;
 }
 
 enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r)

@@ -18,6 +18,22 @@ static void put_marked(struct buf *out, const struct search_query *q, const char
     html_put(out, "%s", text);
 }
 
+static void put_updates(struct buf *out, const struct hit_section *s)
+{
+    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
+        html_put(out, u == s->updates ? "<p class=\"finding\">May be updated by " : "; ");
+        html_put(out, "<a href=\"read/%u", u->rfc);
+        if (u->section[0] == '\0') {
+            html_put(out, "\">RFC %u</a>", u->rfc);
+            continue;
+        }
+        markup_fragment(out, u->section);
+        html_put(out, "\">RFC %u, %s %s</a>", u->rfc, markup_section_word(u->section), u->section);
+    }
+    if (s->update_count > 0)
+        html_put(out, " <small>found by p2pdi</small></p>\n");
+}
+
 static void put_section(struct buf *out, const struct search_query *q, const struct search_hit *hit,
                         const struct hit_section *s)
 {
@@ -34,6 +50,7 @@ static void put_section(struct buf *out, const struct search_query *q, const str
     }
     put_marked(out, q, s->text);
     html_put(out, "</p>\n");
+    put_updates(out, s);
 }
 
 static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)

@@ -14,11 +14,21 @@
 #define SEARCH_LIMIT_MAX 100
 #define HIT_TEXT_SIZE 320
 #define HIT_CURRENT_MAX 16
+#define HIT_UPDATES_MAX 3
+
+/* An RFC that updates that of a hit, and that may change a section of the hit. */
+struct hit_update {
+    uint32_t rfc;
+    char section[RFC_SECTION_SIZE]; /* where it names that section; "": not known */
+    bool is_change;                 /* it says there that it changes something */
+};
 
 struct hit_section {
     char number[RFC_SECTION_SIZE]; /* "": it has none */
     char title[RFC_TITLE_SIZE];
     char text[HIT_TEXT_SIZE]; /* from its best sentence on; query_find tells which words to mark */
+    struct hit_update updates[HIT_UPDATES_MAX]; /* the most likely first */
+    size_t update_count;
 };
 
 /* A result of a search. Its strings are clean (text_clean). */
@@ -30,10 +40,14 @@ struct search_hit {
     bool is_obsolete;
     uint32_t current[HIT_CURRENT_MAX]; /* the RFCs that are in force in its place */
     size_t current_count;
+    struct rfc_relatives updaters;                 /* all RFCs that update it */
     struct hit_section sections[HIT_SECTIONS_MAX]; /* the best first; the unused ones are all "" */
     size_t section_count;
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
 };
+
+/* Puts an update at that place of the list. If the list is full, its last one drops out. */
+void hit_insert_update(struct hit_section *s, size_t at, struct hit_update update);
 
 struct fulltext;
 
@@ -82,6 +96,9 @@ enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_wor
  * this library knows of no later RFC.
  */
 bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes);
+
+/* Adds to the sections of these hits the updaters here that name them. Reads those RFCs' files. */
+void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count);
 
 /* Adds the RFCs that it has. */
 void fulltext_held(struct fulltext *f, struct number_set *out);

@@ -64,6 +64,7 @@ void rank_add_called(struct called *to, const struct called *more);
 struct ranked {
     uint32_t rfc;
     double score;
+    double text;    /* the part of it for its best section */
     size_t library; /* the first one that holds it */
 };
 
@@ -71,9 +72,8 @@ struct ranking {
     const struct search_query *query;
     const struct lineage *lineage;
     bool only_current;
-    size_t limit;
 
-    struct ranked *best; /* the result, for free(): best first, at most limit */
+    struct ranked *best; /* the result, for free(): best first */
     size_t count;
     bool has_all_words; /* false: no text has them all */
 };

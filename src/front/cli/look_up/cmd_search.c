@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,10 +21,14 @@ struct searched {
 
 /* ---- for pipes and files --------------------------------------------------------------------- */
 
-static void append_context(struct buf *out, const char *text)
+static void append_context(struct buf *out, const struct hit_section *s)
 {
-    if (text[0] != '\0')
-        buf_printf(out, MARGIN "%s\n", text);
+    char updates[HIT_UPDATES_SIZE];
+    if (s->text[0] != '\0')
+        buf_printf(out, MARGIN "%s\n", s->text);
+    hit_updates_describe(s, updates);
+    if (updates[0] != '\0')
+        buf_printf(out, MARGIN RFC_NOTE_MARK "%s\n", updates);
 }
 
 /* Names the section as `read` takes it. */
@@ -57,12 +62,12 @@ static void append_hit(struct buf *out, const struct search_hit *hit)
     if (hit->is_unchecked)
         buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
-    append_context(out, hit->sections[0].text);
+    append_context(out, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
         buf_append_str(out, FURTHER);
         append_place(out, hit->rfc, &hit->sections[i]);
         buf_append_char(out, '\n');
-        append_context(out, hit->sections[i].text);
+        append_context(out, &hit->sections[i]);
     }
 }
 

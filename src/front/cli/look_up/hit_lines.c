@@ -1,12 +1,13 @@
 /*
  * See hit_lines.h. A hit has a row for the RFC, one for its best section, some of context, and one
- * for each further section. No line is wider than the terminal, so lines and rows are the same.
+ * for each further section. A row below a section names its updates. No line is wider than the terminal, so lines and rows are the same.
  */
 #include "hit_lines.h"
 
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/widget/cells.h"
+#include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -127,6 +128,16 @@ static void put_context(struct sheet *s, const char *text, size_t rows)
     }
 }
 
+static void put_updates(struct sheet *s, const struct hit_section *at)
+{
+    char text[HIT_UPDATES_SIZE];
+
+    hit_updates_describe(at, text);
+    put(s, MARGIN RFC_NOTE_MARK, OUTPUT_BAD, false, text);
+    if (text[0] != '\0')
+        end_row(s);
+}
+
 static void put_hit(struct sheet *s, const struct search_hit *hit, struct form form)
 {
     char name[RFC_TITLE_SIZE + 32];
@@ -139,10 +150,12 @@ static void put_hit(struct sheet *s, const struct search_hit *hit, struct form f
     end_row(s);
     put_facts(s, hit);
     put_context(s, hit->sections[0].text, form.context_rows);
+    put_updates(s, &hit->sections[0]);
     for (size_t i = 1; form.has_further && i < hit->section_count; i++) {
         put_place(s, "  - ", hit->rfc, &hit->sections[i]);
         put(s, GAP, OUTPUT_DIM, true, hit->sections[i].text);
         end_row(s);
+        put_updates(s, &hit->sections[i]);
     }
 }
 

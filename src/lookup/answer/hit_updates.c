@@ -1,0 +1,131 @@
+/*
+ * An RFC that updates another has few citations, so the ranking puts it below that one. Here the two
+ * are compared by their texts alone. Pure.
+ */
+#include "p2pdi/lookup/answer/hit_updates.h"
+
+#include <stdio.h>
+
+#define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
+#define TITLE_TERMS_MIN 2 /* one may be only the name of the protocol */
+#define NEAR_SHARE 0.8 /* of a hit's text score: with that an updater is named though not shown */
+#define CHANGE_LEAD (-1.0) /* by so much its text must beat the hit's if it changes that section */
+#define TITLE_LEAD 0.5     /* and by so much if only its title is about the query */
+
+/* Returns s->update_count if the RFC is not in the list. */
+static size_t place_of(const struct hit_section *s, uint32_t rfc)
+{
+    size_t at = 0;
+    while (at < s->update_count && s->updates[at].rfc != rfc)
+        at++;
+    return at;
+}
+
+/* Puts an RFC at that place of the list, unless it stands before that. */
+static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
+{
+    struct hit_update update = {.rfc = rfc};
+    size_t was = place_of(s, rfc);
+    if (was < s->update_count) {
+        if (was <= at)
+            return;
+        update = s->updates[was];
+        for (s->update_count--; was < s->update_count; was++)
+            s->updates[was] = s->updates[was + 1];
+    }
+    hit_insert_update(s, at, update);
+}
+
+/* The updater whose text fits best comes first. The others follow those that change the section. */
+static void name_found(struct search_results *r, const struct ranking *ranking, size_t of)
+{
+    struct hit_section *s = &r->hits[of].sections[0];
+    const struct ranked *best = NULL;
+    size_t at = 0;
+    while (at < s->update_count && s->updates[at].is_change)
+        at++;
+    for (const struct ranked *u = ranking->best; u < ranking->best + ranking->count; u++) {
+        const bool is_near =
+            r->query.count >= RULE_TERMS_MIN && u->text >= NEAR_SHARE * ranking->best[of].text;
+        if ((u >= ranking->best + r->count && !is_near) ||
+            !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
+            continue;
+        if (best == NULL || u->text > best->text)
+            best = u;
+        if (place_of(s, u->rfc) >= at)
+            name_at(s, u->rfc, at++);
+    }
+    if (best != NULL)
+        name_at(s, best->rfc, 0);
+}
+
+static int count_terms(const struct search_query *q, const char *title)
+{
+    struct slice rest = slice_of(title), found;
+    unsigned terms = 0;
+    for (unsigned more = 0; (more = query_find(q, &rest, &found)) != 0;)
+        terms |= more;
+    return __builtin_popcount(terms);
+}
+
+/* lead: by how much the later one's text fits better. */
+static bool changes_rule(const struct search_query *q, const struct search_hit *later,
+                         const struct search_hit *hit, double lead)
+{
+    const struct hit_section *s = &hit->sections[0];
+    const size_t at = place_of(s, later->rfc);
+    if (later->is_obsolete || !rfc_relatives_has(&hit->updaters, later->rfc))
+        return false;
+    const int terms = count_terms(q, later->title), more = terms - count_terms(q, hit->title);
+    if (at < s->update_count && s->updates[at].is_change && more >= 0)
+        return lead >= CHANGE_LEAD;
+    return terms >= TITLE_TERMS_MIN && more > 0 && lead >= TITLE_LEAD;
+}
+
+/* Such an RFC takes the score of the one that it updates, and its own lead on top. */
+static void lift(struct search_results *r, const struct ranked *ranked)
+{
+    const size_t count = r->count < HIT_UPDATES_WINDOW ? r->count : HIT_UPDATES_WINDOW;
+    double scores[HIT_UPDATES_WINDOW];
+    for (size_t i = 0; i < count; i++) {
+        scores[i] = ranked[i].score;
+        for (size_t k = 0; k < i; k++) {
+            const double lead = ranked[i].text - ranked[k].text;
+            const double score = ranked[k].score + (lead > 0 ? lead : 0) + 0.001;
+            if (score > scores[i] && changes_rule(&r->query, &r->hits[i], &r->hits[k], lead))
+                scores[i] = score;
+        }
+    }
+    for (size_t i = 1; i < count; i++) {
+        const struct search_hit hit = r->hits[i];
+        const double score = scores[i];
+        size_t at = i;
+        for (; at > 0 && scores[at - 1] < score; at--) {
+            r->hits[at] = r->hits[at - 1];
+            scores[at] = scores[at - 1];
+        }
+        r->hits[at] = hit;
+        scores[at] = score;
+    }
+}
+
+void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
+{
+    for (size_t i = 0; i < r->count && !query_is_place(&r->query); i++)
+        name_found(r, ranking, i);
+    if (r->query.count >= RULE_TERMS_MIN && !query_is_place(&r->query))
+        lift(r, ranking->best);
+}
+
+void hit_updates_describe(const struct hit_section *s, char out[HIT_UPDATES_SIZE])
+{
+    int n = 0;
+    out[0] = '\0';
+    for (size_t i = 0; i < s->update_count; i++) {
+        const struct hit_update *u = &s->updates[i];
+        n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s%s",
+                      i == 0 ? "May be updated by RFC " : ", ", u->rfc,
+                      u->section[0] != '\0' ? "#" : "", u->section,
+                      i + 1 == s->update_count ? " (found by p2pdi)" : "");
+    }
+}
