@@ -90,7 +90,9 @@ enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old)
         return RFC_CHANGES_NONE;
     if (is_plain)
         return RFC_CHANGES_FROM_ANY;
-    if (t.has_change && t.has_source && t.has_digit && !t.has_subject_first)
+    /* "Differences from OSPF" is about another protocol. */
+    if (t.has_change && t.has_source && !t.has_subject_first &&
+        (t.has_digit || strcasestr(title, "changes") != NULL))
         return RFC_CHANGES_FROM_VERSION;
     return RFC_CHANGES_NONE;
 }

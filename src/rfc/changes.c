@@ -1,12 +1,13 @@
-/* See changes.h. The words that stay are the longest subsequence that both texts have. */
+/* Compares two texts. The words that stay are the longest subsequence that both have. Pure. */
 #include "p2pdi/rfc/changes.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/hash.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define PAIRS_MAX 100000 /* of words to compare, between the first change and the last */
+#define PAIRS_MAX 100000 /* of words to compare for an erratum */
 
 struct side {
     struct slice text;
@@ -57,39 +58,85 @@ static void mark(const struct side *s, size_t i)
         s->marks[at - 1] = RFC_CHANGED;
 }
 
-/* Compares the n words of a and the m words of b that begin at first. */
-static void compare(const struct side *a, const struct side *b, size_t first, size_t n, size_t m)
+uint64_t rfc_changes_key(struct slice word)
 {
-    const struct slice *x = a->words + first, *y = b->words + first;
-    const size_t row = m + 1, shorter = a->count < b->count ? a->count : b->count;
-    /* How many words stay from x[i] and y[k] on. */
-    uint16_t *stay = (uint64_t)n * m <= PAIRS_MAX ? calloc((n + 1) * row, sizeof(*stay)) : NULL;
+    return hash_sip13((const uint64_t[2]){0}, word.p, word.n);
+}
 
-    if (stay == NULL)
-        return;
-    for (size_t i = n; i-- > 0;)
-        for (size_t k = m; k-- > 0;) {
-            uint16_t *at = &stay[i * row + k];
+/* Sets a bit for each pair at which the word of a is to be skipped. */
+static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, uint8_t *skips)
+{
+    /* stay[k]: how many words stay from a's word i and b's word k on */
+    for (size_t i = a.count; i-- > 0;)
+        for (size_t k = b.count, diagonal = 0; k-- > 0;) {
+            const uint32_t below = stay[k], beside = stay[k + 1];
+            const size_t bit = i * b.count + k;
 
-            if (slice_equal(x[i], y[k]))
-                *at = (uint16_t)(at[row + 1] + 1);
-            else
-                *at = at[row] > at[1] ? at[row] : at[1];
+            stay[k] = below > beside ? below : beside;
+            if (a.keys[i] == b.keys[k])
+                stay[k] = (uint32_t)diagonal + 1;
+            skips[bit / 8] |= (uint8_t)((below >= beside) << bit % 8);
+            diagonal = below;
         }
+}
 
-    const bool is_alike = 2 * (a->count - n + stay[0]) >= shorter;
+enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
+{
+    for (; a.count > 0 && b.count > 0 && *a.keys == *b.keys; a.count--, b.count--) {
+        *a.stays++ = *b.stays++ = true;
+        a.keys++;
+        b.keys++;
+    }
+    while (a.count > 0 && b.count > 0 && a.keys[a.count - 1] == b.keys[b.count - 1])
+        a.stays[--a.count] = b.stays[--b.count] = true;
 
-    for (size_t i = 0, k = 0; is_alike && (i < n || k < m);) {
-        if (i < n && k < m && slice_equal(x[i], y[k])) {
+    const bool is_too_long = (uint64_t)a.count * b.count > *pairs;
+
+    *pairs = is_too_long ? 0 : (uint64_t)a.count * b.count;
+    if (is_too_long)
+        return DI_LIMIT;
+
+    uint32_t *stay = calloc(b.count + 1, sizeof(*stay));
+    uint8_t *skips = calloc(a.count * b.count / 8 + 1, 1);
+    const bool has_room = stay != NULL && skips != NULL;
+
+    if (has_room)
+        find_skips(a, b, stay, skips);
+    for (size_t i = 0, k = 0; has_room && i < a.count && k < b.count;) {
+        const size_t bit = i * b.count + k;
+
+        if (a.keys[i] == b.keys[k])
+            a.stays[i++] = b.stays[k++] = true;
+        else if ((skips[bit / 8] >> bit % 8 & 1) != 0)
             i++;
+        else
             k++;
-        } else if (k == m || (i < n && stay[(i + 1) * row + k] >= stay[i * row + k + 1])) {
-            mark(a, first + i++);
-        } else {
-            mark(b, first + k++);
-        }
     }
     free(stay);
+    free(skips);
+    return has_room ? DI_OK : DI_NOMEM;
+}
+
+static void compare(const struct side *a, const struct side *b)
+{
+    const size_t count = a->count + b->count;
+    uint64_t *keys = calloc(count, sizeof(*keys)), pairs = PAIRS_MAX;
+    bool *stays = calloc(count, sizeof(*stays));
+    size_t kept = 0;
+
+    for (size_t i = 0; i < count && keys != NULL; i++)
+        keys[i] = rfc_changes_key(i < a->count ? a->words[i] : b->words[i - a->count]);
+    if (keys != NULL && stays != NULL &&
+        rfc_changes_align((struct rfc_words){keys, stays, a->count},
+                          (struct rfc_words){keys + a->count, stays + a->count, b->count},
+                          &pairs) == DI_OK)
+        for (size_t i = 0; i < a->count; i++)
+            kept += stays[i];
+    for (size_t i = 0; i < count && 2 * kept >= (a->count < b->count ? a->count : b->count); i++)
+        if (!stays[i])
+            mark(i < a->count ? a : b, i < a->count ? i : i - a->count);
+    free(keys);
+    free(stays);
 }
 
 void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
@@ -100,15 +147,8 @@ void rfc_changes_mark(struct slice before, struct slice after, char *before_mark
 
     memset(before_marks, ' ', before.n);
     memset(after_marks, ' ', after.n);
-    if (split(&a) && split(&b) && a.count > 0 && b.count > 0) {
-        size_t first = 0, n = a.count, m = b.count;
-
-        for (; n > 0 && m > 0 && slice_equal(a.words[first], b.words[first]); n--, m--)
-            first++;
-        for (; n > 0 && m > 0 && slice_equal(a.words[first + n - 1], b.words[first + m - 1]); m--)
-            n--;
-        compare(&a, &b, first, n, m);
-    }
+    if (split(&a) && split(&b) && a.count > 0 && b.count > 0)
+        compare(&a, &b);
     free(a.words);
     free(b.words);
 }

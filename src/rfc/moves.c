@@ -42,6 +42,8 @@
 #define SISTER_LACK_MAX 0.1F
 #define WEAK_LACK_MAX 0.6F
 #define WEAK_COSINE 0.35F
+#define FAR_COSINE                                                                                 \
+    0.4F /* below it, a section with another origin needs a word of our title in its own */
 
 /* A section is named if it reaches one of these scores, and each rival stays below that share. */
 static const struct {
@@ -52,8 +54,8 @@ static const struct {
 /* A word in a section. */
 struct use {
     uint16_t word, section;
-    bool is_subject; /* it is in the title, and in the text below that */
-    float weight;    /* until weigh: how often it stands there */
+    bool is_repeated_title; /* it is in the title, and in the text below that */
+    float weight;           /* until weigh: how often it stands there */
 };
 
 struct vectors {
@@ -163,7 +165,7 @@ static void add_section(struct moves *m, const struct rfc_text *t, const struct 
         const struct use *u = &m->titles.uses[k];
 
         if (v->last[u->word] > v->first[m->count])
-            v->uses[v->last[u->word] - 1].is_subject = true;
+            v->uses[v->last[u->word] - 1].is_repeated_title = true;
         add_word(m, v, u->word, u->weight);
     }
     m->count++;
@@ -339,13 +341,23 @@ static size_t best_other(const struct moves *m, const struct choice *c)
     return best;
 }
 
-/* Returns which share of the weight of an old section's subject a new section lacks. */
-static float lack_of_subject(const struct vectors *v, size_t old, size_t new)
+/* Does no new section have the word? */
+static bool is_gone(const struct moves *m, uint16_t word)
 {
+    return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
+}
+
+/*
+ * Returns which share of an old section's subject a new one lacks. The subject are the words of its
+ * title that its text repeats, or that are gone.
+ */
+static float lack_of_subject(const struct moves *m, size_t old, size_t new)
+{
+    const struct vectors *v = &m->texts;
     float all = 0, lacking = 0;
 
     for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
-        if (u->is_subject) {
+        if (u->is_repeated_title || (has_word(&m->titles, old, u->word) && is_gone(m, u->word))) {
             all += u->weight * u->weight;
             lacking += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
         }
@@ -361,12 +373,13 @@ static bool is_of_sister(const struct moves *m, const struct choice *c, size_t n
         return false;
 
     const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
+    const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
+    const bool has_sisters_title =
+        c->has_namesake && c->titles[new] <= SAME_TITLE &&
+        strcasecmp(m->sections[origin].title, m->sections[new].title) == 0;
 
-    if (own.found >= OWN_WORDS_MIN * own.all)
-        return false;
-    return lack_of_subject(&m->texts, c->old, new) > SISTER_LACK_MAX ||
-           (c->has_namesake && c->titles[new] <= SAME_TITLE &&
-            strcasecmp(m->sections[origin].title, m->sections[new].title) == 0);
+    return own.found < OWN_WORDS_MIN * own.all &&
+           (is_far || has_sisters_title || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
 }
 
 static bool is_further_part(const struct moves *m, const struct choice *c, size_t new)
@@ -396,8 +409,8 @@ static void choose(const struct moves *m, struct choice *c, bool is_whole)
             c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;
         next = best_other(m, c);
     }
-    if (next == 0 || (c->cosines[next] < WEAK_COSINE &&
-                      lack_of_subject(&m->texts, c->old, next) > WEAK_LACK_MAX))
+    if (next == 0 ||
+        (c->cosines[next] < WEAK_COSINE && lack_of_subject(m, c->old, next) > WEAK_LACK_MAX))
         return;
     c->found[c->count++] = next;
     for (size_t i = 0; i < PARTS_TRIED && (next = best_other(m, c)) != 0; i++) {

@@ -412,3 +412,14 @@ bool rfc_titles_match(const struct rfc_titles *t, uint32_t rfc, const char *titl
     } while (a == b && a != 0);
     return a == b;
 }
+
+bool rfc_index_is_old(int64_t date_s, int64_t now_s, char out[RFC_INDEX_DATE_SIZE])
+{
+    const bool is_old = date_s > 0 && (now_s - date_s) / (INT64_C(24) * 3600) > RFC_INDEX_OLD_DAYS;
+    char time[TEXT_RFC3339_SIZE] = "";
+
+    if (is_old)
+        text_format_rfc3339(date_s, time);
+    (void)text_clean(out, RFC_INDEX_DATE_SIZE, slice_of(time));
+    return is_old;
+}

@@ -38,14 +38,14 @@ static bool is_near_change(const struct rfc_text *t, size_t line)
 static struct rfc_mention weigh(const struct rfc_text *t, size_t line)
 {
     const struct rfc_section *s = rfc_text_section_at(t, line);
-    const bool is_change = is_near_change(t, line);
+    const bool is_change = is_near_change(t, line) || (s != NULL && has_change_word(s->title));
 
     if (s == NULL || scan_word(s->title, ASIDE_TITLES) > 0)
-        return (struct rfc_mention){is_change ? RFC_MENTION_SUMMARY : RFC_MENTION_ASIDE, s};
+        return (struct rfc_mention){is_change ? RFC_MENTION_SUMMARY : RFC_MENTION_ASIDE, is_change,
+                                    s};
     if (line < s->line + s->heading_lines && s->text_at == 0)
-        return (struct rfc_mention){RFC_MENTION_HEADING, s};
-    return (struct rfc_mention){
-        is_change || has_change_word(s->title) ? RFC_MENTION_CHANGE : RFC_MENTION_PLAIN, s};
+        return (struct rfc_mention){RFC_MENTION_HEADING, true, s};
+    return (struct rfc_mention){is_change ? RFC_MENTION_CHANGE : RFC_MENTION_PLAIN, is_change, s};
 }
 
 /* Returns the RFC that a heading cites; 0: none. */
@@ -87,7 +87,7 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
         if (meant == 0 && head.updates_count == 1 && has_change_word(s->title))
             meant = head.updates[0];
         if (meant == rfc && word != NULL && scan_section(word + strlen("Section "), number) > 0)
-            each(arg, number, (struct rfc_mention){RFC_MENTION_HEADING, s});
+            each(arg, number, (struct rfc_mention){RFC_MENTION_HEADING, true, s});
     }
 }
 
@@ -106,9 +106,12 @@ void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_f
 /* Of equal ones the last is taken, since an early one often sums up. A subsection repeats a heading. */
 void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mention)
 {
+    const bool is_change = best->is_change || mention.is_change;
+
     if (mention.weight > best->weight ||
         (mention.weight == best->weight && mention.weight != RFC_MENTION_HEADING))
         *best = mention;
+    best->is_change = is_change;
 }
 
 struct wanted_section {
@@ -125,7 +128,7 @@ static void take_wanted(void *arg, const char *number, struct rfc_mention mentio
         return;
     if (w->number[n] == '\0')
         rfc_mention_keep_better(&w->own, mention);
-    else if (w->number[n] == '.' && mention.weight >= RFC_MENTION_SUMMARY)
+    else if (w->number[n] == '.' && mention.is_change)
         rfc_mention_keep_better(&w->above, mention);
 }
 
@@ -134,6 +137,5 @@ struct rfc_mention rfc_mention_of(const struct rfc_text *later, uint32_t rfc, co
     struct wanted_section w = {.number = number};
 
     rfc_mentions_find(later, rfc, take_wanted, &w);
-    return w.own.weight >= RFC_MENTION_SUMMARY || w.above.weight == RFC_MENTION_NONE ? w.own
-                                                                                     : w.above;
+    return w.own.is_change || !w.above.is_change ? w.own : w.above;
 }

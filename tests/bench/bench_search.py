@@ -3,10 +3,10 @@
 
     bench_search.py [-v] P2PDI LIBRARY TRUTH WORK
 
-TRUTH has queries.tsv (kind, query, rfcs, section) and questions.tsv (kind, query, rfcs, sections, source,
-answer_pattern). The successors of an RFC count as right, and so do the subsections of a section. WORK is an empty
-directory. All times are processor times of whole commands. -v prints each query whose answer is not first. If EARLIER
-names another p2pdi, the time that it takes to make its index is measured, too.
+TRUTH has queries.tsv (kind, query, rfcs, section), and questions.tsv, changes.tsv and updated.tsv (kind, query, rfcs,
+sections, source, answer_pattern). The successors of an RFC count as right, and so do the subsections of a section. WORK
+is an empty directory. All times are processor times of whole commands. -v prints each query whose answer is not first.
+If EARLIER names another p2pdi, the time that it takes to make its index is measured, too.
 """
 import collections
 import glob
@@ -39,7 +39,7 @@ Query = collections.namedtuple("Query", "words rfcs sections answer")
 
 
 def run(*argv):
-    child = subprocess.Popen(argv, stdout=subprocess.PIPE, cwd=work)
+    child = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=None if verbose else subprocess.DEVNULL, cwd=work)
     out = child.stdout.read()
     usage = os.wait4(child.pid, 0)[2]
     child.returncode = 0
@@ -112,6 +112,18 @@ def judge(name, options, rival=None):
     return times
 
 
+def judge_updates(options):
+    """A question whose answer a later RFC has changed must lead to that RFC."""
+    first, named = [], []
+    for query in updated:
+        hits = events(run(p2pdi, "search", *options, "--", query.words).out, "hit")[:1]
+        first.append(any(hit["rfc"] in query.rfcs for hit in hits))
+        named.append(first[-1] or any(u["rfc"] in query.rfcs for hit in hits for u in hit["updated_by"][:3]))
+        if verbose and not named[-1]:
+            print("     ", query.words, sorted(query.rfcs), [f"{hit['rfc']}#{hit['section']}" for hit in hits])
+    print(f"  updated.tsv: the later RFC is first in {share(first)}, first or named by the first hit in {share(named)}")
+
+
 def plain_index():
     began = time.process_time()
     db = sqlite3.connect(work + "/plain.db")
@@ -159,6 +171,7 @@ def one_library():
         median = statistics.median(times)
         print(f"    a query takes {1000 * median:.1f} ms (median), at worst {1000 * max(times):.0f} ms;",
               f"rg -i -c takes {rg / median:.1f} times as long ({1000 * rg:.0f} ms)")
+    judge_updates(alone)
     worst = max((run(p2pdi, "search", *alone, "-n", "100", "--", words[:256]).seconds, words) for words in HEAVY)
     print(f"  the worst of {len(HEAVY)} heavy queries takes {1000 * worst[0]:.0f} ms: {worst[1][:40]}...")
 
@@ -182,6 +195,7 @@ def five_peers():
         print(f"an empty machine, five peers {what}")
         for name in tables:
             judge(name, ["--json", "-q", "--rs", rs])
+        judge_updates(["--json", "-q", "--rs", rs])
         stop()
 
 
@@ -196,7 +210,8 @@ try:
     # A server without peers, so that nobody else is asked.
     alone = ["--json", "-q", "--share", library, "--rs", start("rs", "--state", work + "/rs")]
     build_index()
-    tables = {name: read_table(name) for name in ("queries.tsv", "questions.tsv")}
+    tables = {name: read_table(name) for name in ("queries.tsv", "questions.tsv", "changes.tsv")}
+    updated = read_table("updated.tsv")
     one_library()
     five_peers()
 finally:

@@ -102,7 +102,8 @@ async function visit(browser, root, width, colorScheme) {
     await arrives(page, 'read/10#section-2', 'Details');
     for (const words of ['RFC 10', 'Obsolete', 'Informational'])
         assert(await isInSight(page.locator('.standing').getByText(words, { exact: true })), `${words} stays in sight`);
-    for (const url of [`${root}read/30`, `${root}list?from=1`, `${root}rfc/`, `http://${rs}/`]) {
+    for (const url of [`${root}read/10-diff`, `${root}read/10-diff?section=2`, `${root}read/30`,
+        `${root}list?from=1`, `${root}rfc/`, `http://${rs}/`]) {
         await page.goto(url);
         await check(page);
     }

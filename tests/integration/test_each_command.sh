@@ -41,6 +41,8 @@ expect 0 search search document 8610 "${mine[@]}"
 has search.log 'RFC 8610'
 expect 0 info info 8610 "${mine[@]}"
 has info.log 'The Test Document Number 8610'
+expect 0 diff diff 8610 8609 "${mine[@]}"
+has diff.log "p2pdi's comparison"
 start mcp mcp "${mine[@]}"
 say mcp '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read","arguments":{"rfc":8610}}}'
 ended mcp 0

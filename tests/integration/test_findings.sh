@@ -27,7 +27,7 @@ printf '[{"errata_id":"7","doc-id":"RFC8610","errata_status_code":"Verified","er
 {"errata_id":"8","doc-id":"RFC8610","errata_status_code":"Verified","errata_type_code":"Editorial",
 "orig_text":"water at dawn.","correct_text":"water by dawn."}]' >full.rfcs/errata.json
 in_force="In force, by p2pdi's comparison of the texts: RFC"
-named='(there may be more): RFC 8615#1'
+named='(found by p2pdi; there may be more): RFC 8615#1'
 
 start_rs rs
 export P2PDI_RS=$rs
@@ -40,7 +40,7 @@ has_not food.log 8630
 expect 0 rings read 8610#2 --share full.rfcs
 has rings.err "$in_force 8631#1 (Rings)" "$named"
 expect 0 json read 8610#2 --json --share full.rfcs
-has json.log '"successor":{"rfc":8631,"section":"1"}'
+has json.log '"successor":{"rfc":8631,"section":"1",' '"successors":[{"rfc":8631,"section":"1",'
 expect 0 dropped read 8610#3 --json --share full.rfcs
 has_not dropped.log successor
 has_not dropped.err "$in_force"

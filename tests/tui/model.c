@@ -172,6 +172,8 @@ static void child_look_up(void *library, unsigned parts, struct consult_rfc *doc
     };
 
     (void)library;
+    if (doc->rfc == 8600 && parts != CONSULT_ABSENCE)
+        out->updated_by = (struct rfc_relatives){{8641}, 1};
     if (doc->rfc != WITH_NOTES || parts == CONSULT_ABSENCE)
         return;
     *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
@@ -198,14 +200,15 @@ static bool child_found(void *library, struct tui_found *out)
          .title = "Pigeon Post",
          .status = RFC_STATUS_HISTORIC,
          .year = 2020,
-         .sections = {{"1", "Birds", "a needle"}, {"2", "Nests", "another needle"}},
+         .sections = {{"1", "Birds", "a needle", {{8641, "3", true}}, 1},
+                      {.number = "2", .title = "Nests", .text = "another needle"}},
          .section_count = 2},
         {.rfc = 8645,
          .title = "Lofts",
          .is_obsolete = true,
          .current = {8600},
          .current_count = 1,
-         .sections = {{"", "", "no needle"}},
+         .sections = {{.text = "no needle"}},
          .section_count = 1},
         {.rfc = 8641, .title = "Seeds"}};
 

@@ -273,10 +273,12 @@ static const struct vt_step hits_of_a_search_are_read_and_downloaded[] = {
     {0, "fneedle" ENTER, SELECTS, "8600  Pigeon Post"},
     {0, NULL, SHOWS, "Historic  2020  1 Birds"},
     {0, NULL, SHOWS, "OBSOLETE, see 8600"},
+    {0, NULL, SHOWS, "May be updated by RFC 8641#3"},
     {0, "l", SHOWS, "> 2 Nests  another needle"},
     {0, "h", SHOWS, "> Historic"},
     {0, ENTER, SHOWS, "RFC 8600"},
     {0, NULL, HIDES, "Request for Comments: 8600"}, /* it opens at the section */
+    {0, NULL, SHOWS, "UPDATED by RFC 8641"},
     {0, "qj", SELECTS, "8645  Lofts"},
     {0, "d", RUNS, "get 8645"},
     {0, "D", RUNS, "get 8645 8641"},

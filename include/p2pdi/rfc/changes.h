@@ -1,4 +1,4 @@
-/* Finds the words that an erratum changes. Pure. */
+/* Finds the words that an erratum or a later RFC changes. Pure. */
 #ifndef P2PDI_RFC_CHANGES_H
 #define P2PDI_RFC_CHANGES_H
 
@@ -14,5 +14,20 @@
  */
 void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
                       char *after_marks);
+
+/* The words of a text, each as its rfc_changes_key. */
+struct rfc_words {
+    const uint64_t *keys;
+    bool *stays; /* the result; all false before */
+    size_t count;
+};
+
+uint64_t rfc_changes_key(struct slice word);
+/*
+ * Finds the longest subsequence that both have. It compares at most *pairs pairs of words, between
+ * the first change and the last, and then tells how many. DI_LIMIT: it would need more. DI_NOMEM.
+ */
+enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
+    DI_MUST_CHECK;
 
 #endif

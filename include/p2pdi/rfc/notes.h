@@ -30,6 +30,7 @@ struct rfc_notes {
     unsigned year;
     enum rfc_status status;
     bool has_index, has_errata;   /* were rfc-index.txt and errata.json there to tell the rest? */
+    int64_t index_date_s;         /* of that index; 0: not known */
     struct rfc_relatives current; /* in force in its place; none if it is not obsolete */
     struct rfc_relatives updated_by;
     struct rfc_erratum *errata; /* without rejected ones */

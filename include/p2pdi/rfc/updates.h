@@ -9,11 +9,12 @@ struct rfc_mention {
     enum {
         RFC_MENTION_NONE,
         RFC_MENTION_ASIDE,   /* in an introduction, or in the considerations at the end */
+        RFC_MENTION_SUMMARY, /* there, with a word such as "replaces" */
         RFC_MENTION_PLAIN,   /* anywhere else */
-        RFC_MENTION_SUMMARY, /* aside, with a word such as "replaces" */
         RFC_MENTION_CHANGE,  /* anywhere else, with such a word */
         RFC_MENTION_HEADING,
     } weight;
+    bool is_change; /* this place or another one has such a word, or is a heading */
     const struct rfc_section *place; /* in the later text; NULL: before its first section */
 };
 

@@ -133,6 +133,8 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
         {"Print the lines that cite an obsolete RFC, a section that does not exist, or one with a "
          "verified technical erratum. If there are any, the status is 7.",
          "Do the same in a CI job that has no library."},
+    [COMMAND_DIFF] = {"Compare that section with the one in force, word by word.",
+                      "Learn which sections have changed in the RFCs that replace RFC 7231."},
     [COMMAND_MCP] = {"Speak the Model Context Protocol on standard input and output. Name this "
                      "command in the configuration of an assistant, which then has the tools "
                      "`search`, `read`, `info` and `requirements`.",

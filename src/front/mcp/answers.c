@@ -1,11 +1,13 @@
 /* See answers.h. Whatever quotes an RFC stands below a head that says whether it still holds. */
 #include "p2pdi/front/mcp/answers.h"
 
+#include "p2pdi/rfc/place.h"
 #include "p2pdi/rfc/requirements.h"
 
 #include <stdlib.h>
 
 #define PAGE_BYTES 8000 /* about 2,000 tokens */
+#define DIFF_COLUMNS 100
 
 struct answer {
     struct inquiry *in;
@@ -83,6 +85,8 @@ static void write_head(struct answer *a, const char *title)
         buf_printf(a->out, ", %u", n->year);
     if (n->current.count > 0)
         write_rfcs(a, ". OBSOLETE. In force in its place: RFC ", n->current.rfcs, n->current.count);
+    else if (n->has_index && a->doc.gaps.old_index[0] != '\0')
+        buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index);
     else if (n->has_index)
         buf_append_str(a->out, ". Not obsolete.\n");
     else
@@ -189,6 +193,9 @@ static void write_info(struct answer *a, const struct rfc_info *info)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
     write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].at, lists[INFO_OBSOLETES].count);
     write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].at, lists[INFO_UPDATES].count);
+    for (const struct rfc_finding *f = info->changes.at; f < info->changes.at + info->changes.count;
+         f++)
+        buf_printf(a->out, "Changes are listed in: %u#%s %s\n", f->rfc, f->section, f->title);
     write_errata(a, "Verified errata: ", &(struct rfc_section){.end = SIZE_MAX});
     buf_printf(a->out, "Authors: %s\n\nContents:", card->authors);
     if (info->absence != RFC_NOT_ABSENT)
@@ -196,16 +203,14 @@ static void write_info(struct answer *a, const struct rfc_info *info)
     else
         buf_append_str(a->out, a->doc.text == NULL ? " not known without the text\n" : "\n");
     if (a->doc.notes.current.count > 0)
-        buf_append_str(a->out,
-                       "(-> leads to the section in force, by p2pdi's comparison of the texts)\n");
+        buf_append_str(a->out, "(-> leads to the section in force, " RFC_COMPARED ")\n");
     for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
         const struct rfc_section *s = &a->doc.text->sections[i];
-        const struct rfc_finding *later = rfc_notes_successor(&a->doc.notes, i);
         if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
             continue;
         buf_printf(a->out, "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
-        if (later != NULL)
-            buf_printf(a->out, " -> %u#%s", later->rfc, later->section);
+        buf_append_str(a->out, rfc_notes_successor(&a->doc.notes, i) != NULL ? " -> " : "");
+        (void)rfc_notes_list_successors(a->out, &a->doc.notes, i, false);
         buf_append_char(a->out, '\n');
     }
 }
@@ -213,7 +218,7 @@ static void write_info(struct answer *a, const struct rfc_info *info)
 static enum di_err answer_info(struct answer *a)
 {
     const enum di_err err =
-        open_rfc(a, CONSULT_TEXT | CONSULT_INFO | CONSULT_PLACES | CONSULT_SUCCESSORS);
+        open_rfc(a, CONSULT_TEXT | CONSULT_CHANGES | CONSULT_PLACES | CONSULT_SUCCESSORS);
     if (err != DI_OK)
         return err;
     if (a->doc.info_err != DI_OK &&
@@ -254,9 +259,57 @@ static enum di_err answer_section(struct answer *a)
     return err;
 }
 
+/* A long section goes over several pages, so the lines are counted. */
+static enum di_err write_diff(struct answer *a)
+{
+    struct buf text;
+    buf_init(&text, SIZE_MAX / 2);
+    for (size_t i = 0; i < a->doc.diff.count; i++)
+        rfc_diff_write(&text, &a->doc.diff, i, DIFF_COLUMNS, NULL);
+    for (struct slice rest = {buf_bytes(&text), text.len}; rest.n > 0;) {
+        const struct slice line = slice_split(rest, '\n', &rest);
+        if (is_on_page(a, line.n, line.n == 0 || *line.p != ' '))
+            buf_printf(a->out, "%.*s\n", (int)line.n, line.p);
+    }
+    const enum di_err err = buf_status(&text);
+    buf_fini(&text);
+    end_pages(a);
+    return err;
+}
+
+static enum di_err answer_diff(struct answer *a)
+{
+    const struct rfc_diff *diff = &a->doc.diff;
+    struct rfc_place against = {0};
+    char title[RFC_TITLE_SIZE];
+    if (a->call->against[0] != '\0' &&
+        (rfc_place_parse(slice_of(a->call->against), &against) == RFC_PLACE_NONE ||
+         against.rfc == 0)) {
+        a->code = events_fail(a->in->events, CLI_EXIT_USAGE, "", "",
+                              "against needs a place, such as 9110 or 9110#8.3");
+        return DI_OK;
+    }
+    a->doc.question = (struct rfc_diff_question){a->call->anchor, against.rfc, against.anchor};
+    const enum di_err err = open_rfc(a, CONSULT_DIFF | CONSULT_PLACES);
+    if (err == DI_OK && a->doc.text == NULL)
+        a->code = inquiry_no_text(a->in, &a->doc);
+    else if (err == DI_OK && diff->lacks_text)
+        a->code = inquiry_nobody(a->in, &a->doc.gaps, diff->failure);
+    else if (err == DI_OK && diff->failure[0] != '\0')
+        a->code = events_fail(a->in->events, CLI_EXIT_USAGE,
+                              "the tool info, which lists the sections", "", "%s", diff->failure);
+    if (err != DI_OK || diff->count == 0)
+        return err;
+    (void)consult_title(a->in->consult, a->doc.rfc, true, title);
+    write_head(a, title);
+    buf_append_str(a->out, "[-These words-] went, and {+these+} came.\n\n");
+    return write_diff(a);
+}
+
 /* Only the best RFC has an excerpt for each of its sections. */
 static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
 {
+    char updates[HIT_UPDATES_SIZE];
     a->doc.rfc = hit->rfc;
     enum di_err err = open_rfc(a, CONSULT_NOTES);
     a->doc.info.is_unchecked |= hit->is_unchecked;
@@ -281,6 +334,9 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
             write_name(a, h->number, h->title);
         if (is_best || h == hit->sections)
             buf_printf(a->out, "> %s\n", h->text);
+        hit_updates_describe(h, updates);
+        if (updates[0] != '\0')
+            buf_printf(a->out, "%s. Read that before you rely on this.\n", updates);
     }
     return DI_OK;
 }
@@ -312,7 +368,8 @@ enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct b
     static enum di_err (*const answer[])(struct answer * a) = {[MCP_SEARCH] = answer_search,
                                                                [MCP_READ] = answer_section,
                                                                [MCP_INFO] = answer_info,
-                                                               [MCP_REQUIREMENTS] = answer_section};
+                                                               [MCP_REQUIREMENTS] = answer_section,
+                                                               [MCP_DIFF] = answer_diff};
     struct answer a = {.in = in, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
     const enum di_err err = answer[call->tool](&a);
     close_rfc(&a);

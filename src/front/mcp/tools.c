@@ -32,9 +32,13 @@ static const struct {
          "Lists the sentences with MUST, SHOULD, MAY and the like as a checklist. "
          "Use it to implement, review or test a section. Grammars, tables and rules "
          "without these words are left out, and an erratum is only named: read gives those."},
+    [MCP_DIFF] = {"diff", "What changed since an RFC",
+                  "Compares a section of an obsolete RFC with the section in force: the words and "
+                  "requirements that changed. Without a section it tells which sections changed. "
+                  "Use it to move code or a citation to the RFC in force."},
 };
 
-enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, PAGE, ARGUMENT_COUNT };
+enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, AGAINST, PAGE, ARGUMENT_COUNT };
 
 #define OF(tool) (1U << MCP_##tool)
 static const struct {
@@ -50,9 +54,11 @@ static const struct {
     [CURRENT] = {OF(SEARCH), false, "current", "boolean", "true leaves out obsolete RFCs."},
     [RFC] = {~OF(SEARCH), true, "rfc", "integer", "The number of one RFC, such as 9110."},
     [SECTION] =
-        {OF(READ) | OF(REQUIREMENTS), false, "section", "string",
+        {OF(READ) | OF(REQUIREMENTS) | OF(DIFF), false, "section", "string",
          "A number such as \"8.3\" or \"A.1\", or a title such as \"Abstract\". Default: the "
          "whole RFC."},
+    [AGAINST] = {OF(DIFF), false, "against", "string",
+                 "The place to compare with, such as \"9110#8.3\". Default: the one in force."},
     [PAGE] = {~OF(SEARCH), false, "page", "integer", "The page of a long answer, from 1."},
 };
 
@@ -169,6 +175,9 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
         return take_rfc(text, call);
     case SECTION:
         (void)text_clean(call->anchor, sizeof call->anchor, slice_trim(text));
+        return true;
+    case AGAINST:
+        (void)text_clean(call->against, sizeof call->against, slice_trim(text));
         return true;
     default:
         return text_parse_u32(text, UINT32_MAX, &call->page) && call->page > 0;

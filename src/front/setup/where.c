@@ -10,6 +10,7 @@ static const struct needs table[COMMAND_COUNT] = {
     [COMMAND_INFO] = {.library = LIBRARY_READ},
     [COMMAND_LS] = {.library = LIBRARY_READ, .skips_texts = true},
     [COMMAND_CHECK] = {.library = LIBRARY_READ, .judges = true},
+    [COMMAND_DIFF] = {.library = LIBRARY_READ},
     [COMMAND_MCP] = {.library = LIBRARY_READ}, /* each tool says whether it sends words */
     [COMMAND_STATUS] = {.library = LIBRARY_READ, .names_libraries = true},
     [COMMAND_OPEN] =

@@ -7,7 +7,6 @@
 #include "p2pdi/front/widget/hints.h"
 #include "p2pdi/front/widget/parts.h"
 #include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/lookup/answer/hit_updates.h"
 #include "views.h"
 
 #include <stdio.h>

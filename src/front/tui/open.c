@@ -15,6 +15,17 @@
 /* So long the screen stays as it is: most documents are here by then. */
 #define BRIEF_US (200 * CLOCK_US_PER_MS)
 
+/* A message hides the keys. So the age of the index is told once, and gives way to other messages. */
+static void tell_gaps(struct app *a, const struct consult_gaps *gaps)
+{
+    const bool is_only_age = gaps->count == 1 && gaps->old_index[0] != '\0';
+
+    if (gaps->count == 0 || (is_only_age && (a->has_told_age || a->message[0] != '\0')))
+        return;
+    a->has_told_age |= is_only_age;
+    app_say(a, "%s", gaps->sentences[0]);
+}
+
 /* DI_NOT_FOUND: it is not here. Other errors: it cannot be read. */
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
                                  struct document **out)
@@ -32,8 +43,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     doc.shown = (*out)->text;
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, CONSULT_FINDINGS, &doc);
-    if (doc.gaps.count > 0)
-        app_say(a, "%s", doc.gaps.sentences[0]);
+    tell_gaps(a, &doc.gaps);
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken them */

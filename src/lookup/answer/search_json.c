@@ -63,6 +63,22 @@ static void read_relatives(const json_t *list, struct rfc_relatives *to)
         *to = r;
 }
 
+static void write_index_date(struct buf *out, int64_t date_s)
+{
+    char date[TEXT_RFC3339_SIZE];
+    text_format_rfc3339(date_s, date);
+    if (date_s > 0)
+        json_text(out, "index_date", date);
+}
+
+/* The newer date comes from the library that knows more. */
+static void read_index_date(const json_t *root, int64_t *date_s)
+{
+    int64_t told_s = 0;
+    if (text_parse_rfc3339(text_at(root, "index_date"), &told_s) && told_s > *date_s)
+        *date_s = told_s;
+}
+
 static void write_successors(struct buf *out, const struct lineage *lineage)
 {
     json_array_begin(out, "successors");
@@ -89,17 +105,17 @@ void holdings_fini(struct holdings *h)
 {
     number_set_fini(&h->rfcs);
     lineage_fini(&h->lineage);
-    h->is_indexing = false;
+    *h = (struct holdings){0};
 }
 
-void search_json_holdings(struct buf *out, const struct number_set *rfcs,
-                          const struct lineage *lineage, bool is_indexing)
+void search_json_holdings(struct buf *out, const struct holdings *h)
 {
-    json_bool(out, "indexing", is_indexing);
+    json_bool(out, "indexing", h->is_indexing);
+    write_index_date(out, h->index_date_s);
     buf_append_str(out, ",\"rfcs\":\"");
-    number_set_format(rfcs, out);
+    number_set_format(&h->rfcs, out);
     buf_append_char(out, '"');
-    write_successors(out, lineage);
+    write_successors(out, &h->lineage);
 }
 
 bool search_json_read_holdings(struct slice json, struct holdings *out)
@@ -107,6 +123,7 @@ bool search_json_read_holdings(struct slice json, struct holdings *out)
     json_t *root = load(json), *steps = json_object_get(root, "successors");
     bool is_good = json_is_array(steps) && number_set_parse(&out->rfcs, text_at(root, "rfcs"));
     out->is_indexing = READ_FLAG(root, "indexing");
+    read_index_date(root, &out->index_date_s);
     read_successors(steps, &out->lineage);
     json_decref(root);
     return is_good;
@@ -345,6 +362,12 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
         json_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
     if (info->is_unchecked)
         json_bool(out, "unchecked", true);
+    if (info->changes.count > 0) {
+        json_array_begin(out, "changes");
+        for (size_t i = 0; i < info->changes.count; i++)
+            rfc_finding_json(out, NULL, &info->changes.at[i]);
+        json_array_end(out);
+    }
     json_bool(out, "text_known", info->has_text);
     json_array_begin(out, "sections");
     for (size_t i = 0; i < info->section_count; i++) {
@@ -481,6 +504,7 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
     json_numbers(out, "current", n->current.rfcs, n->current.count);
     json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
     json_bool(out, "index_known", n->has_index);
+    write_index_date(out, n->index_date_s);
     json_bool(out, "errata_known", n->has_errata);
     json_array_begin(out, "errata");
     for (const struct rfc_erratum *e = n->errata; e < n->errata + n->errata_count; e++) {
@@ -506,6 +530,7 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
     to->year = to->year != 0 ? to->year : READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
     to->has_index |= READ_FLAG(root, "index_known");
+    read_index_date(root, &to->index_date_s);
     to->has_errata |= READ_FLAG(root, "errata_known");
     read_relatives(json_object_get(root, "current"), &to->current);
     read_relatives(json_object_get(root, "updated_by"), &to->updated_by);

@@ -147,6 +147,11 @@ int64_t cards_list_stamp(void)
 
 /* ---- cards and texts ------------------------------------------------------------------------- */
 
+int64_t cards_index_date_s(struct cards *c)
+{
+    return cards_edition(c, CARDS_INDEX).is_read ? db_note(&c->db, NOTE_INDEX_DATE) : 0;
+}
+
 /* Does a row of `relation` count? Only a signed text may add to what the signed index says. */
 static bool relation_counts(struct cards *c, sqlite3_stmt *row)
 {

@@ -8,6 +8,9 @@
 #define NOTE_LISTED "listed" /* when the library was last listed, in microseconds since 1970 */
 #define NOTE_TEXTS "texts"   /* the stamp of the table `text` */
 
+#define NOTE_INDEX_DATE "index date"
+#define NOTE_INDEX_DATED "index dated" /* the stamp of that edition: version 1.1.0 keeps no date */
+
 /* A row of the table `edition`: the rfc-index.txt or errata.json that the cards were read from. */
 struct cards_edition {
     int64_t stamp; /* of the library's own file and the received one; 0: there is neither */

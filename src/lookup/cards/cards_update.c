@@ -96,6 +96,7 @@ static bool list_is_stale(struct cards *c, const struct list *l)
 {
     const struct cards_edition e = cards_edition(c, l->part);
     return e.stamp != list_stamp(c, l) || cards_is_refused(l->companion, &e) ||
+           (l->part == CARDS_INDEX && e.is_read && db_note(&c->db, NOTE_INDEX_DATED) != e.stamp) ||
            (e.chosen_by != 0 && e.chosen_by != cards_signed_stamp(l->companion));
 }
 
@@ -127,7 +128,11 @@ static void store_list(struct cards *c, const struct list *l, struct slice text,
         e->is_read = false;
         e->chosen_by = cards_signed_stamp(l->companion);
     } else if (l->companion == COMPANION_INDEX) {
-        e->verdict = rfc_index_txt_read(text, clock_wall_s(), put_listed, c).verdict;
+        const struct rfc_list_edition index =
+            rfc_index_txt_read(text, clock_wall_s(), put_listed, c);
+        e->verdict = index.verdict;
+        db_set_note(&c->db, NOTE_INDEX_DATE, index.date_s);
+        db_set_note(&c->db, NOTE_INDEX_DATED, e->stamp);
     } else {
         e->verdict = rfc_errata_read(text, clock_wall_s(), put_erratum, c).verdict;
     }

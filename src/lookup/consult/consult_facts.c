@@ -76,6 +76,7 @@ enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
                               struct rfc_info *out)
 {
     out->card.rfc = rfc;
+    c->lacks->tells_standing = true;
     struct consult_library *of_text = consult_turn_to_facts(c, rfc);
     return consult_ask(c, CARDS_ALL, ask_info,
                        &(struct info_question){rfc, reads_text, out, of_text});
@@ -302,6 +303,7 @@ static enum di_err ask_notes(struct consult *c, void *arg)
         n->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
     out->has_index = out->year != 0 && cards_have_index(cards_place(cards)->library) &&
                      cards_trouble(cards, CARDS_INDEX) == NULL;
+    out->index_date_s = cards_index_date_s(cards);
     out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&
                       cards_trouble(cards, CARDS_ERRATA) == NULL;
     n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
@@ -342,6 +344,7 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     (void)consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     c->lacks->has_loose_facts |= n.is_unchecked;
+    c->lacks->tells_standing = true;
     struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
                            ? NULL
                            : consult_others(c, CONSULT_MAY_ADD);
@@ -358,6 +361,7 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
             heard.has_index |= heard.year != 0 && heard.status != RFC_STATUS_STANDARDS_TRACK;
         }
     }
+    c->lacks->told_date_s = heard.index_date_s;
     if (merge_notes(c, out, &heard))
         c->lacks->has_loose_facts |= c->is_trusting;
     rfc_notes_fini(&heard);

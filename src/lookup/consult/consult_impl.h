@@ -141,6 +141,14 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
 /* Does what consult_title does without peers, within another answer. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 
+/* ---- consult_changes.c ----------------------------------------------------------------------- */
+
+/* Adds to the info of `old` the section in which `later` lists its changes from that, if any. */
+enum di_err consult_find_changes(struct consult *c, uint32_t old, uint32_t later,
+                                 struct rfc_info *to) DI_MUST_CHECK;
+/* Fills info->changes. The info has its sections. */
+enum di_err consult_add_changes(struct consult *c, struct rfc_info *info) DI_MUST_CHECK;
+
 /* ---- consult_index.c ------------------------------------------------------------------------- */
 
 /* Opens the index if there may be one, and adds a few new texts to it. */

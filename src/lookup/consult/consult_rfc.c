@@ -103,23 +103,15 @@ static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
 
 struct later_texts {
     struct consult *consult;
-    const struct rfc_notes *notes;
-    int64_t waited_us; /* for updating RFCs */
+    const struct rfc_relatives *needed; /* NULL: all; the others give only hints */
+    int64_t waited_us;                  /* for updating RFCs */
 };
-
-static bool is_in_force(const struct rfc_notes *notes, uint32_t rfc)
-{
-    for (size_t i = 0; i < notes->current.count; i++)
-        if (notes->current.rfcs[i] == rfc)
-            return true;
-    return false;
-}
 
 static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
     struct consult *c = f->consult;
-    const bool is_needed = is_in_force(f->notes, rfc);
+    const bool is_needed = f->needed == NULL || rfc_relatives_has(f->needed, rfc);
     enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
     if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->waited_us < UPDATES_US) &&
         consult_others(c, CONSULT_MAY_ADD) != NULL) {
@@ -140,7 +132,7 @@ static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
 {
     const unsigned kinds = (doc->parts & CONSULT_SUCCESSORS ? RFC_FINDING_SUCCESSOR : 0U) |
                            (doc->parts & CONSULT_UPDATES ? RFC_FINDING_UPDATE : 0U);
-    struct later_texts f = {.consult = c, .notes = &doc->notes};
+    struct later_texts f = {.consult = c, .needed = &doc->notes.current};
     doc->notes.finding_count = 0;
     return doc->shown == NULL ? DI_OK
                               : rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
@@ -152,6 +144,56 @@ static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)
     doc->has_kept =
         f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
     return DI_OK;
+}
+
+/* ---- what has changed ------------------------------------------------------------------------ */
+
+static enum di_err add_changes(struct consult *c, struct consult_rfc *doc)
+{
+    return consult_add_changes(c, &doc->info);
+}
+
+static enum di_err find_replacers(struct consult *c, uint32_t rfc, struct rfc_relatives *out)
+{
+    const struct number_set one = {.at = &rfc, .count = 1};
+    struct number_set next = {0};
+    struct briefs briefs = {0};
+    const enum di_err err =
+        consult_find_briefs(c, &(struct briefs_question){.rfcs = &one}, &briefs);
+    lineage_next(&briefs.lineage, rfc, LINEAGE_LATER, &next);
+    for (; out->count < next.count && out->count < RFC_RELATIVES_MAX; out->count++)
+        out->rfcs[out->count] = next.at[out->count];
+    number_set_fini(&next);
+    briefs_fini(&briefs);
+    return err;
+}
+
+/* The later side of a diff need not be the last word. */
+static enum di_err tell_standing(struct consult *c, uint32_t rfc, struct rfc_diff *diff)
+{
+    struct rfc_notes notes = {0};
+    enum di_err err = consult_find_notes(c, rfc, false, &notes);
+    if (err == DI_OK)
+        err = rfc_diff_add_standing(diff, rfc, &notes);
+    rfc_notes_fini(&notes);
+    return err;
+}
+
+static enum di_err add_diff(struct consult *c, struct consult_rfc *doc)
+{
+    const struct rfc_relatives named = {{doc->question.against}, 1};
+    const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
+    struct rfc_relatives replacers = {0};
+    if (doc->shown == NULL)
+        return DI_OK;
+    enum di_err err =
+        doc->notes.current.count > 0 ? find_replacers(c, doc->rfc, &replacers) : DI_OK;
+    if (err == DI_OK)
+        err = rfc_diff_make(&doc->question, doc->shown, &doc->notes, &replacers, read_later,
+                            &(struct later_texts){.consult = c}, &doc->diff);
+    for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
+        err = tell_standing(c, later->rfcs[i], &doc->diff);
+    return err;
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
@@ -170,6 +212,8 @@ static const struct step {
     {CONSULT_PLACES, CONSULT_NOTES, add_places},
     {CONSULT_FINDINGS, CONSULT_NOTES, add_findings},
     {CONSULT_KEPT, CONSULT_INFO, add_kept},
+    {CONSULT_CHANGES, CONSULT_INFO | CONSULT_CONTENTS, add_changes},
+    {CONSULT_DIFF, CONSULT_BYTES | CONSULT_TEXT | CONSULT_NOTES, add_diff},
 };
 #define STEP_COUNT (sizeof steps / sizeof steps[0])
 
@@ -190,6 +234,7 @@ enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *
 
 void consult_close(struct consult_rfc *doc)
 {
+    rfc_diff_fini(&doc->diff);
     free(doc->places);
     rfc_notes_fini(&doc->notes);
     rfc_info_fini(&doc->info);

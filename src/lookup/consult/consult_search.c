@@ -67,7 +67,7 @@ static size_t count_texts(const struct consult_library *l)
 static enum di_err open_libraries(struct consult *c, struct search_question *s)
 {
     enum di_err err = DI_OK;
-    for (size_t i = 0; i < 2 && s->own[i] != NULL && err == DI_OK; i++) {
+    for (size_t i = 0; i < (s->own[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
         err = consult_open_cards(c, s->own[i], SEARCH_PARTS);
         if (err == DI_OK)
             err = consult_open_index(c, s->own[i]);
@@ -107,6 +107,7 @@ static enum di_err ask_search(struct consult *c, void *arg)
     if (err != DI_OK)
         return err;
     c->lacks->has_searched = true;
+    c->lacks->tells_standing |= s->results->count > 0;
     c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > OTHERS_MAX;
     apply_list(c, &s->from, s->results);
     return s->results->has_searched ? DI_OK : s->own[0]->index_err;
@@ -139,15 +140,10 @@ static void tell_absence(struct consult *c, struct search_results *r)
     r->absence = absence;
 }
 
-enum di_err consult_search(struct consult *c, const struct search_request *request,
-                           struct search_results *out, struct consult_gaps *gaps)
+static enum di_err search_all(struct consult *c, const struct search_request *request,
+                              struct search_results *out)
 {
-    struct search_request named = *request;
-    struct search_question s = {.request = &named, .results = out, .own = {c->libraries}};
-    *out = (struct search_results){0};
-    *gaps = (struct consult_gaps){0};
-    consult_begin(c, gaps);
-    enum di_err err = named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
+    struct search_question s = {.request = request, .results = out, .own = {c->libraries}};
     if (c->libraries[CONSULT_SECOND].place.library != NULL) {
         s.own[1] = &c->libraries[CONSULT_SECOND];
     } else {
@@ -155,8 +151,68 @@ enum di_err consult_search(struct consult *c, const struct search_request *reque
         s.own[1] = c->at != c->libraries ? c->at : NULL;
     }
     c->at = c->libraries;
+    return consult_ask(c, SEARCH_PARTS, ask_search, &s);
+}
+
+/* Adds the hit that a search for that place gives, unless its RFC is a hit already. */
+static enum di_err add_place(struct consult *c, struct search_request request,
+                             const struct rfc_finding *place, struct search_results *out)
+{
+    struct search_results found = {0};
+    char typed[QUERY_BYTES_MAX], name[RFC_ID_SIZE];
+    if (out->count == request.limit ||
+        (out->count > 0 && out->hits[out->count - 1].rfc == place->rfc))
+        return DI_OK;
+    rfc_anchor_name(place->title, name);
+    (void)snprintf(typed, sizeof typed, "rfc%u#%s", place->rfc,
+                   place->section[0] != '\0' ? place->section : name);
+    enum di_err err = query_parse(slice_of(typed), &request.query);
     if (err == DI_OK)
-        err = consult_ask(c, SEARCH_PARTS, ask_search, &s);
+        err = search_all(c, &request, &found);
+    if (err == DI_OK && found.count > 0 && found.hits[0].rfc == place->rfc)
+        out->hits[out->count++] = found.hits[0];
+    free(found.hits);
+    return err;
+}
+
+/* Answers "what changed" with the sections that list the changes. later: 0 if it was not named. */
+static enum di_err search_changes(struct consult *c, const struct search_request *request,
+                                  uint32_t old, uint32_t later, struct search_results *out)
+{
+    struct rfc_info info = {0};
+    enum di_err err = consult_find_info(c, old, true, &info);
+    if (err == DI_OK && later != 0)
+        err = consult_find_changes(c, old, later, &info);
+    /* The changes up to a far successor begin with those of the next one. */
+    if (err == DI_OK && info.changes.count == 0 &&
+        (later == 0 || (number_set_has(&info.lists[INFO_CURRENT], later) &&
+                        !number_set_has(&info.lists[INFO_OBSOLETED_BY], later))))
+        err = consult_add_changes(c, &info);
+    if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)
+        err = DI_NOMEM;
+    for (size_t i = 0; i < info.changes.count && err == DI_OK; i++)
+        err = add_place(c, *request, &info.changes.at[i], out);
+    if (out->count > 0) {
+        out->query = request->query;
+        out->has_searched = out->has_all_words = true;
+    }
+    rfc_info_fini(&info);
+    return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
+}
+
+enum di_err consult_search(struct consult *c, const struct search_request *request,
+                           struct search_results *out, struct consult_gaps *gaps)
+{
+    struct search_request named = *request;
+    uint32_t old = 0, later = 0;
+    *out = (struct search_results){0};
+    *gaps = (struct consult_gaps){0};
+    consult_begin(c, gaps);
+    enum di_err err = named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
+    if (err == DI_OK && query_asks_changes(&named.query, &old, &later))
+        err = search_changes(c, &named, old, later, out);
+    if (err == DI_OK && out->count == 0)
+        err = search_all(c, &named, out);
     if (err == DI_OK)
         tell_absence(c, out);
     return consult_end(c, gaps, err);
@@ -188,6 +244,7 @@ static enum di_err answer_peer(struct consult *c, void *arg)
         fulltext_held(from->fulltext, &q->holdings->rfcs);
         lineage_add_all(&q->holdings->lineage, cards_lineage(from->cards));
         q->holdings->is_indexing = from->is_partial;
+        q->holdings->index_date_s = cards_index_date_s(from->cards);
     } else if (q->scores != NULL) {
         scores_fini(q->scores);
         err = search_scores(from, q->query, q->takes_proposals, q->scores);

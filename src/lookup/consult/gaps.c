@@ -1,6 +1,8 @@
 /* Says in sentences what an answer lacks. Run by the thread that asks. */
 #include "consult_impl.h"
 
+#include "p2pdi/common/base/clock.h"
+
 #include <stdio.h>
 
 #define MISSING "something may be missing: "
@@ -125,6 +127,21 @@ static bool is_stuck(const struct consult *c)
     return is;
 }
 
+/* Returns the date of the newest index here, or else of those at the peers; 0: it is not known. */
+static int64_t index_date_s(const struct consult *c, const struct consult_lacks *lacks)
+{
+    int64_t own_s = 0, told_s = lacks->told_date_s;
+    for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES;
+         l++) {
+        const int64_t date_s = l->from.cards != NULL ? cards_index_date_s(l->from.cards) : 0;
+        own_s = date_s > own_s ? date_s : own_s;
+    }
+    for (size_t i = 0; c->others != NULL && i < c->others->count; i++)
+        if (c->others->at[i].holdings.index_date_s > told_s)
+            told_s = c->others->at[i].holdings.index_date_s;
+    return own_s != 0 ? own_s : told_s;
+}
+
 enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err err)
 {
     const struct consult_lacks lacks = g->lacks;
@@ -162,5 +179,8 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     say_rfcs(g, MISSING "of ", &lacks.cut, limit, limit);
     for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
         say_library(&c->libraries[i], g);
+    if (lacks.tells_standing &&
+        rfc_index_is_old(index_date_s(c, &lacks), clock_wall_s(), g->old_index))
+        consult_say(g, RFC_INDEX_OLD_FORMAT, g->old_index);
     return c->is_cancelled ? DI_CANCELLED : err;
 }

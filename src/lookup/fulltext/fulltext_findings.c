@@ -164,7 +164,7 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
 /* The later RFCs come from the newest on. A change goes before a mere mention. */
 static void add_update(struct hit_section *s, const struct rfc_text *later, struct rfc_mention m)
 {
-    struct hit_update update = {.rfc = later->rfc, .is_change = m.weight >= RFC_MENTION_SUMMARY};
+    struct hit_update update = {.rfc = later->rfc, .is_change = m.is_change};
     size_t at = s->update_count;
     if (m.place != NULL)
         memcpy(update.section, m.place->number, sizeof update.section);

@@ -236,7 +236,7 @@ static void put_findings(const struct article *a, const struct rfc_section *s)
         markup_fragment(a->out, s->number);
         html_put(a->out, "\">Look for the section in force</a></p>\n");
     }
-    remarks_put_findings(a->out, a->notes, index, &a->extras->cited);
+    remarks_put_findings(a->out, a->notes, a->text, s, &a->extras->cited);
 }
 
 static void put_heading(struct article *a, const struct rfc_block *b)

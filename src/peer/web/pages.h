@@ -16,6 +16,9 @@ enum di_err read_page(const struct visit *v, const struct page_source *from, str
 enum di_err read_compared(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out);
 
+/* diff_page.c */
+enum di_err diff_page(const struct visit *v, const struct page_source *from, struct buf *out);
+
 /* search_page.c */
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err search_description(const struct visit *v, const struct page_source *from,

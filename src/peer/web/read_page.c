@@ -65,7 +65,9 @@ static void put_successors(struct buf *out, const struct reading *r)
         html_put(out, "<li><a href=\"%u\">RFC %u%s%s</a></li>\n", current->at[i], current->at[i],
                  title[0] != '\0' ? ": " : "", title);
     }
-    html_put(out, current->count > 0 ? "</ul></div>\n" : "</div>\n");
+    if (current->count > 0)
+        html_put(out, "</ul><a href=\"%u-diff\">What changed?</a>", r->doc->rfc);
+    html_put(out, "</div>\n");
 }
 
 static void put_errata(struct buf *out, const struct reading *r)
@@ -121,12 +123,18 @@ static bool put_formats(struct buf *out, const struct reading *r)
 static void put_standing(struct buf *out, const struct reading *r)
 {
     const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
+    const struct number_set *updates = &r->doc->info.lists[INFO_UPDATED_BY];
     html_put(out, "<div class=\"standing\"><a class=\"top\" href=\"#main\">RFC %u</a> ",
              r->doc->info.card.rfc);
     put_tags(out, r->doc->info.card.status, is_obsolete(r));
     if (is_obsolete(r) && current->count > 0) {
         html_put(out, "<span class=\"instead\">in force: ");
         put_numbers(out, r, current);
+        html_put(out, "</span> ");
+    } else if (!is_obsolete(r) && updates->count > 0) {
+        html_put(out,
+                 "<a class=\"tag updated\" href=\"#main\">Updated</a> <span class=\"instead\">by ");
+        put_numbers(out, r, updates);
         html_put(out, "</span> ");
     }
     if (r->doc->text != NULL && r->doc->text->section_count > 0)

@@ -99,16 +99,21 @@ static void put_place(struct buf *out, const struct rfc_finding *f, const struct
     html_put(out, "</a>");
 }
 
-void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, size_t section,
-                          const struct cited *cited)
+void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
+                          const struct rfc_section *s, const struct cited *cited)
 {
     size_t count = 0, i = 0;
-    const struct rfc_finding *all = rfc_notes_findings(notes, section, &count);
+    const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 
     for (; i < count && all[i].kind == RFC_FINDING_SUCCESSOR; i++) {
-        html_put(out, "<p class=\"finding successor\">In force: ");
+        html_put(out, i > 0 ? "; " : "<p class=\"finding successor\">In force: ");
         put_place(out, &all[i], cited);
-        html_put(out, " <small>by p2pdi’s comparison of the texts</small></p>\n");
+    }
+    if (i > 0) {
+        html_put(out, " <small>by p2pdi’s comparison of the texts</small> ");
+        html_put(out, "<a href=\"%u-diff?section=", t->rfc);
+        html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
+        html_put(out, "\">What changed?</a></p>\n");
     }
     for (const size_t first = i; i < count; i++) {
         html_put(out,

@@ -7,7 +7,7 @@
 /* Without memory the words that change are not marked. */
 void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e);
 /* Writes the findings of the section with that index, if it has any. */
-void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, size_t section,
-                          const struct cited *cited);
+void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
+                          const struct rfc_section *s, const struct cited *cited);
 
 #endif

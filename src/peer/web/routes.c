@@ -36,7 +36,7 @@ static enum di_err write_holdings(const struct visit *v, const struct page_sourc
     (void)v;
     const enum di_err err = consult_holdings(from->consult, &held);
     json_object_begin(out, NULL);
-    search_json_holdings(out, &held.rfcs, &held.lineage, held.is_indexing);
+    search_json_holdings(out, &held);
     end_object(out);
     holdings_fini(&held);
     return err;
@@ -140,6 +140,7 @@ static const struct route routes[] = {
     {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, search_page},
     {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
     {"/read/", "-compared", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, read_compared},
+    {"/read/", "-diff", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, diff_page},
     {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
     {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
     {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},
@@ -203,6 +204,9 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
         return "in needs the number of an RFC";
     if (slice_equal(name, SLICE("section")))
         (void)text_clean(v->section, sizeof v->section, value);
+    if (slice_equal(name, SLICE("against")) &&
+        (rfc_place_parse(value, &v->against) == RFC_PLACE_NONE || v->against.rfc == 0))
+        return "against needs a place, such as 9110%238.3";
     if (!slice_equal(name, SLICE("limit")))
         return read_list_parameter(name, value, v);
     if (!text_parse_u32(value, SEARCH_LIMIT_MAX, &limit) || limit == 0)

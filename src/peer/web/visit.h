@@ -3,7 +3,7 @@
 #define P2PDI_WEB_VISIT_H
 
 #include "p2pdi/lookup/consult/consult.h"
-#include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/place.h"
 
 #define ORIGIN_SIZE 512
 
@@ -18,8 +18,9 @@ struct visit {
     bool takes_proposals;   /* of other spellings */
     uint32_t within;        /* the RFC on whose page the words were typed; 0: none */
     char section[RFC_ANCHOR_SIZE];
-    uint32_t first, year; /* of a list; 0: any */
-    uint32_t last;        /* of cards; 0: any */
+    struct rfc_place against; /* rfc 0: none */
+    uint32_t first, year;     /* of a list; 0: any */
+    uint32_t last;            /* of cards; 0: any */
     enum rfc_series series;
     uint32_t series_number;
     bool has_status;

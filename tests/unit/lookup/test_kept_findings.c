@@ -9,6 +9,7 @@
 
 struct kept {
     bool is_whole;
+    size_t count;
     struct rfc_finding successor; /* of RFC 1's only section; all zero: none */
 };
 
@@ -31,7 +32,7 @@ static struct kept look(const struct shelf *shelf, bool updates)
     assert_int_equal(cards_read_text(cards, 1, &bytes), DI_OK);
     assert_int_equal(rfc_text_new(1, (struct slice){buf_bytes(&bytes), bytes.len}, &t), DI_OK);
     kept.is_whole = fulltext_findings(index, t, &notes);
-    assert_in_range(notes.finding_count, 0, 1);
+    kept.count = notes.finding_count;
     if (notes.finding_count > 0)
         kept.successor = notes.findings[0];
     rfc_notes_fini(&notes);
@@ -61,4 +62,13 @@ TEST_WITH(findings_are_kept_until_a_later_text_changes, shelf_setup, shelf_teard
     assert_false(look(*state, false).is_whole);
     assert_true(look(*state, true).is_whole);
     assert_int_equal(look(*state, false).successor.rfc, 0);
+}
+
+TEST_WITH(the_parts_of_a_split_section_are_kept_in_their_order, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Pigeons", "", OLD "   Perches need straw.\n");
+    shelf_rfc(*state, 2, "Pigeons", "Obsoletes: 1",
+              "1.  Lofts\n\n   Perches need straw.\n\n2.  Meals" FOOD);
+    assert_int_equal(look(*state, true).count, 2);
+    assert_string_equal(look(*state, false).successor.section, "2");
 }

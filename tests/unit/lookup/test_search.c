@@ -472,7 +472,7 @@ TEST(a_text_that_two_libraries_hold_counts_once)
     const struct lineage none = {.count = 0};
     assert_int_equal(query_parse(SLICE("doves"), &q), DI_OK);
     for (size_t i = 0; i < 2; i++) {
-        struct ranking r = {.query = &q, .lineage = &none, .limit = 5};
+        struct ranking r = {.query = &q, .lineage = &none};
         assert_true(number_set_parse(&libraries[i].held, SLICE("1-9")));
         assert_true(scores_add(
             &libraries[i], (struct score){.rfc = 3, .text = 500, .cited = 8, .called.by_all = 4}));

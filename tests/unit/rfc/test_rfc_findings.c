@@ -1,8 +1,10 @@
 /* Where the sections of an obsolete RFC went, which updates name them, and what errata change. */
 #include "../../support/test.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "p2pdi/rfc/change_list.h"
 #include "p2pdi/rfc/changes.h"
 #include "p2pdi/rfc/findings.h"
 
@@ -95,6 +97,106 @@ TEST(a_missing_text_leaves_the_findings_that_are_sure)
     assert_found(2, "2 is 3#2; 2 in 4#2; ");
 }
 
+static enum di_err read_later(void *text, uint32_t rfc, struct buf *out)
+{
+    (void)rfc;
+    buf_append_str(out, text);
+    return DI_OK;
+}
+
+/* Writes "1>2.1 " for each finding of RFC 1 in the later RFC 2. */
+static void assert_leads(const char *old, const char *later, unsigned kind, const char *expected)
+{
+    struct rfc_notes notes = {.current = {{2}, 1}, .updated_by = {{2}, 1}};
+    struct rfc_text *t = NULL;
+    char seen[256] = "", copy[4096];
+
+    (void)snprintf(copy, sizeof(copy), "%s", later);
+    assert_int_equal(rfc_text_new(1, slice_of(old), &t), DI_OK);
+    assert_int_equal(rfc_findings_add(&notes, t, kind, read_later, copy), DI_OK);
+    for (size_t i = 0; i < notes.finding_count; i++)
+        (void)snprintf(seen + strlen(seen), sizeof(seen) - strlen(seen), "%s>%s ",
+                       t->sections[notes.findings[i].from].number, notes.findings[i].section);
+    assert_string_equal(seen, expected);
+    rfc_notes_fini(&notes);
+    rfc_text_free(t);
+}
+
+#define SEAL "seal keeps rain, dust and curious neighbours away from rolled paper during transport."
+#define COMMON "Top\n\n" SECTION("1.  Feeding", FOOD) SECTION("2.  Weather", WEATHER)
+
+/* clang-format off */
+TEST(a_dropped_section_is_not_sent_to_its_sister)
+{
+    static const char old[] = COMMON
+        SECTION("3.  Wax as a Seal", "A wax " SEAL)
+        SECTION("4.  Tar as a Seal", "A tar " SEAL);
+
+    assert_leads(old, COMMON SECTION("3.  Wax as a Seal", "A wax " SEAL),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 ");
+    assert_leads(old, COMMON SECTION("3.  Wax as a Seal", "A wax " SEAL)
+                             SECTION("4.  Tar as a Seal", "Tar is withdrawn."),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>4 ");
+    assert_leads(old, COMMON SECTION("3.  Wax as a Seal", "A wax or tar " SEAL),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>3 ");
+}
+
+TEST(a_list_of_changes_has_no_successor)
+{
+    assert_leads(COMMON SECTION("3.  Changes from RFC 100", RINGS) SECTION("3.1.  Limit", LIMIT),
+                 COMMON SECTION("3.  Rings", RINGS) SECTION("3.1.  Limit", LIMIT),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 ");
+}
+
+TEST(a_split_section_names_its_parts_with_the_best_first)
+{
+    assert_leads(COMMON SECTION("3.  Marks", RINGS "\n   " LIMIT "\n   A wax " SEAL),
+                 COMMON SECTION("3.  Legs", RINGS) SECTION("4.  Lofts", "Perches need straw.")
+                        SECTION("5.  Capsules", LIMIT "\n   A wax " SEAL),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 3>5 3>3 ");
+}
+
+TEST(a_hint_leads_to_the_place_that_makes_the_change)
+{
+#define PASSING SECTION("3.  Colours", "Birds are grey (see Section 2 of RFC 1).")
+    static const char *const later[] = {
+        "Top\n\n" SECTION("1.  Introduction", "This replaces Section 2 of RFC 1.")
+            SECTION("2.  Replacement of RFC 1, Section 2", "Fog is fine.") PASSING,
+        "Top\n\n" SECTION("1.  Introduction", "This replaces Section 2 of RFC 1.")
+            SECTION("2.  Fog", "Section 2 of RFC 1 is amended.") PASSING,
+        "Network Working Group          A. Bird\nRequest for Comments: 2\nUpdates: 1\n\n"
+            SECTION("1.  Introduction", "Fog is common.")
+            SECTION("2.  Update to Section 2", "Fog is fine.") PASSING,
+    };
+
+    for (size_t i = 0; i < COUNT(later); i++)
+        assert_leads(COMMON, later[i], RFC_FINDING_UPDATE, "2>2 ");
+}
+/* clang-format on */
+
+TEST(the_list_of_changes_is_known_by_its_title)
+{
+    static const struct {
+        const char *titles[3];
+        size_t best; /* from 1; 0: none */
+    } cases[] = {
+        {{"Changes from Previous RFCs", "Changes from RFC 7230", "Changes since RFC7231"}, 3},
+        {{"Changes from RFC 2616", "Summary of Changes", "Change Control"}, 2},
+        {{"Key Exchange", "Major Differences from TLS 1.2", "Routing Changes"}, 2},
+        {{"Changes in RFC 7231 Relative to RFC 2616", "Differences from RFCs 7230 and 7231", ""},
+         2},
+        {{"Differences from OSPF", "Changes from RFC 72310", "Updates to Registries"}, 0},
+    };
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct rfc_change_search best = {.old = 7231};
+
+        for (size_t k = 0; k < COUNT(cases[i].titles); k++)
+            rfc_change_list_try(&best, k + 1, cases[i].titles[k]);
+        assert_int_equal(best.section, cases[i].best);
+    }
+}
+
 TEST(a_finding_is_a_link_behind_its_heading)
 {
     struct rfc_notes notes;
@@ -108,8 +210,9 @@ TEST(a_finding_is_a_link_behind_its_heading)
 
     assert_string_equal(t->lines[line].text,
                         "!! In force, by p2pdi's comparison of the texts: RFC 3#2 (Identity)");
-    assert_string_equal(t->lines[line + 1].text,
-                        "!! Named by RFCs that update this one (there may be more): RFC 4#2");
+    assert_string_equal(
+        t->lines[line + 1].text,
+        "!! Named by RFCs that update this one (found by p2pdi; there may be more):");
     assert_int_equal(count, 1);
     assert_int_equal(link->rfc, 3);
     assert_string_equal(link->section, "2");

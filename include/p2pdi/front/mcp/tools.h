@@ -6,14 +6,15 @@
 
 struct json_t;
 
-enum mcp_tool { MCP_SEARCH, MCP_READ, MCP_INFO, MCP_REQUIREMENTS, MCP_TOOL_COUNT };
+enum mcp_tool { MCP_SEARCH, MCP_READ, MCP_INFO, MCP_REQUIREMENTS, MCP_DIFF, MCP_TOOL_COUNT };
 
 struct mcp_call {
     enum mcp_tool tool;
     struct search_request search;
     uint32_t rfc;
-    char anchor[RFC_ANCHOR_SIZE]; /* clean; "": the whole RFC */
-    uint32_t page;                /* from 1 */
+    char anchor[RFC_ANCHOR_SIZE];  /* clean; "": the whole RFC */
+    char against[RFC_ANCHOR_SIZE]; /* clean; the place to compare with; "": the one in force */
+    uint32_t page;                 /* from 1 */
 };
 
 /* Appends the member "tools" of the answer to tools/list. */

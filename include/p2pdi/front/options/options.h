@@ -43,6 +43,9 @@
       "p2pdi ls title year 2000")                                                                  \
     X(CHECK, check, "PATH... | -", 1, INT_MAX, "Finds citations of RFCs that need attention.",     \
       "p2pdi check src docs", "p2pdi check . --json --rs rs.example.org")                          \
+    X(DIFF, diff, "N[#SECTION] [N[#SECTION]]", 1, INT_MAX,                                         \
+      "Shows what changed in the RFC or section in force.", "p2pdi diff 7231#6.5.1",               \
+      "p2pdi diff 7231")                                                                           \
     X(MCP, mcp, "", 0, 0, "Serves the library to a coding assistant.", "p2pdi mcp",                \
       "p2pdi mcp --rs rs.example.org --share ~/rfcs")                                              \
     X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
@@ -119,7 +122,7 @@ enum option_kind {
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
 #define ON_RUN (ON(RS) | ON(PEER) | ON(GET))
-#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO) | ON(CHECK) | ON(MCP))
+#define ON_CONSULT (ON(SEARCH) | ON(READ) | ON(INFO) | ON(CHECK) | ON(DIFF) | ON(MCP))
 #define ON_ASK (ON_CONSULT | ON(PEER) | ON(GET) | ON(VERIFY) | ON(LS) | ON(PEERS) | ON(DOCTOR))
 #define ON_OPEN (ON_RUN | ON(DOCTOR))
 #define ON_LAB (ON(EXPERIMENT) | ON(DEMO))

@@ -24,6 +24,11 @@ struct search_results {
     bool has_searched;        /* false: no library had any text */
 };
 
+#define HIT_UPDATES_SIZE 160
+
+/* Writes "May be updated by RFC 8301#3.1, 8463 (found by p2pdi)", or "" if there is no update. */
+void hit_updates_describe(const struct hit_section *s, char out[HIT_UPDATES_SIZE]);
+
 /* X(name, its name in JSON) */
 #define INFO_LIST_MAP(X)                                                                           \
     X(OBSOLETES, "obsoletes")                                                                      \
@@ -44,6 +49,14 @@ enum info_list {
         INFO_LIST_COUNT
 };
 
+#define INFO_CHANGES_MAX 12
+
+/* The sections "Changes from ...": first those of the RFCs that replace this one, then its own. */
+struct info_changes {
+    struct rfc_finding at[INFO_CHANGES_MAX]; /* only their places */
+    size_t count;
+};
+
 /* All strings are clean (text_clean). */
 struct rfc_info {
     struct rfc_card card; /* for its relatives, see lists */
@@ -53,6 +66,7 @@ struct rfc_info {
     bool is_cut;       /* the text is too long: later sections and references are missing */
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     enum rfc_absence absence;
+    struct info_changes changes;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
     } * sections;

@@ -15,12 +15,12 @@
 struct holdings {
     struct number_set rfcs;
     struct lineage lineage;
-    bool is_indexing; /* more will come */
+    bool is_indexing;     /* more will come */
+    int64_t index_date_s; /* of its rfc-index.txt; 0: not known */
 };
 void holdings_fini(struct holdings *h);
 
-void search_json_holdings(struct buf *out, const struct number_set *rfcs,
-                          const struct lineage *lineage, bool is_indexing);
+void search_json_holdings(struct buf *out, const struct holdings *h);
 void search_json_scores(struct buf *out, const struct scores *s);
 void search_json_correction(struct buf *out, const struct search_results *r);
 void search_json_hit(struct buf *out, const struct search_hit *hit);

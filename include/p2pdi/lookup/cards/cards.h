@@ -54,6 +54,8 @@ enum di_err cards_status(const struct cards *c) DI_MUST_CHECK;
 bool cards_are_stale(const struct cards *c);
 /* A sentence for people if the library's index, or its errata, cannot be used in full; else NULL. */
 const char *cards_trouble(struct cards *c, enum cards_part part);
+/* Returns the date of the rfc-index.txt that they were read from; 0: there is none. */
+int64_t cards_index_date_s(struct cards *c);
 
 /* Returns false if nothing is known about that RFC. */
 bool cards_get(struct cards *c, uint32_t rfc, struct rfc_card *out);

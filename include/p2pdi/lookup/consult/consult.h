@@ -17,6 +17,7 @@
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/lookup/answer/search_json.h"
 #include "p2pdi/lookup/consult/gaps.h"
+#include "p2pdi/rfc/diff.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "p2pdi/rfc/findings.h"
 
@@ -104,7 +105,9 @@ enum consult_part {
     CONSULT_PLACES = 1 << 7,
     CONSULT_SUCCESSORS = 1 << 8, /* reads the later RFCs, here or from peers, as does the next */
     CONSULT_UPDATES = 1 << 9,
-    CONSULT_KEPT = 1 << 10, /* the findings that this peer keeps; that reads no text */
+    CONSULT_KEPT = 1 << 10,    /* the findings that this peer keeps; that reads no text */
+    CONSULT_CHANGES = 1 << 11, /* info.changes, from the contents of the RFCs that replace it */
+    CONSULT_DIFF = 1 << 12,    /* the answer to `question`; it reads the later RFCs */
     CONSULT_FINDINGS = CONSULT_SUCCESSORS | CONSULT_UPDATES
 };
 
@@ -116,10 +119,11 @@ enum consult_listing {
     CONSULT_NOT_ALLOWED
 };
 
-/* The caller sets rfc, and perhaps shown, and leaves the rest zero. */
+/* The caller sets rfc, and perhaps shown or question, and leaves the rest zero. */
 struct consult_rfc {
     uint32_t rfc;
     const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
+    struct rfc_diff_question question;
 
     /*
      * Why there are no bytes. DI_NOT_FOUND: nobody who answers has a text that the signed list allows.
@@ -137,6 +141,7 @@ struct consult_rfc {
     struct rfc_notes notes;
     struct rfc_erratum_place *places; /* of the notes' errata, in the order of the text */
     bool has_kept;                    /* CONSULT_KEPT has brought all findings that there are */
+    struct rfc_diff diff;             /* empty if there is no text */
     struct consult_gaps gaps;
 
     unsigned parts; /* private: those that were looked up */

@@ -2,6 +2,8 @@
 #ifndef P2PDI_CONSULT_GAPS_H
 #define P2PDI_CONSULT_GAPS_H
 
+#include "p2pdi/rfc/rfc_index_txt.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,6 +24,8 @@ struct consult_lacks {
     bool has_asked_few;   /* it depends on peers, and they were too many */
     bool has_kept_words;  /* from peers that no server vouches for */
     bool has_loose_facts; /* the signed list does not vouch for them */
+    bool tells_standing;  /* the answer says what is obsolete or updated, or implies it */
+    int64_t told_date_s;  /* of the index from which a peer has told that */
     uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
     struct consult_named differing, unread,
         cut;                         /* texts here: not as signed, unreadable, too long */
@@ -36,6 +40,7 @@ struct consult_gaps {
 
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
     bool lacks_later;  /* the findings did not get every later RFC */
+    char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
 
     /* These help to explain an empty answer. */
     bool has_texts;   /* a library has some */

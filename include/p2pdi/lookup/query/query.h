@@ -74,6 +74,8 @@ bool query_is_empty(const struct search_query *q);
 bool query_names(const struct search_query *q, uint32_t rfc);
 /* Does it name RFCs or a section, and no words to look for in them? */
 bool query_is_place(const struct search_query *q);
+/* Does it only ask what has changed since an RFC? *later is 0 unless it names two. */
+bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *later);
 
 /* These make another query of q. They return false, and leave it alone, if it would be too long. */
 

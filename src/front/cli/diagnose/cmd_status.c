@@ -2,6 +2,7 @@
  * `p2pdi status`: how the library, the running peer and the disk stand. It asks nobody. Each part
  * writes a row for people, and members of one JSON object. Main thread.
  */
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/cli/network/mirror_report.h"
 #include "p2pdi/front/console/event_format.h"
@@ -94,6 +95,12 @@ static void add_companions(struct sheet *s, int dir_fd)
             date[strcspn(date, "T")] = '\0';
             row(s, labels[c][0], "%s of %s", companion_name(c), date);
             json_text(&s->json, labels[c][1], date);
+            if (c == COMPANION_INDEX && rfc_index_is_old(f.edition.date_s, clock_wall_s(), date)) {
+                row(s, "",
+                    "warning: that is more than %d days old; RFCs may have been replaced since",
+                    RFC_INDEX_OLD_DAYS);
+                json_bool(&s->json, "index_old", true);
+            }
         } else {
             companions_own(all, c, &f);
             if (f.why == NULL && f.id.size_bytes > 0)

@@ -2,8 +2,11 @@
 #include "doctor.h"
 #include "p2pdi/front/setup/home.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -130,6 +133,17 @@ static void check_writing(struct doctor *d, const char *path, int dir_fd)
         doctor_report(d, NOTE, "sync", "--share OTHER-DIR", DISK_UNSURE_TEXT);
 }
 
+static void check_index(struct doctor *d, int dir_fd)
+{
+    struct companion_file files[COMPANION_COUNT];
+    char date[RFC_INDEX_DATE_SIZE];
+
+    if (companions_survey(dir_fd, files) == DI_OK &&
+        rfc_index_is_old(files[COMPANION_INDEX].edition.date_s, clock_wall_s(), date))
+        doctor_report(d, NOTE, "index", "p2pdi update; in a team, where its library is filled",
+                      RFC_INDEX_OLD_FORMAT, date);
+}
+
 void doctor_check_library(struct doctor *d)
 {
     const char *path = d->where->library;
@@ -139,6 +153,7 @@ void doctor_check_library(struct doctor *d)
     bool missing = fd < 0 && errno == ENOENT;
     if (fd >= 0 && faccessat(fd, ".", X_OK, 0) == 0) {
         check_writing(d, path, fd);
+        check_index(d, fd);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
         problem_hint(&p, "p2pdi update --share '%.200s', or p2pdi mirror in a team", path);

@@ -160,6 +160,16 @@ static void add_errata(struct sheet *s, const struct rfc_info *info)
     }
 }
 
+static void add_changes(struct sheet *s, const struct info_changes *changes)
+{
+    for (const struct rfc_finding *f = changes->at; f < changes->at + changes->count; f++) {
+        char place[RFC_SECTION_SIZE + RFC_TITLE_SIZE + 16];
+        (void)snprintf(place, sizeof place, "%u#%s%s%s", f->rfc, f->section,
+                       f->section[0] != '\0' ? " " : "", f->title);
+        add_row(s, f == changes->at ? "Changes" : "", place);
+    }
+}
+
 /* All but who cites it. */
 static void add_facts(struct sheet *s, const struct rfc_info *info)
 {
@@ -173,6 +183,7 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
     add_card(s, &info->card);
     add_numbers(s, "Obsoletes", &info->lists[INFO_OBSOLETES]);
     add_numbers(s, "Obsoleted by", &info->lists[INFO_OBSOLETED_BY]);
+    add_changes(s, &info->changes);
     add_numbers(s, "Updates", &info->lists[INFO_UPDATES]);
     add_numbers(s, "Updated by", &info->lists[INFO_UPDATED_BY]);
     add_citations(s, "Normative", &info->lists[INFO_NORMATIVE]);
@@ -252,7 +263,7 @@ static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
     struct consult_rfc doc = {.rfc = rfc};
     char what[48];
     const bool is_cited = options_flag(in->where->options, OPT_BIBTEX);
-    enum di_err err = consult_open(in->consult, is_cited ? CONSULT_INFO : CONSULT_CONTENTS, &doc);
+    enum di_err err = consult_open(in->consult, is_cited ? CONSULT_INFO : CONSULT_CHANGES, &doc);
     const bool is_known = doc.info_err == DI_OK && !(is_cited && doc.info.card.title[0] == '\0');
     (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
     if (signals_exit_code() != 0)

@@ -139,21 +139,14 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
                          const struct buf *lines)
 {
     const struct rfc_text *t = r->doc.text;
-    const struct rfc_notes *notes = &r->doc.notes;
-    const struct rfc_finding *successor =
-        s == NULL ? NULL : rfc_notes_successor(notes, (size_t)(s - t->sections));
 
     event_json_begin(out, "text", events_since_start_us(r->inquiry->events));
     json_u64(out, "rfc", t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
     json_text(out, "title", s == NULL ? "" : s->title);
     json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
-    if (successor != NULL) {
-        json_object_begin(out, "successor");
-        json_u64(out, "rfc", successor->rfc);
-        json_text(out, "section", successor->section);
-        json_object_end(out);
-    }
+    if (s != NULL)
+        rfc_notes_successors_json(out, &r->doc.notes, (size_t)(s - t->sections));
     if (r->doc.gaps.is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);

@@ -5,7 +5,6 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/inquiry.h"
-#include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
 #include <stdlib.h>

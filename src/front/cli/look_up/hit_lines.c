@@ -7,7 +7,6 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/widget/cells.h"
-#include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,0 +1,118 @@
+/* `p2pdi diff`: what has changed in the RFC or section in force. Main thread. */
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/front/cli/commands.h"
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
+#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/rfc/place.h"
+
+#include <string.h>
+
+#define COLUMNS_DEFAULT 80
+#define COLUMNS_MAX 100 /* longer lines are hard to read */
+#define SECTION_MAX 99  /* "7231 6" is a section, not two RFCs */
+#define SHOWN_MAX 80    /* bytes of the arguments in a message */
+
+struct places {
+    struct rfc_place old, against;
+    enum cli_exit code;
+};
+
+static void put_colored(struct buf *out, enum rfc_diff_mark mark, struct slice text)
+{
+    static const enum output_style styles[] = {[RFC_DIFF_PLAIN] = OUTPUT_PLAIN,
+                                               [RFC_DIFF_WENT] = OUTPUT_BAD,
+                                               [RFC_DIFF_CAME] = OUTPUT_MATCH};
+
+    if (mark == RFC_DIFF_PLAIN)
+        buf_append(out, text.p, text.n);
+    else
+        output_styled(out, styles[mark], text);
+}
+
+static enum cli_exit print(struct events *e, const struct consult_rfc *doc)
+{
+    const size_t columns = output_columns() > 0 ? output_columns() : COLUMNS_DEFAULT;
+    struct buf out;
+
+    buf_init(&out, EVENTS_RESULT_MAX);
+    for (size_t i = 0; i < doc->diff.count; i++) {
+        if (!e->json) {
+            rfc_diff_write(&out, &doc->diff, i, columns < COLUMNS_MAX ? columns : COLUMNS_MAX,
+                           put_colored);
+            continue;
+        }
+        event_json_begin(&out, "difference", events_since_start_us(e));
+        rfc_diff_json(&out, &doc->diff.items[i]);
+        if (doc->gaps.is_unchecked)
+            json_bool(&out, "unchecked", true);
+        event_json_end(&out);
+    }
+
+    const enum cli_exit code = events_table(e, &out, true);
+
+    buf_fini(&out);
+    return code;
+}
+
+static enum di_err compare(struct inquiry *in, void *arg)
+{
+    struct places *p = arg;
+    struct consult_rfc doc = {.rfc = p->old.rfc,
+                              .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
+    const enum di_err err = consult_open(in->consult, CONSULT_DIFF, &doc);
+
+    if (err == DI_OK && doc.text == NULL)
+        p->code = inquiry_no_text(in, &doc);
+    else if (err == DI_OK && doc.diff.lacks_text)
+        p->code = inquiry_nobody(in, &doc.gaps, doc.diff.failure);
+    else if (err == DI_OK && doc.diff.failure[0] != '\0')
+        p->code =
+            events_fail(in->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s", doc.diff.failure);
+    else if (err == DI_OK)
+        p->code = print(in->events, &doc);
+    inquiry_close(in, &doc);
+    if (err == DI_OK)
+        inquiry_tell_gaps(in);
+    return err;
+}
+
+static bool is_place(struct slice text, enum rfc_place_fit least, struct rfc_place *out)
+{
+    return rfc_place_parse(text, out) >= least && out->rfc != 0;
+}
+
+/* A place may have several words, so each blank is tried as the gap between two places. */
+static bool read_places(struct slice words, struct places *p)
+{
+    for (size_t i = words.n < RFC_LINE_SIZE ? words.n : 0; i-- > 0;) {
+        const struct slice second = {words.p + i + 1, words.n - i - 1};
+        uint32_t section = 0;
+
+        if (words.p[i] == ' ' && !text_parse_u32(second, SECTION_MAX, &section) &&
+            is_place((struct slice){words.p, i}, RFC_PLACE_SURE, &p->old) &&
+            strchr(p->old.anchor, ' ') == NULL && is_place(second, RFC_PLACE_SURE, &p->against))
+            return true;
+    }
+    p->against = (struct rfc_place){0};
+    return is_place(words, RFC_PLACE_MAYBE, &p->old);
+}
+
+enum cli_exit cmd_diff(struct where *w, struct events *e)
+{
+    struct places p = {0};
+    struct buf text;
+
+    buf_init(&text, EVENTS_RESULT_MAX);
+
+    const struct slice words = options_words(w->options, &text);
+    const enum cli_exit code =
+        read_places(words, &p)
+            ? inquiry_run(w, e, compare, &p)
+            : events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
+                          "diff takes one or two places in RFCs", "cannot compare `%.*s`",
+                          (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
+
+    buf_fini(&text);
+    return code != CLI_EXIT_OK ? code : p.code;
+}

@@ -1,0 +1,127 @@
+/* The page with what has changed in the RFC or section in force. The threads of web.c. */
+#include "markup.h"
+#include "pages.h"
+
+#include "p2pdi/common/html/site.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void put_place(struct buf *out, const struct rfc_finding *place, bool has_title)
+{
+    html_put(out, "<a href=\"%u", place->rfc);
+    markup_fragment(out, place->section);
+    html_put(out, "\">%u#%s</a>", place->rfc, place->section);
+    if (place->title[0] != '\0' && (has_title || place->section[0] == '\0'))
+        html_put(out, " %s", place->title);
+}
+
+static void put_places(struct buf *out, const struct rfc_diff_item *item)
+{
+    if (item->old.rfc != 0)
+        put_place(out, &item->old, true);
+    for (size_t i = 0; i < item->later_count; i++) {
+        if (i > 0 || item->old.rfc != 0)
+            html_put(out, i > 0 ? ", " : " → ");
+        put_place(out, &item->later[i], strcmp(item->later[i].title, item->old.title) != 0);
+    }
+}
+
+/* Each line is a block, so that a long one goes on below its own indentation. */
+static void put_text(struct buf *out, const char *s)
+{
+    html_put(out, "<div class=\"words\">");
+    for (const char *end = "</ins>"; *s != '\0'; s += *s == '\n') {
+        const size_t indent = strspn(s, " ");
+
+        html_put(out, "<p><span>%.*s</span><span>", (int)indent, s);
+        for (s += indent; *s != '\0' && *s != '\n';) {
+            const size_t n = strcspn(s, "\n" RFC_DIFF_MARKS);
+
+            if (n > 0)
+                html_text(out, (struct slice){s, n});
+            else if (*s == RFC_DIFF_END)
+                buf_append_str(out, end);
+            else
+                buf_append_str(out, *s == RFC_DIFF_WENT ? "<del>" : "<ins>");
+            if (n == 0 && *s != RFC_DIFF_END)
+                end = *s == RFC_DIFF_WENT ? "</del>" : "</ins>";
+            s += n > 0 ? n : 1;
+        }
+        html_put(out, "</span></p>\n");
+    }
+    html_put(out, "</div>\n");
+}
+
+/* A section of the overview leads to its own comparison. */
+static void put_change(struct buf *out, const struct visit *v, const struct rfc_diff_item *item)
+{
+    const struct rfc_finding *old = &item->old;
+
+    if (item->kind != RFC_DIFF_ROW || old->rfc == 0) {
+        html_put(out, "<span class=\"tag %s\">%s</span> ", item->change, item->change);
+        return;
+    }
+    html_put(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change, old->rfc);
+    html_url_part(out, slice_of(old->section[0] != '\0' ? old->section : old->title));
+    if (v->against.rfc != 0)
+        html_put(out, "&amp;against=%u", v->against.rfc);
+    html_put(out, "\">%s</a> ", item->change);
+}
+
+static void put_item(struct buf *out, const struct visit *v, const struct rfc_diff_item *item)
+{
+    const bool is_listed = item->kind == RFC_DIFF_ROW || item->kind == RFC_DIFF_REQUIREMENT;
+    const char *tag = item->kind == RFC_DIFF_TEXT ? "h3" : "h2";
+
+    if (item->kind == RFC_DIFF_NOTE) {
+        html_put(out, "<p class=\"remark\">%s</p>\n", item->summary);
+    } else if (is_listed) {
+        html_put(out, "<p class=\"row\">");
+        put_change(out, v, item);
+        html_put(out, "<span>");
+        put_places(out, item);
+        html_put(out, " <small>%s</small></span></p>\n", item->summary);
+    } else {
+        html_put(out, "<%s>", tag);
+        put_places(out, item);
+        html_put(out, "</%s>\n<p class=\"faint\">", tag);
+        if (item->change[0] != '\0')
+            put_change(out, v, item);
+        html_put(out, "%s</p>\n", item->summary);
+    }
+    if (item->text != NULL)
+        put_text(out, item->text);
+}
+
+enum di_err diff_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    struct consult_rfc *doc = from->doc;
+    char title[64];
+
+    doc->question = (struct rfc_diff_question){v->section, v->against.rfc, v->against.anchor};
+
+    const enum di_err err = consult_open(from->consult, CONSULT_DIFF, doc);
+
+    (void)snprintf(title, sizeof title, "What changed since RFC %u", v->rfc);
+
+    const struct site_page page = {.title = title, .root = "../"};
+
+    site_begin(out, &page);
+    html_put(out,
+             "<main id=\"main\" class=\"reader diff\"><h1>What changed since <a href=\"%u\">RFC "
+             "%u</a></h1>\n",
+             v->rfc, v->rfc);
+    put_gaps(out, &doc->gaps);
+    if (doc->text == NULL)
+        html_put(out, "<p class=\"notice\">The text of this RFC is not at hand.</p>\n");
+    if (doc->diff.failure[0] != '\0')
+        html_put(out, "<p class=\"notice\">Nothing was compared: %s.</p>\n", doc->diff.failure);
+    for (size_t i = 0; i < doc->diff.count; i++)
+        put_item(out, v, &doc->diff.items[i]);
+    if (v->section[0] != '\0')
+        html_put(out, "<p class=\"pages\"><a href=\"%u-diff\">All sections</a></p>\n", v->rfc);
+    html_put(out, "</main>\n");
+    site_end(out, &page);
+    return err == DI_OK && doc->diff.count == 0 ? DI_NOT_FOUND : err;
+}
