@@ -137,7 +137,7 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
                       "Learn which sections have changed in the RFCs that replace RFC 7231."},
     [COMMAND_MCP] = {"Speak the Model Context Protocol on standard input and output. Name this "
                      "command in the configuration of an assistant, which then has the tools "
-                     "`search`, `read`, `info` and `requirements`.",
+                     "`search`, `read`, `info`, `requirements` and `diff`.",
                      "Do the same, and ask the peers of a server for what the library lacks."},
     [COMMAND_RS] = {"Run a registration server on port 65423.",
                     "Run a server for a test, on any free port that only this machine reaches."},

@@ -44,11 +44,12 @@ static void append_sentence(struct buf *out, const struct finding *f)
         buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
     if (is_obsolete) {
         buf_append_str(out, " is obsolete; in force: ");
-        if (f->successor != NULL)
-            buf_printf(out, "%u#%s %s (found by comparing the texts)", f->successor->rfc,
-                       f->successor->section, f->successor->title);
-        else
+        if (f->successor != NULL) {
+            (void)rfc_notes_list_successors(out, f->notes, f->successor->from, true);
+            buf_append_str(out, " (found by comparing the texts)");
+        } else {
             rfc_notes_list(out, &f->notes->current);
+        }
     } else if (f->errata.count > 0) {
         buf_printf(out, " has %s",
                    f->errata.count == 1 ? "a verified technical erratum:"
@@ -76,13 +77,8 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
     json_text(out, "section", f->section);
     json_text(out, "kind", kinds[f->kind].name);
     json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
-    if (f->successor != NULL) {
-        json_object_begin(out, "successor");
-        json_u64(out, "rfc", f->successor->rfc);
-        json_text(out, "section", f->successor->section);
-        json_text(out, "title", f->successor->title);
-        json_object_end(out);
-    }
+    if (f->successor != NULL)
+        rfc_notes_successors_json(out, f->notes, f->successor->from);
     json_numbers(out, "errata", f->errata.at, f->errata.count);
     if (f->is_unchecked)
         json_bool(out, "unchecked", true);
