@@ -9,6 +9,7 @@
 #include "moves.h"
 #include "p2pdi/rfc/anchor.h"
 #include "p2pdi/rfc/change_list.h"
+#include "p2pdi/rfc/draft.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -405,7 +406,7 @@ static void add_legend(struct diff *d, bool is_named)
         "other words.",
         is_named ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)
-        add_note(d, "The older RFC has no key words such as MUST in capitals. So each requirement "
+        add_note(d, "The older text has no key words such as MUST in capitals. So each requirement "
                     "counts as one that came, though the rule may be old.");
 }
 
@@ -416,7 +417,7 @@ static bool find_section(struct diff *d, const struct rfc_text *t, const char *a
 
     *out = s != NULL ? (size_t)(s - t->sections) : 0;
     if (s == NULL && anchor[0] != '\0')
-        FAIL(d, "RFC %u has no section %s", t->rfc, anchor);
+        FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
     return s != NULL || anchor[0] == '\0';
 }
 
@@ -440,7 +441,7 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
                            const struct rfc_text *old, const struct rfc_notes *notes)
 {
     if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
-        FAIL(d, "name a section of RFC %u, too", old->rfc);
+        FAIL(d, "name a section of %s, too", rfc_name(old->rfc).text);
     } else if (q->against == old->rfc && q->against_anchor[0] == '\0') {
         FAIL(d, "name another RFC than %u, or two of its sections", old->rfc);
     } else if (q->against == 0 && notes->current.count == 0) {

@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/diff.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/draft.h"
 
 #include <string.h>
 
@@ -90,7 +91,7 @@ static void put_text(struct lines *l, const char *s, size_t margin)
 static void append_place(struct buf *out, const char *before, const struct rfc_finding *place,
                          bool has_title)
 {
-    buf_printf(out, "%s%u#%s", before, place->rfc, place->section);
+    buf_printf(out, "%s%s#%s", before, rfc_label(place->rfc).text, place->section);
     if (place->title[0] != '\0' && (has_title || place->section[0] == '\0'))
         buf_printf(out, "%s%s", place->section[0] != '\0' ? " " : "", place->title);
 }

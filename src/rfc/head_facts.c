@@ -7,6 +7,8 @@
  */
 #include "parse.h"
 
+#include "p2pdi/rfc/head.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -113,4 +115,30 @@ void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
             first_block)
             read_author(out, l->text + right);
     }
+}
+
+static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
+{
+    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
+    memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
+}
+
+enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
+{
+    struct rfc_text *text = NULL;
+    struct rfc_head facts;
+    const enum di_err err = rfc_text_new(card->rfc, head, &text);
+
+    if (err != DI_OK)
+        return err;
+    rfc_text_head(text, &facts);
+    rfc_text_free(text);
+    (void)title_from_head(head, card->title);
+    (void)text_clean(card->authors, sizeof card->authors, slice_of(facts.authors));
+    card->year = (unsigned)facts.year;
+    card->month = (unsigned)facts.month;
+    card->status = rfc_status_parse(slice_of(facts.category));
+    set_relatives(&card->relatives[RFC_OBSOLETES], facts.obsoletes, facts.obsoletes_count);
+    set_relatives(&card->relatives[RFC_UPDATES], facts.updates, facts.updates_count);
+    return DI_OK;
 }

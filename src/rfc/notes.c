@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/rfc/changes.h"
+#include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "parse.h"
 
@@ -128,7 +129,7 @@ size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, siz
 void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f)
 {
     json_object_begin(out, key);
-    json_u64(out, "rfc", f->rfc);
+    rfc_name_json(out, f->rfc);
     json_text(out, "section", f->section);
     json_text(out, "title", f->title);
     json_object_end(out);

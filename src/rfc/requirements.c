@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/requirements.h"
 
 #include "p2pdi/rfc/blocks.h"
+#include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "parse.h"
 
@@ -397,7 +398,8 @@ static void append_markdown(struct buf *out, const char *text)
 
 void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r)
 {
-    buf_printf(out, "- [ ] %u", r->rfc);
+    buf_append_str(out, "- [ ] ");
+    append_markdown(out, rfc_label(r->rfc).text);
     if (r->section != NULL) {
         const bool has_number = r->section->number[0] != '\0';
 

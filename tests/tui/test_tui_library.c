@@ -46,6 +46,20 @@ TEST(the_program_alone_lists_searches_and_reads)
     program_quit(&v);
 }
 
+TEST(a_file_opens_in_the_reader_and_its_links_lead_into_the_library)
+{
+    struct vt v;
+
+    program_shell(&v, 24, 80,
+                  "cd $DIR; printf '1.  Swifts\\n\\n   They obey RFC 90003.\\n' >draft-x-04.txt; "
+                  "exec \"$P2PDI\" read --share full --state state draft-x-04.txt");
+    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, " draft-x-04.txt"},
+                                         {0, "\t" ENTER, SHOWS, "Request for Comments: 90003"},
+                                         {0, "\x7f", SHOWS, "They obey"},
+                                         {0}});
+    program_quit(&v);
+}
+
 TEST(without_rfcs_it_says_what_to_type)
 {
     struct vt v;

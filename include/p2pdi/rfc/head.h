@@ -6,12 +6,16 @@
 #include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/common/base/text.h"
 
+#include "p2pdi/rfc/card.h"
+
 #include <stdbool.h>
 
 #define TITLE_HEAD_BYTES 4096 /* of the document are enough */
 
 /* head: the first bytes of a .txt document. False, and "", if no title can be found. */
 bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE]);
+/* Fills a card that has only its number with what the first page says. DI_NOMEM. */
+enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*
  * Turns text in UTF-16, and lines that end with CR alone, into plain text, which is valid until

@@ -3,6 +3,7 @@
 
 #include "p2pdi/front/widget/hints.h"
 #include "p2pdi/rfc/changes.h"
+#include "p2pdi/rfc/draft.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -485,8 +486,9 @@ static void draw_header(const struct reader *r, struct rect header)
                          : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
                                                                : rfc_status_text(d->notes.status);
 
-    snprintf(text, sizeof(text), " RFC %u%s%s%s%s%s", d->rfc, year, *status != '\0' ? "  " : "",
-             status, d->is_unchecked ? "  (unchecked)" : "", r->contents ? "  contents" : "");
+    snprintf(text, sizeof(text), " %s%s%s%s%s%s", rfc_name(d->rfc).text, year,
+             *status != '\0' ? "  " : "", status, d->is_unchecked ? "  (unchecked)" : "",
+             r->contents ? "  contents" : "");
 
     int n = draw_text(header.y, header.x, header.w, style, text);
     const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);

@@ -6,6 +6,7 @@
 #include "p2pdi/front/reader/key_help.h"
 #include "p2pdi/front/widget/pager.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/rfc/draft.h"
 #include "views.h"
 #include "waiting.h"
 
@@ -59,7 +60,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
 static void show(struct app *a, struct document *d, const struct reader_place *at)
 {
     if (!reader_show_again(&a->reader, d, at) && !d->waiting)
-        app_say(a, "RFC %u has no section %s", d->rfc, at->section);
+        app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
 }
 
 /* ---- a document that is not here ------------------------------------------------------------- */

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/draft.h"
 
 #include <jansson.h>
 #include <math.h>
@@ -332,7 +333,7 @@ bool search_json_read_results(struct slice json, struct search_results *out)
 
 static void write_card(struct buf *out, const struct rfc_card *card)
 {
-    json_u64(out, "rfc", card->rfc);
+    rfc_name_json(out, card->rfc);
     json_text(out, "title", card->title);
     json_text(out, "authors", card->authors);
     json_u64(out, "year", card->year);

@@ -242,31 +242,6 @@ static void list_texts(struct cards *c)
     number_set_fini(&l.found);
 }
 
-static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
-{
-    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
-    memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
-}
-
-static enum di_err read_first_page(struct slice page, struct rfc_card *card)
-{
-    struct rfc_text *text = NULL;
-    struct rfc_head head;
-    enum di_err err = rfc_text_new(card->rfc, page, &text);
-    if (err != DI_OK)
-        return err;
-    rfc_text_head(text, &head);
-    rfc_text_free(text);
-    (void)title_from_head(page, card->title);
-    (void)text_clean(card->authors, sizeof card->authors, slice_of(head.authors));
-    card->year = (unsigned)head.year;
-    card->month = (unsigned)head.month;
-    card->status = rfc_status_parse(slice_of(head.category));
-    set_relatives(&card->relatives[RFC_OBSOLETES], head.obsoletes, head.obsoletes_count);
-    set_relatives(&card->relatives[RFC_UPDATES], head.updates, head.updates_count);
-    return DI_OK;
-}
-
 /* Makes cards for the texts that have none. */
 static void read_first_pages(struct cards *c)
 {
@@ -281,7 +256,7 @@ static void read_first_pages(struct cards *c)
         buf_clear(&page);
         if (cards_read_text(c, card.rfc, &page) != DI_OK)
             continue;
-        db_fail(&c->db, read_first_page((struct slice){buf_bytes(&page), page.len}, &card));
+        db_fail(&c->db, rfc_card_from_head((struct slice){buf_bytes(&page), page.len}, &card));
         cards_put(c, &card, false);
     }
     buf_fini(&page);

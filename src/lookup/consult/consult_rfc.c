@@ -2,6 +2,7 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/rfc/draft.h"
 
 #include <stdlib.h>
 
@@ -112,6 +113,10 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
     struct later_texts *f = arg;
     struct consult *c = f->consult;
     const bool is_needed = f->needed == NULL || rfc_relatives_has(f->needed, rfc);
+    if (draft_text(rfc) != NULL) {
+        buf_append_str(out, draft_text(rfc));
+        return buf_status(out);
+    }
     enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
     if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->waited_us < UPDATES_US) &&
         consult_others(c, CONSULT_MAY_ADD) != NULL) {
@@ -192,43 +197,72 @@ static enum di_err add_diff(struct consult *c, struct consult_rfc *doc)
         err = rfc_diff_make(&doc->question, doc->shown, &doc->notes, &replacers, read_later,
                             &(struct later_texts){.consult = c}, &doc->diff);
     for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
-        err = tell_standing(c, later->rfcs[i], &doc->diff);
+        if (draft_text(later->rfcs[i]) == NULL)
+            err = tell_standing(c, later->rfcs[i], &doc->diff);
     return err;
+}
+
+/* ---- a draft, of which no library and no peer is asked --------------------------------------- */
+
+static enum di_err add_draft_bytes(struct consult *c, struct consult_rfc *doc)
+{
+    (void)c;
+    buf_init(&doc->bytes, SIZE_MAX / 2);
+    buf_append_str(&doc->bytes, draft_text(doc->rfc));
+    return buf_status(&doc->bytes);
+}
+
+static enum di_err add_draft_info(struct consult *c, struct consult_rfc *doc)
+{
+    (void)c;
+    return search_draft_info(doc->rfc, &doc->info);
+}
+
+static enum di_err add_draft_notes(struct consult *c, struct consult_rfc *doc)
+{
+    (void)c;
+    doc->notes.has_index = doc->notes.has_errata = true; /* none are lacking */
+    return DI_OK;
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
+typedef enum di_err step_fn(struct consult *c, struct consult_rfc *doc);
+
 /* A step needs only those above it. */
 static const struct step {
     unsigned parts, needs;
-    enum di_err (*add)(struct consult *c, struct consult_rfc *doc);
+    step_fn *add, *add_to_draft; /* NULL: a draft has no such part */
 } steps[] = {
-    {CONSULT_BYTES, 0, add_bytes},
-    {CONSULT_TEXT, CONSULT_BYTES, add_text},
-    {CONSULT_INFO | CONSULT_CONTENTS, CONSULT_INFO, add_info},
-    {CONSULT_CITERS, CONSULT_INFO, add_citers},
-    {CONSULT_ABSENCE, 0, add_absence},
-    {CONSULT_NOTES, 0, add_notes},
-    {CONSULT_PLACES, CONSULT_NOTES, add_places},
-    {CONSULT_FINDINGS, CONSULT_NOTES, add_findings},
-    {CONSULT_KEPT, CONSULT_INFO, add_kept},
-    {CONSULT_CHANGES, CONSULT_INFO | CONSULT_CONTENTS, add_changes},
-    {CONSULT_DIFF, CONSULT_BYTES | CONSULT_TEXT | CONSULT_NOTES, add_diff},
+    {CONSULT_BYTES, 0, add_bytes, add_draft_bytes},
+    {CONSULT_TEXT, CONSULT_BYTES, add_text, add_text},
+    {CONSULT_INFO | CONSULT_CONTENTS, CONSULT_INFO, add_info, add_draft_info},
+    {CONSULT_CITERS, CONSULT_INFO, add_citers, NULL},
+    {CONSULT_ABSENCE, 0, add_absence, NULL},
+    {CONSULT_NOTES, 0, add_notes, add_draft_notes},
+    {CONSULT_PLACES, CONSULT_NOTES, add_places, add_places},
+    {CONSULT_FINDINGS, CONSULT_NOTES, add_findings, NULL},
+    {CONSULT_KEPT, CONSULT_INFO, add_kept, NULL},
+    {CONSULT_CHANGES, CONSULT_INFO | CONSULT_CONTENTS, add_changes, NULL},
+    {CONSULT_DIFF, CONSULT_BYTES | CONSULT_TEXT | CONSULT_NOTES, add_diff, add_diff},
 };
 #define STEP_COUNT (sizeof steps / sizeof steps[0])
 
 enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *doc)
 {
+    const bool is_draft = draft_text(doc->rfc) != NULL;
     enum di_err err = DI_OK;
     for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
         parts |= parts & s->parts ? s->needs : 0;
     parts &= ~doc->parts;
     doc->parts |= parts;
     consult_begin(c, &doc->gaps);
-    for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++)
-        if (parts & s->parts)
-            err = s->add(c, doc);
-    doc->info.is_unchecked |= doc->shown != NULL && !cards_is_listed(doc->rfc);
+    for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
+        step_fn *add = is_draft ? s->add_to_draft : s->add;
+        if ((parts & s->parts) != 0 && add != NULL)
+            err = add(c, doc);
+    }
+    doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_listed(doc->rfc);
     return consult_end(c, &doc->gaps, err);
 }
 

@@ -2,6 +2,8 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/draft.h"
+#include "p2pdi/rfc/head.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,6 +27,30 @@ static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
             (void)number_set_add(&info->lists[reference_lists[r->kind]], r->rfc);
     }
     return DI_OK;
+}
+
+enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
+{
+    const struct slice bytes = slice_of(draft_text(number));
+    struct rfc_text *t = NULL;
+    out->card.rfc = number;
+    out->has_text = out->has_errata = true;
+    enum di_err err = rfc_card_from_head(
+        (struct slice){bytes.p, bytes.n < TITLE_HEAD_BYTES ? bytes.n : TITLE_HEAD_BYTES},
+        &out->card);
+    char *name = strstr(out->card.title, " draft-"); /* it stands below the title */
+    if (name != NULL)
+        *name = '\0';
+    out->card.status = RFC_STATUS_UNKNOWN; /* whatever it claims */
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        for (size_t i = 0; i < out->card.relatives[r].count; i++)
+            (void)number_set_add(&out->lists[r], out->card.relatives[r].rfcs[i]);
+    if (err == DI_OK)
+        err = rfc_text_new(number, bytes, &t);
+    if (err == DI_OK)
+        err = add_text(out, t);
+    rfc_text_free(t);
+    return err;
 }
 
 static enum di_err read_text(struct cards *cards, struct rfc_info *info)

@@ -36,5 +36,7 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
 
 /* DI_NOT_FOUND: nothing is known. Other errors as above. Call rfc_info_fini in any case. */
 enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *out) DI_MUST_CHECK;
+/* Fills an empty info with what a draft says of itself. */
+enum di_err search_draft_info(uint32_t number, struct rfc_info *out) DI_MUST_CHECK;
 
 #endif

@@ -30,10 +30,10 @@
       "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
     X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
       "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
-    X(READ, read, "[N[#SECTION] | LINK | bcpN]", 0, INT_MAX,                                       \
+    X(READ, read, "[N[#SECTION] | LINK | bcpN | FILE]", 0, INT_MAX,                                \
       "Shows an RFC, a section, or the library.", "p2pdi read 9111#4.2",                           \
       "p2pdi read 9111 | grep -n max-age")                                                         \
-    X(INFO, info, "N... | bcpN | stdN", 1, INT_MAX,                                                \
+    X(INFO, info, "N... | bcpN | stdN | FILE", 1, INT_MAX,                                         \
       "Tells an RFC's status, relatives and errata.", "p2pdi info 2616",                           \
       "p2pdi info bcp14 --json")                                                                   \
     X(OPEN, open, "[N[#SECTION] | WORD...]", 0, INT_MAX, "Shows the library in the browser.",      \

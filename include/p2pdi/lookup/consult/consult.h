@@ -121,7 +121,7 @@ enum consult_listing {
 
 /* The caller sets rfc, and perhaps shown or question, and leaves the rest zero. */
 struct consult_rfc {
-    uint32_t rfc;
+    uint32_t rfc;                 /* or the number of a draft (rfc/draft.h) */
     const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
     struct rfc_diff_question question;
 

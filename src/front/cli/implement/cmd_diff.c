@@ -3,6 +3,7 @@
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/output.h"
+#include "p2pdi/front/setup/drafts.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/rfc/place.h"
 
@@ -98,21 +99,52 @@ static bool read_places(struct slice words, struct places *p)
     return is_place(words, RFC_PLACE_MAYBE, &p->old);
 }
 
+static bool names_file(const struct options *o)
+{
+    for (int i = 0; i < o->arg_count; i++)
+        if (drafts_is_file(o->args[i]))
+            return true;
+    return false;
+}
+
+/* Nothing is in force in the place of a file, so there are two arguments. */
+static enum cli_exit read_with_files(const struct options *o, struct events *e, struct places *p)
+{
+    enum cli_exit code = CLI_EXIT_OK;
+
+    for (int i = 0; i < 2 && code == CLI_EXIT_OK; i++) {
+        struct rfc_place *place = i == 0 ? &p->old : &p->against;
+
+        if (o->arg_count == 2 && drafts_is_file(o->args[i]))
+            code = drafts_read(e, o->args[i], place);
+        else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_PLACE_SURE, place))
+            code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7234 ./draft-x-04.txt",
+                               "name two places, the older one first, each in an RFC or in a file "
+                               "that exists",
+                               "cannot compare a file");
+    }
+    return code;
+}
+
 enum cli_exit cmd_diff(struct where *w, struct events *e)
 {
+    enum cli_exit code = CLI_EXIT_OK;
     struct places p = {0};
     struct buf text;
 
     buf_init(&text, EVENTS_RESULT_MAX);
 
     const struct slice words = options_words(w->options, &text);
-    const enum cli_exit code =
-        read_places(words, &p)
-            ? inquiry_run(w, e, compare, &p)
-            : events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
-                          "diff takes one or two places in RFCs", "cannot compare `%.*s`",
-                          (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
 
+    if (names_file(w->options))
+        code = read_with_files(w->options, e, &p);
+    else if (!read_places(words, &p))
+        code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
+                           "diff takes one or two places in RFCs, or in files that exist",
+                           "cannot compare `%.*s`",
+                           (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
+    if (code == CLI_EXIT_OK)
+        code = inquiry_run(w, e, compare, &p);
     buf_fini(&text);
     return code != CLI_EXIT_OK ? code : p.code;
 }

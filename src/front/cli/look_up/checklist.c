@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/requirements.h"
 
 #include <stdio.h>
@@ -23,7 +24,7 @@ static void add(void *arg, const struct rfc_requirement *r)
         return;
     }
     event_json_begin(&c->out, "requirement", events_since_start_us(c->events));
-    json_u64(&c->out, "rfc", r->rfc);
+    rfc_name_json(&c->out, r->rfc);
     json_text(&c->out, "section", r->section == NULL ? "" : r->section->number);
     json_text(&c->out, "level", r->level);
     json_text(&c->out, "text", r->text);
@@ -39,17 +40,16 @@ enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
     const struct rfc_text *t = doc->text;
     const struct rfc_notes *notes = &doc->notes;
     struct checklist c = {.events = in->events, .is_unchecked = doc->gaps.is_unchecked};
-    char none[CONSULT_SENTENCE_SIZE];
+    char none[CONSULT_SENTENCE_SIZE + DRAFT_NAME_SIZE];
 
     buf_init(&c.out, EVENTS_RESULT_MAX);
 
     const enum di_err err = rfc_requirements_find(t, s, notes, add, &c);
     const enum cli_exit code = events_table(in->events, &c.out, err == DI_OK);
 
-    snprintf(
-        none, sizeof(none),
-        "%sRFC %u has no key word of BCP 14 in capitals; it may state its rules in other words",
-        s != NULL ? "this section of " : "", t->rfc);
+    snprintf(none, sizeof(none),
+             "%s%s has no key word of BCP 14 in capitals; it may state its rules in other words",
+             s != NULL ? "this section of " : "", rfc_name(t->rfc).text);
     if (code == CLI_EXIT_OK && c.out.len == 0)
         events_gap(in->events, none);
     else if (!notes->has_errata)

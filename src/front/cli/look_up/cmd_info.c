@@ -7,7 +7,9 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
+#include "p2pdi/front/setup/drafts.h"
 #include "p2pdi/rfc/bibtex.h"
+#include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/place.h"
 #include "p2pdi/rfc/rfc_set.h"
 
@@ -132,7 +134,8 @@ static void add_card(struct sheet *s, const struct rfc_card *card)
             add_words(s, "%s", rfc_month_text(card->month));
         add_words(s, "%u\n", card->year);
     }
-    add_row(s, "Status", rfc_status_text(card->status));
+    if (draft_text(card->rfc) == NULL)
+        add_row(s, "Status", rfc_status_text(card->status));
     if (card->series != RFC_SERIES_NONE) {
         begin_row(s, "Part of");
         add_words(s, "%s %u\n", rfc_series_text(card->series), card->series_number);
@@ -173,12 +176,15 @@ static void add_changes(struct sheet *s, const struct info_changes *changes)
 /* All but who cites it. */
 static void add_facts(struct sheet *s, const struct rfc_info *info)
 {
-    char name[RFC_TITLE_SIZE + 32];
-    (void)snprintf(name, sizeof name, "RFC %u  %s", info->card.rfc, info->card.title);
+    const bool is_draft = draft_text(info->card.rfc) != NULL;
+    char name[DRAFT_NAME_SIZE + RFC_TITLE_SIZE + 2];
+    (void)snprintf(name, sizeof name, "%s  %s", rfc_name(info->card.rfc).text, info->card.title);
     output_styled(&s->out, OUTPUT_BOLD, slice_trim(slice_of(name)));
     buf_append_str(&s->out, "\n\n");
     if (info->is_unchecked)
         add_row(s, "Unchecked", "the signed list does not vouch for all of these facts");
+    if (is_draft)
+        add_row(s, "File", "This is no RFC. These facts are only what it says of itself.");
     add_successors(s, info);
     add_card(s, &info->card);
     add_numbers(s, "Obsoletes", &info->lists[INFO_OBSOLETES]);
@@ -198,7 +204,8 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
     } else if (!info->has_text) {
         add_row(s, "References", "not known without the text");
     }
-    add_errata(s, info);
+    if (!is_draft)
+        add_errata(s, info);
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
@@ -297,6 +304,7 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
 {
     enum rfc_set_part part = RFC_SET_END;
     struct rfc_range range;
+    const struct slice text_given = text;
     struct slice word = text;
     char why[RFC_SET_WHY_SIZE] = "";
     struct rfc_place place;
@@ -318,9 +326,22 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
     if (typed_take(&name, "bcp") || typed_take(&name, "std") || typed_take(&name, "fyi"))
         (void)snprintf(why, sizeof why, "info takes a name such as bcp14 only by itself");
     else if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
-        (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14");
+        (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14%s",
+                       drafts_missing(text_given));
     return events_fail(e, CLI_EXIT_USAGE, "p2pdi info 9110, or p2pdi search WORDS", why,
                        "cannot tell about `%.*s`", shown(word), word.p);
+}
+
+static enum cli_exit read_draft(const struct options *o, struct events *e, struct asked *a)
+{
+    struct rfc_place place;
+    if (o->arg_count > 1 || options_flag(o, OPT_BIBTEX))
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi info ./draft-x-04.txt",
+                           "info takes a file only by itself, and without --bibtex",
+                           "cannot tell about `%.*s`", shown(slice_of(o->args[0])), o->args[0]);
+    const enum cli_exit code = drafts_read(e, o->args[0], &place);
+    (void)number_set_add(&a->rfcs, place.rfc);
+    return code;
 }
 
 enum cli_exit cmd_info(struct where *w, struct events *e)
@@ -328,7 +349,9 @@ enum cli_exit cmd_info(struct where *w, struct events *e)
     struct asked a = {0};
     struct buf text;
     buf_init(&text, EVENTS_RESULT_MAX);
-    enum cli_exit code = read_arguments(options_words(w->options, &text), e, &a);
+    enum cli_exit code = w->options->arg_count > 0 && drafts_is_file(w->options->args[0])
+                             ? read_draft(w->options, e, &a)
+                             : read_arguments(options_words(w->options, &text), e, &a);
     if (code == CLI_EXIT_OK)
         code = inquiry_run(w, e, tell_all, &a);
     buf_fini(&text);

@@ -11,7 +11,9 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/drafts.h"
 #include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/place.h"
 
 #include <stdio.h>
@@ -65,7 +67,7 @@ bool cmd_read_takes(int argc, char *const *argv)
 {
     char words[ARGUMENTS_SIZE] = "";
     struct rfc_place place;
-    bool takes = false;
+    bool takes = argc > 0 && drafts_is_file(argv[0]);
 
     for (int i = 0; i < argc && argv[i][0] != '-' && !takes; i++) {
         snprintf(words + strlen(words), sizeof(words) - strlen(words), " %s", argv[i]);
@@ -79,28 +81,46 @@ static bool opens_screen(const struct options *o, const struct events *e)
     return !options_flag(o, OPT_REQUIREMENTS) && cmd_read_has_terminal(e);
 }
 
+/* The words behind a file name its section. */
+static enum cli_exit parse_draft(const struct options *o, struct events *e, struct slice words,
+                                 struct rfc_place *place)
+{
+    const size_t n = strlen(o->args[0]);
+    const enum cli_exit code = drafts_read(e, o->args[0], place);
+
+    if (words.n > n &&
+        !rfc_place_section((struct slice){words.p + n, words.n - n}, true, place->anchor))
+        (void)text_clean(place->anchor, sizeof(place->anchor),
+                         slice_trim((struct slice){words.p + n, words.n - n}));
+    return code;
+}
+
 static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
 {
-    char why[160] = "an argument is missing";
+    enum cli_exit code = CLI_EXIT_OK;
+    char why[192] = "an argument is missing";
     struct buf typed;
 
     buf_init(&typed, ARGUMENTS_SIZE);
 
     const struct slice words = options_words(o, &typed);
-    const bool is_good = o->arg_count == 0 ? opens_screen(o, e)
-                                           : rfc_place_parse(words, &r->place) != RFC_PLACE_NONE;
 
     if (o->arg_count > 0)
-        snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC", shown(words), words.p);
+        snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC%s", shown(words), words.p,
+                 drafts_missing(words));
+    if (o->arg_count > 0 && drafts_is_file(o->args[0]))
+        code = parse_draft(o, e, words, &r->place);
+    else if (o->arg_count == 0 ? !opens_screen(o, e)
+                               : rfc_place_parse(words, &r->place) == RFC_PLACE_NONE)
+        code = events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2", why, "read");
     buf_fini(&typed);
-    return is_good ? CLI_EXIT_OK
-                   : events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2", why, "read");
+    return code;
 }
 
 /* Names the section above it, if there is one: "4" for "4.9". */
 static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, char *number)
 {
-    char hint[64], why[64], *dot;
+    char hint[DRAFT_NAME_SIZE + 64], why[64], *dot;
 
     snprintf(why, sizeof(why), "it has no section %s", number);
     while (rfc_text_section(t, number) == NULL && (dot = strrchr(number, '.')) != NULL)
@@ -108,9 +128,10 @@ static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, ch
 
     bool has_above = rfc_text_section(t, number) != NULL;
 
-    snprintf(hint, sizeof(hint), "p2pdi read %u%s%s", t->rfc, has_above ? "#" : "",
+    snprintf(hint, sizeof(hint), "p2pdi read %s%s%s",
+             draft_text(t->rfc) != NULL ? "FILE" : rfc_label(t->rfc).text, has_above ? "#" : "",
              has_above ? number : "");
-    return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read RFC %u", t->rfc);
+    return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %s", rfc_name(t->rfc).text);
 }
 
 /* ---- printing -------------------------------------------------------------------------------- */
@@ -141,7 +162,7 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
     const struct rfc_text *t = r->doc.text;
 
     event_json_begin(out, "text", events_since_start_us(r->inquiry->events));
-    json_u64(out, "rfc", t->rfc);
+    rfc_name_json(out, t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
     json_text(out, "title", s == NULL ? "" : s->title);
     json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
@@ -347,7 +368,8 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
     tell_successors(e, t, s, &r->doc.notes);
     if (r->place.anchor[0] != '\0' &&
         !rfc_anchor_lines(t, r->place.anchor, &(struct rfc_section){0}))
-        events_say(e, "#%s names no section, so this is the whole RFC", r->place.anchor);
+        events_say(e, "#%s names no section, so this is the whole %s", r->place.anchor,
+                   draft_text(t->rfc) != NULL ? "file" : "RFC");
     return code;
 }
 
