@@ -141,6 +141,27 @@ TEST(a_dropped_section_is_not_sent_to_its_sister)
                  RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>3 ");
 }
 
+static enum di_err read_all_but_3(void *text, uint32_t rfc, struct buf *out)
+{
+    return rfc == 3 ? DI_NOT_FOUND : read_later(text, rfc, out);
+}
+
+/* The true successor might be in the text that is missing. */
+TEST(a_loose_likeness_counts_only_if_no_later_text_is_missing)
+{
+    static const char old[] = COMMON SECTION("3.  Rings", RINGS);
+    char later[] = COMMON SECTION("3.  Identity", "A numbered ring of plastic tells the keeper whose leg it is.");
+    struct rfc_notes notes = {.current = {{2, 3}, 2}};
+    struct rfc_text *t = NULL;
+
+    assert_leads(old, later, RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 ");
+    assert_int_equal(rfc_text_new(1, slice_of(old), &t), DI_OK);
+    assert_int_equal(rfc_findings_add(&notes, t, RFC_FINDING_SUCCESSOR, read_all_but_3, later), DI_OK);
+    assert_int_equal(notes.finding_count, 2);
+    rfc_notes_fini(&notes);
+    rfc_text_free(t);
+}
+
 TEST(a_list_of_changes_has_no_successor)
 {
     assert_leads(COMMON SECTION("3.  Changes from RFC 100", RINGS) SECTION("3.1.  Limit", LIMIT),
