@@ -74,7 +74,10 @@ has checked.log 'Erratum 7'
 sed -i 's/"7"/"8"/' b.rfcs/errata.json
 sign b.rfcs
 becomes_known() { expect 0 checked read 8601#2 --json --trust "$signer" && grep -q 'Erratum 8' checked.log; }
-for ((tries = 0; tries < patience * 5; tries++)); do becomes_known && break || sleep 0.2; done
+for ((tries = 0; tries < patience * 5; tries++)); do
+    becomes_known && break
+    sleep 0.2
+done
 has checked.log 'Erratum 8'
 has_not checked.log unchecked
 cmp b.rfcs/errata.json state/p2pdi/signed/errata.json
