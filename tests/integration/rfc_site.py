@@ -1,8 +1,19 @@
-"""For test_update_web.sh: serves the folder "site" by HTTPS, in a network namespace of the test.
+"""For rfc_site.sh: serves the folder "site" by HTTPS, in a network namespace of the test.
 
 Port 443 has the site, port 80 the same without TLS, and port 3128 a proxy that leads only to the site.
-A file PATH.how beside a file makes the server misbehave. Each request is a line of requests.log.
+The proxy wants the login ada:secret while there is a file proxy.login. Each request is a line of requests.log.
+
+A file PATH.how beside a file has a word for each of its next answers. A word joins these by "+":
+  chunked, unmarked  instead of Content-Length; only the end of the connection ends an unmarked body
+  gzip, short        packed; then only half of that is the body
+  cut, stall         the connection ends, or stays silent, after half of the body
+  hang-up, http      no answer; a redirect to port 80
+  429+2, 503+date    that status, with Retry-After; the date is in an hour
+  after-stalls       the answer waits until three others stall
 """
+import base64
+import contextlib
+import gzip
 import http.server
 import os
 import select
@@ -17,51 +28,92 @@ def log(*words):
         print(*words, file=file)
 
 
+def count_stalls():
+    with open("requests.log") as file:
+        return file.read().count("stalled")
+
+
+def next_word(path):
+    if not os.path.exists(path):
+        return ""
+    with open(path) as file:
+        words = file.read().split() or [""]
+    with open(path, "w") as file:
+        print(*words[1:], file=file)
+    return words[0]
+
+
 class Site(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
-    not_before = {}
+    not_before = 0
 
     def log_message(self, *args):
         pass
 
-    def answer(self, code, body=b"", length=None, **fields):
+    def begin(self, code, **fields):
         self.send_response(code)
-        self.send_header("Content-Length", length or len(body))
         for name, value in fields.items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
-        self.wfile.write(body)
+
+    def refuse(self, code, pause=None):
+        fields = {}
+        if pause is not None:
+            fields["Retry_After"] = self.date_time_string(time.time() + 3599) if pause == "date" else pause
+        if pause == "2":
+            Site.not_before = time.monotonic() + 1.9  # without Retry-After the pause is a second
+        self.begin(int(code), Content_Length=0, **fields)
+
+    def send_body(self, body, how):
+        fields = {"Last_Modified": self.date_time_string(1000000000)}
+        if "gzip" in how and self.headers["Accept-Encoding"] == "gzip":
+            fields["Content_Encoding"] = "gzip"
+            body = gzip.compress(body)
+        if "short" in how:
+            body = body[:len(body) // 2]
+        if "chunked" in how:
+            fields["Transfer_Encoding"] = "chunked"
+            body = b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)
+        elif "unmarked" not in how:
+            fields["Content_Length"] = len(body)
+        self.begin(200, **fields)
+        self.wfile.write(body[:len(body) // 2] if how & {"cut", "stall"} else body)
+        if "stall" in how:
+            log("stalled")
+            self.rfile.read()
+        elif how & {"cut", "unmarked"}:
+            with contextlib.suppress(OSError):
+                self.connection.unwrap()  # an orderly end, of which TLS does not complain
+        self.close_connection |= bool(how & {"cut", "stall", "unmarked"})
 
     def do_GET(self):
         path = "site" + self.path
         log(self.server.server_port, self.client_address[1], self.path)
         if not os.path.isfile(path):
-            return self.answer(404)
-        with open(path, "rb") as file:
-            body = file.read()
-        how = ""
-        if os.path.exists(path + ".how") and self.server.server_port == 443:
-            with open(path + ".how") as file:
-                how = file.read().strip()
-        if how == "wait" and path not in self.not_before:
-            self.not_before[path] = time.monotonic() + 1.9  # curl by itself would wait a second
-            self.answer(429, Retry_After=2)
-        elif how == "wait" and time.monotonic() < self.not_before[path]:
-            self.answer(403)
-        elif how == "http":
-            self.answer(302, Location="http://www.rfc-editor.org" + self.path)
-        elif how in ("cut", "stall"):
-            self.answer(200, body[:body.index(b"\n", len(body) // 2) + 1], len(body))
-            if how == "stall":
-                log("stalled")
-                self.rfile.read()
+            return self.refuse(404)
+        how = next_word(path + ".how").split("+")
+        if how[0] == "after-stalls":
+            while count_stalls() < 3:
+                time.sleep(0.01)
+            del how[0]
+        if time.monotonic() < self.not_before:
+            self.refuse(403)
+        elif how[0].isdigit():
+            self.refuse(*how)
+        elif how == ["http"]:
+            self.begin(302, Content_Length=0, Location="http://www.rfc-editor.org" + self.path)
+        elif how == ["hang-up"]:
             self.close_connection = True
         else:
-            self.answer(200, body)
+            with open(path, "rb") as file:
+                self.send_body(file.read(), set(how))
 
     def do_CONNECT(self):
         log("proxy", self.path)
+        login = "Basic " + base64.b64encode(b"ada:secret").decode()
+        if os.path.exists("proxy.login") and self.headers["Proxy-Authorization"] != login:
+            return self.begin(407, Content_Length=0, Proxy_Authenticate="Basic")
         self.send_response(200)
         self.end_headers()
         self.close_connection = True

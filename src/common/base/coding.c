@@ -228,3 +228,22 @@ enum di_err coding_decode(const void *frame, size_t len, struct buf *out)
     decoder_free(d);
     return err;
 }
+
+enum di_err coding_gunzip(struct slice packed, struct buf *out)
+{
+    Bytef piece[16384];
+    z_stream z = {.next_in = (const Bytef *)packed.p, .avail_in = (uInt)packed.n};
+    int status = packed.n <= UINT_MAX ? inflateInit2(&z, 15 + 16) : Z_DATA_ERROR;
+    while (status == Z_OK && buf_status(out) == DI_OK) {
+        z.next_out = piece;
+        z.avail_out = sizeof piece;
+        status = inflate(&z, Z_NO_FLUSH);
+        buf_append(out, piece, sizeof piece - z.avail_out);
+        if (status == Z_STREAM_END && z.avail_in > 0) /* members may follow each other */
+            status = inflateReset(&z);
+    }
+    (void)inflateEnd(&z);
+    if (status == Z_MEM_ERROR || buf_status(out) == DI_NOMEM)
+        return DI_NOMEM;
+    return status == Z_STREAM_END && buf_status(out) == DI_OK ? DI_OK : DI_PROTOCOL;
+}

@@ -61,6 +61,24 @@ enum di_err hidden_open_incoming(int dir_fd, int *out_fd)
     return open_inner(dir_fd, "incoming", out_fd);
 }
 
+void hidden_note_compared(int dir_fd, const char *name)
+{
+    int folder_fd = -1;
+    if (open_inner(dir_fd, "compared", &folder_fd) != DI_OK)
+        return;
+    const int fd = openat(folder_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd >= 0)
+        (void)close(fd);
+    (void)close(folder_fd);
+}
+
+bool hidden_was_compared(int dir_fd, const char *name)
+{
+    char path[2 * HIDDEN_PATH_SIZE];
+    (void)snprintf(path, sizeof path, HIDDEN_FOLDER "/compared/%s", name);
+    return faccessat(dir_fd, path, F_OK, 0) == 0;
+}
+
 /*
  * Gives the file at path the first free name in the folder to_fd, with a number after *number. As a
  * second name, if possible, so that the library is never without the document. Some disks have no hard

@@ -5,6 +5,7 @@
 #include "hash_file.h"
 
 #include "names.h"
+#include "p2pdi/library/store/survey.h"
 #include "p2pdi/rfc/head.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -19,7 +20,6 @@
 /* How long a file must be unchanged if the system does not show its writers. */
 #define QUIET_S 10
 #define QUIET_IF_CUT_S 60
-#define WRITE_BYTES 4096 /* programs and pipes write multiples of it until they come to the end */
 
 /* The name decides which RFC a file is, so the owner is only told. */
 static void tell_if_odd(const char *name, struct slice head)
@@ -77,14 +77,12 @@ enum di_err hash_open_file(const char *name, int fd, enum library_format format,
     return err;
 }
 
-/* Does the file seem to break off? Of the real RFCs 27 do. */
 static bool seems_cut(int fd, const struct file_id *id, enum library_format format)
 {
     char last = '\n';
-    if (id->size_bytes % WRITE_BYTES == 0)
-        return true;
-    return format == LIBRARY_TXT && pread(fd, &last, 1, (off_t)id->size_bytes - 1) == 1 &&
-           last != '\n' && last != '\f';
+    if (format != LIBRARY_TXT || pread(fd, &last, 1, (off_t)id->size_bytes - 1) != 1)
+        last = '\n';
+    return library_seems_cut(id->size_bytes, last);
 }
 
 /*

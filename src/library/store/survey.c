@@ -42,6 +42,8 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
         err = file_read(fd, at, bytes, sizeof bytes, &got);
         sha256_add(&hash, bytes, got);
         no_text_add(&text, (struct slice){bytes, got});
+        if (got > 0)
+            s->seems_cut = library_seems_cut(at + got, bytes[got - 1]);
         if (at == 0)
             from_windows = why_from_windows((struct slice){bytes, got});
     }

@@ -6,6 +6,7 @@
 
 #include "p2pdi/library/companion/trust.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #define HINT_SIGNER "ask the librarian for a new list, or for the fingerprint that --trust needs"
@@ -116,12 +117,20 @@ static void doubt(const struct update *u, const struct item *item)
                                      : "is in the source's signed list, but not in the source");
 }
 
+static bool has_replaced(const struct item *item)
+{
+    return item->kept[0] != '\0' || (item->ours != NULL && strcmp(item->ours, item->name) != 0);
+}
+
 enum di_err goal_check(struct update *u, enum di_err so_far)
 {
     struct sums *trusted = trust_is_on() ? trust_list() : NULL;
     const char *hint = u->unread_dirs > 0 ? HINT_UNREAD : NULL;
     size_t lacking = u->unread_dirs;
     char why[64];
+    for (const struct item *item = u->items; item < u->items + u->count; item++)
+        if (item->is_done)
+            item_tell(u, item, has_replaced(item) ? UPDATE_REPLACED : UPDATE_NEW, false);
     add_listed(u, trusted != NULL ? trusted : u->list);
     sums_unref(trusted);
     for (size_t i = 0; i < u->count; i++) {

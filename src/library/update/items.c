@@ -99,6 +99,7 @@ static bool note_ours(void *arg, const struct surveyed *s)
         set_text(u, &item->ours, s->path);
         item->sha256 = s->sha256;
         item->is_sound = s->doubt == NULL;
+        item->seems_cut = s->seems_cut;
         item->edition = s->edition;
     }
     return !update_is_cancelled(u);

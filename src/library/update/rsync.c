@@ -193,7 +193,8 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     const enum di_err err = tool_start(u, &t, argv);
     if (err != DI_OK)
         return err;
-    (void)tool_wait(u, &t, 1);
+    while (tool_read(u, &t, 1))
+        continue;
     tool_stop(&t);
     *status = t.status;
     return update_is_cancelled(u) ? DI_CANCELLED : DI_OK;
@@ -208,8 +209,13 @@ static enum di_err explain(const struct rsync *r, int status)
     if (status == RSYNC_PARTIAL && r->total > 0)
         hint = HINT_UNREAD;
     if (r->done == 0 && (status == RSYNC_NO_ANSWER || status == RSYNC_SOCKET))
-        hint = "if a firewall closes rsync's port (873): RSYNC_PROXY=HOST:PORT before the same "
-               "command, or --from " UPDATE_EDITOR_SITE;
+        hint = HINT_OFFLINE "if a firewall closes rsync's port (873): RSYNC_PROXY=HOST:PORT before "
+                            "it, or --from " UPDATE_EDITOR_SITE;
+    /* The server's refusals all have one exit status. */
+    if (strstr(why, "@ERROR: max connections") != NULL)
+        hint = HINT_LATER;
+    if (strstr(why, "@ERROR: auth failed") != NULL)
+        hint = "your login: --from rsync://USER@HOST/MODULE, with the password in RSYNC_PASSWORD";
     return update_fail(r->update, DI_REMOTE, "cannot download from", r->update->from, why, hint);
 }
 

@@ -9,6 +9,8 @@
 
 #include "p2pdi/library/update/update.h"
 
+#include "reply.h"
+
 #include "p2pdi/library/companion/sums.h"
 #include "p2pdi/library/folder/hidden.h"
 
@@ -19,10 +21,8 @@
 /* The year 3000. As the present it leaves only placeholders in the future: errata have 9999. */
 #define ANY_TIME_S INT64_C(32503680000)
 
-#define HINT_OTHER_SOURCE "p2pdi update --from DIRECTORY, rsync://HOST/MODULE or https://HOST"
 #define HINT_COPY_AGAIN "the same command, once the source has right copies of what is named above"
 #define HINT_UNREAD "the same command, once what is named above can be read"
-#define HINT_LATER "the same command later: it goes on where this one has stopped"
 
 struct item {
     uint32_t file; /* see SUMS_COMPANION */
@@ -32,15 +32,19 @@ struct item {
     char *ours;           /* its path below the library; NULL: there is none that can be read */
     struct sha256 sha256; /* all 0 if there is none */
     bool is_sound;        /* nothing is plainly wrong with it */
+    bool seems_cut;
     struct companion_edition edition;
 
     /* What the source has. */
     bool is_offered;
-    bool is_skipped; /* rsync took it for the library's file, by its size and date */
-    bool is_asked;   /* of a web site */
-    char *theirs;    /* its path below source_fd; NULL: it has not come */
+    bool is_skipped;        /* rsync took it for the library's file, by its size and date */
+    bool is_asked;          /* of a web site */
+    bool is_wanted;         /* the site is still to be asked */
+    int64_t unmarked_bytes; /* came from the site, with nothing that marked their end */
+    char *theirs;           /* its path below source_fd; NULL: it has not come */
 
     /* What becomes of that. */
+    bool is_judged;
     bool is_refused;
     char *why;        /* it is refused; NULL if there was no memory */
     const char *hint; /* what helps then */
@@ -117,12 +121,17 @@ void item_tell(const struct update *u, const struct item *item, enum update_chan
 enum di_err update_by_rsync(struct update *u) DI_MUST_CHECK;
 /* Brings the companions that no item offers yet, and with_texts also the texts that are missing. */
 enum di_err update_by_web(struct update *u, const char *site, bool with_texts) DI_MUST_CHECK;
-/* Takes the files that have come into the library. */
+/* Takes the files that have come since its last call into the library. */
 enum di_err update_take(struct update *u) DI_MUST_CHECK;
+/* Replaces a gzip file in "incoming" by its content. DI_PROTOCOL: it is not whole. */
+enum di_err update_unpack(const struct update *u, const char *name) DI_MUST_CHECK;
+/* Remembers for later updates that the source has nothing better than that text of the library. */
+void update_note_compared(const struct update *u, const struct sha256 *text);
+bool update_was_compared(const struct update *u, const struct sha256 *text);
 
 /* Takes the signed list in source_fd, as far as the rules allow. DI_NOT_FOUND: --trust has none. */
 enum di_err goal_take_list(struct update *u) DI_MUST_CHECK;
-/* Tells what was not taken, and what is lacking. so_far: how fetching went; an error there stays. */
+/* Tells what was taken, what not, and what is lacking. so_far: how fetching went; an error there stays. */
 enum di_err goal_check(struct update *u, enum di_err so_far) DI_MUST_CHECK;
 
 #endif

@@ -2,9 +2,11 @@
 #include "run.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/coding.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/store/survey.h"
 #include "p2pdi/rfc/head.h"
 #include "p2pdi/rfc/no_text.h"
 #include "p2pdi/rfc/verdict.h"
@@ -17,6 +19,8 @@
 #include <unistd.h>
 
 #define NS_PER_S INT64_C(1000000000)
+#define UNPACKED_MAX ((size_t)64 << 20)
+#define SYNCED_SINGLY_MAX 32 /* files; syncfs also waits for what other programs have written */
 #define UTF16 "was saved as UTF-16, as on Windows"
 #define HINT_BINARY                                                                                \
     "the same command, once the files are copied to the source as they are: in binary mode, or "   \
@@ -200,6 +204,48 @@ static enum di_err copy_in(const struct update *u, const char *name, const struc
     return err;
 }
 
+enum di_err update_unpack(const struct update *u, const char *name)
+{
+    struct content c = {0};
+    struct buf text;
+    buf_init(&text, UNPACKED_MAX);
+    enum di_err err = load(u->incoming_fd, name, &c);
+    if (err == DI_OK)
+        err = coding_gunzip(c.bytes, &text);
+    c.bytes = (struct slice){buf_bytes(&text), text.len};
+    if (err == DI_OK)
+        err = unlinkat(u->incoming_fd, name, 0) == 0 ? copy_in(u, name, &c) : DI_IO;
+    buf_fini(&text);
+    free(c.owned);
+    return err;
+}
+
+/* Another site may have a better copy, so the name of the note depends on the source. */
+static const char *name_note(const struct update *u, const struct sha256 *text,
+                             char out[SHA256_HEX_SIZE])
+{
+    struct sha256_stream both;
+    struct sha256 name;
+    sha256_start(&both);
+    sha256_add(&both, u->from, strlen(u->from));
+    sha256_add(&both, text, sizeof *text);
+    sha256_finish(&both, &name);
+    sha256_format(&name, out);
+    return out;
+}
+
+void update_note_compared(const struct update *u, const struct sha256 *text)
+{
+    char name[SHA256_HEX_SIZE];
+    hidden_note_compared(u->library_fd, name_note(u, text, name));
+}
+
+bool update_was_compared(const struct update *u, const struct sha256 *text)
+{
+    char name[SHA256_HEX_SIZE];
+    return hidden_was_compared(u->library_fd, name_note(u, text, name));
+}
+
 static bool is_folder(int dir_fd, const char *name)
 {
     struct stat st;
@@ -236,9 +282,14 @@ static enum di_err consider(struct update *u, struct item *item)
             err = copy_in(u, item->name, &theirs);
         item->is_due = item->is_sound = err == DI_OK;
         item->sha256 = digest;
+        item->seems_cut = theirs.bytes.n > 0 &&
+                          library_seems_cut(theirs.bytes.n, theirs.bytes.p[theirs.bytes.n - 1]);
         if (item_is_text(item) && title_from_head(theirs.bytes, title))
             item->title = strdup(title);
     }
+    if (item->is_asked && item_is_text(item) && item->seems_cut && !item->is_unknown &&
+        (!item->is_refused || no_text_of(theirs.bytes) == NULL))
+        update_note_compared(u, &item->sha256);
     free(theirs.owned);
     return err;
 }
@@ -251,10 +302,11 @@ static const char *path_in_incoming(const struct update *u, const struct item *i
 }
 
 /* Where one call cannot sync all files, each is synced. */
-static enum di_err sync_due(const struct update *u)
+static enum di_err sync_due(const struct update *u, size_t due)
 {
     enum di_err err = DI_OK;
-    if (disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN && syncfs(u->incoming_fd) == 0)
+    if (due > SYNCED_SINGLY_MAX && disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN &&
+        syncfs(u->incoming_fd) == 0)
         return DI_OK;
     for (const struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++) {
         int fd = -1;
@@ -279,11 +331,6 @@ static enum di_err name_item(const struct update *u, struct item *item)
                : err;
 }
 
-static bool has_replaced(const struct item *item)
-{
-    return item->kept[0] != '\0' || (item->ours != NULL && strcmp(item->ours, item->name) != 0);
-}
-
 static enum di_err name_due(struct update *u)
 {
     size_t due = 0;
@@ -291,13 +338,14 @@ static enum di_err name_due(struct update *u)
         due += u->items[i].is_due;
     if (due == 0)
         return DI_OK;
-    enum di_err err = sync_due(u);
-    for (struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++)
-        item->is_done = item->is_due && (err = name_item(u, item)) == DI_OK;
+    enum di_err err = sync_due(u, due);
+    for (struct item *item = u->items; item < u->items + u->count; item++)
+        item->is_due = item->is_due && err == DI_OK && (err = name_item(u, item)) == DI_OK;
     const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
-    for (const struct item *item = u->items; item < u->items + u->count && synced == DI_OK; item++)
-        if (item->is_done)
-            item_tell(u, item, has_replaced(item) ? UPDATE_REPLACED : UPDATE_NEW, false);
+    for (struct item *item = u->items; item < u->items + u->count; item++) {
+        item->is_done |= item->is_due && synced == DI_OK;
+        item->is_due = false;
+    }
     return err != DI_OK ? err : synced;
 }
 
@@ -309,8 +357,9 @@ enum di_err update_take(struct update *u)
     for (size_t i = 0; i < u->count; i++)
         total += u->items[i].theirs != NULL;
     for (size_t i = 0; i < u->count && err == DI_OK; i++) {
-        if (u->items[i].theirs == NULL)
+        if (u->items[i].theirs == NULL || u->items[i].is_judged)
             continue;
+        u->items[i].is_judged = true;
         err = copies && update_is_cancelled(u) ? DI_CANCELLED : consider(u, &u->items[i]);
         if (copies)
             u->cfg->progress(u->cfg->arg, ++done, total);

@@ -61,7 +61,7 @@ void tool_stop(struct tool *t)
 /* Has the program closed its output? */
 static bool read_lines(struct tool *t)
 {
-    char bytes[4096];
+    char bytes[1 << 16]; /* all that a pipe holds */
     const ssize_t n = read(t->fd, bytes, sizeof bytes);
     t->patience_ms = 0;
     for (ssize_t i = 0; i < n; i++) {
@@ -75,32 +75,26 @@ static bool read_lines(struct tool *t)
     return n <= 0;
 }
 
-struct tool *tool_wait(const struct update *u, struct tool *tools, size_t count)
+bool tool_read(const struct update *u, struct tool *tools, size_t count)
 {
-    for (;;) {
-        struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
-        struct tool *silent = NULL;
-        size_t running = 0;
-        for (size_t i = 0; i < count; i++) {
-            fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
-            running += tools[i].pid != 0;
-            if (tools[i].pid != 0 && tools[i].patience_ms > 0)
-                silent = &tools[i];
-        }
-        if (running == 0)
-            return NULL;
-        const int ready = poll(fds, 1 + count, silent != NULL ? silent->patience_ms : -1);
-        if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
-            return NULL;
-        if (ready == 0 && silent != NULL) {
-            tool_stop(silent);
-            return silent;
-        }
-        for (size_t i = 0; i < count; i++) {
-            if (fds[1 + i].revents != 0 && read_lines(&tools[i])) {
-                reap(&tools[i]);
-                return &tools[i];
-            }
-        }
+    struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
+    struct tool *silent = NULL;
+    size_t running = 0;
+    for (size_t i = 0; i < count; i++) {
+        fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
+        running += tools[i].pid != 0;
+        if (tools[i].pid != 0 && tools[i].patience_ms > 0)
+            silent = &tools[i];
     }
+    if (running == 0)
+        return false;
+    const int ready = poll(fds, 1 + count, silent != NULL ? silent->patience_ms : -1);
+    if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
+        return false;
+    if (ready == 0 && silent != NULL)
+        tool_stop(silent);
+    for (size_t i = 0; i < count; i++)
+        if (fds[1 + i].revents != 0 && read_lines(&tools[i]))
+            reap(&tools[i]);
+    return true;
 }

@@ -26,8 +26,8 @@ struct tool {
 /* Starts a program. DI_NOT_FOUND, with the failure described. */
 enum di_err tool_start(const struct update *u, struct tool *t, const char *const argv[])
     DI_MUST_CHECK;
-/* Reads until one of the programs ends, and returns it. NULL: none runs, or the update is cancelled. */
-struct tool *tool_wait(const struct update *u, struct tool *tools, size_t count);
+/* Waits until a program says something or ends. false: none runs, or the update is cancelled. */
+bool tool_read(const struct update *u, struct tool *tools, size_t count);
 /* Ends the program if it runs. */
 void tool_stop(struct tool *t);
 

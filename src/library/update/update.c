@@ -1,6 +1,7 @@
 /* An update from its start to its end. The caller's thread. */
 #include "run.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 
@@ -11,7 +12,10 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
+
+#define SOURCE_LINK ".source" /* in "incoming": where rsync has its files from */
 
 static bool begins_with(const char *text, const char *start)
 {
@@ -48,7 +52,7 @@ static enum di_err classify(struct update *u)
     return DI_OK;
 }
 
-static void empty_folder(int parent_fd, const char *name)
+static void empty_folder(int parent_fd, const char *name, bool spares_texts)
 {
     const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -58,16 +62,35 @@ static void empty_folder(int parent_fd, const char *name)
         return;
     }
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        (void)unlinkat(fd, e->d_name, 0);
+        if (!spares_texts || !begins_with(e->d_name, "rfc") || !text_is_digit(e->d_name[3]))
+            (void)unlinkat(fd, e->d_name, 0);
     (void)closedir(dir);
 }
 
 /* Deletes what was not taken, or what an update left that was killed. */
-static void clear_incoming(const struct update *u)
+static void clear_incoming(const struct update *u, bool spares_texts)
 {
-    empty_folder(u->incoming_fd, HIDDEN_FOLDER); /* the source's, by rsync */
+    empty_folder(u->incoming_fd, HIDDEN_FOLDER, false); /* the source's, by rsync */
     (void)unlinkat(u->incoming_fd, HIDDEN_FOLDER, AT_REMOVEDIR);
-    empty_folder(u->incoming_fd, ".");
+    empty_folder(u->incoming_fd, ".", spares_texts);
+}
+
+/*
+ * rsync names only whole files. So what a killed update has from the same source need not come again,
+ * unless the machine has started anew since: these files were not synced.
+ */
+static void prepare_incoming(const struct update *u)
+{
+    char from[PATH_MAX] = "";
+    struct timespec up;
+    struct stat st;
+    clear_incoming(u, readlinkat(u->incoming_fd, SOURCE_LINK, from, sizeof from - 1) > 0 &&
+                          strcmp(from, u->from) == 0 &&
+                          fstatat(u->incoming_fd, SOURCE_LINK, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+                          clock_gettime(CLOCK_BOOTTIME, &up) == 0 &&
+                          clock_wall_s() - st.st_mtime < up.tv_sec);
+    const int rc = u->kind == FROM_RSYNC ? symlinkat(u->from, u->incoming_fd, SOURCE_LINK) : 0;
+    (void)rc; /* on a disk without links the files come again */
 }
 
 static enum di_err open_folders(struct update *u)
@@ -154,9 +177,9 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
     if (err == DI_OK)
         err = open_folders(&u);
     if (err == DI_OK) {
-        clear_incoming(&u);
+        prepare_incoming(&u);
         err = fill(&u);
-        clear_incoming(&u);
+        clear_incoming(&u, false);
     }
     items_free(&u);
     sums_unref(u.list);

@@ -1,51 +1,153 @@
 /*
  * Fetches by the system's curl from a site that is laid out like the RFC Editor's. The caller's thread.
  *
- * A lane is one curl, which gets a batch of files in turn over one connection. curl --parallel would
- * send further requests while one waits for its Retry-After; a lane waits as a whole.
+ * A lane is one curl, which gets a batch of files in turn over one connection and stops at its first
+ * failure. A round asks once for each file that is wanted. What another try may bring stays wanted for
+ * the next round, which follows a pause. curl's own --retry would pause only one lane, and in silence.
  */
 #include "tool.h"
 
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/rfc/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define BATCH_MAX 200
 /* After so many files in a row, the site or the network is the cause. */
 #define FAILURES_MAX 8
 #define GONE_MAX 100 /* not found */
-
-/* Its exit statuses. */
-#define CURL_PROTOCOL 1
-#define CURL_HTTP 22
-#define CURL_WRITE 23
-#define CURL_CERTIFICATE 60
+#define RETRIES 3    /* rounds in a row that may bring nothing; the pauses are 1, 2 and 4 s */
+#define PAUSE_MAX_S 600
+#define PART_SIZE 40
 
 struct lane {
     struct site *site;
     size_t batch[BATCH_MAX]; /* places of items */
     size_t count;
-    size_t ended;  /* of them; the last one may have failed */
-    uint32_t code; /* HTTP's, of that one */
-    char complaint[200];
+    size_t ended; /* of them */
+    struct reply reply;
 };
 
 struct site {
     struct update *update;
     struct slice address; /* without a slash at its end */
+    const char *errata_folder;
+    bool has_answered;
+    bool was_busy; /* from then on it gets one request at a time */
     struct tool tools[TOOLS_MAX];
     struct lane lanes[TOOLS_MAX];
-    size_t next; /* place of the first item that no lane has looked at */
     size_t done, total;
-    unsigned failures, gone;
+
+    struct round {
+        size_t next; /* place of the first item that no lane has looked at */
+        unsigned failures, gone;
+        bool has_gained;
+        bool is_over;    /* before all files were asked for */
+        int64_t pause_s; /* that the site wants */
+        enum di_err err; /* no further round follows */
+    } round;
 };
 
-static bool is_wanted(const struct item *item)
+/* ---- one file -------------------------------------------------------------------------------- */
+
+/* Names its file in "incoming". The curl of an update that was killed may still write there. */
+static const char *part_of(const struct item *item, char out[PART_SIZE])
 {
-    return item->is_asked && item->theirs == NULL && !item->is_refused;
+    (void)snprintf(out, PART_SIZE, ".%d.%s", (int)getpid(), item->name);
+    return out;
+}
+
+static const char *url_of(const struct site *s, const struct item *item, char out[PATH_MAX])
+{
+    const char *folder = item_is_text(item) ? "rfc/" : "";
+    if (item->file == SUMS_COMPANION(COMPANION_ERRATA))
+        folder = s->errata_folder;
+    (void)snprintf(out, PATH_MAX, "%.*s/%s%s", (int)s->address.n, s->address.p, folder, item->name);
+    return out;
+}
+
+static struct reply_verdict judge(struct site *s, struct item *item, const struct reply *r)
+{
+    char part[PART_SIZE];
+    struct stat st;
+    const bool is_there = fstatat(s->update->incoming_fd, part_of(item, part), &st, 0) == 0;
+    struct reply_verdict v = reply_judge(r, is_there ? st.st_size : -1);
+    if (v.kind == REPLY_UNMARKED) { /* it is whole once it has come twice with one length */
+        v.kind = item->unmarked_bytes == st.st_size ? REPLY_WHOLE : v.kind;
+        s->round.has_gained |= item->unmarked_bytes == 0 && st.st_size > 0;
+        item->unmarked_bytes = st.st_size > 0 ? st.st_size : item->unmarked_bytes;
+    } else if (v.kind == REPLY_WHOLE && r->head.coding == REPLY_GZIP) {
+        const enum di_err err = update_unpack(s->update, part);
+        if (err == DI_PROTOCOL) {
+            v = (struct reply_verdict){REPLY_BROKEN, "its gzip is cut off or damaged", HINT_LATER};
+        } else if (err != DI_OK) {
+            v.kind = REPLY_UNSTORED;
+            (void)snprintf(v.why, sizeof v.why, "%s", di_err_text(err));
+        }
+    }
+    s->has_answered |= r->status != 0;
+    if (v.kind == REPLY_UNREACHED)
+        v.kind = s->has_answered ? REPLY_BROKEN : REPLY_REFUSED;
+    return v;
+}
+
+static void settle(struct site *s, struct item *item)
+{
+    item->is_wanted = false;
+    s->update->cfg->progress(s->update->cfg->arg, ++s->done, s->total);
+}
+
+/* Notes the failure, and ends the round if no other file should be asked for. */
+static void fail_item(struct site *s, struct item *item, const struct reply_verdict *v)
+{
+    struct update *u = s->update;
+    struct round *round = &s->round;
+    char url[PATH_MAX];
+    const bool is_gone = v->kind == REPLY_GONE, is_final = is_gone || v->kind == REPLY_REFUSED;
+    (void)update_fail(u, DI_REMOTE, "cannot download", url_of(s, item, url), v->why, v->hint);
+    if (v->kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX) ||
+        (is_gone && ++round->gone == GONE_MAX) ||
+        (!is_gone && v->kind != REPLY_UNMARKED && ++round->failures == FAILURES_MAX)) {
+        round->is_over = true;
+        round->err = is_final ? DI_REMOTE : DI_OK;
+        return;
+    }
+    if (is_final)
+        settle(s, item);
+    if (is_gone && item_is_text(item) && item_is_right(item)) {
+        update_note_compared(u, &item->sha256);
+    } else if (!is_gone || item_is_text(item) || u->is_editor) { /* others need not have errata */
+        item_refuse(u, item, v->why, v->hint);
+        item->is_unknown = true;
+    }
+}
+
+static void on_reply(struct site *s, struct item *item, const struct reply *r)
+{
+    struct update *u = s->update;
+    struct round *round = &s->round;
+    char part[PART_SIZE];
+    const struct reply_verdict v = judge(s, item, r);
+    if (v.kind == REPLY_BUSY) {
+        s->was_busy = true;
+        round->pause_s = r->head.pause_s > round->pause_s ? r->head.pause_s : round->pause_s;
+    }
+    if (v.kind == REPLY_WHOLE) {
+        item_arrive(u, item, part_of(item, part));
+        settle(s, item);
+        round->has_gained = true;
+        round->failures = round->gone = 0;
+    } else if (v.kind == REPLY_UNSTORED) {
+        round->err = update_fail(u, DI_IO, "cannot store files in", u->cfg->library, v.why, "");
+    } else if (!round->is_over && round->err == DI_OK) {
+        fail_item(s, item, &v);
+    }
 }
 
 /* ---- one lane -------------------------------------------------------------------------------- */
@@ -53,55 +155,42 @@ static bool is_wanted(const struct item *item)
 static void on_line(void *arg, struct slice line)
 {
     struct lane *lane = arg;
-    struct site *s = lane->site;
-    if (lane->ended < lane->count && text_parse_u32(line, 999, &lane->code)) {
-        lane->ended++;
-        s->update->cfg->progress(s->update->cfg->arg, ++s->done, s->total);
-    } else if (line.n > 7 && memcmp(line.p, "curl: (", 7) == 0) {
-        (void)text_clean(lane->complaint, sizeof lane->complaint, line);
-    }
+    if (lane->ended == lane->count || !reply_read(&lane->reply, line, clock_wall_s()))
+        return;
+    on_reply(lane->site, &lane->site->update->items[lane->batch[lane->ended++]], &lane->reply);
+    lane->reply = (struct reply){0};
 }
 
-static const char *folder_of(const struct item *item)
-{
-    if (item_is_text(item))
-        return "rfc/";
-    return item->file == SUMS_COMPANION(COMPANION_ERRATA) ? "api/v1/" : "";
-}
-
-/* Fills the batch up, and starts curl if there is something in it. */
-static enum di_err start_lane(struct site *s, size_t which)
+static enum di_err start_curl(struct site *s, size_t which)
 {
     const struct update *u = s->update;
     struct lane *lane = &s->lanes[which];
     /* clang-format off */
-    const char *argv[32 + 3 * BATCH_MAX] = {
+    const char *argv[48 + 3 * BATCH_MAX] = {
         "curl", "--silent", "--show-error", "--fail", "--fail-early", "--globoff", "--location",
-        "--proto", "=https", "--proto-redir", "=https", "--no-insecure", "--compressed",
-        "--remote-time", "--connect-timeout", "15", "--speed-time", "120", "--retry", "3",
-        "--retry-max-time", "600", "--max-filesize", "64M",
-        "--write-out", "%{stderr}\n%{http_code}\n"};
+        "--proto", "=https", "--proto-redir", "=https", "--remote-time", "--max-filesize", "64M",
+        "--connect-timeout", "15", "--speed-time", "120",
+        "--stderr", "-", "--dump-header", "-", "--write-out", REPLY_END,
+        /* curl would unpack the beginning of a gzip stream without a complaint. */
+        "--no-compressed", "--header", "Accept-Encoding: gzip",
+        /* These undo lines of .curlrc. */
+        "--retry", "0", "--no-parallel", "--no-insecure", "--no-include", "--no-raw",
+        "--no-ignore-content-length"};
     /* clang-format on */
+    char part[PART_SIZE], url[PATH_MAX];
     size_t n = 0;
     struct buf words;
-    for (; s->next < u->count && lane->count < BATCH_MAX && lane->count * TOOLS_MAX < s->total;
-         s->next++)
-        if (is_wanted(&u->items[s->next]))
-            lane->batch[lane->count++] = s->next;
-    if (lane->count == 0)
-        return DI_OK;
     buf_init(&words, SUMS_MAX);
     for (size_t i = 0; i < lane->count; i++) {
         const struct item *item = &u->items[lane->batch[i]];
-        buf_printf(&words, "--output%c%s/%s%c%.*s/%s%s%c", 0, u->incoming, item->name, 0,
-                   (int)s->address.n, s->address.p, folder_of(item), item->name, 0);
+        (void)unlinkat(u->incoming_fd, part_of(item, part), 0);
+        buf_printf(&words, "--output%c%s/%s%c%s%c", 0, u->incoming, part, 0, url_of(s, item, url),
+                   0);
     }
     while (argv[n] != NULL)
         n++;
     for (size_t at = 0; at < words.len; at += strlen(argv[n++]) + 1)
         argv[n] = buf_bytes(&words) + at;
-    lane->site = s;
-    lane->complaint[0] = '\0';
     s->tools[which] = (struct tool){.on_line = on_line, .arg = lane};
     const enum di_err err = buf_status(&words) == DI_OK
                                 ? tool_start(u, &s->tools[which], argv)
@@ -110,107 +199,104 @@ static enum di_err start_lane(struct site *s, size_t which)
     return err;
 }
 
-static bool is_busy(const struct lane *lane, int status)
-{
-    return status == CURL_HTTP && (lane->code == 429 || lane->code == 503);
-}
-
-static const char *advise(const struct lane *lane, int status)
-{
-    if (status == CURL_CERTIFICATE)
-        return "date, to check the clock; if your company's proxy has certificates of its own: "
-               "CURL_CA_BUNDLE=FILE before the same command";
-    if (status == CURL_HTTP && lane->code == 404)
-        return "--from a site that has SITE/rfc-index.txt and each text like SITE/rfc/rfc8609.txt";
-    if (status == CURL_PROTOCOL || (status == CURL_HTTP && lane->code < 500 && lane->code != 429))
-        return HINT_OTHER_SOURCE;
-    if (status == CURL_HTTP || lane->code == 200)
-        return HINT_LATER;
-    return "if the web is open only through a proxy: https_proxy=http://HOST:PORT before the same "
-           "command; else p2pdi update --from DIRECTORY";
-}
-
-/* Notes that curl has failed at that item. An error means that no other file should be asked for. */
-static enum di_err fail_item(struct site *s, const struct lane *lane, struct item *item, int status)
-{
-    struct update *u = s->update;
-    char url[PATH_MAX];
-    const bool is_gone = status == CURL_HTTP && (lane->code == 404 || lane->code == 410);
-    const char *why = lane->complaint[0] != '\0' ? lane->complaint : "curl has failed";
-    if (status == CURL_PROTOCOL)
-        why = "the site redirects to an address without HTTPS";
-    if (status == CURL_WRITE)
-        return update_fail(u, DI_IO, "cannot store files in", u->cfg->library, why, "");
-    if (item->file == SUMS_COMPANION(COMPANION_INDEX) || is_busy(lane, status) ||
-        (is_gone ? ++s->gone == GONE_MAX : ++s->failures == FAILURES_MAX)) {
-        (void)snprintf(url, sizeof url, "%.*s/%s%s", (int)s->address.n, s->address.p,
-                       folder_of(item), item->name);
-        return update_fail(u, DI_REMOTE, "cannot download", url, why, advise(lane, status));
-    }
-    if (is_gone && !item_is_text(item) && !u->is_editor)
-        return DI_OK; /* other sites need not have errata */
-    item_refuse(u, item, why, advise(lane, status));
-    item->is_unknown = true;
-    return DI_OK;
-}
-
-/* Takes what is whole out of the batch: curl stops at its first failure. */
-static void take_whole(struct site *s, struct lane *lane, int status)
-{
-    const size_t whole = status == 0 || lane->ended == 0 ? lane->ended : lane->ended - 1;
-    for (size_t i = 0; i < whole; i++) {
-        struct item *item = &s->update->items[lane->batch[i]];
-        item_arrive(s->update, item, item->name);
-        s->failures = s->gone = 0;
-    }
-    lane->count -= whole;
-    lane->ended = 0;
-    memmove(lane->batch, lane->batch + whole, lane->count * sizeof *lane->batch);
-}
-
+/* Its curl does not run. Fills up what that has left of the batch, and starts another one. */
 static enum di_err continue_lane(struct site *s, size_t which)
 {
+    const struct update *u = s->update;
     struct lane *lane = &s->lanes[which];
-    const int status = s->tools[which].status;
-    take_whole(s, lane, status);
-    if (lane->count > 0) {
-        const enum di_err err = fail_item(s, lane, &s->update->items[lane->batch[0]], status);
-        if (err != DI_OK)
-            return err;
-        memmove(lane->batch, lane->batch + 1, --lane->count * sizeof *lane->batch);
-    }
-    return start_lane(s, which);
+    if (lane->count > 0 && lane->ended == 0)
+        return update_fail(u, DI_REMOTE, "cannot use", "curl",
+                           lane->reply.complaint[0] != '\0' ? lane->reply.complaint
+                                                            : "it has ended without an answer",
+                           "curl 7.66 or later; or the same command without ~/.curlrc");
+    lane->count -= lane->ended;
+    memmove(lane->batch, lane->batch + lane->ended, lane->count * sizeof *lane->batch);
+    lane->ended = 0;
+    lane->reply = (struct reply){0};
+    for (size_t *next = &s->round.next;
+         *next < u->count && lane->count < BATCH_MAX && lane->count * TOOLS_MAX < s->total; ++*next)
+        if (u->items[*next].is_wanted)
+            lane->batch[lane->count++] = *next;
+    return lane->count > 0 ? start_curl(s, which) : DI_OK;
 }
 
 /* ---- all lanes ------------------------------------------------------------------------------- */
 
-/* Gets the items that are asked for. */
-static enum di_err download(struct update *u, const char *address)
+/* takes: each file goes into the library as soon as it has come, so that a kill loses nothing. */
+static enum di_err run_round(struct site *s, bool takes)
 {
-    struct site s = {.update = u, .address = slice_of(address)};
+    const size_t lanes = s->was_busy ? 1 : TOOLS_MAX;
     enum di_err err = DI_OK;
-    while (s.address.p[s.address.n - 1] == '/')
-        s.address.n--;
-    for (size_t i = 0; i < u->count; i++)
-        s.total += is_wanted(&u->items[i]);
-    for (size_t i = 0; i < TOOLS_MAX && err == DI_OK; i++)
-        err = start_lane(&s, i);
-    for (struct tool *t; err == DI_OK && (t = tool_wait(u, s.tools, TOOLS_MAX)) != NULL;)
-        err = continue_lane(&s, (size_t)(t - s.tools));
-    for (size_t i = 0; i < TOOLS_MAX; i++) {
-        if (s.tools[i].pid != 0 && err == DI_OK)
-            err = update_fail(u, DI_REMOTE, "cannot wait for", "curl", "poll failed", HINT_LATER);
-        tool_stop(&s.tools[i]);
-        take_whole(&s, &s.lanes[i], -1);
+    s->round = (struct round){0};
+    for (size_t i = 0; i < lanes; i++)
+        s->lanes[i] = (struct lane){.site = s};
+    do {
+        for (size_t i = 0; i < lanes && err == DI_OK; i++)
+            if (s->tools[i].pid == 0)
+                err = continue_lane(s, i);
+        if (err == DI_OK && takes)
+            err = update_take(s->update);
+    } while (err == DI_OK && tool_read(s->update, s->tools, lanes) &&
+             (err = s->round.err) == DI_OK && !s->round.is_over);
+    for (size_t i = 0; i < lanes; i++)
+        tool_stop(&s->tools[i]);
+    return err == DI_OK && takes ? update_take(s->update) : err;
+}
+
+/* The result describes the last failure. An error means that the pause is too long. */
+static enum di_err pause_for(struct update *u, int64_t pause_s)
+{
+    struct update_result *r = u->result;
+    const size_t len = strlen(r->why);
+    if (pause_s > PAUSE_MAX_S) {
+        (void)snprintf(r->why + len, sizeof r->why - len, ", and wants a pause of %jd minutes",
+                       (intmax_t)(pause_s + 59) / 60);
+        return DI_REMOTE;
     }
+    log_write(LOG_WARN, "%s: %s; waiting %jd s", r->what, r->why, (intmax_t)pause_s);
+    (void)poll(&(struct pollfd){.fd = u->cfg->cancel_fd, .events = POLLIN}, 1, (int)pause_s * 1000);
+    return update_is_cancelled(u) ? DI_CANCELLED : DI_OK;
+}
+
+/* Gets the items that are wanted. */
+static enum di_err download(struct site *s, bool takes)
+{
+    struct update *u = s->update;
+    enum di_err err = DI_OK;
+    s->done = s->total = 0;
+    for (size_t i = 0; i < u->count; i++)
+        s->total += u->items[i].is_wanted;
+    for (unsigned retries = 0; err == DI_OK && (err = run_round(s, takes)) == DI_OK; retries++) {
+        if (s->done == s->total || update_is_cancelled(u))
+            break;
+        if (s->round.has_gained)
+            retries = 0;
+        if (retries == RETRIES) {
+            err = s->round.is_over ? DI_REMOTE : DI_OK; /* else the items say what is lacking */
+            break;
+        }
+        err = pause_for(u, s->round.pause_s > 1 << retries ? s->round.pause_s : 1 << retries);
+    }
+    for (size_t i = 0; i < u->count; i++)
+        u->items[i].is_wanted = false;
     return update_is_cancelled(u) ? DI_CANCELLED : err;
 }
+
+/* ---- what is asked for ----------------------------------------------------------------------- */
 
 static void ask_for_companion(struct update *u, enum companion c)
 {
     struct item *item = items_get(u, SUMS_COMPANION(c));
     if (item != NULL && !item->is_offered)
-        item->is_asked = true;
+        item->is_asked = item->is_wanted = true;
+}
+
+/* Does the text here seem to break off, and has neither the signed list nor this site confirmed it? */
+static bool is_in_doubt(const struct update *u, const struct item *item)
+{
+    return item->seems_cut && trust_allows(item->file, NULL) &&
+           !(trust_is_on() && trust_judge(item->file, &item->sha256) == TRUST_RIGHT) &&
+           !update_was_compared(u, &item->sha256);
 }
 
 static void ask_for_text(void *arg, uint32_t rfc)
@@ -220,21 +306,24 @@ static void ask_for_text(void *arg, uint32_t rfc)
     if (item == NULL || item->is_offered)
         return;
     item->is_offered = true;
-    if (item_is_right(item))
+    if (item_is_right(item) && !is_in_doubt(u, item))
         u->result->uncompared++;
     else if (!trust_allows(rfc, NULL))
         item_refuse(u, item, "it is not in the signed list", "");
     else
-        item->is_asked = true;
+        item->is_asked = item->is_wanted = true;
 }
 
 static enum di_err ask_for_texts(struct update *u, const char *address)
 {
+    const struct item *item = items_get(u, SUMS_COMPANION(COMPANION_INDEX));
     struct companion_edition edition;
     struct file_id id;
     char *bytes = NULL;
-    const enum di_err err = companion_read(u->incoming_fd, companion_name(COMPANION_INDEX),
-                                           COMPANION_INDEX, &bytes, &id);
+    const enum di_err err =
+        item != NULL && item->theirs != NULL
+            ? companion_read(u->incoming_fd, item->theirs, COMPANION_INDEX, &bytes, &id)
+            : DI_NOMEM;
     const struct slice index = {bytes, err == DI_OK ? (size_t)id.size_bytes : 0};
     const char *why = err == DI_OK ? companion_judge(COMPANION_INDEX, index, ANY_TIME_S, &edition)
                                    : di_err_text(err);
@@ -243,17 +332,25 @@ static enum di_err ask_for_texts(struct update *u, const char *address)
     free(bytes);
     return why == NULL ? DI_OK
                        : update_fail(u, DI_REMOTE, "cannot use the rfc-index.txt of", address, why,
-                                     "a browser, to see whether a proxy wants you to log in first");
+                                     HINT_BROWSER);
 }
 
 enum di_err update_by_web(struct update *u, const char *site, bool with_texts)
 {
+    struct site s = {.update = u, .address = slice_of(site), .errata_folder = "api/v1/"};
+    while (s.address.p[s.address.n - 1] == '/')
+        s.address.n--;
     ask_for_companion(u, COMPANION_INDEX);
-    enum di_err err = download(u, site);
+    enum di_err err = download(&s, false);
     if (err == DI_OK && with_texts)
         err = ask_for_texts(u, site);
     if (err != DI_OK)
         return err;
     ask_for_companion(u, COMPANION_ERRATA);
-    return download(u, site);
+    err = download(&s, true);
+    if (err != DI_OK || u->is_editor)
+        return err;
+    s.errata_folder = ""; /* a peer of version 1.1.0 has them only there */
+    ask_for_companion(u, COMPANION_ERRATA);
+    return download(&s, true);
 }

@@ -64,6 +64,8 @@ bool decoder_is_complete(const struct decoder *d);
 uint64_t coding_length(const void *frame, size_t len);
 /* Decodes a whole frame and appends the result. DI_PROTOCOL, also if out may not hold so much. */
 enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUST_CHECK;
+/* The same for gzip, which must be whole and have nothing behind its end. */
+enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
 
 /*
  * Decodes a whole frame that must become exactly size bytes, at most CODING_SHORT, and passes them

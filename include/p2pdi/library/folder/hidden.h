@@ -7,6 +7,8 @@
 
 #include "p2pdi/common/base/err.h"
 
+#include <stdbool.h>
+
 #define HIDDEN_FOLDER ".p2pdi"
 #define HIDDEN_REPLACED HIDDEN_FOLDER "/replaced"
 #define HIDDEN_INCOMING HIDDEN_FOLDER "/incoming" /* what an update has not checked yet */
@@ -19,6 +21,10 @@
 enum di_err hidden_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
 /* The same for HIDDEN_INCOMING. */
 enum di_err hidden_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
+
+/* Leaves an empty file of that name in the folder "compared". A failure only costs a download. */
+void hidden_note_compared(int dir_fd, const char *name);
+bool hidden_was_compared(int dir_fd, const char *name);
 
 /*
  * Renames the file `from` to `name`; both are paths below the library dir_fd, and `name` is short and

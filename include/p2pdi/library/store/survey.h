@@ -11,8 +11,16 @@ struct surveyed {
     enum di_err err;  /* it cannot be read, and what follows is empty */
     struct sha256 sha256;
     const char *doubt;                /* why people would not expect it in a library; NULL: none */
+    bool seems_cut;                   /* see library_seems_cut */
     struct companion_edition edition; /* of a companion */
 };
+
+/* Does a text of that size, with that last byte, seem to break off? Of the real RFCs 27 do. */
+static inline bool library_seems_cut(uint64_t size_bytes, char last)
+{
+    /* Programs and pipes write multiples of 4,096 bytes until they come to the end. */
+    return size_bytes % 4096 == 0 || (last != '\n' && last != '\f');
+}
 
 /* Returns false to end the survey. */
 typedef bool survey_fn(void *arg, const struct surveyed *s);

@@ -1,0 +1,175 @@
+/*
+ * Reads what curl prints about one request, and judges that. Pure.
+ *
+ * curl's exit status plays no part: some versions end with 0 after a failure.
+ */
+#include "reply.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define ERROR_BEGINS SLICE("curl: (")
+#define STATUS_MAX 999
+
+#define HINT_PROXY                                                                                 \
+    HINT_OFFLINE "if the web is open only through a proxy: https_proxy=http://HOST:PORT before "   \
+                 "it; else p2pdi update --from DIRECTORY"
+#define HINT_PROXY_LOGIN                                                                           \
+    "https_proxy=http://USER:PASSWORD@HOST:PORT before the same command, or the line "             \
+    "proxy-user = USER:PASSWORD in ~/.curlrc"
+#define HINT_LOGIN                                                                                 \
+    "the same command, with your login for that site in ~/.netrc and the line netrc in ~/.curlrc"
+#define HINT_CERTIFICATE                                                                           \
+    "date, to check the clock; a browser, if this network wants you to log in; if your company's " \
+    "proxy has certificates of its own: CURL_CA_BUNDLE=FILE before the same command"
+#define HINT_LAYOUT                                                                                \
+    "--from a site that has SITE/rfc-index.txt and each text like SITE/rfc/rfc8609.txt"
+#define HINT_CURLRC "the same command without the lines of ~/.curlrc that change requests or output"
+
+/* The first row that has the number counts. The last row has all. */
+struct cause {
+    uint32_t first, last;
+    enum reply_kind kind;
+    const char *why; /* NULL: curl's words */
+    const char *hint;
+};
+
+static const struct cause statuses[] = {
+    {401, 401, REPLY_REFUSED, "wants a login", HINT_LOGIN},
+    {403, 403, REPLY_REFUSED, "denies access", HINT_BROWSER "; else " HINT_OTHER_SOURCE},
+    {404, 404, REPLY_GONE, "has no such file", HINT_LAYOUT},
+    {410, 410, REPLY_GONE, "has no such file", HINT_LAYOUT},
+    {407, 407, REPLY_REFUSED, "wants a login", HINT_PROXY_LOGIN},
+    {408, 408, REPLY_BROKEN, "has given up the request", HINT_LATER},
+    {429, 429, REPLY_BUSY, "is busy", HINT_LATER},
+    {503, 503, REPLY_BUSY, "is busy", HINT_LATER},
+    {511, 511, REPLY_REFUSED, "wants a login", HINT_BROWSER},
+    {500, 599, REPLY_BROKEN, "has a fault", HINT_LATER},
+    {400, 499, REPLY_REFUSED, "refuses the request", HINT_OTHER_SOURCE},
+    {0, STATUS_MAX, REPLY_REFUSED, "does not send the whole file", HINT_CURLRC},
+};
+
+/* curl(1), "EXIT CODES". */
+static const struct cause errors[] = {
+    {1, 1, REPLY_REFUSED, "the site redirects to an address without HTTPS",
+     HINT_BROWSER "; else " HINT_OTHER_SOURCE},
+    {3, 3, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* no address */
+    {5, 7, REPLY_UNREACHED, NULL, HINT_PROXY},      /* the name or the port, of proxy or site */
+    {23, 23, REPLY_UNSTORED, NULL, ""},
+    {28, 28, REPLY_UNREACHED, NULL, HINT_PROXY},      /* silence */
+    {35, 35, REPLY_BROKEN, NULL, HINT_PROXY},         /* in the handshake */
+    {47, 47, REPLY_REFUSED, NULL, HINT_BROWSER},      /* redirects without end */
+    {58, 58, REPLY_REFUSED, NULL, HINT_CURLRC},       /* the user's certificate */
+    {60, 60, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* the site's */
+    {63, 63, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* too large */
+    {77, 77, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* CURL_CA_BUNDLE */
+    {0, STATUS_MAX, REPLY_BROKEN, NULL, HINT_LATER},
+};
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* Retry-After has seconds or a date (RFC 9110, 10.2.3). */
+static int64_t parse_pause(struct slice value, int64_t now_s)
+{
+    char date[TEXT_HTTP_DATE_SIZE];
+    struct tm at = {0};
+    uint32_t pause_s = 0;
+    if (text_parse_u32(value, UINT32_MAX, &pause_s))
+        return pause_s;
+    (void)text_clean(date, sizeof date, value);
+    const int64_t at_s = strptime(date, "%a, %d %b %Y %T GMT", &at) != NULL ? timegm(&at) : 0;
+    return at_s > now_s ? at_s - now_s : 0;
+}
+
+static void read_field(struct reply_head *h, struct slice name, struct slice value, int64_t now_s)
+{
+    if (slice_equal_nocase(name, SLICE("Content-Length"))) {
+        h->has_length = text_parse_u64(value, INT64_MAX, &h->length_bytes);
+    } else if (slice_equal_nocase(name, SLICE("Transfer-Encoding"))) {
+        h->is_framed = slice_equal_nocase(value, SLICE("chunked"));
+    } else if (slice_equal_nocase(name, SLICE("Retry-After"))) {
+        h->pause_s = parse_pause(value, now_s);
+    } else if (slice_equal_nocase(name, SLICE("Content-Encoding")) && value.n > 0 &&
+               !slice_equal_nocase(value, SLICE("identity"))) {
+        const bool is_gzip = h->coding == REPLY_PLAIN && slice_equal_nocase(value, SLICE("gzip"));
+        h->coding = is_gzip ? REPLY_GZIP : REPLY_OTHER_CODING;
+    }
+}
+
+bool reply_read(struct reply *r, struct slice line, int64_t now_s)
+{
+    struct slice rest;
+    if (slice_starts_with(line, SLICE("="))) {
+        const struct slice status = slice_split((struct slice){line.p + 1, line.n - 1}, ' ', &rest);
+        return text_parse_u32(status, STATUS_MAX, &r->status) &&
+               text_parse_u32(rest, STATUS_MAX, &r->proxy_status);
+    }
+    if (slice_starts_with(line, ERROR_BEGINS)) {
+        rest = (struct slice){line.p + ERROR_BEGINS.n, line.n - ERROR_BEGINS.n};
+        if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->error))
+            (void)text_clean(r->complaint, sizeof r->complaint, line);
+    } else if (slice_starts_with(line, SLICE("curl: ")) && r->complaint[0] == '\0') {
+        (void)text_clean(r->complaint, sizeof r->complaint, line);
+    } else if (slice_starts_with(line, SLICE("HTTP/"))) {
+        r->head = (struct reply_head){.is_framed = !slice_starts_with(line, SLICE("HTTP/1"))};
+    } else {
+        const struct slice name = slice_split(line, ':', &rest);
+        if (rest.p != NULL)
+            read_field(&r->head, name, slice_trim(rest), now_s);
+    }
+    return false;
+}
+
+/* ---- judging --------------------------------------------------------------------------------- */
+
+static const struct cause *find_cause(const struct cause *row, uint32_t number)
+{
+    while (number < row->first || number > row->last)
+        row++;
+    return row;
+}
+
+static struct reply_verdict by_status(const struct reply *r, const char *who, uint32_t status)
+{
+    const struct cause *cause = find_cause(statuses, status);
+    struct reply_verdict v = {.kind = cause->kind, .hint = cause->hint};
+    (void)snprintf(v.why, sizeof v.why, "the %s %s (HTTP %u)", who, cause->why, status);
+    if (r->head.pause_s > 0 && v.kind != REPLY_GONE)
+        v.kind = REPLY_BUSY;
+    return v;
+}
+
+static struct reply_verdict by_error(const struct reply *r)
+{
+    const struct cause *cause = find_cause(errors, r->error);
+    struct reply_verdict v = {.kind = cause->kind, .hint = cause->hint};
+    (void)snprintf(v.why, sizeof v.why, "%s", cause->why != NULL ? cause->why : r->complaint);
+    if (v.kind == REPLY_UNREACHED && r->status != 0)
+        v.kind = REPLY_BROKEN;
+    return v;
+}
+
+struct reply_verdict reply_judge(const struct reply *r, int64_t size_bytes)
+{
+    const struct reply_head *h = &r->head;
+    if (r->status >= 400)
+        return by_status(r, "site", r->status);
+    if (r->proxy_status >= 400 && r->error != 0)
+        return by_status(r, "proxy", r->proxy_status);
+    if (r->error != 0)
+        return by_error(r);
+    if (r->status != 200)
+        return by_status(r, "site", r->status);
+    if (size_bytes < 0)
+        return (struct reply_verdict){REPLY_REFUSED, "curl has written no file", HINT_CURLRC};
+    if (h->has_length && h->length_bytes != (uint64_t)size_bytes)
+        return (struct reply_verdict){REPLY_BROKEN, "it has not come whole", HINT_LATER};
+    if (h->coding == REPLY_OTHER_CODING)
+        return (struct reply_verdict){REPLY_REFUSED, "it is not packed by gzip, as was asked for",
+                                      HINT_CURLRC};
+    if (!h->has_length && !h->is_framed && h->coding == REPLY_PLAIN)
+        return (struct reply_verdict){REPLY_UNMARKED, "nothing shows that it has come whole",
+                                      HINT_LATER};
+    return (struct reply_verdict){REPLY_WHOLE, "", ""};
+}
