@@ -341,7 +341,11 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
                                                 get.result.silent, PEER_SILENT_MAX);
     if (get.result.silent_count > 0 && get.result.silent_count >= neighbours_active(p->neighbours))
         get.result.nobody = 0; /* they may well have them */
+    bool ok = err == DI_OK && !get.result.cancelled && get.result.failed == 0;
+    if (ok && what->has_reached_goal != NULL)
+        ok = what->has_reached_goal(what->arg, what, &get.result);
     emit(&p->env, (struct peer_event){.kind = PEER_EV_COMPLETE,
+                                      .ok = ok,
                                       .files = get.result.done,
                                       .what = p->env.cfg.library,
                                       .bytes = get.result.bytes,

@@ -40,6 +40,21 @@ chmod 0 all.rfcs/rfc8602.txt
 P2PDI=$(respecting_modes) on all 1 verify -q
 has said.err 'rfc8602.txt cannot be read'
 
+# A peer that was killed can add nothing to the signed list, except with --unlisted. The event `complete` tells which.
+start_peer killed
+offer killed 0
+kill -KILL "${pid[killed]}"
+ended killed 137
+on late 0 get all --trust "$signer" --json
+has said.err "no answer from $at" 'the signed list of 20'
+has said.log '"ok":true'
+on late 1 get all --trust "$signer" --unlisted --json
+has said.log '"ok":false'
+expect 3 said peer --json --rs 127.0.0.1:1 --share late.rfcs -c 'get 8610'
+has said.log '"ok":false'
+start_peer killed
+offer killed 0
+
 # Without the librarian's peer, each get names what the list has besides.
 say whole quit
 ended whole 0

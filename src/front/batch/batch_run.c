@@ -57,13 +57,31 @@ static enum cli_exit find_peer(struct batch_session *s, struct slice word, struc
                        "there is no peer '%.*s'", shown(word), word.p);
 }
 
+struct running_get {
+    const struct batch_session *session;
+    const struct batch_command *command;
+};
+
+/* Rehearses the check of the goal, since the event `complete` comes before the messages of that check. */
+static bool has_reached_goal(void *arg, const struct peer_get *get, const struct peer_result *r)
+{
+    const struct running_get *running = arg;
+    struct batch_session s = *running->session;
+    struct batch_command c = *running->command;
+    s.events = &(struct events){.is_mute = true};
+    s.incomplete = c.may_fail = false;
+    return batch_end(&s, batch_check_goal(&s, &c, get, r)) == CLI_EXIT_OK;
+}
+
 static enum cli_exit run_get(struct batch_session *s, const struct batch_command *c)
 {
     struct peer_get get = {.ranges = c->ranges,
                            .count = c->count,
                            .all = c->all,
                            .serial = c->serial,
-                           .has_from = c->from.n > 0};
+                           .has_from = c->from.n > 0,
+                           .has_reached_goal = has_reached_goal,
+                           .arg = &(struct running_get){s, c}};
     struct peer_result result = {0};
 
     enum cli_exit code = get.has_from ? find_peer(s, c->from, &get.from) : CLI_EXIT_OK;

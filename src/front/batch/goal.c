@@ -225,6 +225,31 @@ static enum cli_exit check_copies(const struct goal *g)
     return CLI_EXIT_OK;
 }
 
+/* With --trust alone the signed list is the goal, so other peers could add nothing to it. */
+static bool has_whole_list(const struct goal *g)
+{
+    struct numbers lacking = {0};
+
+    if (!trust_is_strict() || g->result->companions != 0)
+        return false;
+    select_listed(g->catalog, g->get, &lacking);
+    const bool has_all = lacking.err == DI_OK && lacking.count == 0;
+    numbers_fini(&lacking);
+    return has_all;
+}
+
+/* Tells who was not heard. That is a shortfall unless the library has the whole list. */
+static enum cli_exit tell_unheard(const struct goal *g, const char *hint, const char *why,
+                                  struct slice what)
+{
+    if (!has_whole_list(g))
+        return events_fail(g->events, CLI_EXIT_INCOMPLETE, hint, why, "%.*s", (int)what.n, what.p);
+    events_say(g->events,
+               "%.*s; the signed list of %s needs nothing more, but there may be a newer one",
+               (int)what.n, what.p, g->list_date);
+    return CLI_EXIT_OK;
+}
+
 /* Peers that were not heard may have more. Single numbers that only they have, have failed. */
 static enum cli_exit check_unheard(const struct goal *g)
 {
@@ -236,12 +261,13 @@ static enum cli_exit check_unheard(const struct goal *g)
 
     if ((r->silent_count == 0 && !r->is_sample) || select_is_final(g->catalog, g->get))
         return CLI_EXIT_OK;
-    if (r->is_sample && !g->get->has_from)
+    if (r->is_sample && !g->get->has_from && !g->events->is_mute)
         log_write(LOG_WARN, "there are too many peers to ask them all, and others may have more; "
                             "a get of single numbers asks all");
     if (r->silent_count == 0)
         return CLI_EXIT_OK;
     buf_init(&names, 1024);
+    buf_append_str(&names, "no answer from ");
     for (size_t i = 0; i < named; i++) {
         if (r->silent[i].why != SCHED_LONG_INDEX)
             hint = LATER;
@@ -250,10 +276,10 @@ static enum cli_exit check_unheard(const struct goal *g)
     }
     if (r->silent_count > named)
         buf_printf(&names, " and %zu more", r->silent_count - named);
-    (void)events_fail(g->events, CLI_EXIT_INCOMPLETE, hint, "what nobody else has is missing here",
-                      "no answer from %.*s", (int)names.len, buf_bytes(&names));
+    const enum cli_exit code = tell_unheard(g, hint, "what nobody else has is missing here",
+                                            (struct slice){buf_bytes(&names), names.len});
     buf_fini(&names);
-    return CLI_EXIT_INCOMPLETE;
+    return code;
 }
 
 /* Peers that have come since the server last answered may have more. */
@@ -261,9 +287,9 @@ static enum cli_exit check_server(const struct goal *g)
 {
     if (g->session->no_server == NULL || select_is_final(g->catalog, g->get))
         return CLI_EXIT_OK;
-    return events_fail(g->events, CLI_EXIT_INCOMPLETE,
-                       "the same command again, when the server answers",
-                       "other peers may have more", "only the peers of an earlier list were asked");
+    return tell_unheard(g, "the same command again, when the server answers",
+                        "other peers may have more",
+                        SLICE("only the peers of an earlier list were asked"));
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */

@@ -423,7 +423,7 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
             event_append_clean(out, slice_of(ev->what));
         }
         text_disputes(out, ev);
-        buf_append_char(out, '\n');
+        buf_append_str(out, ev->ok ? "\n" : "; not complete\n");
         break;
     case PEER_EV_ERROR:
         text_problem(out, ev);

@@ -32,6 +32,11 @@ bool trust_is_on(void)
     return trust.cfg.signers.count > 0;
 }
 
+bool trust_is_strict(void)
+{
+    return trust_is_on() && !trust.cfg.takes_unlisted;
+}
+
 bool trust_has_signer(const struct sha256 *signer)
 {
     for (size_t i = 0; i < trust.cfg.signers.count; i++)

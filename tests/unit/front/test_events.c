@@ -83,10 +83,11 @@ TEST(events_have_their_fields_and_a_sentence)
                  "\"us\":1234,\"sha256\":"
                  "\"ab00000000000000000000000000000000000000000000000000000000000000\"",
                  "RFC 8609 from 127.0.0.1:40000: 100 B in 1.2ms\n");
-    assert_event((struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4},
-                 "complete",
-                 ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0",
-                 "2 files, 3 B, in 4us\n");
+    assert_event(
+        (struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4, .ok = true},
+        "complete",
+        ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0,\"ok\":true",
+        "2 files, 3 B, in 4us\n");
     assert_event((struct peer_event){.kind = PEER_EV_DROPPED, .rfc = 5}, "dropped", ",\"rfc\":5",
                  "RFC 5 cancelled\n");
     assert_event((struct peer_event){.kind = PEER_EV_ERROR, .what = "a\"b", .why = "c"}, "error",
@@ -252,7 +253,8 @@ TEST(failures_beyond_the_first_are_counted)
     snprintf(want, sizeof(want),
              "%sno peer is active\np2pdi: RFC 1 failed: 10.0.0.1:1 does not have it\n"
              "p2pdi: 87 more RFCs failed in the same way; -v tells each\n"
-             "0 files, 0 B, in 0us\n%sp2pdi: 1 more RFC failed in the same way; -v tells each\n",
+             "0 files, 0 B, in 0us; not complete\n%sp2pdi: 1 more RFC failed in the same way; -v "
+             "tells each\n",
              five, five);
     assert_string_equal(err, want);
 }

@@ -58,9 +58,11 @@
       "With `--trust`, this signed list is in force. `serial` says when it was signed, in "        \
       "seconds since 1970.",                                                                       \
       M(u64, "serial", ev->serial), M(u64, "files", ev->files))                                    \
-    X(COMPLETE, "complete", "A `get` has ended.", M(u64, "files", ev->files),                      \
-      M(u64, "bytes", ev->bytes), M(i64, "us", ev->us), M(u64, "voted", ev->voted),                \
-      M(u64, "differing", ev->differing), M(u64, "replaced", ev->replaced))                        \
+    X(COMPLETE, "complete",                                                                        \
+      "A `get` has ended. `ok` is false if it has failed, was cancelled, or lacks something.",     \
+      M(u64, "files", ev->files), M(u64, "bytes", ev->bytes), M(i64, "us", ev->us),                \
+      M(u64, "voted", ev->voted), M(u64, "differing", ev->differing),                              \
+      M(u64, "replaced", ev->replaced), M(bool, "ok", ev->ok))                                     \
     X(ERROR, "error", "Something has gone wrong.", M(any_text, "what", ev->what),                  \
       M(any_text, "why", ev->why), M(any_text, "hint", ev->hint))
 #define TRANSFER_MEMBERS                                                                           \

@@ -18,6 +18,8 @@ struct trust_config {
 /* Call it before other threads use this module. Takes the newest list that is remembered. */
 void trust_begin(const struct trust_config *cfg);
 bool trust_is_on(void);
+/* Is it on, and without --unlisted? Then the list is all that a library can have. */
+bool trust_is_strict(void);
 bool trust_has_signer(const struct sha256 *signer);
 
 /* Takes the list in a library's directory if its files have changed. Logs why it does not. */

@@ -19,6 +19,8 @@ struct holding {
 };
 struct holding holding_of(const struct rfc_entry *e);
 
+struct peer_result;
+
 struct peer_get {
     /* A range means the documents in it that the catalog knows. A single number needs no row. */
     const struct rfc_range *ranges;
@@ -27,6 +29,9 @@ struct peer_get {
     bool has_from;
     struct addr from; /* only this holder */
     bool serial;
+    /* Decides whether the event `complete` tells a success. NULL: it does if no download has failed. */
+    bool (*has_reached_goal)(void *arg, const struct peer_get *get, const struct peer_result *r);
+    void *arg;
 };
 
 /* Numbers of RFCs on the heap. Zeroed: none. */

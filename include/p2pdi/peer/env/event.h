@@ -32,7 +32,7 @@ enum peer_event_kind {
                       * why: it could not be replaced, NULL if that was not tried */
     PEER_EV_REPLACED, /* rfc, addr = holder, flaw of the old file; what: where that is kept, or NULL */
     PEER_EV_LIST,     /* serial, files, sha256 = the signer: that signed list is in force */
-    PEER_EV_COMPLETE, /* files, bytes, us, voted, differing, replaced: once for each get */
+    PEER_EV_COMPLETE, /* files, bytes, us, voted, differing, replaced, ok: once for each get */
     PEER_EV_ERROR     /* what, why, hint */
 };
 
@@ -53,6 +53,7 @@ struct peer_event {
     const struct candidate *candidates;
     size_t count;
     enum flaw flaw;
+    bool ok;
     size_t voted, differing, replaced;
     size_t documents, entries, files;
     const char *what, *why, *hint;
