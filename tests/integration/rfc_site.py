@@ -98,7 +98,8 @@ class Site(http.server.BaseHTTPRequestHandler):
                 time.sleep(0.01)
             del how[0]
         if time.monotonic() < self.not_before:
-            self.refuse(403)
+            log("early")
+            self.refuse(429, "2")
         elif how[0].isdigit():
             self.refuse(*how)
         elif how == ["http"]:

@@ -167,7 +167,8 @@ static enum di_err start_curl(struct site *s, size_t which)
     struct lane *lane = &s->lanes[which];
     /* clang-format off */
     const char *argv[48 + 3 * BATCH_MAX] = {
-        "curl", "--silent", "--show-error", "--fail", "--fail-early", "--globoff", "--location",
+        "curl", "--silent", "--show-error", "--globoff", "--location",
+        "--fail-early", lane->count > 1 ? "--fail" : "--no-fail",
         "--proto", "=https", "--proto-redir", "=https", "--remote-time", "--max-filesize", "64M",
         "--connect-timeout", "15", "--speed-time", "120",
         "--stderr", "-", "--dump-header", "-", "--write-out", REPLY_END,
@@ -213,8 +214,10 @@ static enum di_err continue_lane(struct site *s, size_t which)
     memmove(lane->batch, lane->batch + lane->ended, lane->count * sizeof *lane->batch);
     lane->ended = 0;
     lane->reply = (struct reply){0};
+    /* With --fail an old curl hides Retry-After. So a site that was busy gets a single request first. */
+    const size_t max = s->was_busy && !s->round.has_gained ? 1 : BATCH_MAX;
     for (size_t *next = &s->round.next;
-         *next < u->count && lane->count < BATCH_MAX && lane->count * TOOLS_MAX < s->total; ++*next)
+         *next < u->count && lane->count < max && lane->count * TOOLS_MAX < s->total; ++*next)
         if (u->items[*next].is_wanted)
             lane->batch[lane->count++] = *next;
     return lane->count > 0 ? start_curl(s, which) : DI_OK;
