@@ -149,6 +149,7 @@ until_event() {
 hash_library() { # HOST LIBRARY
     "$P2PDI" peer -q --rs "$(net_addr rs)" --listen 127.0.0.1:0 --share "$2" --state "$dir/state$1" \
         -c "wait rfcs $(find "$2" -type f | wc -l) timeout 600; quit" </dev/null >/dev/null 2>"$dir/warm.err"
+    find "$dir/state$1" -name precompressed -delete # a cold peer has no dictionary either
 }
 
 # P0's state directory for ours-warm, in $work/warm. Prints what it costs.

@@ -84,6 +84,15 @@ is_used 'as a mirror' --mirror
 let_go
 own=$(echo holder.state/peer-*)
 
+# On a slow link, what the file lacks is compressed against its dictionary on request. A mirror adds nothing to the file.
+head -c 200000 first >"$file"
+hold --mirror --up 1m
+says holder.err "$said"
+fetch_small 'before the library is compressed'
+let_go
+cp first "$file"
+written=$(stat -c %y "$file")
+
 # Older releases keep a file for each peer. The largest is taken over, also from a peer with another server.
 mv "$file" "$own"
 is_used 'with the file of an older release'

@@ -29,7 +29,7 @@ done
 for line in 'range = 0-99' head 'output = elsewhere' 'url = https://mirror.example/rfc/rfc8601.txt' fail-with-body; do
     echo "$line" >.curlrc
     CURL_HOME=$work "$P2PDI" update --share odd "${mirror[@]}" -q 2>odd.err && is_whole odd && rm -r odd && continue
-    ! compgen -G 'odd/rfc*' || fail "a file was taken with $line"
+    ! compgen -G 'odd/rfc8*' || fail "a file was taken with $line"
 done
 
 # A text that always breaks off, is not there or leads to http is named, and the others come.

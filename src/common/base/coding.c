@@ -132,17 +132,25 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
 /* ---- encoding with a dictionary -------------------------------------------------------------- */
 
 /*
- * Level 19 gains nothing more for RFCs. The tables just cover a dictionary of 2 MiB; the level's own are
- * larger, and gain nothing either.
+ * The tables are smaller than the level's own, since each frame begins with a copy of them. Those of the
+ * best just cover a dictionary of 2 MiB, and take 37 MB. Higher levels gain only 1% for RFCs.
  */
-#define ENCODER_LEVEL 18
-#define ENCODER_HASH_LOG 18
-#define ENCODER_CHAIN_LOG 22
+static const struct strength {
+    int level, hash_log, chain_log, search_log, min_match; /* 0: the level's own */
+} strengths[] = {
+    [ENCODER_QUICK] = {3, 16, 15, 0, 0},
+    [ENCODER_FAIR] = {6, 18, 18, 2, 6},
+    [ENCODER_STRONG] = {9, 19, 19, 5, 5},
+    [ENCODER_BEST] = {16, 18, 22, 0, 0},
+};
 
-struct encoder *encoder_new(struct slice dictionary)
+struct encoder *encoder_new(struct slice dictionary, enum encoder_strength strength)
 {
+    const struct strength *s = &strengths[strength];
     ZSTD_CCtx *context = ZSTD_createCCtx();
-    if (context != NULL && set_up(context, ENCODER_LEVEL, ENCODER_HASH_LOG, ENCODER_CHAIN_LOG) &&
+    if (context != NULL && set_up(context, s->level, s->hash_log, s->chain_log) &&
+        !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_searchLog, s->search_log)) &&
+        !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_minMatch, s->min_match)) &&
         !ZSTD_isError(ZSTD_CCtx_loadDictionary(context, dictionary.p, dictionary.n)))
         return (struct encoder *)context;
     ZSTD_freeCCtx(context);
@@ -166,7 +174,8 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
     (void)ZSTD_CCtx_setPledgedSrcSize(context, text.n); /* neither fails between frames */
     while (err == DI_OK) {
-        in.size = text.n - in.pos > ZSTD_BLOCKSIZE_MAX ? in.pos + ZSTD_BLOCKSIZE_MAX : text.n;
+        const bool pauses = stop != NULL && text.n - in.pos > ZSTD_BLOCKSIZE_MAX;
+        in.size = pauses ? in.pos + ZSTD_BLOCKSIZE_MAX : text.n;
         const bool is_last = in.size == text.n;
         size_t left =
             ZSTD_compressStream2(context, &to, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
@@ -176,7 +185,7 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
         }
         err = ZSTD_isError(left)  ? DI_NOMEM
               : to.pos == to.size ? DI_LIMIT
-              : *stop             ? DI_CANCELLED
+              : pauses && *stop   ? DI_CANCELLED
                                   : DI_OK;
     }
     return err;

@@ -10,6 +10,8 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
 
+#include "effort.h"
+
 #include <assert.h>
 #include <malloc.h>
 #include <stdatomic.h>
@@ -53,6 +55,7 @@ struct compressed {
 struct compressed_cache {
     size_t max_bytes;
     struct thread sweeper;
+    struct effort effort;
 
     struct lock lock;
     struct cond made;  /* what was pending is ready, or failed */
@@ -92,6 +95,11 @@ static struct compressed *compressed_new(const struct compressed_key *key, const
 struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes)
 {
     return compressed_new(&(struct compressed_key){.document = *name}, bytes.p, bytes.n);
+}
+
+enum coding compressed_coding(const struct compressed *d)
+{
+    return (enum coding)d->key.coding;
 }
 
 const struct sha256 *compressed_name(const struct compressed *d)
@@ -266,14 +274,17 @@ int compressed_level(uint64_t link_rate)
 
 /* Length 0 if compressing saves too little. */
 static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
-                            struct library_file *file, int level, struct compressed **out)
+                            struct library_file *file, int level, const struct effort_turn *turn,
+                            struct compressed **out)
 {
     const void *text = NULL;
     void *owned = NULL;
     struct buf coded;
     buf_init(&coded, (size_t)WORTH_MAX(doc->size_bytes));
     enum di_err err = library_file_text(file, &text, &owned);
-    if (err == DI_OK)
+    if (err == DI_OK && turn != NULL)
+        err = effort_encode(turn, level, (struct slice){text, (size_t)doc->size_bytes}, &coded);
+    else if (err == DI_OK)
         err = coding_encode((enum coding)key->coding, level, text, (size_t)doc->size_bytes, &coded);
     if (err == DI_OK || err == DI_LIMIT) {
         *out = compressed_new(key, buf_bytes(&coded), coded.len);
@@ -284,12 +295,12 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
     return err;
 }
 
-enum di_err compressed_make(struct compressed_cache *c, const struct library_doc *doc,
-                            struct library_file *file, enum coding coding, int level,
-                            struct compressed **out)
+/* turn may be NULL. */
+static enum di_err make(struct compressed_cache *c, const struct compressed_key *key,
+                        const struct library_doc *doc, struct library_file *file, int level,
+                        const struct effort_turn *turn, struct compressed **out)
 {
-    struct compressed mine = {.key = {.document = doc->sha256, .coding = coding},
-                              .is_pending = true};
+    struct compressed mine = {.key = *key, .is_pending = true};
     struct compressed *d = NULL;
     if (doc->size_bytes == 0 || doc->size_bytes > COMPRESSED_DOCUMENT_MAX)
         return DI_NOT_FOUND;
@@ -308,7 +319,7 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
     HASH_ADD(hh, c->table, key, sizeof(mine.key), &mine);
     lock_release(&c->lock);
 
-    enum di_err err = compress(&mine.key, doc, file, level, &d);
+    enum di_err err = compress(&mine.key, doc, file, level, turn, &d);
 
     lock_acquire(&c->lock);
     if (hash_was_added(&mine))
@@ -326,6 +337,28 @@ enum di_err compressed_make(struct compressed_cache *c, const struct library_doc
     }
     if (err == DI_OK)
         *out = d;
+    return err;
+}
+
+enum di_err compressed_make(struct compressed_cache *c, const struct library_doc *doc,
+                            struct library_file *file, enum coding coding, int level,
+                            struct compressed **out)
+{
+    const struct compressed_key key = {.document = doc->sha256, .coding = coding};
+    return make(c, &key, doc, file, level, NULL, out);
+}
+
+enum di_err compressed_make_against(struct compressed_cache *c, const struct library_doc *doc,
+                                    struct library_file *file, const struct compressed *dictionary,
+                                    struct compressed **out)
+{
+    const struct sha256 *name = compressed_name(dictionary);
+    const struct effort_turn turn = effort_begin(&c->effort, name, compressed_bytes(dictionary));
+    struct compressed_key key = {.document = doc->sha256, .coding = CODING_ZSTD};
+    if (turn.step != NULL)
+        key = (struct compressed_key){doc->sha256, *name, CODING_DICTIONARY};
+    const enum di_err err = make(c, &key, doc, file, LEVEL, &turn, out);
+    effort_end(&turn);
     return err;
 }
 
@@ -350,6 +383,7 @@ static void sweep(void *arg)
         if (c->bytes < before) {
             /* Else the heap would keep these many small blocks. */
             lock_release(&c->lock);
+            effort_rest(&c->effort);
             (void)malloc_trim(0);
             lock_acquire(&c->lock);
         }
@@ -363,6 +397,7 @@ enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out
     if (c == NULL)
         return DI_NOMEM;
     c->max_bytes = max_bytes;
+    effort_init(&c->effort);
     lock_init(&c->lock);
     cond_init(&c->made);
     cond_init(&c->sweep);
@@ -393,5 +428,6 @@ void compressed_cache_free(struct compressed_cache *c)
     cond_fini(&c->sweep);
     cond_fini(&c->made);
     lock_fini(&c->lock);
+    effort_fini(&c->effort);
     free(c);
 }

@@ -1,9 +1,7 @@
-/* See dictionary.h. */
+/* Picks the pieces of a dictionary, and reads them. Any thread. */
 #include "dictionary.h"
 
 #include "p2pdi/library/store/compressed.h"
-
-#include <stdlib.h>
 
 #define PIECE_BYTES 1024
 /* Every receiver downloads the dictionary, so it is at most this share of the texts. */
@@ -39,13 +37,19 @@ enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _
     buf_append_char(out, '\n'); /* no text can make it begin with zstd's magic number */
     for (size_t i = 0; i < r->count && err == DI_OK; i++) {
         const uint64_t size = r->docs[i]->size_bytes;
-        char *text = NULL;
+        struct library_file *file = NULL;
         if (at < size)
-            err = *stop ? DI_CANCELLED : library_read(lib, r->docs[i], &text);
-        for (; at < size && err == DI_OK; at += distance)
-            buf_append(out, text + at, size - at < PIECE_BYTES ? (size_t)(size - at) : PIECE_BYTES);
+            err = *stop ? DI_CANCELLED : library_file_open(lib, r->docs[i], &file);
+        for (; at < size && err == DI_OK; at += distance) {
+            char piece[PIECE_BYTES];
+            const size_t len = size - at < PIECE_BYTES ? (size_t)(size - at) : PIECE_BYTES;
+            if (library_file_read(file, at, piece, len))
+                buf_append(out, piece, len);
+            else
+                err = DI_IN_USE;
+        }
         at -= size;
-        free(text);
+        library_file_release(file);
     }
     return err != DI_OK ? err : buf_status(out);
 }

@@ -18,7 +18,7 @@ struct recipe {
 
 /* docs: in the order of their numbers. false: they are too few for a dictionary to pay. */
 bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out);
-/* Appends it to out. DI_CANCELLED: *stop was set meanwhile. Other errors as for library_read. */
+/* Appends it to out. DI_CANCELLED: *stop was set meanwhile. Other errors as for library_file_open. */
 enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,
                             struct buf *out) DI_MUST_CHECK;
 

@@ -20,7 +20,8 @@
 #include <unistd.h>
 
 #define FORMAT 1
-#define DISK_SHARE 4 /* the file takes at most a quarter of the size of the texts */
+#define DISK_SHARE 4  /* the file takes at most a quarter of the size of the texts */
+#define PATIENCE_S 60 /* a download that is under way needs the processor more */
 #define POWER_EVERY_US (10 * CLOCK_US_PER_S) /* so often it looks at the battery */
 
 /* The head of a record; len bytes follow it. */
@@ -49,6 +50,7 @@ struct prepared {
     uint64_t told_bytes; /* the size that was logged last */
     int64_t power_us;    /* when to look at the battery again */
     bool tries_again;
+    bool has_begun; /* the first pass is over */
 
     struct lock lock; /* guards what follows; only the thread changes all but the last */
     struct sha256 dictionary;
@@ -266,7 +268,7 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
 static enum di_err add_missing(struct prepared *p, struct pass *w)
 {
     const struct slice dictionary = {buf_bytes(&w->dictionary), w->dictionary.len};
-    struct encoder *encoder = encoder_new(dictionary);
+    struct encoder *encoder = encoder_new(dictionary, ENCODER_BEST);
     enum di_err err = encoder != NULL ? DI_OK : DI_NOMEM;
     for (size_t i = 0; i < w->count && err == DI_OK; i++)
         if (p->places[i].len == 0)
@@ -275,7 +277,18 @@ static enum di_err add_missing(struct prepared *p, struct pass *w)
     return err;
 }
 
-/* DI_BUSY: another peer of the library works on the file. */
+static bool lacks_texts(const struct prepared *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (p->places[i].len == 0)
+            return true;
+    return false;
+}
+
+/*
+ * The first pass begins at once and only provides the dictionary, which the first requests need.
+ * DI_BUSY: texts are left for the next pass, or another peer of the library works on the file.
+ */
 static enum di_err prepare(struct prepared *p, struct pass *w)
 {
     struct recipe recipe;
@@ -292,8 +305,8 @@ static enum di_err prepare(struct prepared *p, struct pass *w)
     enum di_err err = is_taken ? DI_BUSY : load_dictionary(p, w, &recipe);
     if (err == DI_OK)
         err = load_places(p, w);
-    if (err == DI_OK && !p->cfg.only_uses)
-        err = add_missing(p, w);
+    if (err == DI_OK && !p->cfg.only_uses && lacks_texts(p))
+        err = p->has_begun ? add_missing(p, w) : DI_BUSY;
     (void)close(w->fd);
     return err != DI_OK ? err : w->unread;
 }
@@ -309,6 +322,8 @@ static bool work(void *arg)
         w.text_bytes += w.docs[i]->size_bytes;
     if (err == DI_OK)
         err = prepare(p, &w);
+    p->chore.patience_s = !p->has_begun && err == DI_BUSY ? PATIENCE_S : 0;
+    p->has_begun = true;
     /* It tries a second time: files may only have been touched, or descriptors were short. */
     const bool has_ended = err != DI_CANCELLED && err != DI_BUSY;
     const bool has_failed = has_ended && err != DI_OK && err != DI_LIMIT;
@@ -344,12 +359,6 @@ static struct place look_up(struct prepared *p, const struct library_doc *doc,
         place = *found;
     lock_release(&p->lock);
     return place;
-}
-
-bool prepared_has(struct prepared *p, const struct library_doc *doc,
-                  const struct sha256 *dictionary)
-{
-    return look_up(p, doc, dictionary).len > 0;
 }
 
 struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
@@ -410,8 +419,7 @@ void prepared_start(struct prepared *p, struct library *lib)
     (void)snprintf(p->path, sizeof p->path, "%s/" PREPARED_FILE, directory);
     state_take_over(p->cfg.root, p->cfg.library, p->cfg.own, PREPARED_FILE, p->path);
     p->lib = lib;
-    if (access(p->path, F_OK) == 0)
-        chore_hurry(&p->chore); /* it only has to be read */
+    chore_hurry(&p->chore);
     if (chore_start(&p->chore, "precompress") != DI_OK)
         log_write(LOG_WARN, "the library is not compressed: no thread could be started");
 }

@@ -11,6 +11,8 @@
 #include "p2pdi/library/store/prepared.h"
 
 #define LEVEL_GZIP 6 /* zlib's own scale */
+/* Bytes a second. On a faster link, the time to decode against a dictionary outweighs the bytes saved. */
+#define DICTIONARY_RATE_MAX UINT64_C(40000000)
 
 _Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WIRE_GZIP,
                "one is cast to the other");
@@ -67,17 +69,35 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
     return c;
 }
 
+/* Does the request name the dictionary that this peer has made? Then this returns a reference to it. */
+static struct compressed *get_named_dictionary(const struct service_request *q)
+{
+    struct compressed *own = q->wire->has_dictionary
+                                 ? compressed_dictionary(serve_of(q)->compressed, DICTIONARY_OWN)
+                                 : NULL;
+    if (own != NULL && sha256_equal(compressed_name(own), &q->wire->dictionary))
+        return own;
+    compressed_unref(own);
+    return NULL;
+}
+
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out)
 {
+    struct compressed_cache *cache = serve_of(q)->compressed;
     if (c == CODING_IDENTITY)
         return c;
-    int level = compressed_level(is_due(q) ? 0 : net_conn_rate(q->conn));
-    if (c == CODING_GZIP)
-        level = LEVEL_GZIP;
-    bool made =
-        level != 0 && compressed_make(serve_of(q)->compressed, doc, file, c, level, out) == DI_OK;
-    return made ? c : CODING_IDENTITY;
+    const uint64_t rate = is_due(q) ? 0 : net_conn_rate(q->conn);
+    const int level = c == CODING_GZIP ? LEVEL_GZIP : compressed_level(rate);
+    if (level == 0)
+        return CODING_IDENTITY;
+    struct compressed *dictionary =
+        c == CODING_ZSTD && rate < DICTIONARY_RATE_MAX ? get_named_dictionary(q) : NULL;
+    const enum di_err err = dictionary != NULL
+                                ? compressed_make_against(cache, doc, file, dictionary, out)
+                                : compressed_make(cache, doc, file, c, level, out);
+    compressed_unref(dictionary);
+    return err == DI_OK ? compressed_coding(*out) : CODING_IDENTITY;
 }
 
 static bool is_kept_against(const struct serve *s, const struct library_doc *doc,
@@ -85,7 +105,7 @@ static bool is_kept_against(const struct serve *s, const struct library_doc *doc
 {
     struct compressed *frame = compressed_get_against(s->compressed, &doc->sha256, dictionary);
     compressed_unref(frame);
-    return frame != NULL || prepared_has(s->prepared, doc, dictionary);
+    return frame != NULL;
 }
 
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
@@ -97,7 +117,8 @@ void coded_offer_dictionary(const struct service_request *q, const struct librar
         return;
     for (enum dictionary_source from = 0; from < DICTIONARY_SOURCES && name[0] == '\0'; from++) {
         struct compressed *d = compressed_dictionary(serve_of(q)->compressed, from);
-        if (d != NULL && is_kept_against(serve_of(q), doc, compressed_name(d)))
+        if (d != NULL &&
+            (from == DICTIONARY_OWN || is_kept_against(serve_of(q), doc, compressed_name(d))))
             sha256_format(compressed_name(d), name);
         compressed_unref(d);
     }

@@ -113,7 +113,7 @@ enum coding coded_kept(const struct service_request *q, const struct library_doc
  */
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out);
-/* Appends the field Shared-Dictionary, if the document is kept against a dictionary that c does not use. */
+/* Appends the field Shared-Dictionary, if the document can be had against a dictionary, and c uses none. */
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
                             enum coding c, struct buf *head);
 

@@ -459,7 +459,7 @@ TEST(a_frame_made_against_a_dictionary_needs_it_each_time)
     char *text = text_of(size);
     const struct slice all = {text, size}, none = {0};
     _Atomic(bool) stop = false;
-    struct encoder *e = encoder_new(all);
+    struct encoder *e = encoder_new(all, ENCODER_BEST);
     struct intake in = {0};
     struct buf frame, tiny;
     buf_init(&frame, MIB);

@@ -1,7 +1,11 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
+/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk,--wrap=clock_mono_us,--wrap=relay_get */
+#include "../../../src/peer/download/pools.h"
 #include "../../../src/peer/parts.h"
 #include "../../support/test.h"
+#include "../canned.h"
 #include "../peer_world.h"
+#include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/client.h"
@@ -19,6 +23,28 @@
 #define TEXT_SIZE 300
 
 static struct sink sink;
+static _Thread_local int64_t skipped_us;
+static _Atomic(bool) is_body_dropped;
+static _Atomic(unsigned) bodies_missed;
+
+int64_t __real_clock_mono_us(void);
+int64_t __wrap_clock_mono_us(void);
+int64_t __wrap_clock_mono_us(void)
+{
+    return __real_clock_mono_us() + skipped_us;
+}
+
+enum di_err __real_relay_get(void *relay, const struct relayed *body, struct buf *out);
+enum di_err __wrap_relay_get(void *relay, const struct relayed *body, struct buf *out);
+enum di_err __wrap_relay_get(void *relay, const struct relayed *body, struct buf *out)
+{
+    struct relayed other = *body;
+    if (is_body_dropped) { /* the holder has nothing of that name */
+        other.name = (struct sha256){0};
+        bodies_missed++;
+    }
+    return __real_relay_get(relay, &other, out);
+}
 
 static void start_holder(struct node *n, uint32_t documents)
 {
@@ -264,6 +290,102 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         buf_fini(&previous.answer);
         (void)close(previous.fd);
     }
+    node_fini(&holder);
+}
+
+static void let_nine_seconds_pass(void *arg)
+{
+    (void)arg;
+    skipped_us += 9 * CLOCK_US_PER_S;
+}
+
+#define ONE_BYTE(at)                                                                               \
+    P "206 X" E "Content-Range: bytes " #at "-" #at "/99" E "Content-Length: 1" E E "x"
+
+TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
+{
+    struct relay relay = {&sink, NULL, may_ask, let_nine_seconds_pass, NULL};
+    struct canned holder;
+    struct buf got;
+    canned_start(&holder);
+    canned_say(&holder, WIRE_GET_COMPANION, ONE_BYTE(0) ONE_BYTE(1), NULL);
+    assert_int_equal(compressed_cache_new(WIRE_RELAYED_MAX, &relay.cache), DI_OK);
+    buf_init(&got, 99);
+    waited_us = 0;
+    const struct relayed body = {.len = 99, .holder = holder.addr, .end_us = INT64_MAX};
+    assert_int_equal(relay_get(&relay, &body, &got), DI_TIMEOUT);
+    assert_true(skipped_us > PEER_CALL_US);
+    assert_int_equal(waited_us, 0);
+    skipped_us = 0;
+    buf_fini(&got);
+    compressed_cache_free(relay.cache);
+    canned_stop(&holder);
+}
+
+TEST_WITH(a_companion_that_the_holder_has_dropped_comes_without_relaying, world_setup,
+          world_teardown)
+{
+    struct node holder, a;
+    struct buf index;
+    struct sha256 title = {0};
+    char hex[SHA256_HEX_SIZE];
+    buf_init(&index, SIZE_MAX);
+    buf_append_str(&index, "(CREATED ON: 01/02/2020.)\n\n");
+    for (unsigned rfc = 1; rfc <= 900; rfc++) { /* long enough to be relayed, even compressed */
+        sha256_of(&rfc, sizeof rfc, &title);
+        sha256_format(&title, hex);
+        buf_printf(&index, "%04u %s. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n", rfc,
+                   hex);
+    }
+    node_init(&holder, "holder");
+    holder.compress = PEER_COMPRESS_ALWAYS;
+    node_write(&holder, 1, 1, TEXT_SIZE);
+    help_write_file(holder.dir, "rfc-index.txt", buf_bytes(&index), index.len);
+    node_start(&holder, &world);
+    node_join(&holder);
+    assert_int_equal(peer_wait_scanned(holder.peer), DI_OK);
+    start_receiver(&a, "a");
+
+    is_body_dropped = true;
+    assert_int_equal(node_get_all(&a).companions, 0);
+    is_body_dropped = false;
+    assert_true(bodies_missed > 0);
+    buf_fini(&index);
+    node_fini(&a);
+    node_fini(&holder);
+}
+
+static void give_dictionary(const struct node *n, struct slice text, char hex[SHA256_HEX_SIZE])
+{
+    struct sha256 name;
+    sha256_of(text.p, text.n, &name);
+    sha256_format(&name, hex);
+    compressed_set_dictionary(n->peer->compressed, DICTIONARY_OWN, compressed_copy(&name, text));
+}
+
+TEST_WITH(a_later_download_does_not_ask_for_a_dictionary_that_was_replaced, world_setup,
+          world_teardown)
+{
+    char first[SHA256_HEX_SIZE], second[SHA256_HEX_SIZE];
+    struct node holder, a;
+    start_holder(&holder, DOCUMENTS);
+    give_dictionary(&holder, SLICE("the first dictionary"), first);
+    start_receiver(&a, "a");
+    get_index(&a);
+    assert_true(has_traced(&a, first));
+
+    /* As after some minutes. */
+    compressed_set_dictionary(a.peer->compressed, DICTIONARY_RECEIVED, NULL);
+    lock_acquire(&a.peer->downloads->lock);
+    a.peer->downloads->next_dictionary_us = 0;
+    lock_release(&a.peer->downloads->lock);
+    give_dictionary(&holder, SLICE("the second dictionary"), second);
+    assert_int_equal(node_get_all(&a).done, DOCUMENTS - 300);
+    struct compressed *got = compressed_dictionary(a.peer->compressed, DICTIONARY_RECEIVED);
+    assert_non_null(got);
+    assert_true(slice_equal(compressed_bytes(got), SLICE("the second dictionary")));
+    compressed_unref(got);
+    node_fini(&a);
     node_fini(&holder);
 }
 

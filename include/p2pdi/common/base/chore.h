@@ -15,7 +15,7 @@ struct chore {
     void *arg;
     /*
      * For work whose first steps cannot yield. While the process serves somebody, the work is put off
-     * for at most this many seconds. chore_hurry ends the wait. Set it before chore_start.
+     * for at most this many seconds. chore_hurry ends the wait. Set it before chore_start, or in the work.
      */
     unsigned patience_s;
     struct thread thread;

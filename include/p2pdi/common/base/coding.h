@@ -30,14 +30,15 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
     DI_MUST_CHECK;
 
 /*
- * Makes zstd frames that refer to a dictionary: plain text that the decoder has, too. It takes its time,
- * about a second for 2 MB, and 37 MB of memory with a dictionary of 2 MiB. One thread at a time.
+ * Makes zstd frames that refer to a dictionary: plain text that the decoder has, too. One thread at a time.
  */
+/* Each takes two or three times as long as the one before; the best ten times, a second for 2 MB. */
+enum encoder_strength { ENCODER_QUICK, ENCODER_FAIR, ENCODER_STRONG, ENCODER_BEST };
 struct encoder;
 /* Copies the dictionary, which must not begin with zstd's magic number. NULL: no memory. */
-struct encoder *encoder_new(struct slice dictionary);
+struct encoder *encoder_new(struct slice dictionary, enum encoder_strength strength);
 void encoder_free(struct encoder *e);
-/* As coding_encode. DI_CANCELLED: *stop was set meanwhile. */
+/* As coding_encode. DI_CANCELLED: *stop was set meanwhile. stop may be NULL. */
 enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,
                            struct buf *out) DI_MUST_CHECK;
 

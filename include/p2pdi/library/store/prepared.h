@@ -39,8 +39,5 @@ void prepared_free(struct prepared *p);
 /* The document, compressed against that dictionary, for compressed_unref. NULL: it is not prepared. */
 struct compressed *prepared_get(struct prepared *p, const struct library_doc *doc,
                                 const struct sha256 *dictionary);
-/* Would prepared_get find it? Reads no file. */
-bool prepared_has(struct prepared *p, const struct library_doc *doc,
-                  const struct sha256 *dictionary);
 
 #endif

@@ -1,0 +1,113 @@
+/* The allowance for compressing on request, and an encoder for each step. Any thread. */
+#include "effort.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <time.h>
+
+#define SHARE_PERCENT 90 /* of the time: the thread also has to read and send */
+#define WAIT_COSTS 3     /* times as much as running */
+#define STEP_US (50 * CLOCK_US_PER_MS)
+#define FULL_US ((EFFORT_STEPS + 1) * STEP_US)
+#define PAUSE_US (2 * CLOCK_US_PER_S) /* after it, another download begins */
+
+static const enum encoder_strength strengths[EFFORT_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
+                                                              ENCODER_STRONG};
+
+unsigned allowance_step(struct allowance *a, int64_t now_us)
+{
+    const int64_t since_us = now_us - a->at_us;
+    a->left_us = since_us < PAUSE_US ? a->left_us + since_us * SHARE_PERCENT / 100 : 0;
+    a->at_us = now_us;
+    if (a->left_us >= FULL_US)
+        a->left_us = FULL_US - 1;
+    return a->left_us > 0 ? (unsigned)(a->left_us / STEP_US) : 0;
+}
+
+void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
+{
+    a->left_us -= ran_us + (took_us > ran_us ? (took_us - ran_us) * WAIT_COSTS : 0);
+    if (a->left_us < -STEP_US) /* else one long wait would count for seconds */
+        a->left_us = -STEP_US;
+}
+
+void effort_init(struct effort *e)
+{
+    *e = (struct effort){0};
+    lock_init(&e->lock);
+}
+
+void effort_rest(struct effort *e)
+{
+    lock_acquire(&e->lock);
+    for (struct effort_step *s = e->steps; s < e->steps + EFFORT_STEPS; s++) {
+        if (!s->is_taken) {
+            encoder_free(s->encoder);
+            s->encoder = NULL;
+        }
+    }
+    lock_release(&e->lock);
+}
+
+void effort_fini(struct effort *e)
+{
+    effort_rest(e);
+    lock_fini(&e->lock);
+}
+
+struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
+                                struct slice dictionary)
+{
+    struct effort_turn t = {.effort = e, .name = name, .dictionary = dictionary};
+    lock_acquire(&e->lock);
+    unsigned step = allowance_step(&e->allowance, clock_mono_us());
+    while (step > 0 && e->steps[step - 1].is_taken)
+        step--;
+    if (step > 0) {
+        t.step = &e->steps[step - 1];
+        t.step->is_taken = true;
+    }
+    lock_release(&e->lock);
+    return t;
+}
+
+static int64_t thread_ran_us(void)
+{
+    struct timespec t = {0};
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return t.tv_sec * CLOCK_US_PER_S + t.tv_nsec / 1000;
+}
+
+static enum di_err encode_against(const struct effort_turn *t, struct slice text, struct buf *out)
+{
+    struct effort_step *s = t->step;
+    if (s->encoder == NULL || !sha256_equal(&s->dictionary, t->name)) {
+        encoder_free(s->encoder);
+        s->encoder = encoder_new(t->dictionary, strengths[s - t->effort->steps]);
+        s->dictionary = *t->name;
+    }
+    return s->encoder != NULL ? encoder_encode(s->encoder, text, NULL, out) : DI_NOMEM;
+}
+
+enum di_err effort_encode(const struct effort_turn *t, int level, struct slice text,
+                          struct buf *out)
+{
+    int64_t ran_us = thread_ran_us(), took_us = clock_mono_us();
+    const enum di_err err = t->step != NULL
+                                ? encode_against(t, text, out)
+                                : coding_encode(CODING_ZSTD, level, text.p, text.n, out);
+    took_us = clock_mono_us() - took_us;
+    ran_us = thread_ran_us() - ran_us;
+    lock_acquire(&t->effort->lock);
+    allowance_spend(&t->effort->allowance, took_us, ran_us);
+    lock_release(&t->effort->lock);
+    return err;
+}
+
+void effort_end(const struct effort_turn *t)
+{
+    lock_acquire(&t->effort->lock);
+    if (t->step != NULL)
+        t->step->is_taken = false;
+    lock_release(&t->effort->lock);
+}
