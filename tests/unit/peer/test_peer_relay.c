@@ -313,10 +313,12 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     buf_init(&got, 99);
     waited_us = 0;
     const struct relayed body = {.len = 99, .holder = holder.addr, .end_us = INT64_MAX};
-    assert_int_equal(relay_get(&relay, &body, &got), DI_TIMEOUT);
-    assert_true(skipped_us > PEER_CALL_US);
-    assert_int_equal(waited_us, 0);
+    const enum di_err err = relay_get(&relay, &body, &got);
+    const int64_t took_us = skipped_us;
     skipped_us = 0;
+    assert_int_equal(err, DI_TIMEOUT);
+    assert_true(took_us > PEER_CALL_US);
+    assert_int_equal(waited_us, 0);
     buf_fini(&got);
     compressed_cache_free(relay.cache);
     canned_stop(&holder);
