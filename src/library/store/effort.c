@@ -7,6 +7,7 @@
 
 #define SHARE_PERCENT 90 /* of the time: the thread also has to read and send */
 #define WAIT_COSTS 3     /* times as much as running */
+#define COSTS_MAX 12 /* times the running time, so that a slow link gains on a busy machine, too */
 #define STEP_US (50 * CLOCK_US_PER_MS)
 #define FULL_US ((EFFORT_STEPS + 1) * STEP_US)
 #define PAUSE_US (2 * CLOCK_US_PER_S) /* after it, another download begins */
@@ -26,8 +27,9 @@ unsigned allowance_step(struct allowance *a, int64_t now_us)
 
 void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
 {
-    a->left_us -= ran_us + (took_us > ran_us ? (took_us - ran_us) * WAIT_COSTS : 0);
-    if (a->left_us < -STEP_US) /* else one long wait would count for seconds */
+    const int64_t cost_us = ran_us + (took_us > ran_us ? (took_us - ran_us) * WAIT_COSTS : 0);
+    a->left_us -= cost_us < ran_us * COSTS_MAX ? cost_us : ran_us * COSTS_MAX;
+    if (a->left_us < -STEP_US) /* else one large document would count for seconds */
         a->left_us = -STEP_US;
 }
 
@@ -35,6 +37,7 @@ void effort_init(struct effort *e)
 {
     *e = (struct effort){0};
     lock_init(&e->lock);
+    cond_init(&e->ended);
 }
 
 void effort_rest(struct effort *e)
@@ -52,6 +55,7 @@ void effort_rest(struct effort *e)
 void effort_fini(struct effort *e)
 {
     effort_rest(e);
+    cond_fini(&e->ended);
     lock_fini(&e->lock);
 }
 
@@ -60,9 +64,10 @@ struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
 {
     struct effort_turn t = {.effort = e, .name = name, .dictionary = dictionary};
     lock_acquire(&e->lock);
-    unsigned step = allowance_step(&e->allowance, clock_mono_us());
-    while (step > 0 && e->steps[step - 1].is_taken)
-        step--;
+    unsigned step = 0;
+    while ((step = allowance_step(&e->allowance, clock_mono_us())) > 0 &&
+           e->steps[step - 1].is_taken)
+        cond_wait(&e->ended, &e->lock);
     if (step > 0) {
         t.step = &e->steps[step - 1];
         t.step->is_taken = true;
@@ -109,5 +114,6 @@ void effort_end(const struct effort_turn *t)
     lock_acquire(&t->effort->lock);
     if (t->step != NULL)
         t->step->is_taken = false;
+    cond_broadcast(&t->effort->ended);
     lock_release(&t->effort->lock);
 }

@@ -25,7 +25,8 @@ void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us);
 
 /* Any thread. */
 struct effort {
-    struct lock lock; /* guards what follows */
+    struct lock lock;  /* guards what follows */
+    struct cond ended; /* a turn */
     struct allowance allowance;
     struct effort_step {
         bool is_taken; /* by a turn, which then owns the rest */
@@ -45,7 +46,7 @@ struct effort_turn {
     const struct sha256 *name;
     struct slice dictionary;
 };
-/* The dictionary and its name must stay until effort_end. */
+/* Waits while another turn has the step's encoder. The dictionary and its name must stay until effort_end. */
 struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
                                 struct slice dictionary);
 /* As coding_encode with zstd. level: for a turn without a step. */

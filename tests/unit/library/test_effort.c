@@ -16,6 +16,7 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
     } rows[] = {
         {20000, 0, EFFORT_STEPS, EFFORT_STEPS},   /* a slow link */
         {20000, 500, EFFORT_STEPS, EFFORT_STEPS}, /* also on a machine that has other work */
+        {20000, 9000, 2, EFFORT_STEPS},           /* or far too much of it */
         {1500, 0, 2, 3},
         {800, 0, 1, 2},
         {100, 0, 0, 0},     /* a link that is faster than any step */
