@@ -77,6 +77,7 @@ is_whole d
 
 # What rsync has brought before a kill does not come again, but only from the same source.
 mkdir bin
+# shellcheck disable=SC2016 # for that script
 printf '#!/bin/sh\n%s "$@" && kill -KILL $PPID\n' "$(command -v rsync)" >bin/rsync
 chmod +x bin/rsync
 PATH=$work/bin:$PATH update 137 killed --from 127.0.0.1::rfcs-text-only

@@ -5,10 +5,11 @@
 
 #include <time.h>
 
-#define SHARE_PERCENT 90 /* of the time: the thread also has to read and send */
-#define WAIT_COSTS 3     /* times as much as running */
-#define COSTS_MAX 12 /* times the running time, so that a slow link gains on a busy machine, too */
-#define STEP_US (50 * CLOCK_US_PER_MS)
+/* Of the time. The thread also has to read and send, and the link must not idle meanwhile. */
+#define SHARE_PERCENT 50
+#define WAIT_COSTS 2 /* times as much as running */
+#define COSTS_MAX 6  /* times the running time, so that a slow link gains on a busy machine, too */
+#define STEP_US (30 * CLOCK_US_PER_MS)
 #define FULL_US ((EFFORT_STEPS + 1) * STEP_US)
 #define PAUSE_US (2 * CLOCK_US_PER_S) /* after it, another download begins */
 

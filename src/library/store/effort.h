@@ -3,7 +3,7 @@
  *
  * Compressing has an allowance of time that fills up steadily. The more of it is left, the harder the
  * next document is compressed. A slow link asks for few documents, so the allowance stays full. A fast
- * link drains it. So does a busy processor, because waiting for the processor costs far more than using it.
+ * link drains it. So does a busy processor, because waiting for the processor costs more than using it.
  */
 #ifndef P2PDI_STORE_EFFORT_H
 #define P2PDI_STORE_EFFORT_H

@@ -17,9 +17,9 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
         {20000, 0, EFFORT_STEPS, EFFORT_STEPS},   /* a slow link */
         {20000, 500, EFFORT_STEPS, EFFORT_STEPS}, /* also on a machine that has other work */
         {20000, 9000, 2, EFFORT_STEPS},           /* or far too much of it */
-        {1500, 0, 2, 3},
-        {800, 0, 1, 2},
-        {100, 0, 0, 0},     /* a link that is faster than any step */
+        {3000, 0, 2, 3},
+        {1500, 0, 1, 2},
+        {500, 0, 0, 0},     /* a link that leaves no time */
         {2500, 3000, 0, 0}, /* a processor that is the limit */
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -34,7 +34,7 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
             compressing_us += took_us;
             now_us += took_us > rows[i].link_us ? took_us : rows[i].link_us;
         }
-        assert_true(rows[i].most == 0 || compressing_us < (now_us - start_us) * 95 / 100);
+        assert_true(rows[i].most == 0 || compressing_us < (now_us - start_us) * 55 / 100);
         /* The next download may have another link. */
         assert_int_equal(allowance_step(&a, now_us + start_us), 0);
     }
