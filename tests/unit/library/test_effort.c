@@ -31,7 +31,7 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
             const int64_t took_us = runs_us[step] * (1000 + rows[i].wait_us) / 1000;
             assert_in_range(step, n < DOCUMENTS / 2 ? 0 : rows[i].least, rows[i].most);
             allowance_spend(&a, took_us, runs_us[step]);
-            compressing_us += took_us;
+            compressing_us += runs_us[step];
             now_us += took_us > rows[i].link_us ? took_us : rows[i].link_us;
         }
         assert_true(rows[i].most == 0 || compressing_us < (now_us - start_us) * 55 / 100);
