@@ -88,9 +88,9 @@ void rfc_address_page(struct buf *out, const struct rfc_address *a)
 const char *rfc_address_list(struct slice path)
 {
     /* "/rfc/errata.json" is ours alone: a copy of that folder is a whole library. */
-    static const char *const paths[] = {"/rfc-index.txt", "/rfc/rfc-index.txt",
+    static const char *const paths[] = {"/rfc-index.txt",          "/rfc/rfc-index.txt",
                                         "/in-notes/rfc-index.txt", "/errata.json",
-                                        "/rfc/errata.json"};
+                                        "/rfc/errata.json",        "/api/v1/errata.json"};
 
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
         if (slice_equal(path, slice_of(paths[i])))

@@ -4,6 +4,8 @@
  */
 #include "p2pdi/rfc/errata_json.h"
 
+#include "p2pdi/rfc/no_text.h"
+
 #include "p2pdi/common/base/rfc_facts.h"
 
 #include <jansson.h>
@@ -107,7 +109,8 @@ static json_t *take_value(struct slice *s)
 struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_erratum_fn *each,
                                         void *ctx)
 {
-    struct rfc_list_edition edition = {.verdict = RFC_LIST_OTHER};
+    struct rfc_list_edition edition = {.verdict = no_text_is_utf16(json) ? RFC_LIST_UTF16
+                                                                         : RFC_LIST_OTHER};
     (void)take(&json, TEXT_BOM);
     skip_space(&json);
     if (!take(&json, SLICE("[")))

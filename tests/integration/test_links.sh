@@ -101,6 +101,8 @@ for file in rfc-index.txt errata.json; do
     cmp "a.rfcs/$file" page
     answers 304 "$a/$file" -H "If-Modified-Since: $(sed -n 's/^Last-Modified: \(.*\)\r/\1/p' head)"
 done
+answers 200 "$a/api/v1/errata.json"
+cmp a.rfcs/errata.json page
 
 # An edition from another peer is passed on only if it is signed.
 start_peer plain

@@ -13,7 +13,8 @@ struct rfc_list_edition {
         RFC_LIST_WHOLE,
         RFC_LIST_OTHER,   /* the file is no such list */
         RFC_LIST_CUT_OFF, /* it begins as one, but breaks off or is damaged */
-        RFC_LIST_FUTURE   /* an index that is dated in the future */
+        RFC_LIST_FUTURE,  /* an index that is dated in the future */
+        RFC_LIST_UTF16    /* Windows has saved it in that encoding */
     } verdict;
     int64_t date_s; /* since 1970, UTC; 0: it has no date */
     size_t count;   /* of its entries, as far as they are whole */

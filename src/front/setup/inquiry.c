@@ -90,6 +90,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
                                             q->is_cancelled, q->cancelled_arg};
     const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
+    q->has_failed_server = source == PEERS_UNKNOWN;
     if (q->has_server)
         q->server.what[0] = '\0';
     else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted(NULL))
@@ -365,6 +366,12 @@ enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
         return inquiry_absent(q, rfc, doc->info.absence);
     if (has_nothing(q, &doc->gaps))
         return inquiry_nobody(q, &doc->gaps, "nothing to read");
+    if (q->has_failed_server) { /* `get` would fail in the same way */
+        snprintf(why, sizeof(why),
+                 "its text is not in %.100s, and the server cannot be asked: %.100s",
+                 q->where->library, q->server.why);
+        return events_fail(e, CLI_EXIT_NOBODY, q->server.hint, why, "cannot read RFC %u", rfc);
+    }
     if (is_trusting)
         return fail_by_list(e, rfc, doc->listing);
     snprintf(hint, sizeof(hint), "p2pdi %s %u", q->has_server ? "ls" : "get", rfc);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* Tells what a browser or a word processor has saved in place of keys. NULL: nothing of that kind. */
@@ -29,6 +30,16 @@ static const char *why_no_text(const char *path)
     return seen.head_len > 0 ? no_text_why(&seen) : NULL;
 }
 
+/* A container's secret is on a read-only mount, or belongs to root. */
+static bool may_chmod(const char *path)
+{
+    struct statvfs disk;
+    struct stat st;
+
+    return statvfs(path, &disk) == 0 && !(disk.f_flag & ST_RDONLY) && stat(path, &st) == 0 &&
+           (geteuid() == 0 || geteuid() == st.st_uid);
+}
+
 enum cli_exit membership_fail(struct events *e, const char *path, enum di_err err, const char *why)
 {
     struct problem p;
@@ -36,7 +47,11 @@ enum cli_exit membership_fail(struct events *e, const char *path, enum di_err er
     const char *kind = err == DI_INVALID ? why_no_text(path) : NULL;
 
     problem_set(&p, "", kind != NULL ? kind : why, "cannot use key file %.200s", path);
-    if (err == DI_IN_USE)
+    if (err == DI_IN_USE && !may_chmod(path))
+        problem_hint(&p,
+                     "mount it with mode 0400; or install -m 600 %c%.150s%c COPY, and --key COPY",
+                     q, path, q);
+    else if (err == DI_IN_USE)
         problem_hint(&p, "chmod o-rw %c%.200s%c", q, path, q);
     else if (err == DI_NOT_FOUND)
         problem_hint(&p, "p2pdi key add --key %c%.200s%c", q, path, q);

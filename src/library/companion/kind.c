@@ -83,6 +83,8 @@ const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
         return "it is cut off or damaged";
     case RFC_LIST_FUTURE:
         return "it is dated in the future; is this computer's clock right?";
+    case RFC_LIST_UTF16:
+        return "it was saved as UTF-16; save it as UTF-8";
     case RFC_LIST_WHOLE:
         break;
     }

@@ -168,13 +168,15 @@ const char *cards_trouble(struct cards *c, enum cards_part part)
                               "errata.json is cut off or damaged: some errata are missing"},
         [RFC_LIST_FUTURE] =
             {"rfc-index.txt is dated in the future: is this machine's clock right?"},
+        [RFC_LIST_UTF16] = {NULL,
+                            "errata.json was saved as UTF-16, and is not used: save it as UTF-8"},
     };
     bool is_errata = part == CARDS_ERRATA;
     const struct cards_edition e = cards_edition(c, part);
     if (!e.is_read && e.chosen_by != 0 && e.verdict == RFC_LIST_WHOLE)
         return is_errata ? "errata.json differs from the signed list, and is not used"
                          : "rfc-index.txt differs from the signed list, and is not used";
-    return e.verdict > 0 && e.verdict <= RFC_LIST_FUTURE ? sentences[e.verdict][is_errata] : NULL;
+    return e.verdict > 0 && e.verdict <= RFC_LIST_UTF16 ? sentences[e.verdict][is_errata] : NULL;
 }
 
 static void read_relatives(struct cards *c, uint32_t rfc, enum rfc_relation r,

@@ -50,3 +50,9 @@ TEST(other_files_are_no_list_of_errata)
         assert_int_equal(rfc_errata_read(slice_of(others[i]), NOW_S, NULL, NULL).verdict,
                          RFC_LIST_OTHER);
 }
+
+TEST(a_file_in_utf16_is_called_that)
+{
+    assert_int_equal(rfc_errata_read(SLICE("\xff\xfe[\0]\0"), 0, NULL, NULL).verdict,
+                     RFC_LIST_UTF16);
+}

@@ -32,6 +32,7 @@ struct inquiry {
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */
+    bool has_failed_server;       /* there is one, which refuses or is silent */
     bool has_texts;               /* a library has some */
     struct buf gaps;              /* the sentences that are still to be said, each with a NUL */
     bool is_waiting, is_given_up; /* on the screen */
