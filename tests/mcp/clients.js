@@ -68,7 +68,7 @@ async function list({ client }) {
     has(client.getInstructions(), 'OBSOLETE');
     assert.deepEqual(
         tools.map(tool => [tool.name, ...tool.inputSchema.required]),
-        [['search', 'query'], ['read', 'rfc'], ['info', 'rfc'], ['requirements', 'rfc']],
+        [['search', 'query'], ['read', 'rfc'], ['info', 'rfc'], ['requirements', 'rfc'], ['diff', 'rfc'], ['grammar', 'rfc']],
     );
     for (const tool of tools) {
         assert.equal(tool.annotations.readOnlyHint, true);

@@ -20,7 +20,7 @@ static const char *words_of(enum option_kind k)
 
 static bool is_optional(enum option_kind k)
 {
-    return k == KIND_FILE || k == KIND_REFERENCES;
+    return k == KIND_FILE || k == KIND_REFERENCES || k == KIND_RULE;
 }
 
 static bool is_file(enum option_kind k)

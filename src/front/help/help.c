@@ -85,7 +85,7 @@ static void format_option(const struct option_info *o, char left[PART_SIZE], cha
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
     snprintf(left, PART_SIZE, "%s--%s%s%s", letter, o->name,
-             o->value == NULL || o->kind == KIND_REFERENCES ? "" : " ",
+             o->value == NULL || strncmp(o->value, "[=", 2) == 0 ? "" : " ",
              o->value == NULL ? "" : o->value);
     snprintf(right, PART_SIZE, "%s%s%s%s", o->help, show ? " (" : "", show ? o->deflt : "",
              show ? ")" : "");

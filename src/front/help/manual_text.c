@@ -62,6 +62,8 @@ const char *const manual_options[OPTION_COUNT] = {
                   "gets only those that fit its screen.",
     [OPT_REQUIREMENTS] = "Prints only the sentences with a key word of BCP 14 in capitals, such as "
                          "MUST, as a checklist in Markdown.",
+    [OPT_GRAMMAR] = "Prints the grammar of the RFC or section as ABNF, or only the rule `RULE`. "
+                    "All rules that these refer to follow, also from other RFCs.",
     [OPT_BIBTEX] = "Prints an entry for BibTeX in place of the facts.",
     [OPT_EXCLUDE] =
         "Skips the files and folders that match a pattern, such as `vendor`, `*.min.js` "
@@ -137,7 +139,7 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
                       "Learn which sections have changed in the RFCs that replace RFC 7231."},
     [COMMAND_MCP] = {"Speak the Model Context Protocol on standard input and output. Name this "
                      "command in the configuration of an assistant, which then has the tools "
-                     "`search`, `read`, `info`, `requirements` and `diff`.",
+                     "`search`, `read`, `info`, `requirements`, `diff` and `grammar`.",
                      "Do the same, and ask the peers of a server for what the library lacks."},
     [COMMAND_RS] = {"Run a registration server on port 65423.",
                     "Run a server for a test, on any free port that only this machine reaches."},

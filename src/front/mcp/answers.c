@@ -147,6 +147,15 @@ static void end_pages(struct answer *a)
         buf_printf(a->out, "\n[Page %u of %u, the last.]\n", page, page);
 }
 
+static void write_paged(struct answer *a, const struct buf *text)
+{
+    for (struct slice rest = {buf_bytes(text), text->len}; rest.n > 0;) {
+        const struct slice line = slice_split(rest, '\n', &rest);
+        if (is_on_page(a, line.n, line.n == 0 || *line.p != ' '))
+            buf_printf(a->out, "%.*s\n", (int)line.n, line.p);
+    }
+}
+
 /* ---- the tools ------------------------------------------------------------------------------- */
 
 static enum di_err write_lines(struct answer *a, const struct rfc_section *within)
@@ -183,6 +192,16 @@ static enum di_err write_requirements(struct answer *a, const struct rfc_section
         buf_append_str(a->out, "No sentence here has a key word of BCP 14 in capitals. The text "
                                "may state its rules in other words: call read.\n");
     return err;
+}
+
+static void write_grammar(struct answer *a)
+{
+    const char *rule = a->call->rule;
+    if (a->doc.grammar.abnf.len == 0)
+        a->code = events_fail(a->in->events, CLI_EXIT_NOBODY, "the tool search", "",
+                              "RFC %u has no rule %s", a->doc.rfc,
+                              rule[0] != '\0' ? rule : "in ABNF at that place");
+    write_paged(a, &a->doc.grammar.abnf);
 }
 
 static void write_info(struct answer *a, const struct rfc_info *info)
@@ -232,7 +251,7 @@ static enum di_err answer_info(struct answer *a)
     return DI_OK;
 }
 
-/* For the tools read and requirements. */
+/* For the tools read, requirements and grammar. */
 static enum di_err answer_section(struct answer *a)
 {
     const char *anchor = a->call->anchor;
@@ -250,11 +269,17 @@ static enum di_err answer_section(struct answer *a)
         return DI_OK;
     }
     (void)consult_title(a->in->consult, a->doc.rfc, true, title);
-    if ((err = open_rfc(a, CONSULT_PLACES | CONSULT_FINDINGS)) != DI_OK)
+    const bool is_grammar = a->call->tool == MCP_GRAMMAR;
+    a->doc.grammar = (struct rfc_grammar){.rule = a->call->rule, .within = s};
+    err = open_rfc(a, CONSULT_PLACES | (is_grammar ? CONSULT_GRAMMAR : CONSULT_FINDINGS));
+    if (err != DI_OK)
         return err;
     write_head(a, title);
     buf_append_char(a->out, '\n');
-    err = a->call->tool == MCP_READ ? write_lines(a, s) : write_requirements(a, s);
+    if (is_grammar)
+        write_grammar(a);
+    else
+        err = a->call->tool == MCP_READ ? write_lines(a, s) : write_requirements(a, s);
     end_pages(a);
     return err;
 }
@@ -266,11 +291,7 @@ static enum di_err write_diff(struct answer *a)
     buf_init(&text, SIZE_MAX / 2);
     for (size_t i = 0; i < a->doc.diff.count; i++)
         rfc_diff_write(&text, &a->doc.diff, i, DIFF_COLUMNS, NULL);
-    for (struct slice rest = {buf_bytes(&text), text.len}; rest.n > 0;) {
-        const struct slice line = slice_split(rest, '\n', &rest);
-        if (is_on_page(a, line.n, line.n == 0 || *line.p != ' '))
-            buf_printf(a->out, "%.*s\n", (int)line.n, line.p);
-    }
+    write_paged(a, &text);
     const enum di_err err = buf_status(&text);
     buf_fini(&text);
     end_pages(a);
@@ -365,11 +386,10 @@ static enum di_err answer_search(struct answer *a)
 enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
                        enum cli_exit *code)
 {
-    static enum di_err (*const answer[])(struct answer * a) = {[MCP_SEARCH] = answer_search,
-                                                               [MCP_READ] = answer_section,
-                                                               [MCP_INFO] = answer_info,
-                                                               [MCP_REQUIREMENTS] = answer_section,
-                                                               [MCP_DIFF] = answer_diff};
+    static enum di_err (*const answer[])(struct answer * a) = {
+        [MCP_SEARCH] = answer_search, [MCP_READ] = answer_section,
+        [MCP_INFO] = answer_info,     [MCP_REQUIREMENTS] = answer_section,
+        [MCP_DIFF] = answer_diff,     [MCP_GRAMMAR] = answer_section};
     struct answer a = {.in = in, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
     const enum di_err err = answer[call->tool](&a);
     close_rfc(&a);

@@ -36,9 +36,13 @@ static const struct {
                   "Compares a section of an obsolete RFC with the section in force: the words and "
                   "requirements that changed. Without a section it tells which sections changed. "
                   "Use it to move code or a citation to the RFC in force."},
+    [MCP_GRAMMAR] = {"grammar", "A rule of ABNF with all that it needs",
+                     "Gives a rule of an RFC's grammar and every rule that it refers to, also from "
+                     "other RFCs, as valid ABNF. Use it to write or check a parser. Comments name "
+                     "each rule's section and verified errata: read gives those."},
 };
 
-enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, AGAINST, PAGE, ARGUMENT_COUNT };
+enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, AGAINST, RULE, PAGE, ARGUMENT_COUNT };
 
 #define OF(tool) (1U << MCP_##tool)
 static const struct {
@@ -54,11 +58,13 @@ static const struct {
     [CURRENT] = {OF(SEARCH), false, "current", "boolean", "true leaves out obsolete RFCs."},
     [RFC] = {~OF(SEARCH), true, "rfc", "integer", "The number of one RFC, such as 9110."},
     [SECTION] =
-        {OF(READ) | OF(REQUIREMENTS) | OF(DIFF), false, "section", "string",
+        {OF(READ) | OF(REQUIREMENTS) | OF(DIFF) | OF(GRAMMAR), false, "section", "string",
          "A number such as \"8.3\" or \"A.1\", or a title such as \"Abstract\". Default: the "
          "whole RFC."},
     [AGAINST] = {OF(DIFF), false, "against", "string",
                  "The place to compare with, such as \"9110#8.3\". Default: the one in force."},
+    [RULE] = {OF(GRAMMAR), false, "rule", "string",
+              "The name of a rule, such as \"addr-spec\". Default: all rules of the section."},
     [PAGE] = {~OF(SEARCH), false, "page", "integer", "The page of a long answer, from 1."},
 };
 
@@ -178,6 +184,9 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
         return true;
     case AGAINST:
         (void)text_clean(call->against, sizeof call->against, slice_trim(text));
+        return true;
+    case RULE:
+        (void)text_clean(call->rule, sizeof call->rule, slice_trim(text));
         return true;
     default:
         return text_parse_u32(text, UINT32_MAX, &call->page) && call->page > 0;

@@ -233,6 +233,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
             "a fingerprint, SHA256:..., as p2pdi sign prints it; at most 8 between commas",
         [KIND_WEB] = "local, all or off",
         [KIND_REFERENCES] = "normative or all",
+        [KIND_RULE] = "the name of a rule",
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
         [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",

@@ -128,7 +128,8 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
     if (optarg == NULL && option_info(id)->anywhere)
         *flag = option_info(id)->name;
     snprintf(where, sizeof(where), "--%s", option_info(id)->name);
-    return take(o, id, optarg == NULL ? "yes" : optarg, (struct setting){.source = SOURCE_LINE},
+    const char *alone = id == OPT_GRAMMAR ? OPTION_ALL_RULES : "yes";
+    return take(o, id, optarg == NULL ? alone : optarg, (struct setting){.source = SOURCE_LINE},
                 where, p);
 }
 
@@ -158,7 +159,8 @@ static struct option long_option(const char *name, enum option_id id)
 {
     /* A flag takes "=no" too, so that the command line can undo a configuration file. */
     enum option_kind kind = option_info(id)->kind;
-    bool flag = kind == KIND_FLAG || kind == KIND_FILE || kind == KIND_REFERENCES;
+    bool flag =
+        kind == KIND_FLAG || kind == KIND_FILE || kind == KIND_REFERENCES || kind == KIND_RULE;
     return (struct option){name, flag ? optional_argument : required_argument, NULL,
                            LONG_OPTION + (int)id};
 }

@@ -225,6 +225,32 @@ static enum di_err add_draft_notes(struct consult *c, struct consult_rfc *doc)
     return DI_OK;
 }
 
+/* ---- the grammar ----------------------------------------------------------------------------- */
+
+/* The grammar itself says which texts it lacks. */
+static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
+                              struct rfc_notes *notes)
+{
+    struct consult *c = arg;
+    struct consult_rfc doc = {.rfc = rfc, .parts = CONSULT_NOTES};
+    enum di_err err = add_bytes(c, &doc);
+    if (err == DI_OK)
+        err = add_text(c, &doc);
+    if (err == DI_OK && doc.text != NULL)
+        err = add_notes(c, &doc);
+    *text = doc.text;
+    *notes = doc.notes;
+    buf_fini(&doc.bytes);
+    return err;
+}
+
+static enum di_err add_grammar(struct consult *c, struct consult_rfc *doc)
+{
+    return doc->shown == NULL
+               ? DI_OK
+               : rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
+}
+
 /* ---- all of it ------------------------------------------------------------------------------- */
 
 typedef enum di_err step_fn(struct consult *c, struct consult_rfc *doc);
@@ -245,6 +271,7 @@ static const struct step {
     {CONSULT_KEPT, CONSULT_INFO, add_kept, NULL},
     {CONSULT_CHANGES, CONSULT_INFO | CONSULT_CONTENTS, add_changes, NULL},
     {CONSULT_DIFF, CONSULT_BYTES | CONSULT_TEXT | CONSULT_NOTES, add_diff, add_diff},
+    {CONSULT_GRAMMAR, CONSULT_NOTES, add_grammar, add_grammar},
 };
 #define STEP_COUNT (sizeof steps / sizeof steps[0])
 
@@ -268,6 +295,7 @@ enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *
 
 void consult_close(struct consult_rfc *doc)
 {
+    rfc_grammar_fini(&doc->grammar);
     rfc_diff_fini(&doc->diff);
     free(doc->places);
     rfc_notes_fini(&doc->notes);

@@ -6,7 +6,15 @@
 
 struct json_t;
 
-enum mcp_tool { MCP_SEARCH, MCP_READ, MCP_INFO, MCP_REQUIREMENTS, MCP_DIFF, MCP_TOOL_COUNT };
+enum mcp_tool {
+    MCP_SEARCH,
+    MCP_READ,
+    MCP_INFO,
+    MCP_REQUIREMENTS,
+    MCP_DIFF,
+    MCP_GRAMMAR,
+    MCP_TOOL_COUNT
+};
 
 struct mcp_call {
     enum mcp_tool tool;
@@ -14,6 +22,7 @@ struct mcp_call {
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE];  /* clean; "": the whole RFC */
     char against[RFC_ANCHOR_SIZE]; /* clean; the place to compare with; "": the one in force */
+    char rule[RFC_ANCHOR_SIZE];    /* clean; "": all rules */
     uint32_t page;                 /* from 1 */
 };
 

@@ -108,6 +108,7 @@ enum option_kind {
     KIND_SIGNERS,    /* as sshsig_parse_signers takes them */
     KIND_SSH_KEY,    /* a file */
     KIND_REFERENCES, /* --flag alone means the normative ones */
+    KIND_RULE,       /* --flag alone means all rules */
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
@@ -118,6 +119,7 @@ enum option_kind {
 };
 
 #define OPTION_NO_KEY "none"
+#define OPTION_ALL_RULES "*"
 
 #define ON(ID) (1U << COMMAND_##ID)
 #define ON_ALL ((1U << COMMAND_COUNT) - 1U)
@@ -191,6 +193,8 @@ enum option_kind {
       "how many results, up to 100")                                                               \
     X(REQUIREMENTS, 0, "requirements", FLAG, NULL, "no", LINE, ON(READ),                           \
       "list its MUST, SHOULD and MAY")                                                             \
+    X(GRAMMAR, 0, "grammar", RULE, "[=RULE]", NULL, LINE, ON(READ),                                \
+      "print its ABNF, or a rule and what that needs")                                             \
     X(BIBTEX, 0, "bibtex", FLAG, NULL, "no", LINE, ON(INFO), "print an entry for BibTeX")          \
     X(EXCLUDE, 0, "exclude", GLOBS, "GLOB[,...]", NULL, LINE, ON(CHECK),                           \
       "skip these files and folders")                                                              \

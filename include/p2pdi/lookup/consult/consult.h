@@ -20,6 +20,7 @@
 #include "p2pdi/rfc/diff.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "p2pdi/rfc/findings.h"
+#include "p2pdi/rfc/grammar.h"
 
 #define CONSULT_BORROW_MAX ((uint64_t)8 << 20) /* of a text from a peer; no RFC has 2 MB */
 
@@ -108,6 +109,7 @@ enum consult_part {
     CONSULT_KEPT = 1 << 10,    /* the findings that this peer keeps; that reads no text */
     CONSULT_CHANGES = 1 << 11, /* info.changes, from the contents of the RFCs that replace it */
     CONSULT_DIFF = 1 << 12,    /* the answer to `question`; it reads the later RFCs */
+    CONSULT_GRAMMAR = 1 << 13, /* reads the RFCs that its rules come from */
     CONSULT_FINDINGS = CONSULT_SUCCESSORS | CONSULT_UPDATES
 };
 
@@ -119,11 +121,12 @@ enum consult_listing {
     CONSULT_NOT_ALLOWED
 };
 
-/* The caller sets rfc, and perhaps shown or question, and leaves the rest zero. */
+/* The caller sets rfc, and perhaps shown, question or grammar, and leaves the rest zero. */
 struct consult_rfc {
     uint32_t rfc;                 /* or the number of a draft (rfc/draft.h) */
     const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
     struct rfc_diff_question question;
+    struct rfc_grammar grammar; /* the caller says which rules; they are left out without a text */
 
     /*
      * Why there are no bytes. DI_NOT_FOUND: nobody who answers has a text that the signed list allows.

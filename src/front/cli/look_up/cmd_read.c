@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #define ARGUMENTS_SIZE 2048
+#define GRAMMAR_HINT "p2pdi read 5322 --grammar=addr-spec"
 
 struct reading {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
@@ -78,7 +79,8 @@ bool cmd_read_takes(int argc, char *const *argv)
 
 static bool opens_screen(const struct options *o, const struct events *e)
 {
-    return !options_flag(o, OPT_REQUIREMENTS) && cmd_read_has_terminal(e);
+    return !options_flag(o, OPT_REQUIREMENTS) && options_text(o, OPT_GRAMMAR) == NULL &&
+           cmd_read_has_terminal(e);
 }
 
 /* The words behind a file name its section. */
@@ -98,6 +100,7 @@ static enum cli_exit parse_draft(const struct options *o, struct events *e, stru
 static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
 {
     enum cli_exit code = CLI_EXIT_OK;
+    const bool is_grammar = options_text(o, OPT_GRAMMAR) != NULL;
     char why[192] = "an argument is missing";
     struct buf typed;
 
@@ -108,11 +111,15 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
     if (o->arg_count > 0)
         snprintf(why, sizeof(why), "'%.*s' is not the number of one RFC%s", shown(words), words.p,
                  drafts_missing(words));
-    if (o->arg_count > 0 && drafts_is_file(o->args[0]))
+    if (is_grammar && options_flag(o, OPT_REQUIREMENTS))
+        code = events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "give --grammar or --requirements",
+                           "read");
+    else if (o->arg_count > 0 && drafts_is_file(o->args[0]))
         code = parse_draft(o, e, words, &r->place);
     else if (o->arg_count == 0 ? !opens_screen(o, e)
                                : rfc_place_parse(words, &r->place) == RFC_PLACE_NONE)
-        code = events_fail(e, CLI_EXIT_USAGE, "p2pdi read 9111#4.2", why, "read");
+        code = events_fail(e, CLI_EXIT_USAGE, is_grammar ? GRAMMAR_HINT : "p2pdi read 9111#4.2",
+                           why, "read");
     buf_fini(&typed);
     return code;
 }
@@ -222,6 +229,45 @@ static enum cli_exit print_checklist(struct inquiry *in, struct consult_rfc *doc
 
     if (s != NULL && in->events->level != EVENTS_QUIET)
         (void)!consult_open(in->consult, CONSULT_FINDINGS, doc);
+    return code;
+}
+
+static enum cli_exit print_grammar(struct events *e, struct reading *r, const struct rfc_section *s,
+                                   const char *rule)
+{
+    struct rfc_grammar *g = &r->doc.grammar;
+    const bool is_all = strcmp(rule, OPTION_ALL_RULES) == 0;
+    char name[RFC_ANCHOR_SIZE], text[CONSULT_SENTENCE_SIZE];
+    struct buf event;
+
+    (void)text_clean(name, sizeof(name), slice_of(is_all ? "" : rule));
+    *g = (struct rfc_grammar){.rule = name, .within = s};
+
+    const enum di_err err = consult_open(r->inquiry->consult, CONSULT_GRAMMAR, &r->doc);
+
+    g->rule = NULL;
+    if (err == DI_CANCELLED)
+        return signals_exit_or(CLI_EXIT_OPEN);
+    if (err != DI_OK)
+        return events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "cannot collect the grammar");
+    if (g->abnf.len == 0)
+        return events_fail(e, CLI_EXIT_NOBODY,
+                           is_all ? "" : "--grammar without a name, which prints all rules", "",
+                           "%s%s has no rule %s", s != NULL && is_all ? "this section of " : "",
+                           rfc_name(r->doc.rfc).text, is_all ? "in ABNF" : name);
+    buf_init(&event, EVENTS_RESULT_MAX);
+    if (e->json)
+        format_event(&event, r, s, &g->abnf);
+
+    const enum cli_exit code = events_table(e, e->json ? &event : &g->abnf, true);
+
+    snprintf(text, sizeof(text), "these rules were not found: %.*s", (int)g->missing.len,
+             buf_bytes(&g->missing));
+    if (g->missing.len > 0)
+        events_gap(e, text);
+    if (!r->doc.notes.has_errata)
+        events_gap(e, "something may be missing: there is no whole errata.json");
+    buf_fini(&event);
     return code;
 }
 
@@ -358,6 +404,11 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
         return fail_to_find(e, t, number);
     if (opens_screen(o, e))
         return show(e, r);
+    if (options_text(o, OPT_GRAMMAR) != NULL && s == NULL && r->place.anchor[0] != '\0')
+        return events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "%s has no section %s",
+                           rfc_name(t->rfc).text, r->place.anchor);
+    if (options_text(o, OPT_GRAMMAR) != NULL)
+        return print_grammar(e, r, s, options_text(o, OPT_GRAMMAR));
     (void)!consult_open(r->inquiry->consult, CONSULT_NOTES,
                         &r->doc); /* the text is shown in any case */
 

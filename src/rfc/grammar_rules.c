@@ -1,0 +1,266 @@
+/*
+ * Reads rules line by line. It also takes the older notations: "|" for "/", ":=" for "=", and "#"
+ * for a list. Pure.
+ */
+#include "grammar_rules.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define DEPTH_MAX 32
+#define NAME_MAX_BYTES 80
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+struct scan {
+    struct buf *out;
+    struct grammar_rule rule;
+    char closers[DEPTH_MAX];
+    size_t depth, elements;
+    bool wants_element, is_in_prose, is_in_list;
+    size_t list_at, list_depth; /* of the element behind "#" */
+    uint32_t fewest, most;      /* of that list; most 0: any number */
+};
+
+struct slice grammar_name(const char *p)
+{
+    return (struct slice){p, strspn(p, LETTERS) > 0 ? strspn(p, LETTERS DIGITS "-") : 0};
+}
+
+void grammar_append_ascii(struct buf *out, const char *text)
+{
+    for (; *text != '\0'; text++)
+        buf_append(out, *text >= ' ' && *text <= '~' ? text : "?", 1);
+}
+
+/* Appends a part of the rule. Returns NULL if ABNF forbids a byte of it, else what follows it. */
+static const char *put(struct scan *s, const char *p, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (p[i] < ' ' || p[i] > '~')
+            return NULL;
+        s->rule.sum = s->rule.sum * 131 + (unsigned char)text_lower(p[i]);
+    }
+    buf_append(s->out, p, n);
+    return p + n;
+}
+
+/* Writes "1#x" out as ( x *( *WSP "," *WSP x ) ). */
+static void end_element(struct scan *s)
+{
+    s->wants_element = false;
+    s->elements++;
+    if (!s->is_in_list || s->depth != s->list_depth)
+        return;
+    const size_t len = s->out->len - s->list_at;
+    s->is_in_list = false;
+    buf_append_char(s->out, ' ');
+    if (s->fewest > 1)
+        buf_append_u64(s->out, s->fewest - 1);
+    buf_append_char(s->out, '*');
+    if (s->most > 0)
+        buf_append_u64(s->out, s->most - 1);
+    buf_printf(s->out, "( *%cWSP \",\" *%cWSP ", GRAMMAR_MARK, GRAMMAR_MARK);
+    if (buf_reserve(s->out, len) != NULL) /* so the bytes do not move while they are copied */
+        buf_append(s->out, buf_bytes(s->out) + s->list_at, len);
+    buf_append_str(s->out, s->fewest == 0 ? " ) ]" : " ) )");
+}
+
+static const char *read_repeat(struct scan *s, const char *p)
+{
+    const struct slice fewest = {p, strspn(p, DIGITS)};
+    const char sign = p[fewest.n];
+    if (sign != '*' && sign != '#')
+        return put(s, p, fewest.n);
+    const struct slice most = {p + fewest.n + 1, strspn(p + fewest.n + 1, DIGITS)};
+    if (sign == '*')
+        put(s, p, fewest.n + 1 + most.n);
+    else if (s->is_in_list)
+        return NULL;
+    else {
+        s->fewest = s->most = 0;
+        (void)text_parse_u32(fewest, UINT32_MAX, &s->fewest);
+        (void)text_parse_u32(most, UINT32_MAX, &s->most);
+        put(s, s->fewest == 0 ? "[ " : "( ", 2);
+        s->is_in_list = s->rule.has_list = true;
+        s->list_at = s->out->len;
+        s->list_depth = s->depth;
+    }
+    return most.p + most.n + strspn(most.p + most.n, " ");
+}
+
+/* Returns the length of "text", %s"text", %x41-5A or %d13.10; 0: it is none of these. */
+static size_t literal_length(const char *p)
+{
+    const char *at = p[0] == '%' && (p[1] == 's' || p[1] == 'i') ? p + 2 : p;
+    if (*at == '"')
+        return (at = strchr(at + 1, '"')) != NULL ? (size_t)(at + 1 - p) : 0;
+    if (*p != '%' || p[1] == '\0' || strchr("xdb", text_lower(p[1])) == NULL)
+        return 0;
+    const char *digits = text_lower(p[1]) == 'x' ? DIGITS "abcdefABCDEF" : DIGITS;
+    size_t n = 2 + strspn(p + 2, digits);
+    const char joint = p[n];
+    for (bool goes_on = joint == '.' || joint == '-'; goes_on && strspn(p + n + 1, digits) > 0;
+         goes_on = joint == '.' && p[n] == '.')
+        n += 1 + strspn(p + n + 1, digits);
+    return n > 2 ? n : 0;
+}
+
+/* A prose value may go on in the next line. */
+static const char *read_prose(struct scan *s, const char *p)
+{
+    size_t n = strcspn(p, ">");
+    for (; n + (s->is_in_prose ? 1 : 0) > 2 && strncmp(p + n - 2, "<\">", 3) == 0;
+         n = strcspn(p, ">")) { /* <any but <">> */
+        if (put(s, p, n - 2) == NULL)
+            return NULL;
+        put(s, "DQUOTE", strlen("DQUOTE"));
+        p += n + 1;
+    }
+    s->is_in_prose = p[n] == '\0';
+    p = put(s, p, s->is_in_prose ? n : n + 1);
+    if (!s->is_in_prose)
+        end_element(s);
+    return p;
+}
+
+static const char *read_element(struct scan *s, const char *p)
+{
+    if (s->out->len > 0 && strchr(" ([/", buf_bytes(s->out)[s->out->len - 1]) == NULL)
+        buf_append_char(s->out, ' ');
+    if (*p == '<' && s->elements == 0)
+        s->rule.prose = slice_of(p + 1);
+    if ((p = read_repeat(s, p)) == NULL)
+        return NULL;
+    s->wants_element = true;
+    if ((*p == '(' || *p == '[') && s->depth < DEPTH_MAX) {
+        s->closers[s->depth++] = *p == '(' ? ')' : ']';
+        return put(s, p, 1);
+    }
+    if (*p == '<')
+        return read_prose(s, p);
+    const size_t name = grammar_name(p).n, n = name > 0 ? name : literal_length(p);
+    if (name > 0)
+        buf_append_char(s->out, GRAMMAR_MARK);
+    s->rule.has_literal |= name == 0;
+    p = n > 0 && name <= NAME_MAX_BYTES ? put(s, p, n) : NULL;
+    end_element(s);
+    return p;
+}
+
+/* Is the rest of a line ABNF? */
+static bool read_line(struct scan *s, const char *p)
+{
+    while (p != NULL && *p != '\0') {
+        if (s->is_in_prose) {
+            p = read_prose(s, p);
+        } else if (*p == ' ') {
+            buf_append_char(s->out, *p++);
+        } else if (*p == ';') {
+            grammar_append_ascii(s->out, p);
+            break;
+        } else if ((*p == '/' || *p == '|') && !s->wants_element) {
+            s->wants_element = true;
+            put(s, "/", 1);
+            p++;
+        } else if (s->depth > 0 && *p == s->closers[s->depth - 1] && !s->wants_element) {
+            s->depth--;
+            p = put(s, p, 1);
+            end_element(s);
+        } else {
+            p = read_element(s, p);
+        }
+    }
+    return p != NULL;
+}
+
+/* Returns the "=" if a rule begins in that line, else NULL. It may stand in the next line. */
+static const char *find_sign(const struct rfc_text *t, size_t i)
+{
+    const struct rfc_line *l = &t->lines[i];
+    const struct slice name = grammar_name(l->text + l->indent);
+    const char *p = name.p + name.n;
+    if (name.n == 0 || name.n > NAME_MAX_BYTES || l->note != RFC_NOTE_NONE)
+        return NULL;
+    if (*p == '\0' && i + 1 < t->count)
+        p = l[1].text;
+    const char *sign = p + strspn(p, " ");
+    sign += strspn(sign, ":");
+    /* An example such as realm="x" has no blank. */
+    return *sign == '=' && (sign > p || sign[1] == ' ' || sign[1] == '/') ? sign : NULL;
+}
+
+static bool is_open(const struct scan *s)
+{
+    return s->wants_element || s->is_in_prose || s->depth > 0;
+}
+
+/* Reads the rule that begins in that line. Is it one? */
+static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, const char *sign)
+{
+    const struct rfc_line *head = &t->lines[first];
+    struct grammar_rule *r = &s->rule;
+    r->name = grammar_name(head->text + head->indent);
+    const bool is_below = r->name.p[r->name.n] == '\0';
+    const size_t column = (size_t)(sign - head[is_below ? 1 : 0].text);
+    r->end = first + (is_below ? 2 : 1);
+    r->adds = sign[1] == '/';
+    buf_printf(s->out, "%*s%s", (int)strspn(r->name.p + r->name.n, " "), "", r->adds ? "=/" : "=");
+    bool is_good = read_line(s, sign + (r->adds ? 2 : 1));
+    for (size_t i = r->end; is_good && i < t->count && find_sign(t, i) == NULL; i++) {
+        const struct rfc_line *l = &t->lines[i];
+        const char *p = l->text + l->indent;
+        /* Behind an empty line, a paragraph may be indented more than the name. */
+        const bool is_indented = l->indent > (i == r->end ? head->indent : column);
+        if (l->len == 0 || (*p == ';' && !is_indented))
+            continue;
+        if (!is_indented && !is_open(s) && *p != '/' && *p != '|')
+            break;
+        const struct scan before = *s;
+        const size_t len = s->out->len;
+        if (s->is_in_prose)
+            buf_append_char(s->out, ' ');
+        else
+            buf_printf(s->out, "\n%*s", l->indent > head->indent ? l->indent - head->indent : 1,
+                       "");
+        is_good = read_line(s, p);
+        if (!is_good && i > r->end && *p != '/' && *p != '|') { /* such as a figure's caption */
+            *s = before;
+            s->out->len = len;
+            is_good = true;
+            break;
+        }
+        r->end = i + 1;
+    }
+    r->len = s->out->len - r->at;
+    r->prose.n = s->elements == 1 ? r->prose.n : 0;
+    buf_append_char(s->out, '\0');
+    return is_good && !is_open(s);
+}
+
+enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out)
+{
+    buf_init(&out->bodies, SIZE_MAX / 2);
+    for (size_t i = 0; i < t->count; i++) {
+        if (rfc_text_is_cancelled(t, i))
+            return DI_CANCELLED;
+        const char *sign = find_sign(t, i);
+        struct scan s = {&out->bodies, {.line = i, .at = out->bodies.len}, .wants_element = true};
+        if (sign == NULL || !read_rule(&s, t, i, sign))
+            continue;
+        if (!ARRAY_ROOM(out->at, out->count, out->cap))
+            return DI_NOMEM;
+        s.rule.section = rfc_text_section_at(t, i);
+        out->at[out->count++] = s.rule;
+        out->end = out->at + out->count;
+    }
+    for (size_t first = 0, end = 0; first < out->count; first = end) {
+        while (end < out->count && out->at[end].section == out->at[first].section)
+            end++;
+        for (size_t i = first; i < end; i++)
+            out->at[i].neighbours = end - first;
+    }
+    return buf_status(&out->bodies);
+}
