@@ -130,7 +130,7 @@ static struct source *find_core(struct collection *c, struct slice name)
 static const char *find_word(const char *text, struct slice word)
 {
     for (struct slice at = {text, 0}; *at.p != '\0'; at.p += at.n > 0 ? at.n : 1)
-        if (at = grammar_name(at.p), slice_equal_nocase(at, word))
+        if (slice_equal_nocase(at = grammar_name(at.p), word))
             return at.p;
     return NULL;
 }
@@ -289,8 +289,7 @@ static void add_roots(struct collection *c, const struct rfc_grammar *g)
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
             is_found |= it != NULL && is_of(it, r);
         c->item_count = is_found ? c->item_count : 0;
-    } else if (has_word(t, SLICE("ABNF")) || has_word(t, SLICE("BNF")) ||
-               has_word(t, SLICE("Backus-Naur")) || has_word(t, SLICE("grammar"))) {
+    } else if (has_word(t, SLICE("ABNF")) || has_word(t, SLICE("BNF"))) {
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
             if ((g->within == NULL || is_within(r, g->within)) && is_surely_rule(c, r))
                 (void)resolve(c, c->sources, r->name);
@@ -301,10 +300,9 @@ static void add_roots(struct collection *c, const struct rfc_grammar *g)
 
 static void write_name(struct buf *out, const struct item *it)
 {
-    if (it == NULL)
-        return;
-    buf_append(out, it->same->name.p, it->same->name.n);
-    if (it->same->is_renamed)
+    if (it != NULL)
+        buf_append(out, it->same->name.p, it->same->name.n);
+    if (it != NULL && it->same->is_renamed)
         buf_printf(out, "-rfc%u", it->same->source->rfc);
 }
 
@@ -326,8 +324,7 @@ static void write_rule(struct collection *c, const struct item *it, const struct
     struct source *s = it->source;
     if (c->last == NULL || c->last->section != r->section) {
         buf_append_str(c->out, c->out->len > 0 ? "\n; " : "; ");
-        if (s->rfc != 0)
-            grammar_append_ascii(c->out, rfc_label(s->rfc).text);
+        grammar_append_ascii(c->out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
         buf_printf(c->out, "#%s ", r->section != NULL ? r->section->number : "");
         grammar_append_ascii(c->out, r->section != NULL ? r->section->title : "");
         buf_append_char(c->out, '\n');
@@ -359,8 +356,6 @@ static void write_item(struct collection *c, const struct item *it, struct buf *
     if (it->rule != NULL) {
         write_rule(c, it, it->rule);
     } else {
-        buf_append_str(c->out, c->last != NULL ? "\n" : "");
-        c->last = NULL;
         write_name(c->out, it);
         buf_append_str(c->out, " = <not found>\n");
         buf_append_str(missing, missing->len > 0 ? ", " : "");
@@ -374,23 +369,9 @@ static void write_item(struct collection *c, const struct item *it, struct buf *
                     write_rule(c, user, r);
 }
 
-/* The rule that was asked for stays first. The others are in the order of their texts. */
-static int by_place(const void *left, const void *right)
-{
-    const struct item *a = *(struct item *const *)left, *b = *(struct item *const *)right;
-    if ((a->rule == NULL) != (b->rule == NULL))
-        return a->rule == NULL ? 1 : -1;
-    if (a->source != b->source)
-        return a->source < b->source ? -1 : 1;
-    if (a->rule != b->rule)
-        return a->rule < b->rule ? -1 : 1;
-    return a < b ? -1 : 1;
-}
-
 static void write_remarks(struct collection *c, const struct rfc_grammar *g)
 {
-    const size_t len = c->out->len;
-    buf_append_char(c->out, '\n');
+    buf_append_str(c->out, "\n; End of the grammar\n");
     for (const struct source *s = c->sources; s < c->sources + c->source_count; s++) {
         const bool is_obsolete = s->notes->current.count > 0;
         bool is_used = false;
@@ -398,8 +379,7 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
             is_used |= it->source == s;
             if (it->source == s && it->rule == NULL && it->import != NULL &&
                 it->import->source->rfc != CORE_RFC)
-                buf_printf(c->out,
-                           "; %.*s is taken from RFC %u, since the text that uses it cites that\n",
+                buf_printf(c->out, "; %.*s is from RFC %u, judging by a citation\n",
                            (int)it->name.n, it->name.p, it->import->source->rfc);
         }
         if (s->text == NULL)
@@ -412,26 +392,21 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
     }
     if (g->missing.len > 0)
         buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing.len, buf_bytes(&g->missing));
-    if (c->out->len == len + 1) /* there is none */
-        c->out->len = len;
 }
 
+/* The rule that was asked for comes first. The others are in the order of their texts. */
 static void write_all(struct collection *c, struct rfc_grammar *g)
 {
-    const size_t first = g->rule != NULL && g->rule[0] != '\0' ? 1 : 0;
-    struct item **order = calloc(c->item_count, sizeof(struct item *));
-    size_t count = 0;
-    if (order == NULL) {
-        c->err = DI_NOMEM;
-        return;
-    }
-    for (struct item *it = c->items; it < c->items + c->item_count; it++)
-        if (it->same == it)
-            order[count++] = it;
-    qsort((void *)(order + first), count - first, sizeof(struct item *), by_place);
-    for (size_t i = 0; i < count; i++)
-        write_item(c, order[i], &g->missing);
-    free((void *)order);
+    const struct item *first = g->rule != NULL && g->rule[0] != '\0' ? c->items->same : NULL;
+    const struct item *end = c->items + c->item_count;
+    if (first != NULL)
+        write_item(c, first, &g->missing);
+    for (const struct source *s = c->sources; s < c->sources + c->source_count; s++)
+        for (size_t i = 0; i <= s->rules.count && may_work(c, c->item_count); i++)
+            for (const struct item *it = c->items; it < end; it++)
+                if (it->source == s && it->same == it && it != first &&
+                    it->rule == (i < s->rules.count ? &s->rules.at[i] : NULL))
+                    write_item(c, it, &g->missing);
     write_remarks(c, g);
 }
 
@@ -448,13 +423,11 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
     c->out = &g->abnf;
     c->sources[c->source_count++] = (struct source){t->rfc, t, notes, .preferred = g->within};
     prepare(c, c->sources);
-    if (c->err == DI_OK)
-        add_roots(c, g);
+    add_roots(c, g);
     close_over(c);
     if (c->err == DI_OK && c->item_count > 0)
         write_all(c, g);
-    enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
-    err = err != DI_OK ? err : buf_status(&g->missing);
+    const enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
     for (struct source *s = c->sources; s < c->sources + c->source_count; s++) {
         free(s->places);
         free(s->rules.at);
@@ -463,7 +436,7 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
         rfc_text_free(s->own_text);
     }
     free(c);
-    return err;
+    return err != DI_OK ? err : buf_status(&g->missing);
 }
 
 void rfc_grammar_fini(struct rfc_grammar *g)

@@ -56,10 +56,7 @@ static void end_element(struct scan *s)
         return;
     const size_t len = s->out->len - s->list_at;
     s->is_in_list = false;
-    buf_append_char(s->out, ' ');
-    if (s->fewest > 1)
-        buf_append_u64(s->out, s->fewest - 1);
-    buf_append_char(s->out, '*');
+    buf_printf(s->out, " %.0u*", s->fewest > 1 ? s->fewest - 1 : 0);
     if (s->most > 0)
         buf_append_u64(s->out, s->most - 1);
     buf_printf(s->out, "( *%cWSP \",\" *%cWSP ", GRAMMAR_MARK, GRAMMAR_MARK);
@@ -75,14 +72,13 @@ static const char *read_repeat(struct scan *s, const char *p)
     if (sign != '*' && sign != '#')
         return put(s, p, fewest.n);
     const struct slice most = {p + fewest.n + 1, strspn(p + fewest.n + 1, DIGITS)};
-    if (sign == '*')
-        put(s, p, fewest.n + 1 + most.n);
-    else if (s->is_in_list)
+    if (sign == '#' && s->is_in_list)
         return NULL;
-    else {
-        s->fewest = s->most = 0;
-        (void)text_parse_u32(fewest, UINT32_MAX, &s->fewest);
-        (void)text_parse_u32(most, UINT32_MAX, &s->most);
+    if (sign == '*') {
+        put(s, p, fewest.n + 1 + most.n);
+    } else {
+        s->fewest = text_parse_u32(fewest, UINT32_MAX, &s->fewest) ? s->fewest : 0;
+        s->most = text_parse_u32(most, UINT32_MAX, &s->most) ? s->most : 0;
         put(s, s->fewest == 0 ? "[ " : "( ", 2);
         s->is_in_list = s->rule.has_list = true;
         s->list_at = s->out->len;

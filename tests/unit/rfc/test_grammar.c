@@ -94,7 +94,7 @@ TEST(names_lead_to_their_rules)
         {"   drop = <oil, see RFC 200>\n", "drop", "oil = 1*drop-rfc200\ndrop-rfc200 = ", NULL},
         {"   oil = <oil except x, see RFC 200>\n", "oil", "oil = <oil except", "drop"},
         {"   a = oil\n\n   RFC 300 is old.\n   Take oil from RFC 200.\n", "a",
-         "; oil is taken from RFC 200", "wrong"},
+         "; oil is from RFC 200", "wrong"},
         {"   oil =/ \"x\" ; RFC 200\n", "oil", "oil = 1*drop\n\n; #1 Wicks\noil =/ \"x\"", NULL},
         {"   a = loop ; RFC 200\n", "a", "loop = <loop, see RFC 200>\n", NULL},
         {"   a = b ; RFC 400\n", "a", "; RFC 400 could not be read\n; Not found: b\n", NULL},
@@ -111,7 +111,8 @@ TEST(a_section_gives_its_own_rules_and_what_they_need)
     assert_int_equal(collect("   a = \"a\"\n   b = \"b\"\n   c = \"x\"\n\n2.  Oil\n\n   c = b\n",
                              NULL, "2", &(struct rfc_notes){0}, &seen),
                      DI_OK);
-    assert_string_equal(buf_bytes(&seen), "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n");
+    assert_string_equal(buf_bytes(&seen),
+                        "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n\n; End of the grammar\n");
     buf_fini(&seen);
 }
 

@@ -232,9 +232,9 @@ static enum cli_exit print_checklist(struct inquiry *in, struct consult_rfc *doc
     return code;
 }
 
-static enum cli_exit print_grammar(struct events *e, struct reading *r, const struct rfc_section *s,
-                                   const char *rule)
+static enum cli_exit print_grammar(struct events *e, struct reading *r, const struct rfc_section *s)
 {
+    const char *rule = options_text(r->inquiry->where->options, OPT_GRAMMAR);
     struct rfc_grammar *g = &r->doc.grammar;
     const bool is_all = strcmp(rule, OPTION_ALL_RULES) == 0;
     char name[RFC_ANCHOR_SIZE], text[CONSULT_SENTENCE_SIZE];
@@ -261,8 +261,7 @@ static enum cli_exit print_grammar(struct events *e, struct reading *r, const st
 
     const enum cli_exit code = events_table(e, e->json ? &event : &g->abnf, true);
 
-    snprintf(text, sizeof(text), "these rules were not found: %.*s", (int)g->missing.len,
-             buf_bytes(&g->missing));
+    snprintf(text, sizeof(text), "not found: %.*s", (int)g->missing.len, buf_bytes(&g->missing));
     if (g->missing.len > 0)
         events_gap(e, text);
     if (!r->doc.notes.has_errata)
@@ -404,11 +403,11 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
         return fail_to_find(e, t, number);
     if (opens_screen(o, e))
         return show(e, r);
-    if (options_text(o, OPT_GRAMMAR) != NULL && s == NULL && r->place.anchor[0] != '\0')
-        return events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "%s has no section %s",
-                           rfc_name(t->rfc).text, r->place.anchor);
     if (options_text(o, OPT_GRAMMAR) != NULL)
-        return print_grammar(e, r, s, options_text(o, OPT_GRAMMAR));
+        return s != NULL || r->place.anchor[0] == '\0'
+                   ? print_grammar(e, r, s)
+                   : events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "no section %s",
+                                 r->place.anchor);
     (void)!consult_open(r->inquiry->consult, CONSULT_NOTES,
                         &r->doc); /* the text is shown in any case */
 
