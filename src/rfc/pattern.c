@@ -73,17 +73,108 @@ static bool skip_title(struct slice *pattern)
     return true;
 }
 
+static bool selects_numbers(struct slice *pattern, uint32_t rfc, bool *inside)
+{
+    return !skip_title(pattern) &&
+           (is_comparison(*pattern, rfc, inside) || is_of_numbers(*pattern, rfc, inside));
+}
+
 bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
 {
     bool inside = false;
 
-    if (!skip_title(&pattern) &&
-        (is_comparison(pattern, rfc, &inside) || is_of_numbers(pattern, rfc, &inside)))
+    if (selects_numbers(&pattern, rfc, &inside))
         return inside;
     for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern))
         if (!has_word(title, word))
             return false;
     return true;
+}
+
+static bool is_letter(char c)
+{
+    return (text_lower(c) >= 'a' && text_lower(c) <= 'z') || (unsigned char)c >= 0x80;
+}
+
+/* A word ends where letters meet digits, or either meets another character. */
+static bool are_joined(char a, char b)
+{
+    return is_letter(a) ? is_letter(b) : text_is_digit(a) && text_is_digit(b);
+}
+
+static enum pattern_grade grade_word(const char *title, struct slice word)
+{
+    enum pattern_grade best = PATTERN_WITHIN;
+
+    for (const char *at = title; *at != '\0'; at++) {
+        if (strncasecmp(at, word.p, word.n) != 0 || (at > title && are_joined(at[-1], *at)))
+            continue;
+        const char *last = at + word.n - 1;
+        last += last[1] == 's' ? 1 : 0;
+        if (!are_joined(*last, last[1]))
+            return PATTERN_WHOLE;
+        best = PATTERN_BEGINS;
+    }
+    return best;
+}
+
+enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title)
+{
+    enum pattern_grade worst = PATTERN_WHOLE;
+    bool inside = false;
+
+    if (selects_numbers(&pattern, rfc, &inside))
+        return worst;
+    for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern)) {
+        if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
+            continue;
+        const enum pattern_grade grade = grade_word(title, word);
+        worst = grade > worst ? grade : worst;
+    }
+    return worst;
+}
+
+/* Takes the next run of letters; it is empty at the end. */
+static struct slice next_letters(struct slice *rest)
+{
+    struct slice word = {rest->p, 0};
+
+    for (; rest->n > 0 && (word.n == 0 || is_letter(*rest->p)); rest->p++, rest->n--)
+        word = is_letter(*rest->p) ? (struct slice){word.p, word.n + 1}
+                                   : (struct slice){rest->p + 1, 0};
+    return word;
+}
+
+/* Each typed word is a word of the name, or begins with an initial. One is more than an initial. */
+static bool is_called(struct slice typed, struct slice author)
+{
+    bool has_surname = false;
+
+    for (struct slice word = next_letters(&typed); word.n > 0; word = next_letters(&typed)) {
+        struct slice rest = author;
+        bool is_found = false;
+
+        for (struct slice part = next_letters(&rest); part.n > 0; part = next_letters(&rest)) {
+            const bool fits =
+                slice_equal_nocase(part, (struct slice){word.p, part.n == 1 ? 1 : word.n});
+            has_surname |= fits && part.n > 1;
+            is_found |= fits;
+        }
+        if (!is_found)
+            return false;
+    }
+    return has_surname;
+}
+
+bool pattern_is_author(struct slice name, const char *authors)
+{
+    for (struct slice rest = slice_of(authors); rest.p != NULL;) {
+        const struct slice author = slice_trim(slice_split(rest, ',', &rest));
+
+        if (!slice_equal(author, SLICE("Ed.")) && is_called(name, author))
+            return true;
+    }
+    return false;
 }
 
 struct slice pattern_of_command(struct slice typed)

@@ -6,7 +6,6 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/rfc/pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -166,7 +165,11 @@ static int by_document(const void *a, const void *b)
 {
     const struct rfc_entry *x = &((const struct index_row *)a)->entry;
     const struct rfc_entry *y = &((const struct index_row *)b)->entry;
+    const int worse =
+        (int)((const struct index_row *)a)->grade - (int)((const struct index_row *)b)->grade;
 
+    if (worse != 0)
+        return worse;
     if (x->rfc != y->rfc)
         return x->rfc < y->rfc ? -1 : 1;
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
@@ -175,6 +178,24 @@ static int by_document(const void *a, const void *b)
     if (x->own != y->own)
         return x->own ? -1 : 1;
     return addr_compare(&x->holder, &y->holder);
+}
+
+size_t index_table_grade(struct index_table *t, struct slice words)
+{
+    size_t dropped = 0;
+
+    for (size_t i = 0; i < t->count; i++)
+        t->rows[i].grade = pattern_grade(words, t->rows[i].entry.rfc, t->rows[i].title);
+    if (output_columns() == 0 || t->count == 0)
+        return 0;
+    qsort(t->rows, t->count, sizeof(t->rows[0]), by_document);
+    for (; t->rows[t->count - 1].grade != t->rows[0].grade; t->count--) {
+        struct index_row *last = &t->rows[t->count - 1];
+
+        dropped += last->entry.rfc != last[-1].entry.rfc ? 1 : 0;
+        free(last->title);
+    }
+    return dropped;
 }
 
 /* Appends the id of a holder, or its address if it is not in the list of peers. */

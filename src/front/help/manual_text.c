@@ -60,6 +60,9 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_CURRENT] = "Leaves obsolete RFCs out of the results.",
     [OPT_LIMIT] = "Sets how many results are printed, up to 100. Without this option a terminal "
                   "gets only those that fit its screen.",
+    [OPT_AUTHOR] = "Lists only the RFCs of this author, such as `Postel` or `'Jon Postel'`. "
+                   "Of a first name only the initial counts.",
+    [OPT_SINCE] = "Lists only the RFCs of this year or a later one.",
     [OPT_REQUIREMENTS] = "Prints only the sentences with a key word of BCP 14 in capitals, such as "
                          "MUST, as a checklist in Markdown.",
     [OPT_GRAMMAR] = "Prints the grammar of the RFC or section as ABNF, or only the rule `RULE`. "

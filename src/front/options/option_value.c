@@ -234,6 +234,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_WEB] = "local, all or off",
         [KIND_REFERENCES] = "normative or all",
         [KIND_RULE] = "the name of a rule",
+        [KIND_NAME] = "a name such as Postel",
+        [KIND_YEAR] = "a year such as 2020",
         [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
         [KIND_INVITATION] = "HOST:PORT/CODE",
         [KIND_COMPRESS] = "auto, always or never",
@@ -263,6 +265,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return is_number(text, 1, SEARCH_LIMIT_MAX);
     case KIND_PORT:
         return is_number(text, 0, 0) || is_number(text, 1024, UINT16_MAX);
+    case KIND_YEAR:
+        return is_number(text, 1000, 9999);
     case KIND_SEED:
         return is_number(text, 0, UINT64_MAX);
     case KIND_RATE:

@@ -2,7 +2,7 @@
  * Finds out who holds which documents, for `ls`. Run by the thread that asks, which waits for the
  * threads "ask N".
  */
-#include "consult_impl.h"
+#include "consult_authors.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
@@ -41,6 +41,7 @@ struct survey {
         bool has_answered;
     } * asked; /* for each peer; set by the thread that asks it */
     bool has_own;
+    struct number_set of_author;
 
     struct lock lock;          /* guards all below */
     struct offers all, single; /* from indexes, and from answers for single documents */
@@ -248,6 +249,9 @@ static bool visit_all(struct survey *s, struct consult_holders *h, struct number
     for (size_t i = 0; i < s->all.count && !s->lacks_memory; i++) {
         struct rfc_entry e = s->all.at[i].entry;
         char title[RFC_TITLE_SIZE];
+        if ((h->author != NULL && !number_set_has(&s->of_author, e.rfc)) ||
+            briefs_get(&h->briefs, e.rfc).year < h->since)
+            continue;
         const bool is_known = c->is_trusting && consult_find_title(c, e.rfc, title);
         if (is_known)
             e.title = title;
@@ -258,6 +262,25 @@ static bool visit_all(struct survey *s, struct consult_holders *h, struct number
         s->lacks_memory = !h->visit(h->arg, &e);
     }
     return has_loose_title;
+}
+
+/* --since needs the years before the offers are visited. */
+static enum di_err find_years(struct survey *s, struct consult_holders *h)
+{
+    struct number_set rfcs = {0};
+    size_t undated = 0;
+    enum di_err err = DI_OK;
+    for (size_t i = 0; i < s->all.count; i++)
+        (void)number_set_add(&rfcs, s->all.at[i].entry.rfc);
+    if (rfcs.count > 0)
+        err = consult_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+    for (size_t i = 0; i < rfcs.count; i++)
+        undated += briefs_get(&h->briefs, rfcs.at[i]).year == 0 ? 1 : 0;
+    if (undated > 0)
+        consult_say(&h->gaps, "RFCs that are left out since their year is not known: %zu", undated);
+    s->lacks_memory |= rfcs.failed;
+    number_set_fini(&rfcs);
+    return err;
 }
 
 enum di_err consult_holders(struct consult *c, struct consult_holders *h)
@@ -273,8 +296,12 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     enum di_err err = has_peers ? ask_peers(&s) : DI_OK;
     for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && err == DI_OK; which++)
         err = add_library(&s, &c->libraries[which]);
+    if (err == DI_OK && h->author != NULL)
+        err = consult_find_author(c, h->author, &s.of_author, &h->gaps);
+    if (err == DI_OK && h->since != 0)
+        err = find_years(&s, h);
     const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);
-    if (rfcs.count > 0) /* the list is shown also without them */
+    if (rfcs.count > 0 && h->since == 0) /* the list is shown also without them */
         (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
     if (has_loose_title && !h->briefs.is_unchecked)
@@ -283,6 +310,7 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     h->has_own = s.has_own;
     name_silent(&s, h);
     number_set_fini(&rfcs);
+    number_set_fini(&s.of_author);
     number_set_fini(&s.offered);
     offers_fini(&s.all);
     offers_fini(&s.single);

@@ -78,3 +78,30 @@ TEST(a_pattern_that_looks_like_numbers_is_explained)
     assert_false(pattern_explain(slice_of("8609"), why));
     assert_false(pattern_explain(slice_of("title 8609 lan"), why));
 }
+
+TEST(whole_words_fit_best)
+{
+    static const struct {
+        const char *pattern, *title;
+        enum pattern_grade grade;
+    } rows[] = {
+        {"nat", "Native (NAT64)", PATTERN_WHOLE}, {"NAT", "Two NATs", PATTERN_WHOLE},
+        {"NAT", "Native", PATTERN_BEGINS},        {"nat of", "Coordination of", PATTERN_WITHIN},
+        {"nat*", "Coordination", PATTERN_WHOLE},  {"title 80", "IEEE 802", PATTERN_BEGINS},
+        {"1-9", "Jars", PATTERN_WHOLE},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+        assert_int_equal(pattern_grade(slice_of(rows[i].pattern), 1, rows[i].title), rows[i].grade);
+}
+
+TEST(an_author_is_known_by_surname_and_initial)
+{
+    static const char authors[] = "A. Bird, Ed., M. O'Finch-Lark";
+    static const char *const names[] = {"bird", "Anne Bird", "Bird, A.", "O'Finch", "M. Lark"};
+    static const char *const others[] = {"Bir", "Mary Bird", "Anne", "Ed", "A.", "", "Bird Lark"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        assert_true(pattern_is_author(slice_of(names[i]), authors));
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+        assert_false(pattern_is_author(slice_of(others[i]), authors));
+}

@@ -11,6 +11,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/lookup/answer/briefs.h"
 #include "p2pdi/peer/peer.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,6 +34,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
 struct index_row {
     struct rfc_entry entry;
     char *title; /* owned; entry.title points to it */
+    enum pattern_grade grade;
 };
 
 /* Begin with only pattern set. */
@@ -47,6 +49,11 @@ void index_table_fini(struct index_table *t);
 /* Add a row. Visitors; arg is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
 bool index_table_add_row(void *arg, const struct wire_index_row *row);
+/*
+ * Lets the titles that fit these words best come first. On a terminal it drops the others, and returns
+ * how many documents those are.
+ */
+size_t index_table_grade(struct index_table *t, struct slice words);
 /*
  * Sorts, and returns how many different documents there are. The text has a line for each version
  * of a document, with the ids of its holders, or their addresses if peers does not have them; it is

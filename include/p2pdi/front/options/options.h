@@ -109,6 +109,8 @@ enum option_kind {
     KIND_SSH_KEY,    /* a file */
     KIND_REFERENCES, /* --flag alone means the normative ones */
     KIND_RULE,       /* --flag alone means all rules */
+    KIND_NAME,       /* of a person */
+    KIND_YEAR,
     KIND_TASK,
     KIND_INVITATION, /* HOST:PORT/CODE; the command checks it */
     KIND_COMPRESS,
@@ -191,6 +193,8 @@ enum option_kind {
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
     X(LIMIT, 'n', "limit", RESULTS, "N", "10", ANYWHERE, ON(SEARCH),                               \
       "how many results, up to 100")                                                               \
+    X(AUTHOR, 0, "author", NAME, "NAME", NULL, LINE, ON(LS), "only the RFCs of this author")       \
+    X(SINCE, 0, "since", YEAR, "YEAR", NULL, LINE, ON(LS), "only the RFCs of this year or later")  \
     X(REQUIREMENTS, 0, "requirements", FLAG, NULL, "no", LINE, ON(READ),                           \
       "list its MUST, SHOULD and MAY")                                                             \
     X(GRAMMAR, 0, "grammar", RULE, "[=RULE]", NULL, LINE, ON(READ),                                \

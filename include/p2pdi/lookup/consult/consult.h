@@ -172,9 +172,15 @@ enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, cons
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
                            struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/* The caller sets the first three, and leaves the rest zero. */
+/* Adds the RFCs of an author (rfc/pattern.h). It adds to gaps, which may be those of the briefs. */
+enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
+                           struct consult_gaps *gaps) DI_MUST_CHECK;
+
+/* The caller sets the first five, and leaves the rest zero. */
 struct consult_holders {
     struct slice pattern; /* rfc/pattern.h; empty: all documents */
+    const char *author;   /* NULL: any */
+    unsigned since;       /* the earliest year; 0: any */
     bool (*visit)(void *arg, const struct rfc_entry *e);
     void *arg;
 

@@ -109,16 +109,25 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
     buf_init(&out, EVENTS_RESULT_MAX);
     l->table.briefs = e->json || l->holders.briefs.count > 0 ? &l->holders.briefs : NULL;
 
+    const size_t dropped = e->json ? 0 : index_table_grade(&l->table, l->holders.pattern);
     const size_t documents = index_table_format(&l->table, &in->peers, e, &out);
     const enum cli_exit code = events_table(e, &out, !l->table.failed && !in->peers.failed);
 
     buf_fini(&out);
+    if (code == CLI_EXIT_OK && dropped > 0)
+        events_say(
+            e, "%zu more with these letters in a longer word; a `*` in the word lists them, too",
+            dropped);
     if (code == CLI_EXIT_OK && documents > 0 && has_words(l->holders.pattern) && !e->json)
         events_say(e, "ls looks only at titles; `p2pdi search` also looks into the texts");
     if (code != CLI_EXIT_OK || documents > 0)
         return code;
     if (inquiry_tell_absent(in, l->holders.pattern))
         return CLI_EXIT_NOBODY;
+    if ((l->holders.author != NULL || l->holders.since != 0) &&
+        (l->holders.has_own || in->peers.count > l->holders.silent))
+        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi ls without --author and --since", "",
+                           "no RFC fits");
     return l->is_alone ? fail_alone(in, l) : fail_among_peers(in, l);
 }
 
@@ -159,6 +168,8 @@ enum cli_exit cmd_ls(struct where *w, struct events *e)
         buf_append_u64(&text, cited);
     }
     l.holders.pattern = pattern_of_command((struct slice){buf_bytes(&text), text.len});
+    l.holders.author = options_text(o, OPT_AUTHOR);
+    l.holders.since = (unsigned)options_number(o, OPT_SINCE);
     l.table.failed = buf_status(&text) != DI_OK;
     if (o->arg_count == 1 && l.holders.pattern.n == 0 && typed_is(slice_of(o->args[0]), "all"))
         events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");

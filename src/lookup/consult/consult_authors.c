@@ -1,0 +1,94 @@
+/* Finds the RFCs of an author. Run by the thread that asks. */
+#include "consult_authors.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/companion/kind.h"
+#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
+
+#define INDEX_US (60 * CLOCK_US_PER_S)
+
+struct author_question {
+    struct consult_round round;
+    const struct others *others;
+    const char *name;
+    struct number_set *rfcs;
+    bool has_index;
+};
+
+static bool add_if_author(void *arg, const struct rfc_card *card)
+{
+    const struct author_question *q = arg;
+    if (pattern_is_author(slice_of(q->name), card->authors))
+        (void)number_set_add(q->rfcs, card->rfc);
+    return true;
+}
+
+static bool add_number(void *all, const struct card_brief *card)
+{
+    (void)number_set_add(all, card->rfc);
+    return true;
+}
+
+static enum di_err ask_cards(struct consult *c, void *arg)
+{
+    struct author_question *q = arg;
+    struct cards *cards = c->at->from.cards;
+    struct number_set all = {0};
+    struct rfc_card card;
+    if (cards == NULL)
+        return DI_OK;
+    cards_hold(cards, true);
+    cards_each(cards, 1, RFC_NUMBER_MAX, add_number, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (cards_get(cards, all.at[i], &card))
+            (void)add_if_author(q, &card);
+    cards_hold(cards, false);
+    q->has_index = consult_has_index(c->at);
+    q->rfcs->failed |= all.failed;
+    c->lacks->has_loose_facts |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
+    number_set_fini(&all);
+    return DI_OK;
+}
+
+/* Takes the whole rfc-index.txt: every version of a peer sends that, and the name stays here. */
+static void ask_peers(void *arg, size_t unused)
+{
+    struct author_question *q = arg;
+    (void)unused;
+    for (size_t i = 0; i < q->others->count && !q->has_index; i++) {
+        const struct other *p = &q->others->at[i];
+        struct buf file;
+        buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
+        q->has_index = p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
+                       asker_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
+                                       clock_mono_us() + INDEX_US, &file) == DI_OK;
+        if (q->has_index)
+            (void)rfc_index_txt_read((struct slice){buf_bytes(&file), file.len}, clock_wall_s(),
+                                     add_if_author, q);
+        buf_fini(&file);
+    }
+}
+
+enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out,
+                                struct consult_gaps *gaps)
+{
+    struct author_question q = {
+        .round.asking = {.count = 1, .ask = ask_peers}, .name = name, .rfcs = out};
+    consult_turn_to_index(c, CARDS_INDEX);
+    enum di_err err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
+    if (err == DI_OK && !q.has_index && (q.others = consult_others(c, CONSULT_NEEDED)) != NULL) {
+        err = consult_run_round(c, &q.round);
+        c->lacks->has_loose_facts |= c->is_trusting && q.has_index;
+    }
+    if (!q.has_index)
+        consult_say(gaps, "without an rfc-index.txt, only the texts here tell their authors");
+    return err == DI_OK && out->failed ? DI_NOMEM : err;
+}
+
+enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
+                           struct consult_gaps *gaps)
+{
+    consult_begin(c, gaps);
+    return consult_end(c, gaps, consult_find_author(c, name, out, gaps));
+}

@@ -1,0 +1,53 @@
+#!/bin/bash
+# `ls` and the lists of the pages: whole words first, --author and --since. Also on an empty machine, and with --trust.
+# shellcheck source=tests/integration/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/integration/lib_web.sh
+. "$(dirname "$0")/lib_web.sh"
+# shellcheck source=tests/integration/signed.sh
+. "$(dirname "$0")/signed.sh"
+export XDG_STATE_HOME=$work/home XDG_CONFIG_HOME=$work/home
+
+mkdir full.rfcs empty
+printf '%s\n\n' '(CREATED ON: 01/02/2020.)' >full.rfcs/rfc-index.txt
+while IFS='|' read -r number title authors year; do
+    printf '%s\n' 'Network Working Group                    A. Bird' "Request for Comments: $number" \
+        "Category: Informational                June $year" '' '' "       $title" '' '1.  Jars' >"full.rfcs/rfc$number.txt"
+    printf '%s %s. %s. June %s. (Format: TXT) (Status: INFORMATIONAL) (DOI: x)\n\n' \
+        "$number" "$title" "$authors" "$year" >>full.rfcs/rfc-index.txt
+done <<'END'
+8601|Coordination of Jars|A. Bird, M. Finch|1999
+8602|Native Jars|M. Finchley|2005
+8603|NAT for Jars|M. Finch, Ed., A. Bird|2010
+8604|Labels|B. Finch|2020
+END
+
+lists() { # NUMBERS ARGUMENT...
+    expect 0 list ls "${@:2}"
+    [[ $(grep -oE '\b860[0-9]\b' list.log | xargs) == "$1" ]] || fail "ls ${*:2} does not list $1: $(<list.log)"
+}
+asks() { # ARGUMENT...: where the answers come from
+    lists '8603 8602 8601' NAT "$@"
+    lists '8601 8602 8603' NAT --json "$@"
+    lists '8601 8603 8604' --author finch "$@"
+    lists '8603 8604' --since 2010 "$@"
+    lists 8603 jars --author 'Mary Finch' --since 2000 "$@"
+    expect 4 none ls --author Nobody "$@"
+    has none.err 'no RFC fits'
+}
+asks --share full.rfcs
+expect 2 year ls --since 99 --share full.rfcs
+if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseudo-terminal
+    script -qec "stty cols 80; '$P2PDI' ls NAT --share full.rfcs" /dev/null </dev/null >screen.log
+    has screen.log 'NAT for Jars' '2 more'
+    has_not screen.log Native
+fi
+
+signer librarian
+sign full.rfcs
+start_rs rs
+start_peer full
+offer full 4
+asks --share empty --rs "$rs"
+asks --share empty --rs "$rs" --trust "$signer"
+has_not list.err unchecked
