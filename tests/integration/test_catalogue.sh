@@ -51,3 +51,13 @@ offer full 4
 asks --share empty --rs "$rs"
 asks --share empty --rs "$rs" --trust "$signer"
 has_not list.err unchecked
+
+shows "http://$at/list?title=NAT&author=&since=" 'NAT for Jars'
+has page '2 more'
+has_not page Native
+shows "http://$at/list?title=*nat*&author=Finch&since=1999&from=8603" '2 to 2 of 2 RFCs'
+has page 'href="list?from=8601&amp;since=1999&amp;title=%2Anat%2A&amp;author=Finch"'
+shows "http://$at/list?since=2011" '1 to 1 of 1 RFC'
+shows "http://$at/list?author=%22%3E%3Cscript%3E" 'There is none'
+has_not page '<script>'
+answers 400 "http://$at/list?since=soon"

@@ -81,7 +81,7 @@ has_not page Unchecked
 
 # A series lists all its RFCs and no other, also at a peer without a search index.
 shows "$a/search?q=bcp+14" 'href="read/8602"'
-has page 'RFC 8605: Grit' 'tag obsolete'
+has page '<h1>BCP 14</h1>' '>Grit</a>' 'tag obsolete'
 has_not page read/8601
 shows "$a/search?q=bcp+14&current=1" 'href="read/8602"'
 has_not page read/8605
@@ -89,7 +89,7 @@ cp -r a.rfcs alone.rfcs
 first_rs=$rs
 start_rs other
 start_peer alone --search=no
-shows "$at/search?q=bcp14" '<a href="read/8602">RFC 8602: Seeds</a>'
+shows "$at/search?q=bcp14" '<a href="read/8602">Seeds</a>'
 has_not page read/8601
 rs=$first_rs
 

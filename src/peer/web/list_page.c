@@ -1,10 +1,11 @@
-/* The front page, and the lists by number, year and status. The threads of web.c. */
+/* The front page, and the lists by number, year, status, title, author and series. The threads of web.c. */
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/rfc/pattern.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,9 +23,11 @@ struct shelf {
         uint32_t rfc;
         unsigned year;
         enum rfc_status status;
+        enum pattern_grade grade;
         bool is_obsolete, is_here;
     } * books;
     size_t count, here;
+    size_t dropped; /* their titles fit worse */
     struct consult_gaps gaps;
 };
 
@@ -139,16 +142,45 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
     html_put(out, "</span></li>\n");
 }
 
+static void put_parameter(struct buf *out, const char *name, const char *value)
+{
+    if (value[0] == '\0')
+        return;
+    html_put(out, "&amp;%s=", name);
+    html_url_part(out, slice_of(value));
+}
+
 /* Writes the start of a link to a list, without the end of its href. */
 static void begin_list_link(struct buf *out, const struct visit *list)
 {
     html_put(out, "<a href=\"list?from=%u", list->first);
     if (list->year != 0)
         html_put(out, "&amp;year=%u", list->year);
-    if (list->has_status) {
-        html_put(out, "&amp;status=");
-        html_url_part(out, slice_of(rfc_status_text(list->status)));
-    }
+    if (list->since != 0)
+        html_put(out, "&amp;since=%u", list->since);
+    put_parameter(out, "status", list->has_status ? rfc_status_text(list->status) : "");
+    put_parameter(out, "title", list->title);
+    put_parameter(out, "author", list->author);
+}
+
+static void put_filter(struct buf *out, const struct visit *v)
+{
+    char since[16];
+    (void)snprintf(since, sizeof since, "%.0u", v->since);
+    html_put(
+        out,
+        "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
+        "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
+        "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
+        "<input name=\"since\" value=\"%s\" aria-label=\"Since the year\" placeholder=\"Since\" "
+        "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
+        v->title, v->author, since);
+    if (v->year != 0)
+        html_put(out, "<input type=\"hidden\" name=\"year\" value=\"%u\">", v->year);
+    if (v->has_status)
+        html_put(out, "<input type=\"hidden\" name=\"status\" value=\"%s\">",
+                 rfc_status_text(v->status));
+    html_put(out, "<button>List</button></form>\n");
 }
 
 /* ---- the front page -------------------------------------------------------------------------- */
@@ -226,6 +258,8 @@ static void put_front(struct buf *out, const struct page_source *from, const str
         for (size_t i = 1; i <= s->count && i <= NEWEST; i++)
             put_book(out, from, &s->books[s->count - i]);
         html_put(out, "</ol>\n");
+        html_put(out, "<h2>By title or author</h2>\n");
+        put_filter(out, &(struct visit){0});
         put_numbers(out, s);
         put_choices(out, s);
     }
@@ -269,7 +303,9 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
                    v->has_status ? rfc_status_text(v->status) : "");
     const struct site_page page = {.title = title, .root = "./"};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">", title);
+    html_put(out, "<main id=\"main\"><h1>%s</h1>\n", title);
+    put_filter(out, v);
+    html_put(out, "<p class=\"faint\">");
     if (first < end) {
         html_put(out, "%zu to %zu of ", first + 1, end);
         site_count(out, s->count, "RFC");
@@ -280,6 +316,11 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     } else {
         html_put(out, "There is none.</p>\n");
     }
+    if (s->dropped > 0)
+        html_put(out,
+                 "<p class=\"faint\">%zu more with these letters in a longer word; a "
+                 "<code>*</code> in the word lists them, too.</p>\n",
+                 s->dropped);
     put_gaps(out, &s->gaps);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
@@ -291,18 +332,103 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     site_end(out, &page);
 }
 
+/* Keeps the titles that fit best, as `ls` does on a terminal. */
+static void keep_titles(struct shelf *s, const struct page_source *from, struct slice words)
+{
+    size_t by_grade[PATTERN_GRADES + 1] = {0}, kept = 0;
+    enum pattern_grade best = PATTERN_GRADES;
+    for (size_t i = 0; i < s->count; i++) {
+        struct book *b = &s->books[i];
+        char title[RFC_TITLE_SIZE];
+        find_title(from, b->rfc, title);
+        b->grade = pattern_fits(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
+                                                      : PATTERN_GRADES;
+        by_grade[b->grade]++;
+        best = b->grade < best ? b->grade : best;
+    }
+    for (size_t i = 0; i < s->count && best < PATTERN_GRADES; i++)
+        if (s->books[i].grade == best)
+            s->books[kept++] = s->books[i];
+    s->dropped = s->count - by_grade[PATTERN_GRADES] - kept;
+    s->count = kept;
+}
+
 enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     struct shelf s;
+    struct number_set of_author = {0};
     size_t kept = 0;
     enum di_err err = shelf_fill(&s, from);
+    if (err == DI_OK && v->author[0] != '\0')
+        err = consult_author(from->consult, v->author, &of_author, &s.gaps);
     for (size_t i = 0; i < s.count; i++)
-        if ((v->year == 0 || s.books[i].year == v->year) &&
-            (!v->has_status || s.books[i].status == v->status))
+        if ((v->year == 0 || s.books[i].year == v->year) && s.books[i].year >= v->since &&
+            (!v->has_status || s.books[i].status == v->status) &&
+            (v->author[0] == '\0' || number_set_has(&of_author, s.books[i].rfc)))
             s.books[kept++] = s.books[i];
     s.count = kept;
+    if (v->title[0] != '\0')
+        keep_titles(&s, from, slice_of(v->title));
     if (err == DI_OK)
         put_list(out, v, from, &s);
+    number_set_fini(&of_author);
     free(s.books);
+    return err;
+}
+
+/* ---- a series -------------------------------------------------------------------------------- */
+
+static void put_series(struct buf *out, const struct visit *v, const struct page_source *from,
+                       const struct briefs *parts, const struct consult_gaps *gaps)
+{
+    const struct search_query *q = &v->request.query;
+    char name[32], title[RFC_TITLE_SIZE];
+    (void)snprintf(name, sizeof name, "%s %u", rfc_series_text(q->series), q->series_number);
+    const struct site_page page = {.title = name, .root = "./"};
+    site_begin(out, &page);
+    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">It consists of ", name);
+    site_count(out, parts->count, "RFC");
+    html_put(out, ".</p>\n<ol class=\"rfcs\">\n");
+    for (const struct brief *b = parts->at;
+         b < parts->at + parts->count && b < parts->at + PAGE_ROWS; b++) {
+        const bool is_obsolete = lineage_is_obsolete(&parts->lineage, b->rfc);
+        if (is_obsolete && v->request.only_current)
+            continue;
+        html_put(out,
+                 "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
+                 "<span class=\"about\">",
+                 b->rfc, b->rfc,
+                 consult_title(from->consult, b->rfc, true, title) ? title : "Without a title");
+        put_tags(out, b->status, is_obsolete);
+        if (b->year != 0)
+            html_put(out, "%u", b->year);
+        html_put(out, "</span></li>\n");
+    }
+    html_put(out, "</ol>\n");
+    put_gaps(out, gaps);
+    html_put(out, "</main>\n");
+    site_end(out, &page);
+}
+
+/* The briefs of a series come without successors, so its parts are asked for by number, too. */
+enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out)
+{
+    const struct briefs_question series = {.series = v->request.query.series,
+                                           .series_number = v->request.query.series_number};
+    struct number_set rfcs = {0};
+    struct briefs parts = {0};
+    struct consult_gaps gaps;
+    enum di_err err = consult_briefs(from->consult, &series, &parts, &gaps);
+    for (size_t i = 0; i < parts.count; i++)
+        (void)number_set_add(&rfcs, parts.at[i].rfc);
+    if (err == DI_OK)
+        err = rfcs.count == 0
+                  ? DI_NOT_FOUND
+                  : consult_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts,
+                                   &gaps);
+    if (err == DI_OK)
+        put_series(out, v, from, &parts, &gaps);
+    number_set_fini(&rfcs);
+    briefs_fini(&parts);
     return err;
 }

@@ -134,10 +134,20 @@ static enum di_err write_read_hint(const struct visit *v, const struct page_sour
     return DI_OK;
 }
 
+/* Links to a series lead to a search for its name, which all versions of a peer answer. */
+static enum di_err write_results(const struct visit *v, const struct page_source *from,
+                                 struct buf *out)
+{
+    const struct search_query *q = &v->request.query;
+    const bool is_series = q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0';
+    const enum di_err err = is_series ? series_page(v, from, out) : DI_NOT_FOUND;
+    return err == DI_NOT_FOUND ? search_page(v, from, out) : err;
+}
+
 static const struct route routes[] = {
     {"/", NULL, SITE_TYPE, NEEDS_OTHERS, front_page},
     {"/list", NULL, SITE_TYPE, NEEDS_OTHERS, list_page},
-    {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, search_page},
+    {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, write_results},
     {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
     {"/read/", "-compared", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, read_compared},
     {"/read/", "-diff", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, diff_page},
@@ -177,6 +187,12 @@ static const char *read_list_parameter(struct slice name, struct slice value, st
         return "series needs a name, such as BCP14";
     if (slice_equal(name, SLICE("year")) && !text_parse_u32(value, 9999, &v->year))
         return "year needs a year, such as 1999";
+    if (slice_equal(name, SLICE("since")) && value.n > 0 && !text_parse_u32(value, 9999, &v->since))
+        return "since needs a year, such as 1999";
+    if (slice_equal(name, SLICE("title")))
+        (void)text_clean(v->title, sizeof v->title, slice_trim(value));
+    if (slice_equal(name, SLICE("author")))
+        (void)text_clean(v->author, sizeof v->author, slice_trim(value));
     if (!slice_equal(name, SLICE("status")))
         return NULL;
     v->has_status = true;
@@ -266,9 +282,9 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
         return true;
     if (v->within != 0 && !search_within(v->within, &v->request.query))
         wire_fault_set(fault, 414, "q is too long");
-    else if (v->route->write == search_page && q->typed[0] == '\0')
+    else if (v->route->write == write_results && q->typed[0] == '\0')
         wire_fault_set(fault, 302, "./");
-    else if (v->route->write == search_page && query_is_place(q) && q->rfc_count == 1)
+    else if (v->route->write == write_results && query_is_place(q) && q->rfc_count == 1)
         lead_to_place(q, fault);
     else if (q->typed[0] == '\0')
         wire_fault_set(fault, 400, "the words are missing: add ?q=WORDS");

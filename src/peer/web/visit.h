@@ -23,6 +23,8 @@ struct visit {
     uint32_t last;            /* of cards; 0: any */
     enum rfc_series series;
     uint32_t series_number;
+    uint32_t since;                                     /* the earliest year of a list; 0: any */
+    char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE]; /* clean; of a list; "": any */
     bool has_status;
     enum rfc_status status;
     /* "http://host/prefix": where the visitor finds "/". Only for a route that needs it. */
