@@ -147,7 +147,8 @@ static void put_title(struct buf *out, const struct reading *r)
     const struct rfc_card *card = &r->doc->info.card;
     html_put(out, "<header><h1>%s</h1>\n<p class=\"faint\">", card->title);
     if (card->series != RFC_SERIES_NONE)
-        html_put(out, "<span class=\"tag\">%s %u</span> ", rfc_series_text(card->series),
+        html_put(out, "<a class=\"tag\" href=\"../search?q=%s%u\">%s %u</a> ",
+                 rfc_series_text(card->series), card->series_number, rfc_series_text(card->series),
                  card->series_number);
     html_put(out, "%s", card->authors);
     if (card->year != 0)

@@ -95,67 +95,6 @@ static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-/* The briefs of a series come without successors, so its parts are asked for by number, too. */
-static enum di_err find_parts(struct consult *c, const struct search_query *q, struct briefs *out)
-{
-    const struct briefs_question series = {.series = q->series, .series_number = q->series_number};
-    struct number_set rfcs = {0};
-    struct consult_gaps gaps; /* the search has told of the same peers */
-    enum di_err err = consult_briefs(c, &series, out, &gaps);
-    for (size_t i = 0; i < out->count; i++)
-        (void)number_set_add(&rfcs, out->at[i].rfc);
-    if (err == DI_OK && rfcs.count > 0)
-        err = consult_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, out, &gaps);
-    number_set_fini(&rfcs);
-    return err;
-}
-
-static struct search_hit hit_of(struct consult *c, const struct search_results *found,
-                                const struct briefs *parts, const struct brief *part)
-{
-    struct search_hit hit = {.rfc = part->rfc,
-                             .year = part->year,
-                             .status = part->status,
-                             .is_obsolete = lineage_is_obsolete(&parts->lineage, part->rfc),
-                             .is_unchecked = parts->is_unchecked};
-    for (size_t i = 0; i < found->count; i++)
-        if (found->hits[i].rfc == part->rfc)
-            return found->hits[i];
-    (void)consult_title(c, part->rfc, true, hit.title);
-    return hit;
-}
-
-static enum di_err replace_hits(struct consult *c, const struct briefs *parts, bool only_current,
-                                struct search_results *r)
-{
-    struct search_hit *hits = calloc(parts->count, sizeof *hits);
-    size_t count = 0;
-    if (hits == NULL)
-        return DI_NOMEM;
-    for (size_t i = 0; i < parts->count && i < SEARCH_LIMIT_MAX; i++)
-        if (!only_current || !lineage_is_obsolete(&parts->lineage, parts->at[i].rfc))
-            hits[count++] = hit_of(c, r, parts, &parts->at[i]);
-    free(r->hits);
-    r->hits = hits;
-    r->count = count;
-    return DI_OK;
-}
-
-/*
- * A link to a series leads to all its parts, and to no RFC that only cites it. The cards tell them,
- * so this needs no search index. If they know none, the results stay.
- */
-static enum di_err list_series(struct consult *c, const struct search_request *request,
-                               struct search_results *r)
-{
-    struct briefs parts = {0};
-    enum di_err err = find_parts(c, &request->query, &parts);
-    if (err == DI_OK && parts.count > 0)
-        err = replace_hits(c, &parts, request->only_current, r);
-    briefs_fini(&parts);
-    return err;
-}
-
 enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     const struct search_query *q = &v->request.query;
@@ -164,8 +103,6 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     struct consult_gaps gaps;
     char title[QUERY_BYTES_MAX + 32];
     enum di_err err = consult_search(from->consult, &v->request, &results, &gaps);
-    if (err == DI_OK && q->series != RFC_SERIES_NONE && q->typed[q->series_typed.len] == '\0')
-        err = list_series(from->consult, &v->request, &results);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
         .title = title, .root = "./", .words = q->typed, .is_front = true};
