@@ -3,9 +3,10 @@
 
     bench_search.py [-v] P2PDI LIBRARY TRUTH WORK
 
-TRUTH has queries.tsv (kind, query, rfcs, section), and questions.tsv, changes.tsv and updated.tsv (kind, query, rfcs,
-sections, source, answer_pattern). The successors of an RFC count as right, and so do the subsections of a section. WORK
-is an empty directory. All times are processor times of whole commands. -v prints each query whose answer is not first.
+TRUTH has queries.tsv (kind, query, rfcs, section), and questions.tsv, changes.tsv, updated.tsv, registry.tsv and
+names.tsv (kind, query, rfcs, sections, source, answer_pattern). The successors of an RFC count as right, and so do the
+subsections of a section. WORK is an empty directory.
+All times are processor times of whole commands. -v prints each query whose answer is not first.
 If EARLIER names another p2pdi, the time that it takes to make its index is measured, too.
 """
 import collections
@@ -210,7 +211,8 @@ try:
     # A server without peers, so that nobody else is asked.
     alone = ["--json", "-q", "--share", library, "--rs", start("rs", "--state", work + "/rs")]
     build_index()
-    tables = {name: read_table(name) for name in ("queries.tsv", "questions.tsv", "changes.tsv")}
+    tables = {name: read_table(name)
+              for name in ("queries.tsv", "questions.tsv", "changes.tsv", "registry.tsv", "names.tsv")}
     updated = read_table("updated.tsv")
     one_library()
     five_peers()

@@ -113,7 +113,8 @@ void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
 {
     for (size_t i = 0; i < r->count && !query_is_place(&r->query); i++)
         name_found(r, ranking, i);
-    if (r->query.count >= RULE_TERMS_MIN && !query_is_place(&r->query))
+    if (r->query.count >= RULE_TERMS_MIN && !query_is_place(&r->query) && r->count > 0 &&
+        !ranking->best[0].is_definition)
         lift(r, ranking->best);
 }
 

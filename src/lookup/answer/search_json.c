@@ -161,6 +161,12 @@ void search_json_scores(struct buf *out, const struct scores *s)
     for (size_t i = 0; i < s->count; i++)
         write_score(out, &s->at[i]);
     json_array_end(out);
+    if (s->defined_count == 0)
+        return;
+    json_array_begin(out, "definitions");
+    for (const struct defined *d = s->defined; d < s->defined + s->defined_count; d++)
+        json_numbers(out, NULL, (uint32_t[]){d->rfc, d->strength, d->is_sure}, 3);
+    json_array_end(out);
 }
 
 static struct score read_score(const json_t *row, bool has_all_words)
@@ -191,6 +197,18 @@ static void read_term(const json_t *term, double *weight, struct spelling *spell
         *spelling = (struct spelling){0};
 }
 
+static void read_definitions(const json_t *rows, struct scores *out)
+{
+    for (size_t i = 0; i < json_array_size(rows) && i < DEFINED_MAX; i++) {
+        const json_t *row = json_array_get(rows, i);
+        const struct defined d = {number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
+                                  number_of(json_array_get(row, 1), DEFINED_STRENGTH_MAX),
+                                  DEFINED_ANYWHERE, number_of(json_array_get(row, 2), 1) == 1};
+        if (d.rfc != 0 && d.strength != 0)
+            scores_define(out, d);
+    }
+}
+
 bool search_json_read_scores(struct slice json, struct scores *out)
 {
     json_t *root = load(json), *rows = json_object_get(root, "scores");
@@ -207,6 +225,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
         if (s.rfc != 0 && !scores_add(out, s))
             break;
     }
+    read_definitions(json_object_get(root, "definitions"), out);
     json_decref(root);
     return is_good;
 }

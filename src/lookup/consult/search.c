@@ -255,6 +255,13 @@ static void write_remark(const struct searching *s, struct search_results *r)
                        q->is_within ? "no RFC that you named has" : "no RFC has");
 }
 
+static bool names_standard(const struct search *s, const struct search_query *q)
+{
+    struct rfc_card card;
+    return q->rfc_count == 1 && s->cards != NULL && cards_get(s->cards, q->rfcs[0], &card) &&
+           status_is_standard(card.status);
+}
+
 static size_t count_described(size_t limit, size_t ranked)
 {
     if (limit < HIT_UPDATES_WINDOW)
@@ -286,7 +293,8 @@ enum di_err search_find(const struct search *from, const struct search_request *
     out->is_corrected = understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
-                                 .only_current = request->only_current};
+                                 .only_current = request->only_current,
+                                 .names_standard = names_standard(from, s.query)};
     enum di_err err = search_status(from);
     if (err == DI_OK)
         err = rank(s.libraries, count, &s.ranking);

@@ -5,6 +5,7 @@
 
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/lookup/query/forms.h"
+#include "p2pdi/rfc/definitions.h"
 
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #define NEXT_WEIGHT 0.5   /* of a term that only the next sentence has, if that is shown too */
 #define INSIDE_WEIGHT 0.9 /* of a beginning in the middle of a sentence */
 #define AMOUNT_WORTH 0.3  /* for a sentence with a term and an amount, if the query asks for one */
+#define BREAK '\f'        /* ends a context; no line has one */
 #define FIRST_WORTH                                                                                \
     0.15 /* for the first sentence, under a heading with all terms: it tends to define */
 
@@ -26,16 +28,39 @@ static size_t skip_heading(const struct rfc_text *t, struct slice title)
     return first == t->count || bytes > title.n + RFC_SECTION_SIZE + 16 ? 0 : first;
 }
 
-/* Joins the lines with single blanks. Each paragraph ends with a line feed. */
+/* Does it belong to a drawing or a table? An aside has a bar only before each line. */
+static bool is_drawn(const char *line)
+{
+    const char *bar = strchr(line + 1, '|');
+    return strstr(line, "---") != NULL || strstr(line, "+-+") != NULL ||
+           strstr(line, "+==") != NULL || strstr(line, "0 1 2 3") != NULL ||
+           (bar != NULL && (*line == '|' || strstr(line, "  |") != NULL));
+}
+
+/*
+ * Joins the lines with single blanks. Each paragraph ends with a line feed. Drawings, tables and the
+ * comments of a grammar are left out. BREAK stands in their place, and before and behind each rule.
+ */
 static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
 {
+    bool is_rule = false, is_figure = false; /* up to the next empty line */
     for (size_t i = first; i < t->count; i++) {
         const struct rfc_line *line = &t->lines[i];
-        char *room = line->len == 0 ? NULL : buf_reserve(out, (size_t)line->len + 1);
+        const bool begins_rule =
+            rfc_rule_begun(line) > 0 && (is_rule || i == first || line[-1].len == 0);
+        const bool was_shape = is_rule || is_figure;
+        is_rule = line->len > 0 && (is_rule || begins_rule);
+        is_figure = line->len > 0 && !is_rule && (is_figure || is_drawn(line->text + line->indent));
+        if (begins_rule || was_shape != (is_rule || is_figure))
+            buf_append_char(out, BREAK);
+        const char *comment = is_rule ? strstr(line->text, " ;") : NULL;
+        const size_t end = comment != NULL ? (size_t)(comment - line->text) : line->len;
+        char *room =
+            end <= line->indent || is_figure ? NULL : buf_reserve(out, (size_t)line->len + 1);
         size_t len = 0;
         if (room == NULL)
             continue;
-        for (size_t k = line->indent; k < line->len; k++) {
+        for (size_t k = line->indent; k < end; k++) {
             room[len] = line->text[k];
             len += line->text[k] != ' ' || line->text[k + 1] != ' ';
         }
@@ -51,7 +76,7 @@ static struct slice take_sentence(struct slice *rest)
 {
     const char *p = rest->p;
     size_t n = 0;
-    while (n < rest->n && p[n++] != '\n')
+    while (n < rest->n && p[n++] != '\n' && p[n - 1] != BREAK)
         if (p[n - 1] == ' ' && n > 3 && p[n - 2] == '.' && p[n - 4] != '.' && n < rest->n &&
             (p[n] < 'a' || p[n] > 'z'))
             break;
@@ -152,7 +177,10 @@ static struct start best_start(const struct context_wish *w, struct slice text)
 static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SIZE])
 {
     struct slice shown = {start.at, (size_t)(text.p + text.n - start.at)};
-    shown.n -= shown.n > 0; /* the line feed */
+    while (shown.n > 0 && *shown.p == BREAK)
+        shown = (struct slice){shown.p + 1, shown.n - 1};
+    shown = slice_split(shown, BREAK, &text);
+    shown.n -= shown.n > 0 && shown.p[shown.n - 1] == '\n';
     size_t lead = start.is_inside ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
     shown = slice_trim(shown);
     size_t len = text_clean(out + lead, HIT_TEXT_SIZE - lead - 3, shown);

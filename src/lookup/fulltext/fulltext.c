@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define NOTE_COMPLETE "complete" /* for which state of the cards */
+#define NOTE_MINED "mined"       /* the same for the definitions, which p2pdi 1.1.0 does not keep */
 #define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
 #define NOTE_RESTARTS "restarts" /* how often the index was emptied */
 #define NOTE_UNREAD "unread"     /* how many texts the last update could not read */
@@ -90,7 +91,9 @@ static int64_t cards_state(struct fulltext *f)
 
 bool fulltext_is_complete(struct fulltext *f)
 {
-    return db_note(&f->db, NOTE_COMPLETE) == cards_state(f);
+    const int64_t state = cards_state(f);
+    return db_note(&f->db, NOTE_COMPLETE) == state &&
+           (f->db.is_read_only || db_note(&f->db, NOTE_MINED) == state);
 }
 
 size_t fulltext_unread(struct fulltext *f)
@@ -194,6 +197,7 @@ static void find_pending(struct update *u)
     number_set_fini(&u->pending);
     db_set_note(db, NOTE_COMPLETE, 0);
     fulltext_pending(u->f, &u->pending);
+    defined_prepare(u->f, &u->pending);
 }
 
 static void index_text(struct update *u, uint32_t rfc)
@@ -201,7 +205,8 @@ static void index_text(struct update *u, uint32_t rfc)
     struct db *db = &u->f->db;
     char title[RFC_TITLE_SIZE] = "";
     int64_t stamp = wanted_stamp(u->f, rfc, title), digest = 0;
-    if (is_indexed(u->f, rfc, stamp)) /* by another process, since it was found pending */
+    /* Another process may have done it since it was found pending. */
+    if (is_indexed(u->f, rfc, stamp) && defined_is_kept(u->f, rfc))
         return;
     buf_clear(&u->text);
     enum di_err err = cards_read_text(u->f->cards, rfc, &u->text);
@@ -220,6 +225,8 @@ static void index_text(struct update *u, uint32_t rfc)
     if (db_run(db, "SELECT digest = ? FROM doc WHERE rfc = ?", "iu", digest, rfc) != 0) {
         /* A copy or a backup changes only the file's times. */
         (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ?", "iu", stamp, rfc);
+        if (!defined_is_kept(u->f, rfc))
+            fulltext_add(u->f, &(struct new_text){old, digest, title, text, true});
         return;
     }
     if (old != 0) {
@@ -231,7 +238,7 @@ static void index_text(struct update *u, uint32_t rfc)
     int64_t row = rfc;
     while (row_is_dead(u->f, row))
         row += INT64_C(1) << ROW_RFC_BITS;
-    fulltext_add(u->f, row, title, text);
+    fulltext_add(u->f, &(struct new_text){row, digest, title, text, false});
     (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", rfc, row, stamp, digest,
                  is_cut);
 }
@@ -316,13 +323,16 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
             find_pending(&u);
     }
     note_held(&f->db);
-    db_script(&f->db, "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
+    db_script(&f->db, "DELETE FROM mined WHERE digest NOT IN (SELECT digest FROM doc);"
+                      "DELETE FROM defined WHERE digest NOT IN (SELECT digest FROM mined);"
+                      "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
                       "INSERT INTO cited SELECT cited, section, count(*) FROM cite"
                       " GROUP BY cited, section");
     if (ended == DI_OK)
         ended = merge_segments(&u);
     if (ended == DI_OK) {
         db_set_note(&f->db, NOTE_COMPLETE, state);
+        db_set_note(&f->db, NOTE_MINED, state);
         db_set_note(&f->db, NOTE_UNREAD, (int64_t)u.unread);
     }
     db_end(&f->db);

@@ -311,24 +311,24 @@ static void init_unbounded(struct buf *b)
     buf_init(b, SIZE_MAX / 2);
 }
 
-void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct slice bytes)
+void fulltext_add(struct fulltext *f, const struct new_text *text)
 {
     const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
     struct rfc_text *t = NULL;
     struct buf plain;
-    db_fail(&f->db, rfc_text_new_cancellable(row_rfc(row), bytes, cancel, &t));
+    db_fail(&f->db, rfc_text_new_cancellable(row_rfc(text->row), text->bytes, cancel, &t));
     if (t == NULL)
         return;
     struct adding a = {.f = f,
                        .t = t,
                        .links = calloc(t->link_count + 1, sizeof(const struct rfc_link *)),
-                       .rest = titles_plain(bytes, &plain)};
+                       .rest = titles_plain(text->bytes, &plain)};
     each_buf(&a, init_unbounded);
-    if (a.links != NULL) {
-        add_text(&a, row, title);
-        add_citations(&a, row);
-    } else {
-        db_fail(&f->db, DI_NOMEM);
+    db_fail(&f->db, a.links == NULL ? DI_NOMEM : DI_OK);
+    defined_add(f, t, text->title, a.rest, text->digest);
+    if (a.links != NULL && !text->has_row) {
+        add_text(&a, text->row, text->title);
+        add_citations(&a, text->row);
     }
     each_buf(&a, buf_fini);
     buf_fini(&plain);

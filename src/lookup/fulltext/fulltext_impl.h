@@ -7,6 +7,8 @@
  *   called    FTS5 without content: for each text and RFC that it cites, the words around the citations
  *   cite      the same pairs with section 0, and once more for each cited section; `cited` counts them
  *   dead      rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
+ *   defined   for each name or number: the texts that define it, and the best place in each
+ *   mined     for each RFC: the digest of the text whose definitions are kept
  *   compared  for each obsolete or updated RFC: what its findings were made from
  *   finding   these findings; `own` is the index of the RFC's section
  */
@@ -38,8 +40,35 @@ static inline uint32_t row_rfc(int64_t row)
     return (uint32_t)(row & ((1 << ROW_RFC_BITS) - 1));
 }
 
-/* Indexes a text as that row, with its passages and citations (fulltext_add.c). */
-void fulltext_add(struct fulltext *f, int64_t row, const char *title, struct slice bytes);
+struct new_text {
+    int64_t row, digest;
+    const char *title;
+    struct slice bytes;
+    bool has_row; /* only its definitions are missing */
+};
+
+/* Indexes a text as that row, with its passages, citations and definitions (fulltext_add.c). */
+void fulltext_add(struct fulltext *f, const struct new_text *text);
+
+/* These are in fulltext_defined.c. */
+
+/* Makes the tables if they are missing, and adds the RFCs that are indexed without definitions. */
+void defined_prepare(struct fulltext *f, struct number_set *pending);
+bool defined_is_kept(struct fulltext *f, uint32_t rfc);
+/* `plain` is the text as titles_plain gives it. */
+void defined_add(struct fulltext *f, const struct rfc_text *t, const char *title,
+                 struct slice plain, int64_t digest);
+
+/* Where the texts have the terms of a query. */
+struct term_places {
+    const uint16_t *(*columns)(void *arg, uint32_t rfc); /* the terms in each but TEXT_LINKS */
+    void *arg;
+    double only_outside[QUERY_TERMS_MAX]; /* of the texts with the term: in TEXT_REST alone */
+};
+
+/* Adds the definitions that the query asks for. */
+void defined_find(struct fulltext *f, const struct search_query *q,
+                  const struct term_places *places, struct scores *out);
 
 /* These are in match.c. A set of forms has a bool for each; NULL is all. */
 

@@ -87,7 +87,9 @@ static bool has_text(const struct passage *p)
     return p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0;
 }
 
-static void add_section(struct locating *l, const struct passage *p, struct search_hit *hit)
+/* skipped: if not 0, the context begins at that byte of the passage. */
+static void add_section(struct locating *l, const struct passage *p, size_t skipped,
+                        struct search_hit *hit)
 {
     struct hit_section *out = &hit->sections[hit->section_count++];
     struct slice number, title = heading_of(l, p->section, &number);
@@ -97,13 +99,16 @@ static void add_section(struct locating *l, const struct passage *p, struct sear
     (void)text_clean(out->title, sizeof out->title, title);
     wish.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
     /* A heading may have nothing but subsections under it. */
-    while (p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
+    while (skipped == 0 && p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
            p + 1 < l->passages.at + l->passages.count && p[1].level > p->level)
         p++;
-    if (p->level > 0)
+    if (p->level > 0 && skipped == 0)
         wish.heading = heading_of(l, p->section, &number);
     buf_init(&room, FULLTEXT_TEXT_MAX);
-    db_fail(&l->f->db, context_write(&wish, read_passage(l, p, &room), out->text));
+    struct slice text = read_passage(l, p, &room);
+    if (skipped < text.n)
+        text = (struct slice){text.p + skipped, text.n - skipped};
+    db_fail(&l->f->db, context_write(&wish, text, out->text));
     buf_fini(&room);
 }
 
@@ -124,7 +129,17 @@ static const struct passage *named_passage(struct locating *l)
     return NULL;
 }
 
-static void describe(struct locating *l, const struct score *score, struct search_hit *hit)
+/* NULL: the text has no such byte. */
+static const struct passage *passage_at(const struct locating *l, uint32_t at)
+{
+    for (size_t i = 0; i < l->passages.count; i++)
+        if (at - l->passages.at[i].from < l->passages.at[i].size_bytes)
+            return &l->passages.at[i];
+    return NULL;
+}
+
+static void describe(struct locating *l, const struct score *score, const struct defined *defined,
+                     struct search_hit *hit)
 {
     l->rfc = hit->rfc;
     fulltext_passages(l->f, l->rfc, &l->passages);
@@ -133,18 +148,20 @@ static void describe(struct locating *l, const struct score *score, struct searc
         l->fd = -1;
     const struct passage *named = named_passage(l), *all = l->passages.at;
     if (named != NULL)
-        add_section(l, named, hit);
+        add_section(l, named, 0, hit);
+    else if (defined != NULL && (named = passage_at(l, defined->at)) != NULL)
+        add_section(l, named, defined->at - named->from, hit);
     for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++)
         if (score->passages[i] < l->passages.count &&
             (named == NULL || all[score->passages[i]].section != named->section))
-            add_section(l, &all[score->passages[i]], hit);
+            add_section(l, &all[score->passages[i]], 0, hit);
     /* Where no word matches, the first section that says something will do. */
     const struct passage *first = NULL;
     for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)
         if (has_text(&all[i]) && (first == NULL || all[i].section > 0))
             first = &all[i];
     if (hit->section_count == 0 && first != NULL)
-        add_section(l, first, hit);
+        add_section(l, first, 0, hit);
     if (l->fd >= 0)
         (void)close(l->fd);
     buf_fini(&l->file);
@@ -213,7 +230,8 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
         l.query = lacks[i] ? &loose : q;
         l.weights = lacks[i] ? equal : known->weights;
-        describe(&l, &scores[i], hits[i]);
+        const bool is_whole = is_shown_whole(q, hits[i]->rfc);
+        describe(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc), hits[i]);
     }
     cards_hold(f->cards, false);
     db_end(&f->db);

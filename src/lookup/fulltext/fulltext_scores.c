@@ -190,6 +190,25 @@ static void weigh_terms(struct survey *s)
         weights[i] /= sum;
 }
 
+static const uint16_t *columns_of(void *survey, uint32_t rfc)
+{
+    static const uint16_t none[TEXT_LINKS];
+    const struct candidate *c = find_candidate(survey, rfc);
+    return c != NULL ? c->terms : none;
+}
+
+static void find_definitions(struct survey *s)
+{
+    struct term_places places = {.columns = columns_of, .arg = s};
+    /* count_form notes TEXT_REST only if no other column has the form. */
+    for (size_t k = 0; k < s->count; k++)
+        for (unsigned rest = s->at[k].terms[TEXT_REST]; rest != 0; rest &= rest - 1)
+            places.only_outside[__builtin_ctz(rest)]++;
+    for (size_t i = 0; i < s->q->count; i++)
+        places.only_outside[i] /= fmax(s->uses[i].texts, 1);
+    defined_find(s->f, s->q, &places, s->out);
+}
+
 /* ---- what others call an RFC ----------------------------------------------------------------- */
 
 /* Counts the texts that cite an RFC with these terms, in any order. */
@@ -320,8 +339,17 @@ static void add_scores(struct survey *s, const struct best *b, struct number_set
 
 static void choose(struct survey *s)
 {
-    struct best by_total = {0}, by_others = {0};
+    struct best by_total = {0}, by_others = {0}, by_definition = {0};
     struct number_set told = {0};
+    const struct defined *defined = s->out->defined, *end = defined + s->out->defined_count;
+    for (const struct defined *d = defined; d < end; d++)
+        (void)candidate_of(s, d->rfc); /* RFC 3463 has "X.7.1", and no word of "550 5.7.1" */
+    for (const struct defined *d = defined; d < end && db_goes_on(&s->f->db); d++) {
+        const struct candidate *c = find_candidate(s, d->rfc);
+        if (d->is_sure && c != NULL)
+            offer(&by_definition, c, c->total + (float)d->strength);
+    }
+    add_scores(s, &by_definition, &told);
     for (size_t i = s->count; i-- > 0;) {
         const struct candidate *c = &s->at[i];
         if (c->text > 0)
@@ -332,7 +360,7 @@ static void choose(struct survey *s)
     add_scores(s, &by_total, &told);
     const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
     add_scores(s, &by_others, &told);
-    uint32_t cited[2 * LISTED_MAX] = {0};
+    uint32_t cited[3 * LISTED_MAX] = {0};
     for (size_t i = 0; i < told.count; i++) /* in this order, a page of the file is read once */
         cited[i] = count_cited(s->f, told.at[i]);
     for (size_t i = 0; i < s->out->count; i++)
@@ -371,6 +399,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
         weigh_terms(&s);
         for (size_t i = 0; i < q->count && (parts & SCORES_SPELLINGS) != 0; i++)
             spelling_check(f, q, i, s.uses[i], out);
+        find_definitions(&s);
         if ((parts & SCORES_RFCS) != 0)
             score(&s);
     }

@@ -91,6 +91,7 @@ struct judging {
     const struct query_form *forms[QUERY_FORMS_MAX]; /* by the number of FTS5's phrase */
     size_t form_count;
     const double *weights;
+    bool asks_section;
     struct score *scores;
     size_t count;
     struct number_set rfcs; /* of these scores */
@@ -198,6 +199,14 @@ static struct cursor *first_cursor(struct cursor *cursors, size_t count)
     return first;
 }
 
+/* Is it in the number of a heading? That stands before the title, which ends at `end`. */
+static bool is_own_number(const struct judging *j, const struct cursor *c, const struct passage *p,
+                          int64_t end)
+{
+    return c->column == TEXT_HEADINGS && !j->asks_section && j->numbers == 0 && p->key != 0 &&
+           c->word < end - p->words[TEXT_TITLE] && text_is_digit(j->q->pool[c->form->at]);
+}
+
 /* Merges the places of all forms. They come in the order of the columns, and of the words in each. */
 static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Context *fts)
 {
@@ -227,7 +236,10 @@ static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Cont
             trail.terms = 0;
             trail.covered = 0;
         }
-        note_place(j, next == 0 ? &j->title : &j->found[next - 1], &trail, c);
+        if (next == 0)
+            note_place(j, &j->title, &trail, c);
+        else if (!is_own_number(j, c, &j->passages.at[next - 1], end))
+            note_place(j, &j->found[next - 1], &trail, c);
         api->xPhraseNext(fts, &c->places, &c->column, &c->word);
         if (c->column < 0)
             *c = cursors[--count];
@@ -259,9 +271,7 @@ static double covered(const struct found *found, uint32_t words)
 
 static bool note_status(void *signals, const struct card_brief *brief)
 {
-    ((double *)signals)[SIGNAL_NO_STANDARD] =
-        brief->status == RFC_STATUS_INFORMATIONAL || brief->status == RFC_STATUS_EXPERIMENTAL ||
-        brief->status == RFC_STATUS_HISTORIC || brief->status == RFC_STATUS_UNKNOWN;
+    ((double *)signals)[SIGNAL_NO_STANDARD] = !status_is_standard(brief->status);
     return false;
 }
 
@@ -424,6 +434,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
         }
     if (count == 0 || j.form_count == 0)
         return;
+    j.asks_section = q->is_within || strcasestr(q->typed, "section") != NULL ||
+                     strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
     buf_init(&match, MATCH_MAX);
     match_any(&match, q, forms);
     const char *expression = match_end(f, &match);

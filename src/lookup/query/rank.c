@@ -14,6 +14,15 @@
 /* The more texts call an RFC by all the words, the nearer a poor score of its text is lifted to this. */
 #define CALLED_TEXT 15.0
 
+#define CALLED_TERMS 3.0 /* in a longer query some common word stands next to any citation */
+
+/* A sure definition in force comes before all else. These order several. */
+#define DEFINED_SCORE 200.0
+#define DEFINED_STRENGTH_WEIGHT 0.3
+#define DEFINED_CITED_WEIGHT 0.6
+#define DEFINED_SEARCH_WEIGHT 0.2
+#define PLAIN_WORD_WEIGHT 0.1 /* adds the strength of any other definition to the ordinary score */
+
 #define UNTOLD_WEIGHT 1e-6 /* makes all terms equal if no library tells their weights */
 #define NAMED_SCORE 1000.0 /* for an RFC whose number was typed */
 
@@ -30,6 +39,23 @@ bool scores_add(struct scores *s, struct score score)
         return false;
     s->at[s->count++] = score;
     return true;
+}
+
+const struct defined *scores_definition(const struct scores *s, uint32_t rfc)
+{
+    for (size_t i = 0; i < s->defined_count; i++)
+        if (s->defined[i].rfc == rfc)
+            return &s->defined[i];
+    return NULL;
+}
+
+void scores_define(struct scores *s, struct defined d)
+{
+    const struct defined *old = scores_definition(s, d.rfc);
+    if (old == NULL && s->defined_count < DEFINED_MAX)
+        s->defined[s->defined_count++] = d;
+    else if (old != NULL && (old->is_sure != d.is_sure ? d.is_sure : old->strength < d.strength))
+        s->defined[old - s->defined] = d;
 }
 
 /* ---- spelling -------------------------------------------------------------------------------- */
@@ -81,13 +107,14 @@ double rank_called(const struct search_query *q, const double weights[QUERY_TERM
     for (size_t i = 0; i < q->count; i++)
         if (called->by_term[i] > 0)
             score += CALLED_BY_TERM_WEIGHT * weights[i] * log1p(called->by_term[i]);
-    return score;
+    return score * CALLED_TERMS / fmax((double)q->count, CALLED_TERMS);
 }
 
 /* The parts of one RFC's score, over all libraries. */
 struct sum {
     double text, cited;
     struct called called;
+    struct defined defined; /* all zero: it has none */
 };
 
 struct tally {
@@ -151,6 +178,8 @@ static void add_up(struct tally *t, const struct ranking *r)
             struct sum *sum = &t->sums[number_set_place(&t->rfcs, s->rfc)];
             if (holder_of(t->libraries, i, s->rfc) == i)
                 sum->text = s->text / 1000.0;
+            if (sum->defined.rfc == 0 && scores_definition(l, s->rfc) != NULL)
+                sum->defined = *scores_definition(l, s->rfc);
             sum->cited += share * s->cited;
             add_called(t, r->lineage, s, share);
         }
@@ -172,7 +201,8 @@ static bool matches(const struct search_query *q, uint32_t rfc, const struct sum
     if (query_names(q, rfc))
         return sum->text > 0 || query_is_place(q) || q->anchor[0] != '\0';
     /* RFC 791 never says "IPv4", but others call it so. What is quoted must be in the text. */
-    return !q->is_within && (sum->text > 0 || (sum->called.by_all > 0 && q->quoted == 0));
+    return !q->is_within &&
+           (sum->text > 0 || sum->defined.is_sure || (sum->called.by_all > 0 && q->quoted == 0));
 }
 
 static double score_of(const struct tally *t, const struct ranking *r, size_t i)
@@ -182,9 +212,13 @@ static double score_of(const struct tally *t, const struct ranking *r, size_t i)
         return NAMED_SCORE - log(t->rfcs.at[i]); /* the lowest number comes first */
     const double by_all = sum->called.by_all;
     const double lift = fmax(CALLED_TEXT - sum->text, 0) * by_all / (by_all + 1);
-    return sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
-           CITED_WEIGHT * log1p(sum->cited) -
-           (lineage_is_obsolete(r->lineage, t->rfcs.at[i]) ? RANK_OBSOLETE_COST : 0);
+    const bool is_obsolete = lineage_is_obsolete(r->lineage, t->rfcs.at[i]);
+    const double score = sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
+                         CITED_WEIGHT * log1p(sum->cited) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
+    if (!sum->defined.is_sure || is_obsolete)
+        return score + PLAIN_WORD_WEIGHT * sum->defined.strength;
+    return DEFINED_SCORE + DEFINED_STRENGTH_WEIGHT * sum->defined.strength +
+           DEFINED_CITED_WEIGHT * log1p(sum->cited) + DEFINED_SEARCH_WEIGHT * score;
 }
 
 static void choose(const struct tally *t, struct ranking *r)
@@ -194,9 +228,17 @@ static void choose(const struct tally *t, struct ranking *r)
         size_t holder = holder_of(t->libraries, t->count, rfc);
         if (holder < t->count && matches(r->query, rfc, &t->sums[i]) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
-            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), t->sums[i].text, holder};
+            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), t->sums[i].text, holder,
+                                                  t->sums[i].defined.is_sure};
     }
     qsort(r->best, r->count, sizeof *r->best, by_score);
+    /* "404" is the status code, and then the RFC. */
+    if (r->count > 1 && r->best[1].is_definition && query_is_place(r->query) &&
+        query_names(r->query, r->best[0].rfc) && !r->names_standard) {
+        const struct ranked named = r->best[0];
+        r->best[0] = r->best[1];
+        r->best[1] = named;
+    }
 }
 
 enum di_err rank(const struct scores *libraries, size_t count, struct ranking *r)

@@ -35,6 +35,18 @@ struct spelling {
     char meant[SPELLING_SIZE]; /* what was probably meant */
 };
 
+#define DEFINED_MAX 200
+#define DEFINED_STRENGTH_MAX 100
+#define DEFINED_ANYWHERE UINT32_MAX
+
+/* A text that defines the name or number that a query asks for. */
+struct defined {
+    uint32_t rfc;
+    uint32_t strength; /* of its marks (rfc/definitions.h) */
+    uint32_t at;       /* its byte, or DEFINED_ANYWHERE. Only for the library that found it. */
+    bool is_sure; /* false: the query is a plain word, and may ask for more than a definition */
+};
+
 /* What one library says to a query. All zero: nothing. */
 struct scores {
     struct number_set held; /* all the texts that it has searched */
@@ -43,11 +55,24 @@ struct scores {
     bool has_all_words;              /* some text has every term as it was typed */
     double weights[QUERY_TERMS_MAX]; /* a rare term has more; their sum is 1, or 0 if not told */
     struct spelling spellings[QUERY_TERMS_MAX];
+    struct defined defined[DEFINED_MAX]; /* at most one for each RFC */
+    size_t defined_count;
 };
 
 void scores_fini(struct scores *s);
 /* Returns false if there is no room. */
 bool scores_add(struct scores *s, struct score score);
+/* Keeps the better definition of each RFC. If there is no room, it is left out. */
+void scores_define(struct scores *s, struct defined d);
+/* NULL: that RFC has none. */
+const struct defined *scores_definition(const struct scores *s, uint32_t rfc);
+
+/* Is it on the standards track, or a best current practice? */
+static inline bool status_is_standard(enum rfc_status status)
+{
+    return status != RFC_STATUS_INFORMATIONAL && status != RFC_STATUS_EXPERIMENTAL &&
+           status != RFC_STATUS_HISTORIC && status != RFC_STATUS_UNKNOWN;
+}
 
 /* What was changed in a query. All zero: nothing. */
 enum respelt { RESPELT_NOTHING, RESPELT_BLANKS, RESPELT_LETTERS };
@@ -66,12 +91,14 @@ struct ranked {
     double score;
     double text;    /* the part of it for its best section */
     size_t library; /* the first one that holds it */
+    bool is_definition;
 };
 
 struct ranking {
     const struct search_query *query;
     const struct lineage *lineage;
     bool only_current;
+    bool names_standard; /* the query is the number of such an RFC, which no status code beats */
 
     struct ranked *best; /* the result, for free(): best first */
     size_t count;

@@ -1,0 +1,219 @@
+/*
+ * Keeps the definitions of the texts, and finds those that a query asks for. Run by the thread that
+ * opened the index.
+ *
+ * The two tables are no part of the file's version, so p2pdi 1.1.0 shares the file. It may change
+ * `doc` without them; a definition counts only while its digest is the one there.
+ */
+#include "fulltext_impl.h"
+
+#include "p2pdi/lookup/cards/words.h"
+#include "p2pdi/rfc/definitions.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NOTE_DEFINES "defines" /* 1: the file has the tables */
+#define UNMINED                                                                                    \
+    "SELECT rfc FROM doc LEFT JOIN mined USING (rfc) WHERE mined.digest IS NOT doc.digest"
+#define PARTS_MAX 24
+#define NUMBER_OTHERS_MAX 5 /* words beside a number, as in "404 not found"; a name may have one */
+#define AGAIN_MAX 5         /* further marks of a name in one text; each adds 1 to the strength */
+#define TITLE_WORTH 15      /* if the title has the other words of the query */
+#define STANDARD_WORTH 5
+#define SURNAME_SHARE 0.5   /* of the texts with a word: so many have it only outside their body */
+#define FULL_NAME_SHARE 0.2 /* the same if the first name fits, too */
+
+void defined_prepare(struct fulltext *f, struct number_set *pending)
+{
+    db_script(&f->db, "CREATE TABLE IF NOT EXISTS mined (rfc INTEGER PRIMARY KEY, digest);"
+                      "CREATE TABLE IF NOT EXISTS defined (name, rfc, kind, digest, strength,"
+                      " again, at, PRIMARY KEY (name, kind, rfc, digest)) WITHOUT ROWID");
+    db_set_note(&f->db, NOTE_DEFINES, 1);
+    db_numbers(&f->db, db_ask(&f->db, UNMINED, ""), pending);
+}
+
+bool defined_is_kept(struct fulltext *f, uint32_t rfc)
+{
+    return db_run(&f->db, UNMINED " AND rfc = ?", "u", rfc) == 0;
+}
+
+struct keeping {
+    struct db *db;
+    const struct rfc_text *t;
+    int64_t digest;
+    uint32_t *starts; /* for each line: its first byte in the file */
+};
+
+static void keep(void *arg, const struct rfc_definition *d)
+{
+    struct keeping *k = arg;
+    char name[RFC_NAME_SIZE + 1];
+    uint32_t words = 0;
+    (void)db_run(k->db,
+                 "INSERT INTO defined VALUES (?, ?, ?, ?, ?5, 0, ?6)"
+                 " ON CONFLICT (name, kind, rfc, digest) DO UPDATE SET again = again + 1,"
+                 " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
+                 "tuuiuu", (struct slice){name, words_fold(d->name, name, &words)}, k->t->rfc,
+                 d->kind, k->digest, d->strength, k->starts[d->line]);
+}
+
+void defined_add(struct fulltext *f, const struct rfc_text *t, const char *title,
+                 struct slice plain, int64_t digest)
+{
+    struct keeping k = {&f->db, t, digest, calloc(t->count + 1, sizeof *k.starts)};
+    struct slice rest = plain;
+    uint32_t source = 1;
+    db_fail(&f->db, k.starts == NULL ? DI_NOMEM : DI_OK);
+    for (size_t i = 0; i < t->count && k.starts != NULL; i++) {
+        for (; source < t->lines[i].source && rest.n > 0; source++)
+            (void)slice_split(rest, '\n', &rest);
+        k.starts[i] = (uint32_t)(plain.n - rest.n);
+    }
+    if (k.starts != NULL &&
+        db_run(&f->db, "SELECT digest FROM mined WHERE rfc = ?", "u", t->rfc) != digest)
+        rfc_definitions_find(t, title, keep, &k);
+    if (db_goes_on(&f->db))
+        (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", t->rfc, digest);
+    free(k.starts);
+}
+
+/* ---- finding --------------------------------------------------------------------------------- */
+
+/* What stands between blanks in a query. */
+struct part {
+    struct slice typed;
+    char words[RFC_NAME_SIZE]; /* as words_fold writes them */
+    size_t term;               /* QUERY_TERMS_MAX: it is none, as "From" in "From header" */
+};
+
+struct asking {
+    struct fulltext *f;
+    const struct term_places *places;
+    struct scores *out;
+    struct part parts[PARTS_MAX];
+    size_t count;
+};
+
+static bool note_standard(void *strength, const struct card_brief *brief)
+{
+    *(uint32_t *)strength += status_is_standard(brief->status) ? STANDARD_WORTH : 0;
+    return false;
+}
+
+/* The `others` are the terms that a text must have in its title, abstract or headings. */
+static void look_up(struct asking *a, const struct part *name, unsigned kind, unsigned others,
+                    bool is_sure)
+{
+    const bool is_word = !text_is_digit(*name->words) && kind != RFC_KIND_MAIL;
+    sqlite3_stmt *rows = db_ask(&a->f->db,
+                                "SELECT rfc, strength, min(again, ?), at FROM defined"
+                                " CROSS JOIN doc USING (rfc, digest) WHERE name = ? AND kind = ?",
+                                "usu", AGAIN_MAX, name->words, kind);
+    while (db_next(&a->f->db, rows)) {
+        const uint32_t mark = db_u32(rows, 1);
+        struct defined d = {db_u32(rows, 0), mark + db_u32(rows, 2), db_u32(rows, 3), is_sure};
+        const uint16_t *in = a->places->columns(a->places->arg, d.rfc);
+        const unsigned shown = kind == RFC_KIND_AUTHOR ? in[TEXT_BODY] | in[TEXT_REST]
+                                                       : in[TEXT_ABSTRACT] | in[TEXT_HEADINGS];
+        if ((others & ~(shown | in[TEXT_TITLE])) != 0)
+            continue;
+        if (others != 0 && (others & ~in[TEXT_TITLE]) == 0)
+            d.strength += TITLE_WORTH;
+        /* A list names many things. The search finds the section that explains one of them. */
+        if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)
+            d.at = DEFINED_ANYWHERE;
+        d.is_sure &= !is_word || mark > RFC_MARK_HINT;
+        cards_each(a->f->cards, d.rfc, d.rfc, note_standard, &d.strength);
+        scores_define(a->out, d);
+        a->out->has_all_words |= d.is_sure;
+        if (name->term < QUERY_TERMS_MAX) /* a name that is defined needs no other spelling */
+            a->out->spellings[name->term] = (struct spelling){.texts = 1};
+    }
+}
+
+/* Tries a part as a name of that kind, with the other parts as words for the kind. */
+static void try_kind(struct asking *a, const struct part *name, unsigned kind)
+{
+    const struct rfc_kind *row = &rfc_kinds[kind];
+    const bool is_joined = strchr(name->words, ' ')[1] != '\0';
+    const bool is_number = !is_joined && name->words[strspn(name->words, "0123456789")] == ' ';
+    /* "mailto:" and "wss://" tell their kind. */
+    bool has_word = row->needs_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
+    unsigned others = 0;
+    for (const struct part *p = a->parts; p < a->parts + a->count; p++) {
+        const bool is_typed = rfc_kind_phrase(row->typed, p->words) > 0;
+        const bool is_beside = rfc_kind_phrase(row->beside, p->words) > 0;
+        /* The 4 in "type 3 code 4" only tells more of the 3. */
+        const bool is_detail = p > name + 1 && is_number && strcmp(p[-1].words, "code ") == 0;
+        if (p == name && (is_typed || is_beside) && !is_joined && a->count > 1)
+            return;
+        has_word |= p != name && is_typed;
+        if (p != name && !is_typed && !is_beside && !is_detail)
+            others |= (1U << p->term) & UINT16_MAX;
+    }
+    const bool is_sure = has_word || (!row->needs_word && (is_joined || kind == RFC_KIND_STATUS));
+    const bool is_term = name->term < QUERY_TERMS_MAX;
+    const int others_max = is_number ? NUMBER_OTHERS_MAX : is_term;
+    if (kind == RFC_KIND_AUTHOR && a->count == 1 &&
+        is_term) /* "Case" and "Page" are authors, too */
+        has_word = a->places->only_outside[name->term] >= SURNAME_SHARE;
+    if (__builtin_popcount(others) <= others_max && (!is_number || row->max > 0) &&
+        (is_sure || has_word ||
+         (a->count == 1 && !is_number && !row->needs_word && kind != RFC_KIND_AUTHOR)))
+        look_up(a, name, kind, others, is_sure || has_word);
+}
+
+/* "5.7.1" is "X.7.1". A server puts its reply code before it, and says what it likes behind it. */
+static bool try_mail_status(struct asking *a, const struct part *p)
+{
+    struct part name = *p;
+    if (strchr("245x", *p->words) == NULL || p->typed.n < 5 || p->typed.p[1] != '.' ||
+        (p > a->parts && rfc_kind_phrase("section", p[-1].words) > 0))
+        return false;
+    name.words[0] = 'x';
+    if (a->count == 1 ||
+        (p > a->parts && (text_is_digit(*p[-1].words) ||
+                          rfc_kind_phrase(rfc_kinds[RFC_KIND_MAIL].typed, p[-1].words) > 0)) ||
+        (p == a->parts && rfc_kind_phrase(rfc_kinds[RFC_KIND_MAIL].typed, p[1].words) > 0))
+        look_up(a, &name, RFC_KIND_MAIL, 0, true);
+    return a->out->defined_count > 0;
+}
+
+/* "Roy Fielding" is "R Fielding", in a text that has "Roy". */
+static void try_full_name(struct asking *a)
+{
+    struct part name = a->parts[a->count - 1];
+    (void)snprintf(name.words, sizeof name.words, "%c %.70s", *a->parts[0].words,
+                   a->parts[a->count - 1].words);
+    if (name.term < QUERY_TERMS_MAX && a->places->only_outside[name.term] >= FULL_NAME_SHARE)
+        look_up(a, &name, RFC_KIND_AUTHOR, (1U << a->parts[0].term) & UINT16_MAX, true);
+}
+
+void defined_find(struct fulltext *f, const struct search_query *q,
+                  const struct term_places *places, struct scores *out)
+{
+    struct asking a = {.f = f, .places = places, .out = out};
+    if (q->quoted != 0 || db_note(&f->db, NOTE_DEFINES) == 0)
+        return;
+    for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
+        struct part *p = &a.parts[a.count];
+        uint32_t words = 0;
+        *p = (struct part){.typed = slice_split(rest, ' ', &rest), .term = QUERY_TERMS_MAX};
+        for (size_t i = 0; i < q->count; i++)
+            if (q->typed + q->terms[i].typed.from == p->typed.p)
+                p->term = i;
+        if (p->typed.n + 1 < sizeof p->words && words_fold(p->typed, p->words, &words) > 0 &&
+            (p->term < QUERY_TERMS_MAX || p->typed.p == q->typed || !words_is_letter(*p->typed.p)))
+            a.count++;
+    }
+    for (size_t i = 0; i < a.count; i++)
+        if (try_mail_status(&a, &a.parts[i]))
+            return;
+    for (size_t i = 0; i < a.count; i++)
+        for (unsigned kind = 0; kind < RFC_KINDS; kind++)
+            try_kind(&a, &a.parts[i], kind);
+    if (a.count == 2 || a.count == 3)
+        try_full_name(&a);
+}
