@@ -15,6 +15,8 @@
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
 #define MERGE_PAGES 500                  /* of the index in one transaction */
 #define PRIVATE_MAX 50 /* where nothing can be written, fewer texts are indexed in memory */
+#define AHEAD_MAX 4    /* FTS5 takes two thirds of the time in one thread, so more do not help */
+#define AHEAD_FROM 100 /* pending texts; fewer are done too soon to gain from threads */
 #define DEAD_FEW 100   /* so many dead rows are never a reason to begin anew */
 
 /* Give it a new version when rfc_text finds other sections or parts, or findings change. */
@@ -148,7 +150,7 @@ struct update {
     size_t done, unread;
     uint64_t bytes;
     int64_t restarts;
-    struct buf text;
+    size_t ahead; /* texts that are read at a time; if several, each is parsed by a thread */
 };
 
 static int64_t mix(int64_t key, struct slice bytes)
@@ -200,47 +202,73 @@ static void find_pending(struct update *u)
     defined_prepare(u->f, &u->pending);
 }
 
-static void index_text(struct update *u, uint32_t rfc)
+static bool has_digest(struct fulltext *f, const struct new_text *n)
+{
+    return db_run(&f->db, "SELECT digest = ? FROM doc WHERE rfc = ?", "iu", n->digest, n->rfc) != 0;
+}
+
+/* Reads a text, and has it parsed if the index needs that. */
+static void begin_text(struct update *u, uint32_t rfc, struct new_text *n)
+{
+    *n = (struct new_text){.rfc = rfc};
+    buf_init(&n->file, FULLTEXT_TEXT_MAX + 1);
+    buf_init(&n->marks, SIZE_MAX / 2);
+    n->stamp = wanted_stamp(u->f, rfc, n->title);
+    const bool is_mined = defined_is_kept(u->f, rfc);
+    /* Another process may have done it since it was found pending. */
+    n->is_done = is_mined && is_indexed(u->f, rfc, n->stamp);
+    if (n->is_done || (n->read_err = cards_read_text(u->f->cards, rfc, &n->file)) != DI_OK)
+        return;
+    n->digest = mix(mix(n->file.len > FULLTEXT_TEXT_MAX, slice_of(n->title)), new_text_bytes(n));
+    if ((is_mined && has_digest(u->f, n)) ||
+        (u->ahead > 1 && thread_start(&n->thread, "parse", new_text_parse, n) == DI_OK))
+        return;
+    n->cancel = (struct rfc_cancel){u->f->db.place.is_cancelled, u->f->db.place.arg};
+    new_text_parse(n);
+}
+
+static void end_text(struct new_text *n)
+{
+    thread_join(&n->thread);
+    rfc_text_free(n->t);
+    buf_fini(&n->file);
+    buf_fini(&n->decoded);
+    buf_fini(&n->marks);
+}
+
+static void index_text(struct update *u, struct new_text *n)
 {
     struct db *db = &u->f->db;
-    char title[RFC_TITLE_SIZE] = "";
-    int64_t stamp = wanted_stamp(u->f, rfc, title), digest = 0;
-    /* Another process may have done it since it was found pending. */
-    if (is_indexed(u->f, rfc, stamp) && defined_is_kept(u->f, rfc))
+    thread_join(&n->thread);
+    db_fail(db, n->read_err == DI_NOMEM ? DI_NOMEM : n->err);
+    if (n->is_done || db->err != DI_OK)
         return;
-    buf_clear(&u->text);
-    enum di_err err = cards_read_text(u->f->cards, rfc, &u->text);
-    const bool is_cut = u->text.len > FULLTEXT_TEXT_MAX;
-    struct slice text = {buf_bytes(&u->text), is_cut ? FULLTEXT_TEXT_MAX : u->text.len};
-    db_fail(db, err == DI_NOMEM ? err : DI_OK);
-    if (err != DI_OK && err != DI_NOT_FOUND) { /* what was indexed before stays meanwhile */
-        u->unread++;
+    if (n->read_err != DI_OK && n->read_err != DI_NOT_FOUND) {
+        u->unread++; /* what was indexed before stays meanwhile */
         return;
     }
-    if (err == DI_OK)
-        digest = mix(mix(is_cut, slice_of(title)), text);
-    u->bytes += text.n;
+    u->bytes += new_text_bytes(n).n;
+    if (n->t != NULL)
+        defined_add(u->f, n);
     /* Statements that may change several rows make FTS5 write all that it has gathered. */
-    int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", rfc);
-    if (db_run(db, "SELECT digest = ? FROM doc WHERE rfc = ?", "iu", digest, rfc) != 0) {
+    int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", n->rfc);
+    if (has_digest(u->f, n)) {
         /* A copy or a backup changes only the file's times. */
-        (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ?", "iu", stamp, rfc);
-        if (!defined_is_kept(u->f, rfc))
-            fulltext_add(u->f, &(struct new_text){old, digest, title, text, true});
+        (void)db_run(db, "UPDATE doc SET stamp = ? WHERE rfc = ?", "iu", n->stamp, n->rfc);
         return;
     }
     if (old != 0) {
         (void)db_run(db, "INSERT INTO dead VALUES (?)", "i", old);
-        (void)db_run(db, "DELETE FROM doc WHERE rfc = ?", "u", rfc);
+        (void)db_run(db, "DELETE FROM doc WHERE rfc = ?", "u", n->rfc);
     }
-    if (err != DI_OK)
+    if (n->t == NULL)
         return;
-    int64_t row = rfc;
+    int64_t row = n->rfc;
     while (row_is_dead(u->f, row))
         row += INT64_C(1) << ROW_RFC_BITS;
-    fulltext_add(u->f, &(struct new_text){row, digest, title, text, false});
-    (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", rfc, row, stamp, digest,
-                 is_cut);
+    fulltext_add(u->f, row, n);
+    (void)db_run(db, "INSERT INTO doc VALUES (?, ?, ?, ?, ?)", "uiiiu", n->rfc, row, n->stamp,
+                 n->digest, n->file.len > FULLTEXT_TEXT_MAX);
 }
 
 static void tell(const struct update *u)
@@ -259,14 +287,26 @@ static bool must_give_way(const struct update *u)
 static enum di_err index_batch(struct update *u)
 {
     struct db *db = &u->f->db;
+    struct new_text texts[AHEAD_MAX];
+    enum di_err ended = DI_OK;
+    size_t begun = u->done;
     uint64_t end = u->bytes + BATCH_BYTES;
+    u->ahead = u->work->gives_way == NULL && u->pending.count >= AHEAD_FROM ? AHEAD_MAX : 1;
     for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
         tell(u);
-        if (must_give_way(u))
-            return DI_IN_USE;
-        index_text(u, u->pending.at[u->done]);
+        if (must_give_way(u)) {
+            ended = DI_IN_USE;
+            break;
+        }
+        for (; begun < u->pending.count && begun < u->done + u->ahead; begun++)
+            begin_text(u, u->pending.at[begun], &texts[begun % AHEAD_MAX]);
+        index_text(u, &texts[u->done % AHEAD_MAX]);
+        end_text(&texts[u->done % AHEAD_MAX]);
     }
-    return DI_OK;
+    /* Another process may change the index before the next batch. */
+    for (size_t i = u->done; i < begun; i++)
+        end_text(&texts[i % AHEAD_MAX]);
+    return ended;
 }
 
 static void note_held(struct db *db)
@@ -311,7 +351,6 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
         db_press(&f->db);
     else if (db_is_pressed(&f->db))
         return DI_IN_USE;
-    buf_init(&u.text, FULLTEXT_TEXT_MAX + 1);
     db_begin(&f->db);
     int64_t state = cards_state(f);
     find_pending(&u);
@@ -337,7 +376,6 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     }
     db_end(&f->db);
     tell(&u);
-    buf_fini(&u.text);
     number_set_fini(&u.pending);
     return fulltext_status(f) != DI_OK ? fulltext_status(f) : ended;
 }

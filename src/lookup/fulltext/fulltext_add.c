@@ -1,4 +1,7 @@
-/* Turns one text into rows of the full-text index. Run by the thread that updates it. */
+/*
+ * Turns one text into rows of the full-text index. Run by the thread that updates it; a thread *parse*
+ * may run new_text_parse.
+ */
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/coding.h"
@@ -311,27 +314,28 @@ static void init_unbounded(struct buf *b)
     buf_init(b, SIZE_MAX / 2);
 }
 
-void fulltext_add(struct fulltext *f, const struct new_text *text)
+void new_text_parse(void *new_text)
 {
-    const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
-    struct rfc_text *t = NULL;
-    struct buf plain;
-    db_fail(&f->db, rfc_text_new_cancellable(row_rfc(text->row), text->bytes, cancel, &t));
-    if (t == NULL)
-        return;
+    struct new_text *n = new_text;
+    n->err = rfc_text_new_cancellable(n->rfc, new_text_bytes(n), n->cancel, &n->t);
+    n->plain = titles_plain(new_text_bytes(n), &n->decoded);
+    if (n->err == DI_OK)
+        defined_mine(n);
+}
+
+void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
+{
     struct adding a = {.f = f,
-                       .t = t,
-                       .links = calloc(t->link_count + 1, sizeof(const struct rfc_link *)),
-                       .rest = titles_plain(text->bytes, &plain)};
+                       .t = n->t,
+                       .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
+                       .rest = n->plain};
     each_buf(&a, init_unbounded);
-    db_fail(&f->db, a.links == NULL ? DI_NOMEM : DI_OK);
-    defined_add(f, t, text->title, a.rest, text->digest);
-    if (a.links != NULL && !text->has_row) {
-        add_text(&a, text->row, text->title);
-        add_citations(&a, text->row);
+    if (a.links != NULL) {
+        add_text(&a, row, n->title);
+        add_citations(&a, row);
+    } else {
+        db_fail(&f->db, DI_NOMEM);
     }
     each_buf(&a, buf_fini);
-    buf_fini(&plain);
     free((void *)a.links);
-    rfc_text_free(t);
 }

@@ -1,6 +1,6 @@
 /*
  * Keeps the definitions of the texts, and finds those that a query asks for. Run by the thread that
- * opened the index.
+ * opened the index; a thread *parse* may run defined_mine.
  *
  * The two tables are no part of the file's version, so p2pdi 1.1.0 shares the file. It may change
  * `doc` without them; a definition counts only while its digest is the one there.
@@ -17,6 +17,7 @@
 #define NOTE_DEFINES "defines" /* 1: the file has the tables */
 #define UNMINED                                                                                    \
     "SELECT rfc FROM doc LEFT JOIN mined USING (rfc) WHERE mined.digest IS NOT doc.digest"
+#define MARKS_MAX 20000 /* of one text */
 #define PARTS_MAX 24
 #define NUMBER_OTHERS_MAX 5 /* words beside a number, as in "404 not found"; a name may have one */
 #define AGAIN_MAX 5         /* further marks of a name in one text; each adds 1 to the strength */
@@ -39,44 +40,59 @@ bool defined_is_kept(struct fulltext *f, uint32_t rfc)
     return db_run(&f->db, UNMINED " AND rfc = ?", "u", rfc) == 0;
 }
 
-struct keeping {
-    struct db *db;
-    const struct rfc_text *t;
-    int64_t digest;
+/* The marks of a text are these, one behind the other. */
+struct mark {
+    char name[RFC_NAME_SIZE + 4];
+    uint32_t kind, strength, at;
+};
+
+struct mining {
+    struct buf *marks;
     uint32_t *starts; /* for each line: its first byte in the file */
 };
 
-static void keep(void *arg, const struct rfc_definition *d)
+static void note_mark(void *arg, const struct rfc_definition *d)
 {
-    struct keeping *k = arg;
-    char name[RFC_NAME_SIZE + 1];
+    const struct mining *m = arg;
+    struct mark mark = {.kind = d->kind, .strength = d->strength, .at = m->starts[d->line]};
     uint32_t words = 0;
-    (void)db_run(k->db,
-                 "INSERT INTO defined VALUES (?, ?, ?, ?, ?5, 0, ?6)"
-                 " ON CONFLICT (name, kind, rfc, digest) DO UPDATE SET again = again + 1,"
-                 " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
-                 "tuuiuu", (struct slice){name, words_fold(d->name, name, &words)}, k->t->rfc,
-                 d->kind, k->digest, d->strength, k->starts[d->line]);
+    mark.name[words_fold(d->name, mark.name, &words)] = '\0';
+    if (m->marks->len < MARKS_MAX * sizeof mark)
+        buf_append(m->marks, &mark, sizeof mark);
 }
 
-void defined_add(struct fulltext *f, const struct rfc_text *t, const char *title,
-                 struct slice plain, int64_t digest)
+void defined_mine(struct new_text *n)
 {
-    struct keeping k = {&f->db, t, digest, calloc(t->count + 1, sizeof *k.starts)};
-    struct slice rest = plain;
+    struct mining m = {&n->marks, calloc(n->t->count + 1, sizeof *m.starts)};
+    struct slice rest = n->plain;
     uint32_t source = 1;
-    db_fail(&f->db, k.starts == NULL ? DI_NOMEM : DI_OK);
-    for (size_t i = 0; i < t->count && k.starts != NULL; i++) {
-        for (; source < t->lines[i].source && rest.n > 0; source++)
+    for (size_t i = 0; i < n->t->count && m.starts != NULL; i++) {
+        for (; source < n->t->lines[i].source && rest.n > 0; source++)
             (void)slice_split(rest, '\n', &rest);
-        k.starts[i] = (uint32_t)(plain.n - rest.n);
+        m.starts[i] = (uint32_t)(n->plain.n - rest.n);
     }
-    if (k.starts != NULL &&
-        db_run(&f->db, "SELECT digest FROM mined WHERE rfc = ?", "u", t->rfc) != digest)
-        rfc_definitions_find(t, title, keep, &k);
-    if (db_goes_on(&f->db))
-        (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", t->rfc, digest);
-    free(k.starts);
+    if (m.starts != NULL)
+        rfc_definitions_find(n->t, n->title, note_mark, &m);
+    n->err = m.starts == NULL ? DI_NOMEM : buf_status(&n->marks);
+    free(m.starts);
+}
+
+void defined_add(struct fulltext *f, const struct new_text *n)
+{
+    struct mark mark;
+    if (db_run(&f->db, "SELECT digest FROM mined WHERE rfc = ?", "u", n->rfc) == n->digest)
+        return;
+    for (size_t at = 0; at < n->marks.len; at += sizeof mark) {
+        memcpy(&mark, buf_bytes(&n->marks) + at, sizeof mark);
+        (void)db_run(
+            &f->db,
+            "INSERT INTO defined VALUES (?, ?, ?, ?, ?5, 0, ?6)"
+            " ON CONFLICT (name, kind, rfc, digest) DO UPDATE SET again = again + 1,"
+            " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
+            "suuiuu", mark.name, n->rfc, mark.kind, n->digest, mark.strength, mark.at);
+    }
+    if (db_goes_on(&f->db)) /* else marks may be missing */
+        (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", n->rfc, n->digest);
 }
 
 /* ---- finding --------------------------------------------------------------------------------- */

@@ -17,6 +17,7 @@
 
 #include "passages.h"
 
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/lookup/cards/db.h"
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
@@ -40,24 +41,44 @@ static inline uint32_t row_rfc(int64_t row)
     return (uint32_t)(row & ((1 << ROW_RFC_BITS) - 1));
 }
 
+/* A text on its way into the index. */
 struct new_text {
-    int64_t row, digest;
-    const char *title;
-    struct slice bytes;
-    bool has_row; /* only its definitions are missing */
+    uint32_t rfc;
+    char title[RFC_TITLE_SIZE];
+    int64_t stamp, digest;
+    struct buf file;
+    enum di_err read_err;
+    bool is_done; /* the index has it already */
+    struct rfc_cancel cancel;
+    struct thread thread; /* while that runs, no other thread touches the fields below */
+
+    enum di_err err;
+    struct rfc_text *t;
+    struct slice plain; /* as titles_plain gives it */
+    struct buf decoded, marks;
 };
 
-/* Indexes a text as that row, with its passages, citations and definitions (fulltext_add.c). */
-void fulltext_add(struct fulltext *f, const struct new_text *text);
+static inline struct slice new_text_bytes(const struct new_text *n)
+{
+    return (struct slice){buf_bytes(&n->file),
+                          n->file.len > FULLTEXT_TEXT_MAX ? FULLTEXT_TEXT_MAX : n->file.len};
+}
+
+/* These are in fulltext_add.c. */
+
+/* Fills in the second part of a struct new_text. Any thread may run it. */
+void new_text_parse(void *new_text);
+/* Indexes a parsed text as that row, with its passages and citations. */
+void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
 
 /* These are in fulltext_defined.c. */
 
 /* Makes the tables if they are missing, and adds the RFCs that are indexed without definitions. */
 void defined_prepare(struct fulltext *f, struct number_set *pending);
 bool defined_is_kept(struct fulltext *f, uint32_t rfc);
-/* `plain` is the text as titles_plain gives it. */
-void defined_add(struct fulltext *f, const struct rfc_text *t, const char *title,
-                 struct slice plain, int64_t digest);
+/* Fills in the marks of a parsed text. Any thread may run it. */
+void defined_mine(struct new_text *n);
+void defined_add(struct fulltext *f, const struct new_text *n);
 
 /* Where the texts have the terms of a query. */
 struct term_places {
