@@ -119,10 +119,10 @@ for asked in 'search?q=10%232 read/10#section-2' 'search?q=rfc+10+appendix+a rea
     [[ $(get -w '%{redirect_url}' "http://$a/${asked% *}") == "http://$a/${asked#* }" ]] || fail "$asked: no such redirect"
 done
 for ((tries = 0; tries < patience * 10; tries++)); do
-    [[ $(get "http://$a/search?q=STD+97") == 200 ]] && grep -q 'RFC 30: Lofts' page && break
+    [[ $(get "http://$a/search?q=STD+97") == 200 ]] && grep -q 'read/30">Lofts' page && break
     sleep 0.1
 done
-has page 'RFC 30: Lofts'
+has page 'read/30">Lofts'
 [[ $(get "http://$a/read/10") == 200 ]] || fail 'no page'
 has page 'name="in" value="10"'
 [[ $(get "http://$a/search?in=10&q=birds+message") == 200 ]] || fail 'no search within'
