@@ -65,6 +65,8 @@ static void append_hit(struct buf *out, const struct search_hit *hit)
     for (size_t i = 1; i < hit->section_count; i++) {
         buf_append_str(out, FURTHER);
         append_place(out, hit->rfc, &hit->sections[i]);
+        if (hit->sections[i].number[0] == '\0' && hit->sections[i].title[0] == '\0')
+            buf_append_str(out, "First page");
         buf_append_char(out, '\n');
         append_context(out, &hit->sections[i]);
     }
