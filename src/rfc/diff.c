@@ -272,7 +272,7 @@ static int compare_places(const void *x, const void *y)
 static void add_successors(struct diff *d, struct pair *p, const struct rfc_finding *all,
                            size_t count)
 {
-    struct rfc_finding parts[RFC_SUCCESSORS_MAX];
+    struct rfc_finding parts[RFC_SUCCESSORS_MAX] = {0};
 
     for (size_t i = 0; i < count; i++)
         parts[i] = all[i];

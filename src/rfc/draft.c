@@ -40,7 +40,7 @@ static const char *last_part(const char *path)
 /* The folder is named only to tell two files apart. Of a long name the end is kept. */
 static struct rfc_name name_of(uint32_t number, const char *before)
 {
-    struct rfc_name name;
+    struct rfc_name name = {""};
 
     if (draft_text(number) == NULL) {
         (void)snprintf(name.text, sizeof(name.text), "%s%u", before, number);

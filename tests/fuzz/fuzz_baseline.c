@@ -20,7 +20,11 @@ static void ask_for_each_line(struct baseline *b, const char *text, bool needs_h
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *text = strndup(size > 0 ? (const char *)data : "", size);
+    char *text = calloc(size + 1, 1);
+
+    if (text != NULL && size > 0)
+        memcpy(text, data, size);
+
     char *copy = text != NULL ? strdup(text) : NULL;
     struct baseline b = {0};
     size_t line = 0;

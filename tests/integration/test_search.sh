@@ -137,8 +137,13 @@ for asked in 'sheltr [[30,' 'sheltr&propose=1 "meant":"shelter"}],"scores":[]' '
 done
 [[ $(get "http://$a/info/10.json") == 200 ]] || fail 'no info'
 has page '"title":"Pigeon Post"' '"id":7'
+# While a peer still indexes, it cannot tell that nobody cites an RFC.
+for ((tries = 0; tries < patience * 5; tries++)); do
+    [[ $(get "http://$a/info/99.json") == 503 ]] || break
+    sleep 0.2
+done
 for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414:search.json?q=$(printf '%0300d' 1)"; do
-    [[ $(get "http://$a/${asked#*:}") == "${asked%%:*}" ]] || fail "wrong status for $asked"
+    [[ $(get "http://$a/${asked#*:}") == "${asked%%:*}" ]] || fail "wrong status for $asked: $(head -c 300 page)"
 done
 
 # A silent peer is not waited for.

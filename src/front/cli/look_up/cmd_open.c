@@ -106,8 +106,8 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
             "p2pdi update fills one, --share names one, and --rs the server of a team", "",
             "there is no library %.150s", w->library);
     gate_set_web(GATE_WEB_LOCAL);
-    enum cli_exit code =
-        (is_alone ? setup_peer_open_private : setup_peer_open)(w, on_event, NULL, e, &own, &p);
+    enum cli_exit code = is_alone ? setup_peer_open_private(w, on_event, NULL, e, &own, &p)
+                                  : setup_peer_open(w, on_event, NULL, e, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
