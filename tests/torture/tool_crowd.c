@@ -259,7 +259,7 @@ static void hold(const size_t wanted[3], const char *path)
                    path);
     for (size_t i = 0; i < member_count; i++)
         if (members[i].fd >= 0)
-            hang_up(members[i].fd);
+            leave_locked(&members[i]); /* the keeper may still have an event for it */
     member_count = 0;
     for (enum kind k = IDLE; k <= SENDER; k++)
         for (size_t i = 0; i < wanted[k] && member_count < MEMBERS_MAX; i++)
