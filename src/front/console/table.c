@@ -151,16 +151,6 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
     return !t->failed;
 }
 
-bool index_table_add_row(void *arg, const struct wire_index_row *row)
-{
-    struct rfc_entry e = {.rfc = row->rfc,
-                          .ttl_s = row->ttl_s,
-                          .holder = row->holder,
-                          .facts = row->facts,
-                          .title = row->title};
-    return index_table_add(arg, &e);
-}
-
 static int by_document(const void *a, const void *b)
 {
     const struct rfc_entry *x = &((const struct index_row *)a)->entry;

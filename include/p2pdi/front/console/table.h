@@ -46,9 +46,8 @@ struct index_table {
     bool failed;
 };
 void index_table_fini(struct index_table *t);
-/* Add a row. Visitors; arg is the table. */
+/* Adds a row. It is a visitor, and arg is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
-bool index_table_add_row(void *arg, const struct wire_index_row *row);
 /*
  * Lets the titles that fit these words best come first. On a terminal it drops the others, and returns
  * how many documents those are.
