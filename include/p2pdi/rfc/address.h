@@ -5,6 +5,8 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/card.h"
 
+#define RFC_PUBLIC_LINK "https://www.rfc-editor.org/rfc/rfc%u.html" /* to give to others */
+
 struct rfc_address {
     enum rfc_series series; /* RFC_SERIES_NONE: the number is that of an RFC */
     uint32_t number;
