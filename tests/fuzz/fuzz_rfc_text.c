@@ -5,6 +5,7 @@
 #include "p2pdi/rfc/anchor.h"
 #include "p2pdi/rfc/blocks.h"
 #include "p2pdi/rfc/errata_place.h"
+#include "p2pdi/rfc/phrase.h"
 #include "p2pdi/rfc/requirements.h"
 
 #include <stdlib.h>
@@ -93,6 +94,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct rfc_notes notes = {.errata = &erratum, .errata_count = 1};
     size_t n = size < sizeof(end) ? size : sizeof(end) - 1;
     struct rfc_erratum_place place;
+    struct rfc_phrase p;
     struct rfc_head head;
     struct rfc_text *t;
 
@@ -119,6 +121,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (rfc_errata_place(t, &erratum, 1, &place) == DI_OK)
         CHECK(place.line <= place.end && place.end <= place.before && place.before <= t->count);
     (void)rfc_anchor_find(t, end);
+    if (rfc_phrase_of_hit(t, 0, t->count, slice_of(end), &p))
+        CHECK(p.line <= p.last_line && p.last_line < t->count && p.to <= t->lines[p.last_line].len);
     (void)!rfc_requirements_find(t, NULL, &notes, check_requirement, NULL);
     if (rfc_notes_insert(t, &notes, RFC_NOTES_VERIFIED) == DI_OK) {
         check_lines(t);
