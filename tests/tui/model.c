@@ -156,8 +156,9 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
         return DI_NOMEM;
     *len = (size_t)snprintf(*bytes, size, document, rfc, rfc);
     if (rfc == WITH_NOTES)
-        *len += (size_t)snprintf(*bytes + *len, size - *len,
-                                 "   Section 1.1, Section 2 of RFC 8610, Section 9 of RFC 8611.\n");
+        *len += (size_t)snprintf(
+            *bytes + *len, size - *len,
+            "   Section 1.1 is like Section 2 of RFC 8610, Section 9 of RFC 8611.\n");
     for (int i = 0; i < 60; i++)
         *len += (size_t)snprintf(*bytes + *len, size - *len, "   More text, line %d.\n", i);
     return DI_OK;

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 
 #include "programs.h"
@@ -44,6 +45,36 @@ TEST(the_program_alone_lists_searches_and_reads)
                                          {0, "q", SHOWS, "RFCs (13 here)"},
                                          {0}});
     program_quit(&v);
+}
+
+static bool is_marked(struct vt *v, void *text)
+{
+    char line[VT_LINE];
+    const int row = vt_find(v, text);
+
+    vt_row(v, row > 0 ? row : 0, line);
+    return row > 0 && vt_cell(v, row, (int)(strstr(line, text) - line)).attrs.reverse;
+}
+
+TEST(a_hit_opens_at_its_sentence_and_n_skips_common_words)
+{
+    struct vt v;
+
+    for (int cols = 50; cols <= 80; cols += 30) {
+        run(&v, cols, "long", "");
+        vt_wait(&v, "RFCs (1 here)");
+        vt_play(&v, (const struct vt_step[]){{0, "ffiller owls hunt" ENTER, SHOWS, "1/1"},
+                                             {0, ENTER, SHOWS, "Filler 40."},
+                                             {0}});
+        vt_wait_for(&v, "a marked word", is_marked, (char[]){"Owls hunt"});
+        vt_send(&v, "/x\x07n"); /* ^G gives up, as Esc does */
+        vt_wait_for(&v, "the next one", is_marked, (char[]){"owl sleeps"});
+        vt_send(&v, "/at night. so" ENTER);
+        vt_wait_for(&v, "words in two lines", is_marked, (char[]){"night."});
+        vt_send(&v, "qq");
+        vt_wait(&v, "RFCs (1 here)");
+        program_quit(&v);
+    }
 }
 
 TEST(a_file_opens_in_the_reader_and_its_links_lead_into_the_library)
@@ -167,6 +198,10 @@ static int prepare(void **state)
                      0);
     /* NOLINTNEXTLINE(cert-env33-c) */
     return system(
+        "fill() { seq \"$@\" | while read -r n; do printf '   Filler %s.\\n\\n' $n; done; };"
+        "mkdir \"$DIR\"/long; (printf 'Request for Comments: 90030\\n\\n1.  Birds\\n\\n'; fill 40;"
+        " printf '   Owls hunt at\\n   night.  So they say.\\n\\n'; fill 41 80;"
+        " printf '2.  Rest\\n\\n   An owl sleeps.\\n') >\"$DIR\"/long/rfc90030.txt;"
         "(echo '(CREATED ON: 01/02/2020.)'; echo; for n in 1 2; do"
         " echo \"9000$n The Title of Number $n. A. Author. May 2020. "
         "(Format: TXT) (Also BCP7) (Status: BEST CURRENT PRACTICE) (DOI: x)\"; echo; done) "

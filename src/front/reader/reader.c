@@ -1,15 +1,13 @@
-/* See reader.h. */
+/* Moves and searches in a document. In the thread of tui_run. */
 #include "p2pdi/front/reader/reader.h"
 
-#include "p2pdi/front/widget/hints.h"
-#include "p2pdi/rfc/changes.h"
-#include "p2pdi/rfc/draft.h"
+#include "reader_impl.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #define SHIFT 8
-#define WIDE 72 /* cells of a header that has room for the status in words */
 
 void reader_init(struct reader *r)
 {
@@ -22,6 +20,7 @@ static void break_lines(struct reader *r, int cells)
     flow_fini(&r->flow);
     r->text = r->document->text;
     r->at.cells = cells;
+    r->sentence = (struct rfc_phrase){0};
     if (r->document->styles != NULL || !flow_is_needed(cells))
         return;
     if (flow_init(&r->flow, r->text, cells) == DI_OK)
@@ -65,6 +64,7 @@ bool reader_show_again(struct reader *r, struct document *d, const struct reader
     r->has_found = false;
     r->contents = false;
     r->at.section[0] = '\0';
+    r->at.is_hit = false;
     if (has_place)
         reader_jump(r, flow_row_of_line(&r->flow, place.line));
     return !lacks_section;
@@ -106,7 +106,7 @@ void reader_close(struct reader *r)
 
 /* ---- moving ---------------------------------------------------------------------------------- */
 
-static size_t last_top(const struct reader *r)
+size_t reader_last_top(const struct reader *r)
 {
     size_t count = r->text->count, last = count > r->page ? count - r->page : 0;
 
@@ -126,10 +126,10 @@ size_t *reader_position(struct reader *r)
 
 static void go_to(struct reader *r, size_t top)
 {
-    r->at.top = top < last_top(r) ? top : last_top(r);
+    r->at.top = top < reader_last_top(r) ? top : reader_last_top(r);
 }
 
-static bool is_visible(const struct reader *r, size_t line)
+bool reader_is_visible(const struct reader *r, size_t line)
 {
     return line >= r->at.top && line < r->at.top + r->page;
 }
@@ -137,7 +137,7 @@ static bool is_visible(const struct reader *r, size_t line)
 /* Scrolls the line into view, a little below the top. */
 static void show_line(struct reader *r, size_t line)
 {
-    if (!is_visible(r, line))
+    if (!reader_is_visible(r, line))
         go_to(r, line > r->page / 4 ? line - r->page / 4 : 0);
 }
 
@@ -145,7 +145,7 @@ static void show_line(struct reader *r, size_t line)
 static void choose_link(struct reader *r, bool forward)
 {
     size_t count = r->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
-    bool from_chosen = r->at.has_link && is_visible(r, r->at.link_line);
+    bool from_chosen = r->at.has_link && reader_is_visible(r, r->at.link_line);
 
     if (from_chosen)
         line = r->at.link_line;
@@ -176,7 +176,7 @@ const struct rfc_link *reader_link(const struct reader *r)
     size_t n;
     const struct rfc_link *links = rfc_text_links(r->text, r->at.link_line, &n);
 
-    return r->at.has_link && is_visible(r, r->at.link_line) && r->at.link_index < n
+    return r->at.has_link && reader_is_visible(r, r->at.link_line) && r->at.link_index < n
                ? &links[r->at.link_index]
                : NULL;
 }
@@ -185,7 +185,8 @@ bool reader_next_erratum(struct reader *r)
 {
     const struct rfc_text *t = r->text;
     size_t above = r->page / 4; /* lines of what it corrects */
-    size_t start = r->has_found && is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
+    size_t start =
+        r->has_found && reader_is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
 
     for (size_t i = 0; i < t->count; i++) {
         size_t line = (start + i) % t->count;
@@ -201,9 +202,7 @@ bool reader_next_erratum(struct reader *r)
     return false;
 }
 
-#define ROW_SIZE (RFC_TITLE_SIZE + RFC_SECTION_SIZE + 16)
-/* Writes the row of the contents for a section, and returns it. */
-static const char *row_of(const struct rfc_section *s, char out[ROW_SIZE])
+const char *reader_row_of(const struct rfc_section *s, char out[ROW_SIZE])
 {
     snprintf(out, ROW_SIZE, "%s%s%s%s", s->is_appendix && s->depth == 0 ? "Appendix " : "",
              s->number, s->number[0] != '\0' ? ".  " : "", s->title);
@@ -216,13 +215,81 @@ static size_t search_count(const struct reader *r)
     return r->contents ? r->text->section_count : r->text->count;
 }
 
+unsigned reader_find(const struct reader *r, size_t line, size_t from, struct rfc_phrase *out)
+{
+    const struct rfc_line *l = &r->text->lines[line];
+    char two[2 * RFC_LINE_SIZE]; /* a term may go on in the next line */
+    struct slice found;
+
+    if (r->term == 0 || r->search[0] == '\0')
+        return rfc_phrase_find(r->text, line, from, slice_of(r->search), out) ? UINT_MAX : 0;
+    snprintf(two, sizeof(two), "%s %s", l->text + from, line + 1 < r->text->count ? l[1].text : "");
+
+    const unsigned terms = query_find(&r->query, &(struct slice){two, strlen(two)}, &found);
+
+    if (terms == 0)
+        return 0;
+    from += (size_t)(found.p - two);
+    *out = (struct rfc_phrase){line, from, line, from + found.n};
+    if (out->to > l->len)
+        *out = (struct rfc_phrase){line, from, line + 1, out->to - l->len - 1};
+    return from < l->len ? terms : 0;
+}
+
+static unsigned terms_in(const struct reader *r, size_t line)
+{
+    struct rfc_phrase p = {.last_line = line};
+    unsigned all = 0, terms = 0;
+
+    while (p.last_line == line && (terms = reader_find(r, line, p.to, &p)) != 0)
+        all |= terms;
+    return all;
+}
+
 static bool has_search(const struct reader *r, size_t i)
 {
-    const struct rfc_text *t = r->text;
     char row[ROW_SIZE];
 
-    return strcasestr(r->contents ? row_of(&t->sections[i], row) : t->lines[i].text, r->search) !=
-           NULL;
+    if (r->contents)
+        return strcasestr(reader_row_of(&r->text->sections[i], row), r->search) != NULL;
+    return (terms_in(r, i) & (r->term != 0 ? r->term : UINT_MAX)) != 0;
+}
+
+/* Searches for the rarest term that comes again: "TCP" would stop at each line of its RFC. */
+static void search_rarest(struct reader *r, const struct search_query *q)
+{
+    size_t lines[QUERY_TERMS_MAX] = {0}, best = 0;
+
+    r->query = *q;
+    query_stem(&r->query);
+    r->term = UINT_MAX;
+    (void)text_clean(r->search, sizeof(r->search), slice_of(q->typed));
+    for (size_t line = 0; line < r->text->count; line++)
+        for (unsigned terms = terms_in(r, line), i = 0; i < q->count; i++)
+            lines[i] += terms >> i & 1U;
+    for (size_t i = 0; i < q->count; i++)
+        if (lines[best] < 2 ? lines[i] > lines[best] : lines[i] >= 2 && lines[i] < lines[best])
+            best = i;
+    r->term = 1U << best;
+    (void)text_clean(
+        r->search, sizeof(r->search),
+        (struct slice){q->typed + q->terms[best].typed.from, q->terms[best].typed.len});
+}
+
+void reader_show_hit(struct reader *r, const struct search_query *q, const char *context)
+{
+    struct rfc_phrase p;
+
+    if (q->count == 0) /* it only names a place */
+        return;
+    search_rarest(r, q);
+    if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
+        return;
+    r->sentence = p;
+    r->has_found = true;
+    r->found_line = p.line;
+    if (p.line > r->at.top + r->page / 2) /* otherwise the heading stays in sight */
+        reader_jump(r, p.line - r->page / 4);
 }
 
 static size_t search_start(const struct reader *r, bool from_here)
@@ -234,7 +301,7 @@ static size_t search_start(const struct reader *r, bool from_here)
         return from_here && named != NULL && r->search[strcspn(r->search, "0123456789")] != '\0'
                    ? (size_t)(named - t->sections)
                    : r->contents_at;
-    return r->has_found && is_visible(r, r->found_line) ? r->found_line : r->at.top;
+    return r->has_found && reader_is_visible(r, r->found_line) ? r->found_line : r->at.top;
 }
 
 bool reader_search(struct reader *r, bool forward, bool from_here)
@@ -325,233 +392,6 @@ bool reader_key(struct reader *r, enum key_action action)
         r->contents_at = heading_here(r);
         return true;
     default:
-        return keys_move(action, page_step(r), last_top(r), &r->at.top);
+        return keys_move(action, page_step(r), reader_last_top(r), &r->at.top);
     }
-}
-
-/* ---- drawing --------------------------------------------------------------------------------- */
-
-/* Returns the cell of the body in which a byte of a line stands. */
-static int cell_of(const struct reader *r, const char *text, size_t byte)
-{
-    char before[1024];
-
-    snprintf(before, sizeof(before), "%.*s", (int)byte, text);
-    return text_cells(before) - r->shift;
-}
-
-bool reader_click(struct reader *r, int y, int x)
-{
-    size_t row = (size_t)(y - r->body.y), line = r->at.top + row;
-
-    if (y < r->body.y || y >= r->body.y + r->body.h)
-        return false;
-    if (r->contents) {
-        if (r->contents_top + row < r->text->section_count) {
-            r->contents_at = r->contents_top + row;
-            contents_key(r, KEY_DO_FOLLOW);
-        }
-        return false;
-    }
-    if (line >= r->text->count)
-        return false;
-
-    size_t n;
-    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
-
-    for (size_t i = 0; i < n; i++) {
-        int at = r->body.x + cell_of(r, r->text->lines[line].text, links[i].from);
-
-        if (x < at || x >= at + (int)(links[i].to - links[i].from))
-            continue;
-        r->at.has_link = true;
-        r->at.link_line = line;
-        r->at.link_index = i;
-        return true;
-    }
-    return false;
-}
-
-/* Draws some bytes of a line again, in another style. */
-static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
-{
-    const char *text = r->text->lines[line].text;
-    const int x = cell_of(r, text, from);
-    char part[RFC_LINE_SIZE];
-
-    (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
-    if (x >= 0 && x < r->body.w)
-        draw_text(r->body.y + (int)(line - r->at.top), r->body.x + x, r->body.w - x, style, part);
-}
-
-static void draw_links(const struct reader *r, size_t line)
-{
-    size_t n;
-    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
-
-    for (size_t i = 0; i < n; i++) {
-        bool chosen = r->at.has_link && r->at.link_line == line && r->at.link_index == i;
-
-        draw_part(r, line, links[i].from, links[i].to, STYLE_LINK | (chosen ? STYLE_REVERSE : 0));
-    }
-}
-
-/* Sets off the words that an erratum changes. */
-static void draw_changes(const struct reader *r, size_t line, unsigned style)
-{
-    const struct rfc_line *l = &r->text->lines[line];
-    const char *marks = rfc_notes_marks(r->text, line);
-
-    style |= l->note == RFC_NOTE_EDITORIAL ? STYLE_UNDERLINE : STYLE_REVERSE;
-    for (size_t from = 0, to = 0; marks != NULL && from < l->len; from = to + 1) {
-        for (to = from; to < l->len && marks[to] == RFC_CHANGED;)
-            to++;
-        if (to > from)
-            draw_part(r, line, from, to, style);
-    }
-}
-
-static unsigned style_of(const struct reader *r, size_t line)
-{
-    static const unsigned of_note[] = {
-        [RFC_NOTE_NONE] = STYLE_TEXT,       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
-        [RFC_NOTE_EDITORIAL] = STYLE_DIM,   [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
-        [RFC_NOTE_SUCCESSORS] = STYLE_BUSY, [RFC_NOTE_LIMIT] = STYLE_BUSY};
-    const struct document *d = r->document;
-    const struct rfc_section *s = rfc_text_section_at(r->text, line);
-    unsigned style =
-        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[r->text->lines[line].note];
-
-    if (s != NULL && line < s->line + s->heading_lines)
-        style |= STYLE_BOLD;
-    if (r->search[0] != '\0' && r->has_found && r->found_line == line)
-        style |= STYLE_BOLD | STYLE_UNDERLINE;
-    return style;
-}
-
-static void draw_document(const struct reader *r, struct rect body)
-{
-    const struct rfc_text *t = r->text;
-
-    for (size_t i = 0; i < (size_t)body.h && r->at.top + i < t->count; i++) {
-        size_t line = r->at.top + i;
-        int y = body.y + (int)i;
-
-        draw_text_from(y, body.x, body.w, style_of(r, line), t->lines[line].text, r->shift,
-                       r->search);
-        draw_links(r, line);
-        draw_changes(r, line, style_of(r, line));
-    }
-}
-
-static void draw_contents(struct reader *r, struct rect body)
-{
-    const struct rfc_text *t = r->text;
-    size_t page = (size_t)body.h;
-    char row[ROW_SIZE];
-
-    if (r->contents_at < r->contents_top)
-        r->contents_top = r->contents_at;
-    if (r->contents_at >= r->contents_top + page)
-        r->contents_top = r->contents_at - page + 1;
-    for (size_t i = 0; i < page && r->contents_top + i < t->section_count; i++) {
-        const struct rfc_section *s = &t->sections[r->contents_top + i];
-        bool chosen = r->contents_top + i == r->contents_at;
-        unsigned style = STYLE_TEXT | (chosen ? STYLE_REVERSE : 0);
-        int indent = 1 + 2 * s->depth;
-
-        draw_blank(body.y + (int)i, body.x, body.w, style);
-        draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style, row_of(s, row), 0,
-                       r->search);
-    }
-}
-
-static void draw_header(const struct reader *r, struct rect header)
-{
-    const struct document *d = r->document;
-    unsigned style = STYLE_HEAD | STYLE_REVERSE;
-    char text[ROW_SIZE], year[16] = "";
-
-    draw_blank(header.y, header.x, header.w, style);
-    if (d->rfc == 0) {
-        draw_text(header.y, header.x, header.w, style,
-                  header.w < WIDE ? " P2P-DI: help  (q closes)"
-                                  : " P2P-DI: help        (Esc or q closes, / searches)");
-        return;
-    }
-    if (d->notes.year != 0)
-        snprintf(year, sizeof(year), "  %u", d->notes.year);
-
-    const char *status = d->notes.status == RFC_STATUS_UNKNOWN ? ""
-                         : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
-                                                               : rfc_status_text(d->notes.status);
-
-    snprintf(text, sizeof(text), " %s%s%s%s%s%s", rfc_name(d->rfc).text, year,
-             *status != '\0' ? "  " : "", status, d->is_unchecked ? "  (unchecked)" : "",
-             r->contents ? "  contents" : "");
-
-    int n = draw_text(header.y, header.x, header.w, style, text);
-    const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);
-
-    if (s != NULL && !r->contents)
-        n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
-                       row_of(s, text));
-    if (d->waiting)
-        return;
-    snprintf(text, sizeof(text), " %3zu%% ", last_top(r) > 0 ? r->at.top * 100 / last_top(r) : 100);
-    if (header.w > n + 8)
-        draw_text(header.y, header.x + header.w - 6, 6, style, text);
-}
-
-/* This line stays while the text scrolls. */
-static void draw_standing(const struct rfc_notes *notes, struct rect line)
-{
-    const bool is_obsolete = notes->current.count > 0;
-    const unsigned style = (is_obsolete ? STYLE_BAD | STYLE_BOLD : STYLE_BUSY) | STYLE_REVERSE;
-    const char *words = is_obsolete ? " OBSOLETE: replaced by " : " UPDATED by ";
-    struct buf text;
-
-    buf_init(&text, 4096);
-    buf_append_str(&text, words);
-    rfc_notes_list(&text, is_obsolete ? &notes->current : &notes->updated_by);
-    buf_append_char(&text, '\0');
-    draw_blank(line.y, line.x, line.w, style);
-    draw_text(line.y, line.x, line.w, style, buf_status(&text) == DI_OK ? buf_bytes(&text) : words);
-    buf_fini(&text);
-}
-
-static unsigned hints_of(const struct reader *r)
-{
-    const struct rfc_notes *notes = &r->document->notes;
-    size_t unverified = rfc_notes_unverified(notes);
-
-    if (r->contents)
-        return HINTS_CONTENTS;
-    return HINTS_READER | (unverified > 0 ? (unsigned)HINTS_UNVERIFIED : 0U) |
-           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? (unsigned)HINTS_ERRATA
-                                                                      : 0U);
-}
-
-void reader_draw(struct reader *r, struct rect all)
-{
-    const struct document *d = r->document;
-    bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
-    bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
-    bool has_notice = all.h >= 5 && d->notes.current.count + d->notes.updated_by.count > 0;
-    int above = has_header + has_notice;
-
-    r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
-    r->page = r->body.h > 0 ? (size_t)r->body.h : 1;
-    reader_fit(r, all.w);
-    go_to(r, r->at.top);
-    if (has_header)
-        draw_header(r, (struct rect){all.y, all.x, 1, all.w});
-    if (has_notice)
-        draw_standing(&d->notes, (struct rect){all.y + 1, all.x, 1, all.w});
-    if (r->contents)
-        draw_contents(r, r->body);
-    else
-        draw_document(r, r->body);
-    if (has_footer)
-        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w}, hints_of(r), NULL);
 }

@@ -38,8 +38,9 @@ struct app {
     char *on_yes;           /* the commands that a question is about, a line each; "quit" */
     char on_yes_doing[128]; /* what the peer does then */
     char *undo;             /* begins again what the last key cancelled; NULL: nothing */
-    char before[128];    /* what a search or a filter goes back to if it is given up: the word, */
-    size_t place_before; /* and the place */
+    char before[128];     /* what a search or a filter goes back to if it is given up: the word, */
+    unsigned term_before; /* the reader's term, */
+    size_t place_before;  /* and the place */
 
     char message[1024];
     enum snap_level message_level;

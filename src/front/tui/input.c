@@ -78,6 +78,10 @@ static void open_prompt(struct app *a, enum prompt_kind kind)
         return;
     }
     a->place_before = document != NULL ? *reader_position(document) : t != NULL ? t->cursor : 0;
+    if (document != NULL) {
+        a->term_before = document->term;
+        document->term = 0;
+    }
     if (kind == PROMPT_FILTER && t != NULL)
         snprintf(a->before, sizeof(a->before), "%s", t->by.filter);
     else if (kind == PROMPT_SEARCH)
@@ -107,6 +111,8 @@ static void give_up(struct app *a, enum prompt_kind kind)
 {
     struct reader *document = app_document(a);
 
+    if (document != NULL)
+        document->term = a->term_before;
     set_word(a, kind, a->before);
     if (kind == PROMPT_SEARCH && document != NULL)
         *reader_position(document) = a->place_before;
@@ -177,7 +183,7 @@ static void document_key(struct app *a, struct reader *r, enum key_action action
         open_pager(a);
         break;
     case KEY_DO_BACK:
-        if (r == &a->reader && r->search[0] != '\0')
+        if (r == &a->reader && r->search[0] != '\0' && r->term == 0)
             r->search[0] = '\0';
         else
             reader_close(r);

@@ -59,8 +59,14 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
 /* Takes the document, and shows it in place of the one that is open. */
 static void show(struct app *a, struct document *d, const struct reader_place *at)
 {
+    const struct search_hit *hit = hits_chosen(&a->hits);
+
     if (!reader_show_again(&a->reader, d, at) && !d->waiting)
         app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
+    if (!at->is_hit || d->waiting || hit == NULL || hit->rfc != d->rfc)
+        return;
+    reader_draw(&a->reader, screen_begin()); /* it learns its size */
+    reader_show_hit(&a->reader, &a->hits.found.results.query, hit->sections[a->hits.section].text);
 }
 
 /* ---- a document that is not here ------------------------------------------------------------- */
@@ -151,7 +157,8 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
 
 void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
-    struct reader_place at = {0};
+    /* Over the hits, the first document is the chosen one. */
+    struct reader_place at = {.is_hit = app_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
 

@@ -28,7 +28,7 @@ bool open_is_waiting(const struct app *a);
 bool open_last(struct app *a);
 /* Searches the texts, and shows the page for the hits. */
 void open_hits(struct app *a, const char *words);
-/* Reads the chosen hit, from its section on. */
+/* Reads the chosen hit, from its sentence on. */
 void open_hit(struct app *a);
 void open_help(struct app *a);
 /* Shows the open document in $PAGER. */

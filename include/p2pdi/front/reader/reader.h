@@ -6,7 +6,9 @@
 #include "p2pdi/front/reader/flow.h"
 #include "p2pdi/front/widget/cells.h"
 #include "p2pdi/front/widget/keys.h"
+#include "p2pdi/lookup/query/forms.h"
 #include "p2pdi/rfc/anchor.h"
+#include "p2pdi/rfc/phrase.h"
 
 #include <stdbool.h>
 
@@ -18,6 +20,7 @@ struct reader_place {
     size_t top;   /* the first visible line */
     size_t reach; /* top may go this far even if the text ends on that page: a jump led there */
     char section[RFC_ANCHOR_SIZE]; /* where the document is to open, in place of top */
+    bool is_hit;                   /* it is to open at the sentence of the chosen hit */
     bool all_errata;               /* also those that are not verified */
     bool has_link;                 /* a link is chosen: */
     size_t link_line, link_index;
@@ -35,6 +38,9 @@ struct reader {
     bool contents; /* the table of contents is open */
     size_t contents_at, contents_top;
     char search[128];
+    struct search_query query; /* of the hit that was opened */
+    unsigned term; /* of that query, which is searched for; 0: `search` is, as it is typed */
+    struct rfc_phrase sentence;              /* of that hit; all zero: none */
     struct reader_place stack[READER_STACK]; /* the way back */
     size_t depth;
     struct rect body; /* of the last drawing */
@@ -45,6 +51,8 @@ void reader_init(struct reader *r);
 void reader_show(struct reader *r, struct document *d);
 /* Shows a document in place of the one that is open. Takes it. false: it lacks at->section. */
 bool reader_show_again(struct reader *r, struct document *d, const struct reader_place *at);
+/* Goes from the heading of a hit's section to its sentence, and searches for the words of q. */
+void reader_show_hit(struct reader *r, const struct search_query *q, const char *context);
 /* Goes to a place in the document that is open. */
 void reader_go(struct reader *r, const struct reader_place *at);
 /* Breaks the text into lines for a screen of so many cells, and keeps the place. */
