@@ -187,9 +187,10 @@ static struct {
     bool has_hits, has_briefs;
 } answers;
 
-static void child_find(void *library, const struct search_query *q)
+static void child_find(void *library, const struct search_query *q, bool asks_peers)
 {
     (void)library;
+    (void)asks_peers;
     answers.query = *q;
     answers.has_hits = answers.has_briefs = strcmp(q->typed, "slow") != 0;
 }
@@ -214,7 +215,10 @@ static bool child_found(void *library, struct tui_found *out)
         {.rfc = 8641, .title = "Seeds"}};
 
     (void)library;
-    if (!answers.has_hits || (out->results.hits = malloc(sizeof(hits))) == NULL)
+    if (!answers.has_hits)
+        return false;
+    free(out->results.hits);
+    if ((out->results.hits = malloc(sizeof(hits))) == NULL)
         return false;
     memcpy(out->results.hits, hits, sizeof(hits));
     out->results.count = sizeof(hits) / sizeof(hits[0]);

@@ -47,6 +47,23 @@ TEST(the_program_alone_lists_searches_and_reads)
     program_quit(&v);
 }
 
+TEST(the_newest_comes_first_and_hits_come_while_one_types)
+{
+    struct vt v;
+
+    run(&v, 80, "full", "");
+    vt_play(&v, (const struct vt_step[]){{0, NULL, SELECTS, "A Title That"},
+                                         {0, NULL, SHOWS, "press f"},
+                                         {0, "fswi", SHOWS, "Swifts are said"},
+                                         {0, ESC, SHOWS, "RFCs (13 here)"},
+                                         {0, "fswifts" DOWN, SELECTS, "90020  A Title"},
+                                         {0, "fzebra", SHOWS, "Nothing was found"},
+                                         {0, ESC, SHOWS, "Swifts are said"},
+                                         {0, "q", SHOWS, "RFCs (13 here)"},
+                                         {0}});
+    program_quit(&v);
+}
+
 static bool is_marked(struct vt *v, void *text)
 {
     char line[VT_LINE];

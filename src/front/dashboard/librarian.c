@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/peer/peer.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -28,6 +29,7 @@ struct librarian {
     bool stop;
     bool has_query; /* one waits: */
     struct search_query query;
+    bool asks_peers;
     bool has_found; /* there is news: */
     struct tui_found found;
     size_t documents, looked_at; /* how many the screen has; how many it had at the last look */
@@ -154,21 +156,36 @@ static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
     (void)snprintf(f->note, sizeof f->note, "%s", note);
 }
 
-static void search_texts(struct librarian *l, const struct search_query *q)
+/* Makes a query in which the last word may go on. */
+static bool extend_word(struct search_query *q)
 {
-    const struct search_request request = {.query = *q, .limit = HITS};
+    char typed[QUERY_BYTES_MAX + 2];
+    const int n = snprintf(typed, sizeof typed, "%s*", q->typed);
+    return n > 1 && isalpha((unsigned char)typed[n - 2]) &&
+           query_parse(slice_of(typed), q) == DI_OK;
+}
+
+static void search_texts(struct librarian *l, const struct search_query *q, bool asks_peers)
+{
+    struct search_request request = {.query = *q, .limit = HITS};
     struct tui_found f = {.is_over = true};
     struct consult_config cfg = config_of(l);
     struct consult *c = NULL;
     struct consult_gaps gaps;
     cfg.may_index = l->with.has_index;
-    cfg.walk_hearers = l->with.peer != NULL ? walk_hearers : NULL;
+    cfg.walk_peers = asks_peers ? cfg.walk_peers : NULL;
+    cfg.walk_hearers = cfg.walk_peers != NULL ? walk_hearers : NULL;
     cfg.is_cancelled = is_superseded;
     cfg.waiting = tell_waiting;
     cfg.progress = tell_progress;
     enum di_err err = consult_new(&cfg, &c);
     if (err == DI_OK)
         err = consult_search(c, &request, &f.results, &gaps);
+    if (err == DI_OK && f.results.count == 0 && extend_word(&request.query)) {
+        free(f.results.hits);
+        f.results = (struct search_results){0};
+        err = consult_search(c, &request, &f.results, &gaps);
+    }
     if (err == DI_OK)
         write_note(&gaps, &f);
     else
@@ -185,9 +202,10 @@ static void run(void *arg)
     while (!l->stop) {
         if (l->has_query) {
             const struct search_query q = l->query;
+            const bool asks_peers = l->asks_peers;
             l->has_query = false;
             lock_release(&l->lock);
-            search_texts(l, &q);
+            search_texts(l, &q, asks_peers);
             lock_acquire(&l->lock);
         } else if (l->documents == l->looked_at) {
             cond_wait(&l->changed, &l->lock);
@@ -213,11 +231,12 @@ static bool wake_locked(struct librarian *l)
     return l->stop || l->thread.started || thread_start(&l->thread, "librarian", run, l) == DI_OK;
 }
 
-static void on_find(void *arg, const struct search_query *q)
+static void on_find(void *arg, const struct search_query *q, bool asks_peers)
 {
     struct librarian *l = arg;
     lock_acquire(&l->lock);
     l->query = *q;
+    l->asks_peers = asks_peers;
     l->has_query = true;
     l->has_found = !wake_locked(l);
     if (l->has_found)

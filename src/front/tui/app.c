@@ -152,7 +152,7 @@ void app_draw(struct app *a)
     else
         dash_draw(&a->dash, all, &a->moment);
     if (a->prompt.kind != PROMPT_CLOSED)
-        prompt_draw(&a->prompt, all.h - 1, all.w);
+        prompt_draw(&a->prompt, a->hits.is_typed ? 0 : all.h - 1, all.w);
     else if (has_message(a))
         draw_message(a, all);
     screen_show();

@@ -29,8 +29,8 @@ struct app {
     struct moment moment;
     struct dash dash;
     struct demo demo;
-    struct briefs briefs; /* of the documents in the index */
-    struct hits hits;
+    struct briefs briefs;          /* of the documents in the index */
+    struct hits hits, hits_before; /* those come back if the user gives up typing */
     struct reader reader, help;
     struct wanted wanted; /* what the reader waits for */
 

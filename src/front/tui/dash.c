@@ -69,6 +69,8 @@ void dash_init(struct dash *d, const struct tui_config *cfg)
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_init(&d->table[p], panes[kind][p].type);
+    if (kind == TUI_LIBRARY && cfg->read_rfc == 0) /* the newest first, but not in a series */
+        grid_sort_reverse(&d->table[PANE_2]);
 }
 
 void dash_fini(struct dash *d)
@@ -261,6 +263,16 @@ static unsigned hints_of(const struct dash *d)
     return panes[d->kind][d->focus].hints | (finds ? (unsigned)HINTS_FIND : 0U);
 }
 
+/* Takes the first row of the list. */
+static void draw_search_line(struct rect *list)
+{
+    const int n = draw_text(list->y, list->x, list->w, STYLE_BOLD, "find in the texts: ");
+
+    draw_field(list->y++, list->x + n, list->w - n, STYLE_DIM | STYLE_UNDERLINE,
+               "press f, and type words or a question", false, NULL);
+    list->h--;
+}
+
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
@@ -282,6 +294,8 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
         layout_peer(&d->layout, all.h, all.w, &needs);
     else
         layout_rs(&d->layout, all.h, all.w, &needs);
+    if ((hints_of(d) & HINTS_FIND) != 0 && d->layout.framed)
+        draw_search_line(&d->layout.pane[PANE_2]);
     for (enum pane p = PANE_1; p < PANES; p++)
         draw_pane(d, p, m);
     if (d->layout.summary.h > 0)

@@ -22,13 +22,6 @@ void hits_close(struct hits *h)
     *h = (struct hits){0};
 }
 
-void hits_open(struct hits *h, const struct search_query *q)
-{
-    hits_close(h);
-    h->is_open = true;
-    h->query = *q;
-}
-
 const struct search_hit *hits_chosen(const struct hits *h)
 {
     return h->at < h->found.results.count ? &h->found.results.hits[h->at] : NULL;
@@ -213,7 +206,7 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct moment 
     const struct snap_rfc *row = view_index_row(m, hit->rfc);
     const struct column *state = &view_index.columns[0];
     int x = h->body.x;
-    unsigned chosen = i == h->at ? STYLE_REVERSE : 0;
+    unsigned chosen = i == h->at && !h->is_typed ? STYLE_REVERSE : 0;
     char text[CELL_SIZE];
 
     snprintf(text, sizeof(text), "%*u  %s", MARGIN - 2, hit->rfc, hit->title);
@@ -262,11 +255,19 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m, const st
         draw_hit(h, y, i, m, b);
         y += rows_of(h, i) + 1;
     }
-    if (f->results.count == 0) {
+    if (query_is_empty(&h->query)) {
+        draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_DIM,
+                  "Type words, a question, a \"phrase\", a name like Retry-After, or 9110#8.3.");
+    } else if (f->results.count == 0) {
         draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
                   f->is_over ? "Nothing was found." : "Searching ...");
         draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
     }
-    hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
-               HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
+    if (h->is_typed)
+        draw_text(all.y + all.h - 1, all.x, all.w, STYLE_TEXT,
+                  has_peer ? "[Enter]ask the peers, too [Esc]back"
+                           : "[Enter]choose a result [Esc]back");
+    else
+        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
+                   HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
 }

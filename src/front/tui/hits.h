@@ -8,6 +8,7 @@
 
 struct hits {
     bool is_open;
+    bool is_typed; /* the user is still typing the query */
     struct search_query query;
     struct tui_found found;
     size_t at, top;   /* the chosen hit, and the first visible one */
@@ -16,8 +17,6 @@ struct hits {
     struct rect body; /* of the last drawing */
 };
 
-/* Opens the page without results. */
-void hits_open(struct hits *h, const struct search_query *q);
 void hits_close(struct hits *h);
 /* NULL: there are none. */
 const struct search_hit *hits_chosen(const struct hits *h);

@@ -129,7 +129,9 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
     enum prompt_outcome outcome = prompt_key(&a->prompt, insists ? 'y' : key, ch);
     const char *text = a->prompt.text;
 
-    if (outcome == PROMPT_DROPPED && kind != PROMPT_QUESTION)
+    if (kind == PROMPT_FIND && outcome != PROMPT_MORE)
+        open_hits(a, outcome);
+    else if (outcome == PROMPT_DROPPED && kind != PROMPT_QUESTION)
         give_up(a, kind);
     else if (outcome == PROMPT_CHANGED || (outcome == PROMPT_DONE && kind != PROMPT_QUESTION))
         set_word(a, kind, text);
@@ -139,8 +141,6 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
         command_confirmed(a);
     else if (kind == PROMPT_COMMAND)
         command_run(a, text);
-    else if (kind == PROMPT_FIND)
-        open_hits(a, text);
     else if (kind == PROMPT_SEARCH && text[0] != '\0')
         tell_search(a, search(a, true, true));
 }
@@ -397,7 +397,7 @@ void input_key(struct app *a, int key, uint32_t ch)
         break;
     case KEY_DO_FIND:
         if (a->cfg->find != NULL)
-            prompt_open(&a->prompt, PROMPT_FIND, "find in the texts: ");
+            open_find(a);
         else
             app_say(a, "the texts cannot be searched from here; p2pdi search does that");
         break;

@@ -353,18 +353,45 @@ void open_pager(struct app *a)
 
 /* ---- a search of the texts ------------------------------------------------------------------- */
 
-void open_hits(struct app *a, const char *words)
-{
-    struct search_query q;
+static const struct hits no_hits = {.is_open = true, .is_typed = true, .found.is_over = true};
 
-    if (query_parse(slice_of(words), &q) != DI_OK) {
+void open_find(struct app *a)
+{
+    a->hits_before = a->hits;
+    a->hits = no_hits;
+    prompt_open(&a->prompt, PROMPT_FIND, "find in the texts: ");
+}
+
+void open_hits(struct app *a, enum prompt_outcome outcome)
+{
+    struct hits *h = &a->hits;
+    struct search_query q;
+    const bool fits = query_parse(slice_of(a->prompt.text), &q) == DI_OK;
+    const bool has_words = outcome != PROMPT_DROPPED && fits && !query_is_empty(&q);
+
+    if (outcome == PROMPT_DONE && !fits)
         app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);
-    } else if (!query_is_empty(&q)) {
-        hits_open(&a->hits, &q);
-        a->cfg->find(a->cfg->library, &q);
-    } else if (words[0] != '\0') {
+    else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
         app_say(a, "only letters and digits are searched");
+    /* The hits of fewer letters stay while the user types, but nobody may choose among them. */
+    if (!has_words || (outcome == PROMPT_DONE && !h->found.is_over)) {
+        hits_close(h);
+        *h = no_hits;
+        h->found.is_over = !has_words;
     }
+    if (has_words) {
+        h->query = q;
+        if (outcome == PROMPT_CHANGED || a->cfg->kind == TUI_PEER)
+            h->found.is_over = false;
+        h->is_typed = outcome == PROMPT_CHANGED;
+    } else if (outcome != PROMPT_CHANGED) {
+        *h = a->hits_before;
+        a->hits_before.found.results.hits = NULL;
+    }
+    if (!h->is_typed)
+        hits_close(&a->hits_before);
+    if (h->is_open && !h->found.is_over)
+        a->cfg->find(a->cfg->library, &h->query, !h->is_typed);
 }
 
 void open_hit(struct app *a)

@@ -26,8 +26,10 @@ bool open_update(struct app *a);
 bool open_is_waiting(const struct app *a);
 /* Goes back to the place before; if it cannot be read, this one stays. false: there is none. */
 bool open_last(struct app *a);
-/* Searches the texts, and shows the page for the hits. */
-void open_hits(struct app *a, const char *words);
+/* Shows an empty page for hits, with the line for the words. */
+void open_find(struct app *a);
+/* Searches for what that line has after a key. Other peers hear the words only once it is closed. */
+void open_hits(struct app *a, enum prompt_outcome outcome);
 /* Reads the chosen hit, from its sentence on. */
 void open_hit(struct app *a);
 void open_help(struct app *a);

@@ -75,7 +75,11 @@ static bool take_answers(struct app *a)
     bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
     a->dash.table[PANE_2].stale |= has_briefs; /* it may be sorted by them */
-    return (a->hits.is_open && cfg->found(cfg->library, &a->hits.found)) || has_briefs;
+    if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
+        return has_briefs;
+    if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
+        a->hits.at = a->hits.section = 0;
+    return true;
 }
 
 static void drain(int fd)
@@ -234,6 +238,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     reader_close(&a->reader);
     reader_close(&a->help);
     hits_close(&a->hits);
+    hits_close(&a->hits_before);
     dash_fini(&a->dash);
     view_index_use(NULL);
     briefs_fini(&a->briefs);

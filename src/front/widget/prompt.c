@@ -236,6 +236,9 @@ enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
         return history_go(p, true);
     case KEY_DOWN:
     case KEY_CTRL('n'):
+        if (p->kind == PROMPT_FIND && p->text[0] != '\0' &&
+            p->history_at == p->history_count[p->kind])
+            return close_prompt(p, PROMPT_DONE); /* the hits are below it */
         return history_go(p, false);
     default:
         break;

@@ -101,7 +101,7 @@ struct tui_config {
      */
     bool (*briefs)(void *library, size_t documents, struct briefs *out);
     /* Begins a search of the texts, in place of the one before. Does not wait. */
-    void (*find)(void *library, const struct search_query *q);
+    void (*find)(void *library, const struct search_query *q, bool asks_peers);
     /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
     bool (*found)(void *library, struct tui_found *out);
     void *library; /* for these four callbacks */

@@ -71,7 +71,8 @@ enum key_context {
     X(SEARCH, SEARCH, ANY, '/', 0, 0, "/", "search as you type")                                   \
     X(SEARCH_NEXT, SEARCH, ANY, 'n', 0, 0, "n", "go to the next match")                            \
     X(SEARCH_PREV, SEARCH, ANY, 'N', 0, 0, "N", "go to the match before")                          \
-    X(FIND, SEARCH, RFCS, 'f', 0, 0, "f", "find words in the texts. A peer also asks the others")  \
+    X(FIND, SEARCH, RFCS, 'f', 0, 0, "f",                                                          \
+      "find words in the texts as you type. When you leave the line, a peer also asks the others") \
     X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9",                                                     \
       "type the number of an RFC in the list of a library")                                        \
     X(FILTER, TABLE, TABLE, '\\', 0, 0, "\\",                                                      \
