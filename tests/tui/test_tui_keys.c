@@ -207,7 +207,7 @@ static const struct vt_step enter_on_a_peer_shows_what_it_holds[] = {
 
 static const struct vt_step the_reader_follows_references_and_comes_back[] = {
     {KEY_DO_OPEN, ENTER, SHOWS, "A Document Made for Reading"},
-    {0, ENTER, SHOWS, "Tab chooses a reference first"},
+    {0, ENTER, SHOWS, "Tab chooses a link first"},
     {KEY_DO_PAGE_SPACE, " ", SHOWS, "More text, line 9."},
     {0, "g/needle" ENTER, SELECTS, "needle"},
     {KEY_DO_CONTENTS, "gt", SELECTS, "contents"},
@@ -542,10 +542,8 @@ TEST(a_document_that_was_deleted_is_fetched_again)
 TEST(all_keys_were_pressed)
 {
     bool pressed[256] = {[KEY_DO_NUMBER] = true, /* in test_tui_library.c */
-                         [KEY_DO_PAGER] = true,
-                         [KEY_DO_SUSPEND] = true,
-                         [KEY_DO_QUIT] = true,
-                         [KEY_DO_QUIT_TOO] = true};
+                         [KEY_DO_CITE] = true,   [KEY_DO_PAGER] = true,   [KEY_DO_SUSPEND] = true,
+                         [KEY_DO_QUIT] = true,   [KEY_DO_QUIT_TOO] = true};
 
     for (size_t i = 0; i < sizeof(plays) / sizeof(plays[0]); i++)
         for (const struct vt_step *s = plays[i].steps; s->keys != NULL || s->text != NULL; s++)

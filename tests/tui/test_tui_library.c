@@ -94,6 +94,26 @@ TEST(a_hit_opens_at_its_sentence_and_n_skips_common_words)
     }
 }
 
+/* The pager and the clipboard's program are scripts that show what they get. */
+TEST(the_citation_and_the_pager_have_the_place_of_the_reader)
+{
+    struct vt v;
+
+    program_shell(
+        &v, 24, 80,
+        "cd $DIR; mkdir bin; mkfifo copied; echo 'cat >copied' >bin/pbcopy;"
+        "echo 'echo \"$(tail -n $2 | head -n 1) from $(cat copied)\"; head -c1 /dev/tty' >bin/less;"
+        "chmod +x bin/*; export TMUX= PATH=$DIR/bin:$PATH PAGER='bin/less -R';"
+        "exec \"$P2PDI\" read --share long --state state 90030#2");
+    vt_play(&v, (const struct vt_step[]){
+                    {0, NULL, SHOWS, "An owl sleeps"},
+                    {0, "C", SHOWS, "https://www.rfc-editor.org/rfc/rfc90030.html#section-2"},
+                    {0, "P", SHOWS, "2.  Rest from RFC 90030, Section 2, https:"},
+                    {0, ENTER, SHOWS, "[C]ite"},
+                    {0}});
+    program_quit(&v);
+}
+
 TEST(a_file_opens_in_the_reader_and_its_links_lead_into_the_library)
 {
     struct vt v;

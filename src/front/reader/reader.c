@@ -3,6 +3,9 @@
 
 #include "reader_impl.h"
 
+#include "p2pdi/rfc/address.h"
+#include "p2pdi/rfc/draft.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -116,6 +119,7 @@ size_t reader_last_top(const struct reader *r)
 void reader_jump(struct reader *r, size_t line)
 {
     r->at.top = r->at.reach = line;
+    r->has_found = false;
     r->at.has_link = false;
 }
 
@@ -286,10 +290,10 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
     if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
         return;
     r->sentence = p;
-    r->has_found = true;
-    r->found_line = p.line;
     if (p.line > r->at.top + r->page / 2) /* otherwise the heading stays in sight */
         reader_jump(r, p.line - r->page / 4);
+    r->has_found = true;
+    r->found_line = p.line;
 }
 
 static size_t search_start(const struct reader *r, bool from_here)
@@ -339,10 +343,36 @@ void reader_matches(const struct reader *r, size_t *at, size_t *of)
     }
 }
 
-/* The heading that the first visible line belongs to. */
+const struct rfc_section *reader_section(const struct reader *r)
+{
+    const bool has_match = r->has_found && reader_is_visible(r, r->found_line);
+
+    return rfc_text_section_at(r->text, has_match ? r->found_line : r->at.top);
+}
+
+void reader_cite(const struct reader *r, char out[READER_CITATION_SIZE])
+{
+    const struct rfc_section *s =
+        r->contents ? &r->text->sections[r->contents_at] : reader_section(r);
+    const uint32_t rfc = r->document->rfc;
+    const char *number = s != NULL ? s->number : "";
+    const bool is_section = text_is_digit(number[0]);
+    char place[2 * RFC_SECTION_SIZE] = "", anchor[2 * RFC_SECTION_SIZE] = "";
+
+    if (number[0] != '\0') {
+        snprintf(place, sizeof(place), ", %s %s", is_section ? "Section" : "Appendix", number);
+        snprintf(anchor, sizeof(anchor), "#%s-%s", is_section ? "section" : "appendix", number);
+    }
+    if (draft_text(rfc) != NULL)
+        snprintf(out, READER_CITATION_SIZE, "%s%s", rfc_name(rfc).text, place);
+    else
+        snprintf(out, READER_CITATION_SIZE, "RFC %u%s, " RFC_PUBLIC_LINK "%s", rfc, place, rfc,
+                 anchor);
+}
+
 static size_t heading_here(const struct reader *r)
 {
-    const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);
+    const struct rfc_section *s = reader_section(r);
 
     return s == NULL ? 0 : (size_t)(s - r->text->sections);
 }

@@ -186,7 +186,7 @@ static void draw_header(const struct reader *r, struct rect header)
              r->contents ? "  contents" : "");
 
     int n = draw_text(header.y, header.x, header.w, style, text);
-    const struct rfc_section *s = rfc_text_section_at(r->text, r->at.top);
+    const struct rfc_section *s = reader_section(r);
 
     if (s != NULL && !r->contents)
         n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,

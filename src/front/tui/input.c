@@ -4,6 +4,7 @@
 #include "command.h"
 #include "mouse.h"
 #include "open.h"
+#include "p2pdi/front/widget/clipboard.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <ncurses.h>
@@ -159,6 +160,17 @@ static void paste(struct app *a, int key, uint32_t ch)
 
 /* ---- keys of a document ---------------------------------------------------------------------- */
 
+/* The citation stays until the next key, so that the mouse can take it if no clipboard did. */
+static void cite(struct app *a)
+{
+    char citation[READER_CITATION_SIZE], line[READER_CITATION_SIZE + 32];
+
+    reader_cite(&a->reader, citation);
+    clipboard_copy(citation);
+    snprintf(line, sizeof(line), "sent to the clipboard:\n%s", citation);
+    app_show_line(a, SNAP_ANSWER, line);
+}
+
 static void document_key(struct app *a, struct reader *r, enum key_action action)
 {
     if (open_key(a, action) || reader_key(r, action))
@@ -166,7 +178,7 @@ static void document_key(struct app *a, struct reader *r, enum key_action action
     switch (action) {
     case KEY_DO_FOLLOW:
         if (!open_link(a))
-            app_say(a, "Tab chooses a reference first");
+            app_say(a, "Tab chooses a link first");
         break;
     case KEY_DO_ERRATA:
         open_errata(a);
@@ -178,6 +190,9 @@ static void document_key(struct app *a, struct reader *r, enum key_action action
     case KEY_DO_RETURN:
         if (!open_last(a))
             reader_close(r);
+        break;
+    case KEY_DO_CITE:
+        cite(a);
         break;
     case KEY_DO_PAGER:
         open_pager(a);

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -30,6 +31,18 @@ static FILE *text_file(const struct rfc_text *t)
     return NULL;
 }
 
+/* Is it one command that takes "+LINE"? Another pager might take that for a file. */
+static bool takes_line(const char *pager)
+{
+    struct slice name = {pager, strcspn(pager, " ")};
+
+    for (struct slice rest = name; rest.n > 0;)
+        name = slice_split(rest, '/', &rest);
+    return strpbrk(pager, "|;&#\n") == NULL &&
+           (slice_equal(name, SLICE("less")) || slice_equal(name, SLICE("more")) ||
+            slice_equal(name, SLICE("most")));
+}
+
 static bool start(const char *pager, int text, pid_t *pid)
 {
     const char *argv[] = {"/bin/sh", "-c", pager, NULL};
@@ -37,18 +50,25 @@ static bool start(const char *pager, int text, pid_t *pid)
     return program_start(argv, &(struct program_setup){.input_fd = text}, pid) == 0;
 }
 
-enum di_err pager_run(const struct rfc_text *t, int wake_fd, bool (*should_stop)(void *arg),
-                      void *arg)
+enum di_err pager_run(const struct rfc_text *t, size_t line, int wake_fd,
+                      bool (*should_stop)(void *arg), void *arg)
 {
     const char *pager = getenv("PAGER");
     FILE *text = text_file(t);
+    char command[1024];
     pid_t pid;
     int status = 0;
 
     if (text == NULL)
         return DI_IO;
-    if (pager == NULL || pager[0] == '\0')
-        pager = "less 2>/dev/null || more";
+    if (pager == NULL || pager[0] == '\0') {
+        snprintf(command, sizeof(command), "less +%zu 2>/dev/null || more +%zu", line + 1,
+                 line + 1);
+        pager = command;
+    } else if (takes_line(pager) && (size_t)snprintf(command, sizeof(command), "%s +%zu", pager,
+                                                     line + 1) < sizeof(command)) {
+        pager = command;
+    }
 
     bool started = start(pager, fileno(text), &pid);
 

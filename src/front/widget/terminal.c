@@ -105,7 +105,7 @@ static void know_more_keys(void)
             define_key(more[i].bytes, more[i].key);
 }
 
-static void send_mode(const char *bytes)
+void screen_send(const char *bytes)
 {
     if (self.is_ansi)
         (void)!write(self.curses_fd, bytes, strlen(bytes));
@@ -119,7 +119,7 @@ static void enter_mode(void)
 {
     reset_prog_mode();
     keypad(self.input, TRUE);
-    send_mode(PASTE_MARKS_ON);
+    screen_send(PASTE_MARKS_ON);
 }
 
 static int save_char(int c)
@@ -243,8 +243,8 @@ enum di_err screen_start(int in_fd, int out_fd, char why[256])
 
     if (!screen_is_usable(in_fd, out_fd, why))
         return DI_INVALID;
-    self.in = fdopen(dup(in_fd), "r");
-    self.out = fdopen(dup(out_fd), "w");
+    self.in = fdopen(fcntl(in_fd, F_DUPFD_CLOEXEC, 0), "r");
+    self.out = fdopen(fcntl(out_fd, F_DUPFD_CLOEXEC, 0), "w");
     self.out_fd = out_fd;
     self.null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
     if (self.in == NULL || self.out == NULL || self.null_fd < 0 ||
@@ -326,7 +326,7 @@ void screen_end(void)
 
 void screen_leave(void)
 {
-    send_mode(PASTE_MARKS_OFF);
+    screen_send(PASTE_MARKS_OFF);
     def_prog_mode();
     endwin();
 }

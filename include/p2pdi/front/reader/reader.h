@@ -13,6 +13,7 @@
 #include <stdbool.h>
 
 #define READER_STACK 64
+#define READER_CITATION_SIZE 512
 
 struct reader_place {
     uint32_t rfc;
@@ -63,6 +64,10 @@ void reader_remember(struct reader *r);
 void reader_jump(struct reader *r, size_t line);
 /* What a search moves: the first visible line, or the chosen row of the contents. */
 size_t *reader_position(struct reader *r);
+/* Returns the section of the match that is in sight, or else of the first line; NULL: none. */
+const struct rfc_section *reader_section(const struct reader *r);
+/* Writes the RFC and that section, with their link at the RFC Editor. A draft has no link. */
+void reader_cite(const struct reader *r, char out[READER_CITATION_SIZE]);
 /* Goes to the next erratum, around the end. false: there is none. */
 bool reader_next_erratum(struct reader *r);
 /* Takes the last place off the way back. false: there is none. */

@@ -111,7 +111,9 @@ enum key_context {
     X(CONTENTS, READER, READER, 't', 0, 0, "t", "choose a section from the table of contents")     \
     X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide the errata that are not verified")     \
     X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "go to the next erratum")                      \
-    X(PAGER, READER, READER, 'P', 0, 0, "P", "read the document in $PAGER")                        \
+    X(CITE, READER, READER, 'C', 0, 0, "C",                                                        \
+      "copy a citation of this section, with its public link")                                     \
+    X(PAGER, READER, READER, 'P', 0, 0, "P", "read on in $PAGER")                                  \
     X(CLOSE, READER, TEXT_OR_HITS, 'q', 'Q', 0, "q Q",                                             \
       "close the reader, the help, or what f has found")                                           \
     X(PAGE_SPACE, LESS, TEXT, ' ', 'f', 'z', "Space f z", "move a page down")                      \

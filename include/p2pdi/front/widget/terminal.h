@@ -31,6 +31,8 @@ struct rect screen_begin(void);
 void screen_show(void);
 int screen_width(void);
 void screen_ring(void);
+/* Sends a control sequence, if this terminal ignores those that it does not know. */
+void screen_send(const char *bytes);
 /* Turns the mouse on or off. Returns whether it is on. */
 bool screen_set_mouse(bool on);
 /* Shows the cursor there, with the next screen_show. The last call counts. */

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/front/setup/drafts.h"
+#include "p2pdi/rfc/address.h"
 #include "p2pdi/rfc/bibtex.h"
 #include "p2pdi/rfc/draft.h"
 #include "p2pdi/rfc/place.h"
@@ -139,6 +140,10 @@ static void add_card(struct sheet *s, const struct rfc_card *card)
     if (card->series != RFC_SERIES_NONE) {
         begin_row(s, "Part of");
         add_words(s, "%s %u\n", rfc_series_text(card->series), card->series_number);
+    }
+    if (draft_text(card->rfc) == NULL) {
+        begin_row(s, "Link");
+        add_words(s, RFC_PUBLIC_LINK "\n", card->rfc);
     }
 }
 
