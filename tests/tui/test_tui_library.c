@@ -138,6 +138,17 @@ TEST(without_rfcs_it_says_what_to_type)
     vt_stop(&v);
 }
 
+TEST(no_line_breaks_inside_a_word)
+{
+    struct vt v;
+
+    run(&v, 41, "full", "info 90020; \"$P2PDI\" 90020#77");
+    vt_wait(&v, "try: ");
+    assert_int_equal(vt_find(&v, "Long That No Table"), 1);
+    assert_true(vt_find(&v, "section 77") > 0);
+    vt_stop(&v);
+}
+
 TEST(a_series_opens_at_its_first_part_and_lists_the_others)
 {
     struct vt v;

@@ -7,6 +7,7 @@
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 
 #include <stdarg.h>
@@ -67,7 +68,7 @@ static void put_out_locked(struct events *e, const struct buf *text, bool hurry)
 static void draw_locked(struct events *e, const char *prefix, struct slice text, struct slice bar)
 {
     const char *old = buf_bytes(&e->bar);
-    struct buf whole;
+    struct buf whole, message;
     size_t above = 0;
 
     buf_init(&whole, STDERR_MAX);
@@ -79,8 +80,11 @@ static void draw_locked(struct events *e, const char *prefix, struct slice text,
             buf_printf(&whole, "\033[%zuA", above);
         buf_append_str(&whole, "\033[J");
     }
-    buf_append_str(&whole, prefix);
-    buf_append(&whole, text.p, text.n);
+    buf_init(&message, STDERR_MAX);
+    buf_append_str(&message, prefix);
+    buf_append(&message, text.p, text.n);
+    output_fold(&whole, STDERR_FILENO, (struct slice){buf_bytes(&message), message.len});
+    buf_fini(&message);
     buf_append(&whole, bar.p, bar.n);
     event_writer_put(&e->writer, STDERR_FILENO, buf_bytes(&whole), whole.len, true);
     buf_fini(&whole);
@@ -362,9 +366,17 @@ enum cli_exit events_fail(struct events *e, enum cli_exit code, const char *hint
 
 void events_result(struct events *e, const struct buf *text)
 {
+    struct buf folded;
+
+    buf_init(&folded, SIZE_MAX / 2);
     lock_acquire(&e->lock);
+    if (!e->json && e->line == NULL && output_columns() > 0 && buf_status(text) == DI_OK) {
+        output_fold(&folded, STDOUT_FILENO, (struct slice){buf_bytes(text), text->len});
+        text = &folded;
+    }
     put_out_locked(e, text, true);
     lock_release(&e->lock);
+    buf_fini(&folded);
 }
 
 enum cli_exit events_table(struct events *e, const struct buf *text, bool complete)

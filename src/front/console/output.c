@@ -13,21 +13,21 @@
 #define ROOM_MIN 10 /* a text with less room is left to the terminal */
 #define DOTS "..."
 
-static struct winsize size_of_terminal(void)
+static struct winsize size_of_terminal(int fd)
 {
     struct winsize size;
 
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size : (struct winsize){0};
+    return ioctl(fd, TIOCGWINSZ, &size) == 0 ? size : (struct winsize){0};
 }
 
 size_t output_columns(void)
 {
-    return size_of_terminal().ws_col;
+    return size_of_terminal(STDOUT_FILENO).ws_col;
 }
 
 size_t output_rows(void)
 {
-    return size_of_terminal().ws_row;
+    return size_of_terminal(STDOUT_FILENO).ws_row;
 }
 
 void output_styled(struct buf *out, enum output_style style, struct slice text)
@@ -80,4 +80,46 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
         if (text.n > 0)
             buf_printf(out, "\n%*s", (int)used, "");
     }
+}
+
+/* Returns the bytes of the first word, or of one blank. What the shell's quotes hold is one word. */
+static size_t measure_word(struct slice text, size_t *cells)
+{
+    bool is_style = false, is_quoted = false;
+    size_t n = 0;
+
+    *cells = 0;
+    do {
+        const char c = text.p[n++];
+
+        if (c == '\'' && text.p[0] == '\'')
+            is_quoted = !is_quoted;
+        if (is_style || c == '\033')
+            is_style = c != 'm';
+        else if ((c & 0xc0) != 0x80)
+            ++*cells;
+    } while (n < text.n && text.p[0] != ' ' && (is_quoted || text.p[n] != ' '));
+    return n;
+}
+
+void output_fold(struct buf *out, int fd, struct slice text)
+{
+    const size_t columns = size_of_terminal(fd).ws_col;
+
+    while (columns > 0 && text.n > 0) {
+        struct slice line = slice_split(text, '\n', &text);
+
+        for (size_t used = 0, cells = 0; line.n > 0;) {
+            const size_t n = measure_word(line, &cells);
+            const size_t needed = cells + (n < line.n ? 1 : 0); /* no row begins with its blank */
+            const size_t fill =
+                *line.p != ' ' && used + needed > columns && needed <= columns ? columns - used : 0;
+
+            buf_printf(out, "%*s%.*s", (int)fill, "", (int)n, line.p);
+            used = (used + fill + cells) % columns;
+            line = (struct slice){line.p + n, line.n - n};
+        }
+        buf_append_str(out, text.p != NULL ? "\n" : "");
+    }
+    buf_append(out, text.p, text.n);
 }

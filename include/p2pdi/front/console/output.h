@@ -19,5 +19,10 @@ size_t output_fit(struct slice text, size_t cells);
 void output_cut(struct buf *out, size_t used, struct slice text);
 /* Does the same, but what does not fit goes on below it, in the same column. */
 void output_wrap(struct buf *out, size_t used, struct slice text);
+/*
+ * Appends lines so that the terminal at fd, if it is one, breaks them only between words. Blanks fill
+ * the rest of such a row. With a line feed there, a command could not be copied in one piece.
+ */
+void output_fold(struct buf *out, int fd, struct slice text);
 
 #endif
