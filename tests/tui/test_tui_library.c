@@ -156,6 +156,7 @@ TEST(a_series_opens_at_its_first_part_and_lists_the_others)
     run(&v, 80, "full", "bcp7");
     vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "Request for Comments: 90001"},
                                          {0, NULL, SHOWS, "BCP 7 has several RFCs"},
+                                         {0, NULL, SHOWS, "status as of 2020-01-02"},
                                          {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
                                          {0, "q", SHOWS, "RFCs (2 here)"},
                                          {0, NULL, SHOWS, "2020 BCP"},

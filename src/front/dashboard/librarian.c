@@ -154,6 +154,8 @@ static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
     else if (!f->results.has_searched)
         note = "no texts are indexed";
     (void)snprintf(f->note, sizeof f->note, "%s", note);
+    if (gaps->count == 1 && gaps->old_index[0] != '\0')
+        (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index);
 }
 
 /* Makes a query in which the last word may go on. */

@@ -200,13 +200,22 @@ static void draw_header(const struct reader *r, struct rect header)
 }
 
 /* This line stays while the text scrolls. */
-static void draw_standing(const struct rfc_notes *notes, struct rect line)
+static void draw_standing(const struct document *d, struct rect line)
 {
+    const struct rfc_notes *notes = &d->notes;
     const bool is_obsolete = notes->current.count > 0;
     const unsigned style = (is_obsolete ? STYLE_BAD | STYLE_BOLD : STYLE_BUSY) | STYLE_REVERSE;
     const char *words = is_obsolete ? " OBSOLETE: replaced by " : " UPDATED by ";
+    char date[48];
     struct buf text;
 
+    snprintf(date, sizeof(date), " status as of %s ", d->old_index);
+    if (!is_obsolete && d->old_index[0] != '\0') {
+        line.w -= text_cells(date);
+        draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
+    }
+    if (!is_obsolete && notes->updated_by.count == 0)
+        return;
     buf_init(&text, 4096);
     buf_append_str(&text, words);
     rfc_notes_list(&text, is_obsolete ? &notes->current : &notes->updated_by);
@@ -233,7 +242,8 @@ void reader_draw(struct reader *r, struct rect all)
     const struct document *d = r->document;
     bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
-    bool has_notice = all.h >= 5 && d->notes.current.count + d->notes.updated_by.count > 0;
+    bool has_notice = all.h >= 5 && (d->notes.current.count + d->notes.updated_by.count > 0 ||
+                                     d->old_index[0] != '\0');
     int above = has_header + has_notice;
 
     r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
@@ -243,7 +253,7 @@ void reader_draw(struct reader *r, struct rect all)
     if (has_header)
         draw_header(r, (struct rect){all.y, all.x, 1, all.w});
     if (has_notice)
-        draw_standing(&d->notes, (struct rect){all.y + 1, all.x, 1, all.w});
+        draw_standing(d, (struct rect){all.y + 1, all.x, 1, all.w});
     if (r->contents)
         draw_contents(r, r->body);
     else

@@ -51,10 +51,9 @@ struct app {
 
     char kept[KEPT_SETTINGS][TUI_KEPT_SIZE]; /* what the user had set when it was kept last */
 
-    bool has_told_age; /* of an old rfc-index.txt */
-    bool dirty;        /* draw it again */
-    bool over;         /* the user quits */
-    bool interrupted;  /* by ^C */
+    bool dirty;       /* draw it again */
+    bool over;        /* the user quits */
+    bool interrupted; /* by ^C */
 
     bool pasting;    /* keys are pasted text */
     int64_t keys_us; /* when the last of them was carried out */

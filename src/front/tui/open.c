@@ -12,20 +12,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* So long the screen stays as it is: most documents are here by then. */
 #define BRIEF_US (200 * CLOCK_US_PER_MS)
-
-/* A message hides the keys. So the age of the index is told once, and gives way to other messages. */
-static void tell_gaps(struct app *a, const struct consult_gaps *gaps)
-{
-    const bool is_only_age = gaps->count == 1 && gaps->old_index[0] != '\0';
-
-    if (gaps->count == 0 || (is_only_age && (a->has_told_age || a->message[0] != '\0')))
-        return;
-    a->has_told_age |= is_only_age;
-    app_say(a, "%s", gaps->sentences[0]);
-}
 
 /* DI_NOT_FOUND: it is not here. Other errors: it cannot be read. */
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
@@ -44,7 +34,9 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     doc.shown = (*out)->text;
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, CONSULT_FINDINGS, &doc);
-    tell_gaps(a, &doc.gaps);
+    if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U)) /* the last tells that date */
+        app_say(a, "%s", doc.gaps.sentences[0]);
+    memcpy((*out)->old_index, doc.gaps.old_index, RFC_INDEX_DATE_SIZE);
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken them */

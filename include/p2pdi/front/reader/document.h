@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/notes.h"
+#include "p2pdi/rfc/rfc_index_txt.h"
 
 struct document {
     uint32_t rfc; /* 0: it is the help */
@@ -11,7 +12,8 @@ struct document {
     struct rfc_text *text;
     struct rfc_notes notes;
     bool is_unchecked; /* with --trust: the signed list does not vouch for the notes */
-    char *styles;      /* an enum style for each line; NULL: plain text */
+    char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the notes, if that is long ago; or "" */
+    char *styles;                        /* an enum style for each line; NULL: plain text */
 };
 
 /* Reads a text, which may come from outside. Copies the bytes. DI_NOMEM. */
