@@ -160,7 +160,7 @@ static void draw_contexts(const struct hits *h, int y, const struct search_hit *
     const size_t len = text_fit(text, w);
     char line[CELL_SIZE];
 
-    snprintf(line, sizeof(line), "%.*s", (int)len, text);
+    snprintf(line, sizeof(line), "%.*s", (int)slice_trim((struct slice){text, len}).n, text);
     draw_marked(h, y + 2, x, STYLE_TEXT, line);
     draw_marked(h, y + 3, x, STYLE_TEXT, text + len + (text[len] == ' '));
     (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
