@@ -22,6 +22,7 @@
 #define CITED_SHOWN                                                                                \
     22 /* of references and citers on a terminal, so that the title stays in sight */
 #define CITED_LAST 4
+#define CHANGES_SHOWN 2 /* with their titles, on a terminal */
 #define RFCS_MAX 100000
 
 struct asked {
@@ -170,6 +171,13 @@ static void add_errata(struct sheet *s, const struct rfc_info *info)
 
 static void add_changes(struct sheet *s, const struct info_changes *changes)
 {
+    if (changes->count > CHANGES_SHOWN && output_columns() > 0 && !s->is_whole) {
+        begin_row(s, "Changes");
+        for (const struct rfc_finding *f = changes->at; f < changes->at + changes->count; f++)
+            add_words(s, "%u#%s", f->rfc, f->section[0] != '\0' ? f->section : f->title);
+        buf_append_char(&s->out, '\n');
+        return;
+    }
     for (const struct rfc_finding *f = changes->at; f < changes->at + changes->count; f++) {
         char place[RFC_SECTION_SIZE + RFC_TITLE_SIZE + 16];
         (void)snprintf(place, sizeof place, "%u#%s%s%s", f->rfc, f->section,
