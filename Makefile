@@ -3,12 +3,13 @@
 #   make V=1                      show the commands
 #   make CC=clang CFLAGS=-O3      another compiler, further flags (appended to ours)
 #   make VARIANT=asan             into build/asan/; variants: release asan ubsan tsan cover fuzz
+#   make SYSTEM=posix             without the calls that only Linux has, into build/release-posix/
 #   make check T=unit/common/test_buf    one test, or several in quotes
 #
 # Targets that a user types (check, demo, asan ...) first install what is missing and then call this
 # file again, because what is probed below (flags, libraries) may not exist before that.
 
-VERSION := 1.1.0
+VERSION := 1.2.0
 
 PREFIX  ?= /usr/local
 # Not every shell replaces the ~ of PREFIX=~/.local.
@@ -24,7 +25,11 @@ USERUNITDIR ?= $(PREFIX)/share/systemd/user
 DOCDIR  ?= $(PREFIX)/share/doc/p2pdi
 
 VARIANT   ?= release
-BUILD     ?= build/$(VARIANT)
+NATIVE    := $(if $(filter Darwin,$(shell uname -s)),darwin,linux)
+SYSTEM    := $(NATIVE)
+BUILD     ?= build/$(VARIANT)$(if $(filter posix,$(SYSTEM)),-posix)
+# Both back ends share their objects, and differ only in what is linked.
+OBJECTS   := $(BUILD:%-posix=%)
 T         ?=
 TEST_JOBS ?=
 FUZZ_S    ?= 60
@@ -45,8 +50,16 @@ AGAIN = --no-print-directory $(JOBS)
 
 # --- files ----------------------------------------------------------------------------------------
 
+FILES_linux  := linux linux_sockets linux_host
+FILES_posix  := posix posix_sockets linux_host
+FILES_darwin := posix posix_sockets darwin
+ifeq ($(FILES_$(SYSTEM)),)
+$(error there is no SYSTEM=$(SYSTEM); there are: linux posix darwin)
+endif
+
 MAIN_C     := src/front/cli/main.c
-LIB_C      := $(filter-out $(MAIN_C),$(sort $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c)))
+LIB_C      := $(filter-out $(MAIN_C) src/common/system/%,$(sort $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c))) \
+              $(FILES_$(SYSTEM):%=src/common/system/%.c)
 TEST_DIRS  := unit unit/* sim dialogue tui integration torture
 TEST_C     := $(sort $(foreach d,$(TEST_DIRS),$(wildcard tests/$(d)/test_*.c)))
 # Programs that scripts of tests/torture and tests/bench run as $BUILD/tests/<directory>/tool_<name>.
@@ -58,13 +71,14 @@ FUZZ_C     := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 BENCH_C    := $(sort $(wildcard tests/bench/bench_*.c))
 ALL_C      := $(MAIN_C) $(LIB_C) $(TEST_C) $(TOOL_C) $(SHOT_C) $(HELPER_C) $(FUZZ_C) $(BENCH_C) $(wildcard tests/fuzz/replay.c)
 PYTHON      = $(sort $(shell grep -rlE '^\#!.*python' tests --exclude-dir=corpus; find tests -name '*.py'))
-TIDY_C      = $(MAIN_C) $(LIB_C) $(filter-out $(shell grep '^tests/' tests/linters/untidy),$(shell find tests -name '*.c' | sort))
+TIDY_C      = $(MAIN_C) $(LIB_C) $(wildcard src/common/system/posix*.c) \
+              $(filter-out $(shell grep '^tests/' tests/linters/untidy),$(shell find tests -name '*.c' | sort))
 PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h include/p2pdi/*/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
 SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
 
 LIB        := $(BUILD)/libp2pdi.a
-HELPERS    := $(if $(HELPER_C),$(BUILD)/libhelpers.a)
+HELPERS    := $(if $(HELPER_C),$(OBJECTS)/libhelpers.a)
 PROGRAM    := $(if $(MAIN_C),$(BUILD)/p2pdi)
 TEST_BIN   := $(TEST_C:%.c=$(BUILD)/%)
 TOOL_BIN   := $(TOOL_C:%.c=$(BUILD)/%)
@@ -77,7 +91,7 @@ SOAK_ROWS  := $(filter soak_%,$(ROWS))
 ALSO_FULL   = sim/test_week $(patsubst tests/%,%,$(basename $(shell \
                   grep -rlE '^ *(in_time |assert_in_time)' tests --include='test_*' --exclude-dir=torture | sort)))
 
-obj = $(patsubst %.c,$(BUILD)/%.o,$(1))
+obj = $(patsubst %.c,$(OBJECTS)/%.o,$(1))
 
 # --- flags ----------------------------------------------------------------------------------------
 
@@ -118,13 +132,14 @@ endif
 # Hardening belongs to what is installed; sanitizers bring their own checks and dislike ours. -O0
 # from the user turns _FORTIFY_SOURCE off, since glibc warns about the pair.
 HARDEN    := -fPIE
-HARDEN_LD := -pie
+HARDEN_LD := $(if $(filter darwin,$(SYSTEM)),,-pie)
 ifeq ($(VARIANT),release)
 HARDEN    += $(CONF_HARDEN) $(if $(filter -O0,$(CFLAGS)),,$(CONF_FORTIFY))
-HARDEN_LD += -Wl,-z,relro,-z,now -Wl,--as-needed
+HARDEN_LD += $(CONF_HARDEN_LD)
 endif
 
-OUR_CPPFLAGS = -Iinclude -D_GNU_SOURCE -DNCURSES_WIDECHAR=1 -DP2PDI_VERSION=\"$(VERSION)\" $(CONF_CPPFLAGS) $(CPPFLAGS)
+FEATURES     = $(if $(filter darwin,$(SYSTEM)),-D_DARWIN_C_SOURCE -D__APPLE_USE_RFC_3542,-D_GNU_SOURCE)
+OUR_CPPFLAGS = -Iinclude $(FEATURES) -DNCURSES_WIDECHAR=1 -DP2PDI_VERSION=\"$(VERSION)\" $(CONF_CPPFLAGS) $(CPPFLAGS)
 OUR_CFLAGS   = -std=c17 -pthread $(OPT) $(WARN) $(CONF_WARN) $(HARDEN) $(CFLAGS)
 OUR_LDFLAGS  = -pthread $(OPT) $(HARDEN_LD) $(LDFLAGS)
 COMPILE      = $(CC) $(OUR_CPPFLAGS) $(OUR_CFLAGS)
@@ -317,7 +332,7 @@ WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ
 WANTED += $(if $(T),$(if $(filter torture/%,$(T)),$(TOOL_BIN)),$(TOOL_BIN))
 NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
 run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program)
-	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' tests/run $(VARIANT) $(BUILD) $(T)
+	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run $(VARIANT) $(BUILD) $(T)
 
 # A benchmark that lacks something (77) is left out; it has said what.
 run-bench: all $(BENCH_BIN) $(BUILD)/tests/bench/tool_ring
@@ -409,38 +424,38 @@ $(CONFIG): $(CONFIG_FROM)
 	$(Q)contrib/probe $(CC) >$@
 
 # Rewritten only when the commands change; then everything is compiled again.
-$(BUILD)/commands: FORCE
+$(OBJECTS)/commands: FORCE
 	$(Q)mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(COMPILE))' '$(subst ','\'',$(LINK) $(CONF_LIBS))' >$@.new; \
 	if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
 
 # The commit of a checkout. Without git (in a tarball) it stays empty; where git refuses to answer, such as in
 # `sudo make install`, what is known already stays.
-$(BUILD)/commit: FORCE
+$(OBJECTS)/commit: FORCE
 	$(Q)mkdir -p $(@D); \
 	if commit=$$(test -e .git && git --no-optional-locks describe --always --dirty --exclude='*' 2>/dev/null) \
 	    || test ! -e $@; then \
 	    printf '%s\n' "$$commit" | cmp -s - $@ || printf '%s\n' "$$commit" >$@; \
 	fi
-$(BUILD)/src/common/base/version.o: $(BUILD)/commit
-$(BUILD)/src/common/base/version.o: private OUR_CPPFLAGS += -DP2PDI_COMMIT=\"$$(cat $(BUILD)/commit)\"
+$(OBJECTS)/src/common/base/version.o: $(OBJECTS)/commit
+$(OBJECTS)/src/common/base/version.o: COMMIT = -DP2PDI_COMMIT=\"$$(cat $(OBJECTS)/commit)\"
 
-$(BUILD)/src/common/html/site.o: src/common/html/style.css
+$(OBJECTS)/src/common/html/site.o: src/common/html/style.css
 
 # A sanitizer doubles the time that a compiler takes, and unit tests need not be fast.
 ifneq ($(filter asan ubsan tsan,$(VARIANT)),)
-$(BUILD)/tests/unit/%.o: private OPT += -O0
+$(OBJECTS)/tests/unit/%.o: private OPT += -O0
 endif
 
-$(BUILD)/%.o: %.c $(BUILD)/commands
+$(OBJECTS)/%.o: %.c $(OBJECTS)/commands
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(COMPILE) -MMD -MP -c -o $@ $<
+	$(Q)$(COMPILE) $(COMMIT) -MMD -MP -c -o $@ $<
 
-$(LIB): $(call obj,$(LIB_C)) $(BUILD)/commands
+$(LIB): $(call obj,$(LIB_C)) $(OBJECTS)/commands
 	$(call say,AR,$@)
-	$(Q)rm -f $@; ar rcs $@ $(filter %.o,$^)
+	$(Q)mkdir -p $(@D); rm -f $@; ar rcs $@ $(filter %.o,$^)
 
-$(BUILD)/libhelpers.a: $(call obj,$(HELPER_C))
+$(OBJECTS)/libhelpers.a: $(call obj,$(HELPER_C))
 	$(call say,AR,$@)
 	$(Q)rm -f $@; ar rcs $@ $^
 
@@ -463,8 +478,9 @@ p2pdi: $(BUILD)/p2pdi
 	$(Q)cp -f $< $@.new && mv -f $@.new $@
 
 # A test that replaces functions says so in a line of its own: /* ld: -Wl,--wrap=malloc */
-$(BUILD)/tests/%: $(BUILD)/tests/%.o $(HELPERS) $(LIB)
+$(BUILD)/tests/%: $(OBJECTS)/tests/%.o $(HELPERS) $(LIB)
 	$(call say,LINK,$@)
+	$(Q)mkdir -p $(@D)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $$(sed -n 's|^/\* ld: \(.*\) \*/$$|\1|p' tests/$*.c) \
 	    $(HELPERS) $(LIB) $(CONF_TEST_LIBS) $(CONF_LIBS) $(LDLIBS)
 
@@ -472,10 +488,11 @@ $(BUILD)/tests/%: $(BUILD)/tests/%.o $(HELPERS) $(LIB)
 ifeq ($(VARIANT),fuzz)
 FUZZ_MAIN := -fsanitize=fuzzer
 else
-FUZZ_MAIN := $(BUILD)/tests/fuzz/replay.o
+FUZZ_MAIN := $(OBJECTS)/tests/fuzz/replay.o
 endif
-$(FUZZ_BIN): $(BUILD)/tests/fuzz/%: $(BUILD)/tests/fuzz/%.o $(filter %.o,$(FUZZ_MAIN)) $(LIB)
+$(FUZZ_BIN): $(BUILD)/tests/fuzz/%: $(OBJECTS)/tests/fuzz/%.o $(filter %.o,$(FUZZ_MAIN)) $(LIB)
 	$(call say,LINK,$@)
+	$(Q)mkdir -p $(@D)
 	$(Q)$(LINK) -o $@ $< $(FUZZ_MAIN) $(LIB) $(CONF_LIBS) $(LDLIBS)
 
--include $(patsubst %.c,$(BUILD)/%.d,$(ALL_C))
+-include $(patsubst %.c,$(OBJECTS)/%.d,$(ALL_C))

@@ -2,6 +2,7 @@
 #include "child.h"
 
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +10,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,9 +33,7 @@ static void become(const char *program, const char *const argv[], const int fds[
 
     /* A group of its own: an interrupt by the keyboard is for the lab, which ends its children. */
     setpgid(0, 0);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent)
-        _exit(127);
+    system_end_with(parent);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     signal(SIGPIPE, SIG_DFL);
@@ -62,16 +60,18 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
     pid_t parent = getpid();
 
     snprintf(c->log, sizeof(c->log), "%s", log);
-    if (pipe2(in, O_CLOEXEC) != 0 || pipe2(out, O_CLOEXEC) != 0)
+    if (system_pipe(in) != 0 || system_pipe(out) != 0)
         goto failed;
     err_fd = open(log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
     if (err_fd < 0 || fcntl(in[1], F_SETFL, O_NONBLOCK) != 0 ||
         fcntl(out[0], F_SETFL, O_NONBLOCK) != 0)
         goto failed;
 
+    system_hold_descriptors(true);
     c->pid = fork();
     if (c->pid == 0)
         become(program, argv, (int[]){in[0], out[1], err_fd}, parent);
+    system_hold_descriptors(false);
     if (c->pid < 0) {
         c->pid = 0;
         goto failed;

@@ -12,6 +12,7 @@
 #include "workplace.h"
 
 #include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/system/host.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -224,7 +225,7 @@ static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
 
     if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 || files > LAB_FILES_MAX)
         return DI_PROTOCOL;
-    s->program = workplace_program();
+    s->program = host_program_path();
     s->dir = v->dir;
     s->docs = &v->docs;
     s->peers = (size_t)peers;

@@ -7,6 +7,7 @@
 #include "workplace.h"
 
 #include "p2pdi/common/base/version.h"
+#include "p2pdi/common/system/host.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +44,7 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
     if (cfg->timeout_s <= 0)
         cfg->timeout_s = TIMEOUT_S_DEFAULT;
     if (cfg->program == NULL)
-        cfg->program = workplace_program();
+        cfg->program = host_program_path();
     if ((cfg->tasks & EXPERIMENT_ALL) == 0) {
         snprintf(why, 512, "no task to run");
         return DI_INVALID;

@@ -10,12 +10,12 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/group.h"
 #include "p2pdi/common/net/server.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define GUESTS_MAX (EXPERIMENT_COMPUTERS_MAX - 1)
@@ -50,7 +50,7 @@ struct remote {
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
-    int news;                                         /* an eventfd */
+    struct bell news;
     struct guest *computer[EXPERIMENT_COMPUTERS_MAX]; /* from 1; only for the caller's thread */
     size_t computers;
 
@@ -72,7 +72,7 @@ static void lose_locked(struct remote *r, struct guest *g, const char *how)
     /* If it wakes up, its next request ends the connection. Then it joins again. */
     if (!r->has_begun)
         g->token = 0;
-    (void)eventfd_write(r->news, 1);
+    bell_ring(r->news);
 }
 
 /* Any thread. */
@@ -175,7 +175,7 @@ static bool hear_locked(struct remote *r, struct net_conn *c, const struct lab_m
         g->resets--;
     } else if (m->kind >= LAB_EVENT && g->resets == 0 && r->has_begun) {
         lab_message_format(&g->reports, m);
-        (void)eventfd_write(r->news, 1);
+        bell_ring(r->news);
     }
     return true;
 }
@@ -327,9 +327,9 @@ enum di_err remote_open(const struct lab_config *cfg, const struct documents *do
         buf_init(&r->guest[i].orders, QUEUE_MAX);
         buf_init(&r->guest[i].reports, QUEUE_MAX);
     }
-    r->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    (void)bell_open(&r->news);
 
-    enum di_err err = r->news < 0
+    enum di_err err = r->news.fd < 0
                           ? di_err_from_errno(errno)
                           : net_server_start(&server, &service, r, &r->stats, &r->server, why);
 
@@ -378,8 +378,7 @@ void remote_close(struct remote *r, const char *trouble)
         buf_fini(&r->guest[i].orders);
         buf_fini(&r->guest[i].reports);
     }
-    if (r->news >= 0)
-        close(r->news);
+    bell_close(r->news);
     lock_fini(&r->lock);
     free(r);
 }
@@ -460,7 +459,7 @@ void remote_dismiss(struct remote *r, size_t computer, const char *why)
 
 int remote_fd(const struct remote *r)
 {
-    return r->news;
+    return r->news.fd;
 }
 
 static enum di_err read_guest(struct remote *r, size_t computer, lab_report_fn *take, void *arg)
@@ -492,10 +491,9 @@ static enum di_err read_guest(struct remote *r, size_t computer, lab_report_fn *
 
 enum di_err remote_read(struct remote *r, lab_report_fn *take, void *arg)
 {
-    eventfd_t count;
     enum di_err err = DI_OK;
 
-    (void)eventfd_read(r->news, &count);
+    bell_clear(r->news);
     lock_acquire(&r->lock);
     lose_silent_locked(r);
     lock_release(&r->lock);

@@ -3,6 +3,7 @@
 
 #include "workplace.h"
 
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/lab/lab.h"
 
 #include <errno.h>
@@ -165,7 +166,7 @@ enum di_err tie_open(struct tie *t, const char *invitation, struct net_waker *ca
     if (err != DI_OK)
         return err;
     t->token = welcome->n[0];
-    if (pipe2(t->pipe, O_CLOEXEC) != 0)
+    if (system_pipe(t->pipe) != 0)
         return di_err_from_errno(errno);
     err = thread_start(&t->thread, "orders", poll_for_orders, t);
     if (err != DI_OK)

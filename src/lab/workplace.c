@@ -1,19 +1,13 @@
 /* This computer as a place for an experiment. Any thread. */
 #include "workplace.h"
 
-#include <errno.h> /* also program_invocation_name */
+#include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-
-const char *workplace_program(void)
-{
-    static const char exe[] = "/proc/self/exe";
-    return access(exe, X_OK) == 0 ? exe : program_invocation_name;
-}
 
 /* "Linux 6.1.0 x86_64, 2 CPUs (Intel ...)" */
 void workplace_describe(struct experiment_computer *out)

@@ -4,8 +4,6 @@
 
 #include "p2pdi/common/stats/experiment.h"
 
-/* The path of this program, or without /proc the name by which it was called. */
-const char *workplace_program(void);
 /* Sets the host name and the description of this computer. */
 void workplace_describe(struct experiment_computer *out);
 /* Makes a directory of our own below $TMPDIR, else /tmp. After a failure path is "". */

@@ -130,7 +130,7 @@ static void get_list(struct peer *p)
 /* ---- peer_get -------------------------------------------------------------------------------- */
 
 /* The get waits for these documents from now on. Its first ones need a pool. */
-static enum di_err wait_for(struct peer *p, struct wait *get, const struct numbers *sorted,
+static enum di_err wait_for(struct peer *p, struct get_wait *get, const struct numbers *sorted,
                             bool serial)
 {
     struct pool *pool = get->pool;
@@ -147,7 +147,7 @@ static enum di_err wait_for(struct peer *p, struct wait *get, const struct numbe
 }
 
 /* order: as the user asked for them; sorted: the same, ascending. */
-static enum di_err download(struct peer *p, struct wait *get, const struct numbers *order,
+static enum di_err download(struct peer *p, struct get_wait *get, const struct numbers *order,
                             const struct numbers *sorted, const struct peer_get *what)
 {
     bool is_first = get->pool == NULL;
@@ -168,7 +168,7 @@ static enum di_err download(struct peer *p, struct wait *get, const struct numbe
  * Begins to download the documents that the get means and does not wait for yet. last: also those
  * that no known peer has, for which the seeker then asks all.
  */
-static enum di_err get_known(struct peer *p, const struct peer_get *what, struct wait *get,
+static enum di_err get_known(struct peer *p, const struct peer_get *what, struct get_wait *get,
                              bool last)
 {
     struct numbers order = {0}, sorted = {0};
@@ -192,7 +192,7 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
 struct call {
     struct peer *peer;
     const struct peer_get *what;
-    struct wait *get;
+    struct get_wait *get;
     int64_t start_us;
     bool needs_seeker;
 };
@@ -211,7 +211,7 @@ static enum di_err on_news(void *arg, bool grows)
     return get_known(c->peer, c->what, c->get, false);
 }
 
-static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct wait *get)
+static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct get_wait *get)
 {
     struct call call = {.peer = p, .what = what, .get = get, .start_us = clock_mono_us()};
     waits_add(p->waits, get);
@@ -268,7 +268,7 @@ static void ask_about_held(struct peer *p, const struct numbers *held, int64_t j
  * Downloads what is missing, then checks all copies that the get means: a holder may have answered
  * only after a download was over.
  */
-static enum di_err get_and_check(struct peer *p, const struct peer_get *what, struct wait *get,
+static enum di_err get_and_check(struct peer *p, const struct peer_get *what, struct get_wait *get,
                                  int64_t joining_us)
 {
     struct numbers held = {0};
@@ -316,7 +316,7 @@ enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, s
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
 {
     int64_t start_us = clock_mono_us();
-    struct wait get = {.cancels = waits_cancels(p->waits)};
+    struct get_wait get = {.cancels = waits_cancels(p->waits)};
     bool joining = false;
     enum di_err err = catalog_wait_scanned(p->catalog);
     if (err == DI_OK && what->has_from)

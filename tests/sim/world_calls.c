@@ -12,7 +12,7 @@
 /* The linker calls these in place of the system's functions. */
 int __wrap_clock_gettime(clockid_t clock, struct timespec *out);
 void __wrap_clock_nap(void);
-ssize_t __wrap_getrandom(void *bytes, size_t len, unsigned flags);
+int __wrap_getentropy(void *bytes, size_t len);
 int __wrap_getrlimit(int what, struct rlimit *out);
 long __wrap_sysconf(int what);
 int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set);
@@ -43,12 +43,11 @@ void __wrap_clock_nap(void)
         (void)task_wait(&until_us, NULL, until_us);
 }
 
-ssize_t __wrap_getrandom(void *bytes, size_t len, unsigned flags)
+int __wrap_getentropy(void *bytes, size_t len)
 {
-    (void)flags;
     for (size_t i = 0; i < len; i++)
         ((char *)bytes)[i] = (char)prng_next(&w.prng);
-    return (ssize_t)len;
+    return 0;
 }
 
 int __wrap_getrlimit(int what, struct rlimit *out)

@@ -5,7 +5,7 @@
 # call, and then at every call. In short: one of PART=6 places, at its first call or at a later one, and without the
 # two long scenes.
 # SCENES="get rs" and MODES="once later on" choose, RUNS=n limits.
-# Not tested here: getrandom (the program aborts on purpose), locks, and calls inside libraries.
+# Not tested here: getentropy (the program aborts on purpose), locks, and calls inside libraries.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/integration/lib_web.sh

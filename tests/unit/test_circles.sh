@@ -3,7 +3,7 @@
 set -euo pipefail
 
 check=$(cd "$(dirname "$0")/.." && pwd)/circles
-"$check" "$BUILD/src"
+"$check" "${BUILD%-posix}/src"
 
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT

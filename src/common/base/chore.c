@@ -2,8 +2,7 @@
 #include "p2pdi/common/base/chore.h"
 
 #include "p2pdi/common/base/clock.h"
-
-#include <malloc.h>
+#include "p2pdi/common/system/system.h"
 
 #define REST_US (2 * CLOCK_US_PER_S)
 #define YIELD_US (250 * CLOCK_US_PER_MS)
@@ -17,7 +16,7 @@ static void run(void *arg)
 {
     struct chore *c = arg;
     unsigned put_off = 0;
-    thread_be_nice(NICE);
+    host_lower_thread(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->stop)) {
         if (c->due_us == NEVER) {
@@ -35,7 +34,7 @@ static void run(void *arg)
             c->served = served;
             lock_release(&c->lock);
             bool again = c->work(c->arg);
-            (void)malloc_trim(0);
+            system_trim_heap();
             lock_acquire(&c->lock);
             c->is_working = false;
             if (again && c->due_us == NEVER)

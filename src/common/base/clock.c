@@ -1,22 +1,18 @@
 /* Reads the two clocks. Any thread. */
 #include "p2pdi/common/base/clock.h"
 
+#include "p2pdi/common/system/host.h"
+
 #include <time.h>
 
 int64_t clock_mono_us(void)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * CLOCK_US_PER_S + now.tv_nsec / 1000;
+    return host_clock_us(HOST_CLOCK_AWAKE);
 }
 
 int64_t clock_wall_us(void)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * CLOCK_US_PER_S + now.tv_nsec / 1000;
+    return host_clock_us(CLOCK_REALTIME);
 }
 
 int64_t clock_wall_s(void)

@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/random.h"
 
-#include <endian.h>
 #include <pthread.h>
 #include <string.h>
 
@@ -35,7 +34,7 @@ static uint64_t load(const uint8_t *p, size_t len)
     uint64_t word = 0;
 
     memcpy(&word, p, len);
-    return le64toh(word);
+    return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? __builtin_bswap64(word) : word;
 }
 
 uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len)

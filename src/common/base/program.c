@@ -1,6 +1,8 @@
 /* Starts other programs. Any thread. */
 #include "p2pdi/common/base/program.h"
 
+#include "p2pdi/common/system/system.h"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
@@ -32,7 +34,9 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
         else
             posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
     }
+    system_hold_descriptors(true);
     const int errnum = posix_spawnp(pid, argv[0], &files, &attr, args, environ);
+    system_hold_descriptors(false);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
     return errnum;

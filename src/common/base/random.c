@@ -1,25 +1,17 @@
 /* Kernel randomness, and xoshiro256** (Blackman, Vigna) seeded through splitmix64. */
 #include "p2pdi/common/base/random.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
+
+#define ENTROPY_MAX 256 /* bytes in one call */
 
 void random_secret(void *bytes, size_t len)
 {
-    char *p = bytes;
-
-    while (len > 0) {
-        ssize_t n = getrandom(p, len, 0);
-
-        if (n < 0) {
-            if (errno == EINTR)
-                continue;
+    for (size_t at = 0; at < len; at += ENTROPY_MAX)
+        if (getentropy((char *)bytes + at, len - at < ENTROPY_MAX ? len - at : ENTROPY_MAX) != 0)
             abort(); /* Without secrets the RS would give out cookies that can be guessed. */
-        }
-        p += n;
-        len -= (size_t)n;
-    }
 }
 
 uint64_t random_cookie(void)

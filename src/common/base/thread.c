@@ -5,16 +5,14 @@
 #include "p2pdi/common/base/thread.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/system.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
-#include <time.h>
 
 /* glibc keeps 40 MB of the stacks of ended threads for the next ones. */
 #define STACK_BYTES ((size_t)2 << 20)
@@ -45,10 +43,11 @@ static void *thread_main(void *arg)
     bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &there) == 0 &&
                 (there.ss_flags & SS_DISABLE) != 0 && sigaltstack(&alternate, NULL) == 0;
 
-    pthread_setname_np(pthread_self(), t->name);
+    host_name_thread(t->name);
     t->run(t->arg);
+    alternate.ss_flags = SS_DISABLE; /* macOS checks the size even then */
     if (ours)
-        must(sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL));
+        must(sigaltstack(&alternate, NULL));
     free(alternate.ss_sp);
     return NULL;
 }
@@ -59,7 +58,7 @@ static void *thread_main(void *arg)
  */
 static void set_up_heap(void)
 {
-    (void)malloc_trim(0);
+    system_trim_heap();
 }
 
 enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
@@ -92,13 +91,6 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
         return rc == EAGAIN ? DI_LIMIT : di_err_from_errno(rc);
     t->started = true;
     return DI_OK;
-}
-
-void thread_be_nice(int nice)
-{
-    /* On Linux each thread has a priority of its own, which that for the disk follows. */
-    if (getpriority(PRIO_PROCESS, 0) < nice)
-        (void)setpriority(PRIO_PROCESS, 0, nice);
 }
 
 void thread_join(struct thread *t)
@@ -148,12 +140,7 @@ void lock_assert_held(struct lock *l)
 
 void cond_init(struct cond *c)
 {
-    pthread_condattr_t attr;
-
-    must(pthread_condattr_init(&attr));
-    must(pthread_condattr_setclock(&attr, CLOCK_MONOTONIC));
-    must(pthread_cond_init(&c->cond, &attr));
-    must(pthread_condattr_destroy(&attr));
+    must(host_cond_init(&c->cond));
 }
 
 void cond_fini(struct cond *c)
@@ -181,17 +168,9 @@ void cond_wait(struct cond *c, struct lock *l)
 
 bool cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us)
 {
-    if (deadline_us < 0)
-        deadline_us = 0;
-
-    struct timespec deadline = {
-        .tv_sec = (time_t)(deadline_us / CLOCK_US_PER_S),
-        .tv_nsec = (long)(deadline_us % CLOCK_US_PER_S) * 1000,
-    };
-
     lock_assert_held(l);
     set_owner(l, 0);
-    int rc = pthread_cond_timedwait(&c->cond, &l->mutex, &deadline);
+    int rc = host_cond_wait(&c->cond, &l->mutex, deadline_us < 0 ? 0 : deadline_us);
     set_owner(l, self());
     if (rc != ETIMEDOUT)
         must(rc);

@@ -1,15 +1,17 @@
 /* The frame and the files of served pages. Pure. */
 #include "p2pdi/common/html/site.h"
 
+#include "p2pdi/common/system/host.h"
+
 #include <stdio.h>
 
 /* The assembler copies the style sheet into the program. */
-__asm__(".pushsection .rodata\n"
+__asm__(".pushsection " HOST_CONSTANTS "\n"
         ".globl site_style\n"
         "site_style: .incbin \"src/common/html/style.css\"\n"
         ".byte 0\n"
         ".popsection");
-extern const char site_style[];
+extern const char site_style[] __asm__("site_style");
 
 static const char icon[] =
     "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 16 16\">"

@@ -13,7 +13,6 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <unistd.h>
 
 /*
@@ -37,7 +36,7 @@ static int bind_and_listen(const struct addr *a)
     socklen_t len = sockaddr_from_addr(a, &sa);
     const int on = 1, off = 0;
     const int unsent = UNSENT_MAX;
-    int fd = socket(sa.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket(sa.ss_family, SOCK_STREAM);
 
     if (fd < 0)
         return -1;
@@ -116,13 +115,12 @@ static bool is_passing(int errnum)
     case ENETDOWN:
     case ENOPROTOOPT:
     case EHOSTDOWN:
-    case ENONET:
     case EHOSTUNREACH:
     case EOPNOTSUPP:
     case ENETUNREACH:
         return true;
     default:
-        return false;
+        return errnum == ENONET; /* no number of its own on some systems */
     }
 }
 
@@ -132,7 +130,7 @@ static int accept_one(struct net_acceptor *a, struct addr *remote)
 
     for (int tries = 0; tries < 16; tries++) {
         socklen_t len = sizeof(sa);
-        int fd = accept4(a->fd, (struct sockaddr *)&sa, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = system_accept(a->fd, (struct sockaddr *)&sa, &len);
 
         if (fd >= 0 && sockaddr_to_addr(&sa, remote))
             return fd;
@@ -169,21 +167,18 @@ void net_acceptor_restore(struct net_acceptor *a)
         a->spare_fd = open_spare();
 }
 
-void net_acceptor_pause(struct net_acceptor *a, int epoll_fd, int64_t now_us)
+void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us)
 {
-    struct epoll_event ev = {.data.u64 = EVENT_LISTEN};
-
     a->pause_us = a->pause_us == 0 ? PAUSE_MIN_US : 2 * a->pause_us;
     if (a->pause_us > PAUSE_MAX_US)
         a->pause_us = PAUSE_MAX_US;
     a->resume_us = now_us + a->pause_us;
-    a->paused = epoll_ctl(epoll_fd, EPOLL_CTL_MOD, a->fd, &ev) == 0;
+    a->paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched) == 0;
 }
 
-void net_acceptor_resume(struct net_acceptor *a, int epoll_fd)
+void net_acceptor_resume(struct net_acceptor *a, struct poller *p)
 {
-    struct epoll_event ev = {.events = EPOLLIN, .data.u64 = EVENT_LISTEN};
-
-    if (a->paused && epoll_ctl(epoll_fd, EPOLL_CTL_MOD, a->fd, &ev) == 0)
+    if (a->paused &&
+        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY | POLLER_INPUT, &a->watched) == 0)
         a->paused = false;
 }

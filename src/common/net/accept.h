@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/system/sockets.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +12,7 @@
 #define NET_WHY_SIZE 160
 
 /*
- * epoll's data for what is no connection. That of a connection is its slot, with its generation
+ * The poller's id for what is no connection. That of a connection is its slot, with its generation
  * above.
  */
 #define EVENT_LISTEN UINT32_MAX
@@ -19,7 +20,8 @@
 
 struct net_acceptor {
     int fd;
-    int spare_fd; /* closed for a moment when there is no other for a client to be refused */
+    int spare_fd;     /* closed for a moment when there is no other for a client to be refused */
+    uint32_t watched; /* see poller_watch */
     bool paused;
     int64_t resume_us;
     int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
@@ -43,7 +45,7 @@ void net_acceptor_restore(struct net_acceptor *a);
 /*
  * The listener is to resume at resume_us: after 10 ms, and twice as long each time, up to 100 ms.
  */
-void net_acceptor_pause(struct net_acceptor *a, int epoll_fd, int64_t now_us);
-void net_acceptor_resume(struct net_acceptor *a, int epoll_fd);
+void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us);
+void net_acceptor_resume(struct net_acceptor *a, struct poller *p);
 
 #endif

@@ -2,6 +2,7 @@
 #include "p2pdi/common/net/alive.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/sockets.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -15,12 +16,10 @@
 /* Has the other machine been silent for that long? *is_open: the connection has not ended. */
 static bool is_silent(int fd, bool *is_open)
 {
-    struct tcp_info info = {0};
-    socklen_t len = sizeof(info);
+    const struct tcp_facts facts = system_tcp_facts(fd);
 
-    *is_open = getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
-               info.tcpi_state == TCP_ESTABLISHED;
-    return info.tcpi_last_ack_recv >= IDLE_S * 1000 && info.tcpi_last_data_recv >= IDLE_S * 1000;
+    *is_open = facts.is_open;
+    return facts.silent_ms >= IDLE_S * 1000;
 }
 
 bool net_is_alive(int fd, int64_t wait_us)

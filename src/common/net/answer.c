@@ -5,9 +5,6 @@
 #include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
-/* Not <netinet/tcp.h>: its struct tcp_info ends before the rates. */
-#include <linux/tcp.h>
-#include <netinet/in.h>
 
 /*
  * Traffic shapers let the first bytes after a pause pass at once. So a sample from the beginning
@@ -42,25 +39,19 @@ const struct addr *net_conn_local(struct net_conn *c)
 
 uint64_t net_conn_rate(const struct net_conn *c)
 {
-    struct tcp_info info = {0};
-    socklen_t len = sizeof(info);
+    const struct tcp_facts facts = system_tcp_facts(c->link.fd);
 
-    if (getsockopt(c->link.fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
-        len < offsetof(struct tcp_info, tcpi_busy_time) + sizeof(info.tcpi_busy_time) ||
-        info.tcpi_bytes_acked < ENOUGH_BYTES || info.tcpi_busy_time == 0)
+    if (facts.acked_bytes < ENOUGH_BYTES || facts.busy_us == 0)
         return 0;
 
-    uint64_t so_far = info.tcpi_bytes_acked * CLOCK_US_PER_S / info.tcpi_busy_time;
+    uint64_t so_far = facts.acked_bytes * CLOCK_US_PER_S / facts.busy_us;
 
-    return so_far < info.tcpi_delivery_rate ? so_far : info.tcpi_delivery_rate;
+    return so_far < facts.rate ? so_far : facts.rate;
 }
 
 int64_t net_conn_round_trip_us(const struct net_conn *c)
 {
-    struct tcp_info info = {0};
-    socklen_t len = sizeof(info);
-
-    return getsockopt(c->link.fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_rtt : 0;
+    return system_tcp_facts(c->link.fd).round_trip_us;
 }
 
 void net_conn_send_buf(struct net_conn *c, struct buf *b)

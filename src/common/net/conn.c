@@ -5,7 +5,6 @@
 #include "p2pdi/common/net/keys.h"
 
 #include <string.h>
-#include <sys/epoll.h>
 
 #define LINGER_US (2 * CLOCK_US_PER_S)
 #define HALF_CLOSED_US (2 * CLOCK_US_PER_S)
@@ -81,6 +80,7 @@ void net_conn_close(struct net_conn *c)
     buf_fini(&c->later);
     net_output_fini(&c->out);
     net_throttle_return(&s->throttle, c);
+    poller_forget(s->poller, c->link.fd);
     if (c->is_tether)
         net_link_let_go(&c->link);
     else
@@ -173,15 +173,15 @@ void net_conn_hear(struct net_conn *c)
 
     if (news & NEWS_ANSWER)
         take_answer(c, &answer);
-    if (news & (NEWS_INPUT | NEWS_END))
+    if (news & (POLLER_INPUT | POLLER_END))
         c->readable = true;
-    if (news & NEWS_ROOM)
+    if (news & POLLER_ROOM)
         c->blocked = false;
-    if (news & NEWS_END && !c->half_closed) {
+    if (news & POLLER_END && !c->half_closed) {
         c->half_closed = true;
         c->phase = PHASE_NEW;
     }
-    if (news & NEWS_GONE)
+    if (news & POLLER_GONE)
         c->gone = true;
 }
 
@@ -240,25 +240,12 @@ static int64_t deadline_of(const struct net_conn *c)
 
 static bool watch(struct net_conn *c)
 {
-    uint32_t events = EPOLLIN | EPOLLRDHUP | EPOLLET;
+    const struct net_token token = net_conn_token(c);
+    const uint64_t id = (uint64_t)token.generation << 32 | token.slot;
+    const unsigned wants = (c->readable ? 0U : POLLER_INPUT) | (c->blocked ? POLLER_ROOM : 0U) |
+                           (c->half_closed ? 0U : POLLER_END);
 
-    /* Room is asked for only once it was missed: else each new connection would report it. */
-    if (c->blocked || c->watched & EPOLLOUT)
-        events |= EPOLLOUT;
-    if (events == c->watched)
-        return true;
-
-    struct net_token token = net_conn_token(c);
-    struct epoll_event ev = {
-        .events = events,
-        .data.u64 = (uint64_t)token.generation << 32 | token.slot,
-    };
-    int op = c->watched == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-
-    if (epoll_ctl(c->server->epoll_fd, op, c->link.fd, &ev) != 0)
-        return false;
-    c->watched = events;
-    return true;
+    return poller_watch(c->server->poller, c->link.fd, id, wants, &c->watched) == 0;
 }
 
 bool net_conn_release(struct net_conn *c)

@@ -20,28 +20,15 @@ enum di_err socket_error(int errnum)
     return errnum == 0 ? DI_IO : di_err_from_errno(errnum);
 }
 
-void close_if_open(int fd)
-{
-    int errnum = errno;
-
-    if (fd >= 0)
-        close(fd);
-    errno = errnum;
-}
-
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)
 {
     for (;;) {
         int64_t left_us = deadline_us - clock_mono_us();
-        struct timespec left = {
-            .tv_sec = (time_t)(left_us / CLOCK_US_PER_S),
-            .tv_nsec = (long)(left_us % CLOCK_US_PER_S) * 1000,
-        };
 
         if (left_us <= 0)
             return DI_TIMEOUT;
 
-        int n = ppoll(fds, count, &left, NULL);
+        int n = system_poll(fds, count, left_us);
 
         if (n < 0 && errno != EINTR)
             return di_err_from_errno(errno);
@@ -71,9 +58,8 @@ static void bind_own(int fd)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(&own_address, &sa);
-    const int on = 1;
 
-    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
+    system_socket_hint(fd, SOCKET_CONNECTS);
     (void)!bind(fd, (struct sockaddr *)&sa, len);
 }
 
@@ -86,7 +72,7 @@ static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is
     socklen_t len = sockaddr_from_addr(to, &sa);
     const int on = 1;
 
-    *fd = socket(sa.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    *fd = system_socket(sa.ss_family, SOCK_STREAM);
     if (*fd < 0)
         return errno == EAFNOSUPPORT ? DI_UNREACHABLE : di_err_from_errno(errno);
     notice_silence(*fd);

@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/system/sockets.h"
 
 #include <poll.h>
 
@@ -30,7 +31,5 @@ size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX]);
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us) DI_MUST_CHECK;
 /* What the errno of a call on a connection means; never DI_OK. */
 enum di_err socket_error(int errnum);
-/* -1 is fine. Keeps errno, which may say why the descriptor is given up. */
-void close_if_open(int fd);
 
 #endif

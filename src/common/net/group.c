@@ -30,7 +30,7 @@ static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x4
 #define LINKS_MAX 256
 #define LINKS_EACH 16 /* Linux lets one socket join 20 times (igmp_max_memberships) */
 
-/* Sockets that only hold memberships. Linux gives the messages to every socket with the port. */
+/* Sockets that only hold memberships. They are of use only if system_shares_groups. */
 struct members {
     int fds[2 * LINKS_MAX / LINKS_EACH];
     size_t count;
@@ -135,11 +135,11 @@ static int open_socket(const struct net_group *g, int family, uint16_t port)
     if (ipv4)
         any = addr_ipv4(0, 0, 0, 0, port);
     socklen_t len = sockaddr_from_addr(&any, &sa);
-    int fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket(family, SOCK_DGRAM);
     if (fd < 0)
         return -1;
     /* Several servers on one machine all get what comes to the group. */
-    bool good = !g->listens || set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+    bool good = !g->listens || set(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1);
     if (ipv4)
         good = good && set(fd, IPPROTO_IP, IP_PKTINFO, 1) && set(fd, IPPROTO_IP, IP_TTL, 1) &&
                set(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
@@ -195,7 +195,8 @@ void net_group_close(struct net_group *g)
 
 static void join_link(int fd, bool ipv4, unsigned link)
 {
-    struct ip_mreqn at4 = {.imr_ifindex = (int)link};
+    /* Here macOS reads only the addresses. It takes one in 0.0.0.0/8 for the number of a link. */
+    struct ip_mreqn at4 = {.imr_address.s_addr = htonl(link), .imr_ifindex = (int)link};
     struct ipv6_mreq at6 = {.ipv6mr_interface = link};
 
     memcpy(&at4.imr_multiaddr, group4.ip + 12, 4);
@@ -210,12 +211,13 @@ static void join_link(int fd, bool ipv4, unsigned link)
 static void join_links(const struct net_group *g, bool ipv4, struct members *m)
 {
     unsigned links[LINKS_MAX];
-    const size_t count = (ipv4 ? g->fd4 : g->fd6) < 0 ? 0 : find_links(g, ipv4, links);
+    int fd = ipv4 ? g->fd4 : g->fd6;
+    const size_t count = fd < 0 ? 0 : find_links(g, ipv4, links);
 
     for (size_t i = 0; i < count; i++) {
-        if (i % LINKS_EACH == 0)
-            m->fds[m->count++] = socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-        join_link(m->fds[m->count - 1], ipv4, links[i]);
+        if (system_shares_groups && i % LINKS_EACH == 0)
+            fd = m->fds[m->count++] = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
+        join_link(fd, ipv4, links[i]);
     }
 }
 
@@ -313,7 +315,7 @@ static bool is_on_link(const struct addr *a)
 
     if (!addr_is_ipv4(a))
         return addr_is_link_local(a);
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int fd = system_socket(AF_INET, SOCK_DGRAM);
     /* Connecting a datagram socket only looks up the route, here without routers. */
     bool found = fd >= 0 && set(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
                  connect(fd, (struct sockaddr *)&sa, len) == 0;

@@ -8,9 +8,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/sockios.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 /* ---- the wire -------------------------------------------------------------------------------- */
@@ -53,7 +51,7 @@ static enum net_io wire_send(struct net_link *l, struct iovec *v, size_t count, 
     for (size_t i = 0; i < count; i++, m.msg_iovlen++)
         asked += v[i].iov_len;
     do
-        n = sendmsg(l->fd, &m, MSG_NOSIGNAL | (is_more ? MSG_MORE : 0));
+        n = sendmsg(l->fd, &m, MSG_NOSIGNAL | (is_more ? system_send_more : 0));
     while (n < 0 && errno == EINTR);
     *taken = n > 0 ? (size_t)n : 0;
     l->sent += *taken;
@@ -126,7 +124,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
     return result;
 }
 
-/* Is there nothing left, neither in the socket nor in OpenSSL, where epoll would not see it? */
+/* Is there nothing left, neither in the socket nor in OpenSSL, where the poller would not see it? */
 static bool is_all_read(const struct net_link *l)
 {
     return l->is_drained && !tls_has_pending(l->tls);
@@ -212,11 +210,9 @@ bool net_link_is_quiet(const struct net_link *l)
 
 uint64_t net_link_taken(const struct net_link *l)
 {
-    int queued = 0;
+    const uint64_t queued = host_socket_queued(l->fd);
 
-    if (ioctl(l->fd, SIOCOUTQ, &queued) != 0 || queued < 0)
-        return l->sent;
-    return l->sent > (uint64_t)queued ? l->sent - (uint64_t)queued : 0;
+    return l->sent > queued ? l->sent - queued : 0;
 }
 
 /* ---- the end --------------------------------------------------------------------------------- */

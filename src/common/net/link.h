@@ -29,7 +29,8 @@ struct net_link {
     enum net_link_state state;
     struct tls *tls; /* NULL unless it is SHAKING or SECURE */
     uint64_t sent;   /* bytes handed to the system */
-    bool is_drained; /* the last net_link_receive left nothing behind: epoll tells of what comes */
+    bool
+        is_drained; /* the last net_link_receive left nothing behind: the poller tells of what comes */
 };
 
 enum net_io {

@@ -1,6 +1,6 @@
 /*
  * The listener thread: accepts connections, reads what arrives, watches the deadlines. It waits for
- * nothing but epoll (and a moment for the workers, see net_pool_wait_drained), without bound while
+ * nothing but the poller (and a moment for the workers, see net_pool_wait_drained), without bound while
  * there is no connection.
  */
 #include "server_impl.h"
@@ -9,9 +9,7 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/epoll.h>
 
-#define EVENTS 256
 #define ACCEPT_ROUND 128
 #define TICK_US CLOCK_US_PER_S
 #define SWEEP_MIN_US (5 * CLOCK_US_PER_MS)
@@ -104,7 +102,7 @@ static void accept_round(struct loop *l)
     net_acceptor_restore(&s->acceptor);
     /* Clients that come back at once must not keep the listener from its work. */
     if (full)
-        net_acceptor_pause(&s->acceptor, s->epoll_fd, l->now_us);
+        net_acceptor_pause(&s->acceptor, s->poller, l->now_us);
     else
         s->acceptor.pause_us = 0;
     /* Only now, since by now more of them have sent their request. */
@@ -114,20 +112,11 @@ static void accept_round(struct loop *l)
 
 /* ---- events ---- */
 
-static void on_event(struct loop *l, const struct epoll_event *ev)
+static void on_event(struct loop *l, const struct poller_event *ev)
 {
-    struct net_conn *c = &l->s->conns[(uint32_t)ev->data.u64];
-    unsigned news = 0;
+    struct net_conn *c = &l->s->conns[(uint32_t)ev->id];
 
-    if (ev->events & EPOLLIN)
-        news |= NEWS_INPUT;
-    if (ev->events & EPOLLOUT)
-        news |= NEWS_ROOM;
-    if (ev->events & EPOLLRDHUP)
-        news |= NEWS_END;
-    if (ev->events & (EPOLLERR | EPOLLHUP))
-        news |= NEWS_GONE;
-    if (net_conn_claim(c, (uint32_t)(ev->data.u64 >> 32), news, NULL))
+    if (net_conn_claim(c, (uint32_t)(ev->id >> 32), ev->news, NULL))
         work_on(l, c);
 }
 
@@ -205,7 +194,7 @@ static void on_time(struct loop *l)
             s->service.tick(s->ctx, l->now_us);
     }
     if (s->acceptor.paused && l->now_us >= s->acceptor.resume_us)
-        net_acceptor_resume(&s->acceptor, s->epoll_fd);
+        net_acceptor_resume(&s->acceptor, s->poller);
     net_throttle_grant(&s->throttle, l->now_us, &l->jobs);
 }
 
@@ -233,19 +222,19 @@ static int timeout_ms(const struct loop *l, int64_t latest_us)
 static void round_of_events(struct loop *l)
 {
     struct net_server *s = l->s;
-    struct epoll_event events[EVENTS];
+    struct poller_event events[POLLER_EVENTS];
     bool accepting = false;
 
     int64_t latest_us = net_pool_wait_drained(&s->pool) ? l->now_us + NET_LOOK_US : INT64_MAX;
-    int n = epoll_wait(s->epoll_fd, events, EVENTS, timeout_ms(l, latest_us));
+    int n = poller_wait(s->poller, events, timeout_ms(l, latest_us));
 
     if (n < 0 && errno != EINTR)
         clock_nap(); /* the rest is still done, above all the end of the server */
     l->now_us = clock_mono_us();
     for (int i = 0; i < n; i++) {
-        if (events[i].data.u64 == EVENT_LISTEN)
+        if (events[i].id == EVENT_LISTEN)
             accepting = true;
-        else if (events[i].data.u64 == EVENT_WAKER)
+        else if (events[i].id == EVENT_WAKER)
             net_waker_reset(s->waker);
         else
             on_event(l, &events[i]);
@@ -305,6 +294,7 @@ void net_listener_run(void *arg)
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire))
         round_of_events(&l);
 
+    poller_forget(s->poller, s->acceptor.fd);
     net_acceptor_close(&s->acceptor);
     s->acceptor.paused = false;
     while (!is_quiet(&l) && l.now_us < s->stop_us)

@@ -1,10 +1,11 @@
-/* See local.h. The calling thread. */
+/* Local sockets, and who is at their other end. The calling thread. */
 #include "p2pdi/common/net/local.h"
 
 #include "connect.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,8 +17,8 @@
 #define BACKLOG 8
 
 /*
- * Calls bind or connect for dir/name. The system takes names of at most 107 bytes, so a longer one
- * begins with a link to the opened directory.
+ * Calls bind or connect for dir/name. The system takes names of about 100 bytes, so a longer one
+ * begins with a link to the opened directory. Without /proc that fails.
  */
 static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len), int fd,
                     const char *dir, const char *name)
@@ -26,7 +27,7 @@ static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len)
     int opened = -1, n = snprintf(to.sun_path, sizeof(to.sun_path), "%s/%s", dir, name);
 
     if (n >= (int)sizeof(to.sun_path)) {
-        opened = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        opened = open(dir, HOST_O_SEARCH | O_CLOEXEC);
         if (opened < 0)
             return -1;
         n = snprintf(to.sun_path, sizeof(to.sun_path), "/proc/self/fd/%d/%s", opened, name);
@@ -51,7 +52,7 @@ static enum di_err fail(int fd)
 
 static bool remove_old(const char *dir, const char *name)
 {
-    int at = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int at = open(dir, HOST_O_SEARCH | O_CLOEXEC);
     bool gone = at >= 0 && (unlinkat(at, name, 0) == 0 || errno == ENOENT);
 
     close_if_open(at);
@@ -60,12 +61,16 @@ static bool remove_old(const char *dir, const char *name)
 
 enum di_err net_local_listen(const char *dir, const char *name, int *out_fd)
 {
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket(AF_UNIX, SOCK_STREAM);
+    char path[PATH_MAX];
 
-    /* Its mode is that of the name from the beginning: nobody else can connect meanwhile. */
-    if (fd < 0 || fchmod(fd, 0600) != 0 || !remove_old(dir, name) ||
-        use_name(bind, fd, dir, name) != 0 || fcntl(fd, F_SETOWN, getpid()) != 0 ||
-        fcntl(fd, F_SETFL, O_NONBLOCK | O_ASYNC) != 0 || listen(fd, BACKLOG) != 0)
+    if (fd < 0 || !remove_old(dir, name) || use_name(bind, fd, dir, name) != 0)
+        return fail(fd);
+    /* Nobody can connect before listen. On a disk without modes, net_local_accept keeps others out. */
+    if (snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path))
+        (void)chmod(path, 0600);
+    if (fcntl(fd, F_SETOWN, getpid()) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK | O_ASYNC) != 0 ||
+        listen(fd, BACKLOG) != 0)
         return fail(fd);
     *out_fd = fd;
     return DI_OK;
@@ -85,17 +90,15 @@ void net_local_hang_up(int fd)
 /* Does the other end belong to this user or to root? */
 static bool is_own(int fd)
 {
-    struct ucred who;
-    socklen_t len = sizeof(who);
+    uid_t user = 0;
 
-    return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0 &&
-           (who.uid == geteuid() || who.uid == 0);
+    return host_socket_user(fd, &user) && (user == geteuid() || user == 0);
 }
 
 int net_local_accept(int fd)
 {
     for (;;) {
-        int taken = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int taken = system_accept(fd, NULL, NULL);
 
         if (taken < 0 && errno != ECONNABORTED && errno != EINTR)
             return -1;
@@ -108,7 +111,7 @@ int net_local_accept(int fd)
 
 enum di_err net_local_connect(const char *dir, const char *name, int *out_fd)
 {
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket(AF_UNIX, SOCK_STREAM);
 
     if (fd < 0 || use_name(connect, fd, dir, name) != 0)
         return fail(fd);

@@ -8,7 +8,6 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -138,18 +137,11 @@ static void run_worker(void *arg)
             net_pool_add(p, c); /* at the end of the queue: the others first */
 }
 
-static unsigned count_processors(void)
-{
-    cpu_set_t set;
-
-    return sched_getaffinity(0, sizeof(set), &set) == 0 ? (unsigned)CPU_COUNT(&set) : 1;
-}
-
 enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *name)
 {
     enum di_err err = DI_OK;
 
-    *p = (struct net_pool){.at_once = count_processors()};
+    *p = (struct net_pool){.at_once = system_processors()};
     net_queue_init(&p->jobs);
     lock_init(&p->lock);
     cond_init(&p->wake);

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -67,14 +66,15 @@ static void fill_in(struct net_server_config *cfg)
         cfg->name = "net";
 }
 
-static enum di_err open_epoll(struct net_server *s)
+static enum di_err open_poller(struct net_server *s)
 {
-    struct epoll_event listening = {.events = EPOLLIN, .data.u64 = EVENT_LISTEN};
-    struct epoll_event waking = {.events = EPOLLIN, .data.u64 = EVENT_WAKER};
+    const unsigned wants = POLLER_STEADY | POLLER_INPUT;
 
-    s->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    if (s->epoll_fd < 0 || epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, s->acceptor.fd, &listening) != 0 ||
-        epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, net_waker_fd(s->waker), &waking) != 0)
+    errno = ENOMEM;
+    s->poller = poller_new();
+    if (s->poller == NULL ||
+        poller_watch(s->poller, s->acceptor.fd, EVENT_LISTEN, wants, &s->acceptor.watched) != 0 ||
+        poller_watch(s->poller, net_waker_fd(s->waker), EVENT_WAKER, wants, &(uint32_t){0}) != 0)
         return di_err_from_errno(errno);
     return DI_OK;
 }
@@ -91,7 +91,7 @@ static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
     err = net_waker_new(&s->waker);
     if (err == DI_OK)
         err = net_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
-    return err == DI_OK ? open_epoll(s) : err;
+    return err == DI_OK ? open_poller(s) : err;
 }
 
 static enum di_err start_threads(struct net_server *s)
@@ -114,7 +114,7 @@ static enum di_err start_threads(struct net_server *s)
 /* All but the pool. */
 static void free_server(struct net_server *s)
 {
-    close_if_open(s->epoll_fd);
+    poller_free(s->poller);
     net_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
     net_throttle_fini(&s->throttle);
@@ -140,7 +140,7 @@ enum di_err net_server_start(const struct net_server_config *cfg, const struct n
         s->service = *service;
         s->ctx = ctx;
         s->stats = stats;
-        s->epoll_fd = s->acceptor.fd = s->acceptor.spare_fd = -1;
+        s->acceptor.fd = s->acceptor.spare_fd = -1;
         lock_init(&s->lock);
         net_queue_init(&s->free);
         net_throttle_init(&s->throttle, cfg->send_rate_max);

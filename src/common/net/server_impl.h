@@ -46,17 +46,12 @@ struct net_conn *net_queue_take(struct net_queue *q);
  *     FREE --open--> BUSY --release--> IDLE --claim--> BUSY --close--> FREE
  *
  * Whatever happens to a BUSY connection is kept as news. Its owner cannot release it before it has
- * looked at them. So no event is lost, though epoll tells each only once.
+ * looked at them. So no event is lost, though the poller tells each only once.
  */
 enum net_state { NET_FREE, NET_IDLE, NET_BUSY };
 
-enum net_news {
-    NEWS_INPUT = 1U << 0, /* something can be read */
-    NEWS_ROOM = 1U << 1,  /* something can be sent */
-    NEWS_END = 1U << 2,   /* the client sends no more */
-    NEWS_GONE = 1U << 3,  /* the connection is broken */
-    NEWS_ANSWER = 1U << 4 /* net_conn.answer holds the answer to a parked request */
-};
+/* News are those of the poller, and this: net_conn.answer holds the answer to a parked request. */
+#define NEWS_ANSWER (1U << 8)
 
 /*
  * What a connection waits for, for how long, and what the listener does then. The time starts anew
@@ -131,8 +126,8 @@ struct net_conn {
     int64_t since_us; /* start of the phase */
     uint64_t mark;    /* then: bytes that the client had taken, or that were to be skipped */
     enum net_ending ending;
-    uint32_t watched; /* epoll events asked for; 0: epoll does not know it */
-    bool readable;    /* the link may have something that epoll will not tell of */
+    uint32_t watched; /* see poller_watch */
+    bool readable;    /* the link may have something that the poller will not tell of */
     bool blocked;     /* the socket is full */
     bool half_closed; /* the client sends no more */
     bool gone;        /* broken: to be closed */
@@ -159,14 +154,14 @@ bool net_conn_claim_late(struct net_conn *c, int64_t now_us);
 /* Owner. Takes the news in. */
 void net_conn_hear(struct net_conn *c);
 /*
- * Owner. Asks epoll for events and gives the connection up. false: there are news, it is still the
+ * Owner. Asks the poller for events and gives the connection up. false: there are news, it is still the
  * caller's.
  */
 bool net_conn_release(struct net_conn *c);
 
 /* Owner. */
 enum net_phase net_conn_phase(const struct net_conn *c);
-/* Owner. Names it for epoll and for net_server_answer. */
+/* Owner. Names it for the poller and for net_server_answer. */
 struct net_token net_conn_token(const struct net_conn *c);
 
 /* ---- throttle.c ---- */
@@ -268,7 +263,7 @@ struct net_server {
     void *ctx;
     struct stats_counters *stats;
     struct addr addr;
-    int epoll_fd;
+    struct poller *poller;
     struct net_waker *waker; /* ends the listener's wait */
     struct net_acceptor acceptor;
     struct quota arrivals; /* of connections, for each address */

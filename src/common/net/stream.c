@@ -1,5 +1,5 @@
 /*
- * Client connections. Each call is tried first and waits only if it must: in ppoll(), until the
+ * Client connections. Each call is tried first and waits only if it must: in poll_until, until the
  * deadline or until the waker is woken. One thread at a time uses a stream.
  */
 #include "connect.h"

@@ -9,9 +9,6 @@
 #include "p2pdi/common/base/clock.h"
 
 #include <assert.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 
 #define WORK_US (5 * CLOCK_US_PER_MS)    /* no message is begun later */
 #define SEND_BYTES (UINT64_C(256) << 10) /* then the other connections come first */
@@ -103,7 +100,7 @@ static enum step send_output(struct net_conn *c, struct work *w)
         !c->is_tether) {
         /* The last packet waits for the close, which comes at once, so that it can say that it is
          * the last. Should this fail, there is one packet more. A tether's end does not come. */
-        (void)setsockopt(c->link.fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
+        system_socket_hint(c->link.fd, SOCKET_ENDS_SOON);
     }
 
     enum net_io result = net_output_send(&c->out, &c->link, max, &sent);
@@ -126,7 +123,7 @@ static enum step receive(struct net_conn *c, char *bytes, size_t *got)
     }
     if (result != NET_IO_DONE)
         return STEP_CLOSE;
-    /* There is no more, and epoll will tell of what comes; but not once it has told of the end. */
+    /* There is no more, and the poller will tell of what comes; but not once it has told of the end. */
     if (c->link.is_drained && !c->half_closed)
         c->readable = false;
     STATS_ADD(c->server->stats, bytes_received_total, (int64_t)*got);

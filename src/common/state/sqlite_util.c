@@ -146,8 +146,9 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
     /* An unfinished file is deleted, so it needs no journal on the disk, and no other process. */
     if (err == DI_OK)
         err = sqlite_run(db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY");
-    if (err == DI_OK && schema->is_cache)
-        err = sqlite_run(db, "PRAGMA synchronous = OFF");
+    if (err == DI_OK)
+        err =
+            sqlite_run(db, schema->is_cache ? "PRAGMA synchronous = OFF" : "PRAGMA fullfsync = ON");
     if (err == DI_OK)
         err = write_schema(db, schema);
     if (err == DI_OK)
@@ -235,7 +236,7 @@ static enum di_err open_with_log(const char *path, const struct sqlite_schema *s
     if (err == DI_OK && alone)
         err = sqlite_run(*out, "PRAGMA locking_mode = EXCLUSIVE");
     if (err == DI_OK)
-        err = sqlite_run(*out, "PRAGMA journal_mode = WAL");
+        err = sqlite_run(*out, "PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL");
     return err == DI_OK ? check_schema(*out, schema) : err;
 }
 

@@ -214,8 +214,10 @@ bool state_is_locked(const char *dir, const char *name)
                        : -1;
     if (fd < 0)
         return false;
-    const bool is = (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
-                    (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
+    /* Only one file is locked by flock. On macOS, trying it on others would keep their owners out. */
+    const bool is =
+        (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
+        (strcmp(name, LOCK_NAME) == 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
     (void)close(fd);
     return is;
 }

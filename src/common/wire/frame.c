@@ -12,7 +12,7 @@
 /* The line that ends in the LF at data[end]; without its CRLF. */
 static struct slice line_before(const char *data, size_t end)
 {
-    const char *lf = memrchr(data, '\n', end);
+    const char *lf = text_find_last(data, '\n', end);
     const char *start = lf == NULL ? data : lf + 1;
 
     return (struct slice){start, (size_t)(data + end - start) - 1};
@@ -119,7 +119,7 @@ static bool read_length(struct wire_frame *f, struct slice value, uint64_t max)
  */
 static bool read_coding(struct wire_frame *f, struct slice value, const struct head_first *first)
 {
-    const char *comma = value.n > 0 ? memrchr(value.p, ',', value.n) : NULL;
+    const char *comma = value.n > 0 ? text_find_last(value.p, ',', value.n) : NULL;
     struct slice last = value;
 
     if (comma != NULL)

@@ -65,7 +65,7 @@ static bool parse_version(struct slice s, unsigned *major, unsigned *minor)
 
 int head_parse_first(struct slice line, struct head_first *first, struct wire_fault *fault)
 {
-    const char *space = line.n > 0 ? memrchr(line.p, ' ', line.n) : NULL;
+    const char *space = line.n > 0 ? text_find_last(line.p, ' ', line.n) : NULL;
     struct slice version = {0};
     unsigned major, minor;
 

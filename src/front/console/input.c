@@ -5,12 +5,12 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define READ_BYTES ((size_t)64 << 10)
@@ -50,7 +50,7 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
         bool silent = input && signals_in_background(STDIN_FILENO);
         if (silent && (timeout_ms < 0 || timeout_ms > BACKGROUND_LOOK_MS))
             timeout_ms = BACKGROUND_LOOK_MS;
-        int n = poll(fds, input && !silent ? 2 : 1, timeout_ms);
+        int n = system_poll(fds, input && !silent ? 2 : 1, timeout_ms * CLOCK_US_PER_MS);
         /* A failed poll is not the end of the input, or `hold` would return at once. */
         if (n < 0 && signals_exit_code() != 0)
             return INPUT_SIGNAL;
@@ -119,8 +119,9 @@ enum input_event input_line_within(struct input *in, int64_t us, struct slice *l
 
 static bool is_dev_null(void)
 {
-    struct stat st;
-    return fstat(STDIN_FILENO, &st) == 0 && S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3);
+    struct stat st, null;
+    return fstat(STDIN_FILENO, &st) == 0 && S_ISCHR(st.st_mode) && stat("/dev/null", &null) == 0 &&
+           st.st_rdev == null.st_rdev;
 }
 
 enum input_event input_wait_end(struct input *in)

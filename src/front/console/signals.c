@@ -3,13 +3,13 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/widget/terminal.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stddef.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 /*
@@ -20,7 +20,7 @@
 
 static sigset_t awaited;
 static struct thread waiter;
-static int event_fd = -1;
+static struct bell came = {-1, -1};
 static _Atomic(int) exit_code;
 
 /* A function that the thread calls, while it holds the lock. */
@@ -76,10 +76,14 @@ static void wait_for_signals(void *arg)
         }
         first_sig = sig;
         first_us = clock_mono_us();
-        if (eventfd_write(event_fd, 1) != 0)
-            _exit(code); /* cannot happen with a counter at 0 */
+        bell_ring(came);
         call(&first, true);
     }
+}
+
+static void never_called(int sig)
+{
+    (void)sig;
 }
 
 enum di_err signals_start(void)
@@ -100,11 +104,11 @@ enum di_err signals_start(void)
         sigaddset(&awaited, SIGHUP);
     if (pthread_sigmask(SIG_BLOCK, &awaited, NULL) != 0)
         return DI_INVALID;
-    /* The system may drop an ignored signal before sigwait sees it. Both are blocked already. */
+    /* The system may drop an ignored signal before sigwait sees it. These are blocked already. */
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (event_fd < 0)
+    (void)signal(SIGIO, never_called); /* macOS ignores it by default */
+    if (bell_open(&came) != 0)
         return di_err_from_errno(errno);
     return thread_start(&waiter, "signals", wait_for_signals, NULL);
 }
@@ -121,9 +125,8 @@ void signals_stop(void)
     if (waiter.started)
         (void)pthread_kill(waiter.id, SIGUSR1);
     thread_join(&waiter);
-    if (event_fd >= 0)
-        close(event_fd);
-    event_fd = -1;
+    bell_close(came);
+    came = (struct bell){-1, -1};
 }
 
 int signals_exit_code(void)
@@ -139,7 +142,7 @@ enum cli_exit signals_exit_or(enum cli_exit code)
 
 int signals_fd(void)
 {
-    return event_fd;
+    return came.fd;
 }
 
 void signals_notify(void (*fn)(void *arg), void *arg)

@@ -9,6 +9,7 @@
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/system/host.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <errno.h>
@@ -242,7 +243,8 @@ enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *w
     problem_set(p, "", *why != '\0' ? why : di_err_text(err), "%s cannot start", command);
     if (is_about_port(why))
         problem_hint(p, "%sp2pdi %s --listen :0",
-                     err == DI_IN_USE ? "ss -ltnp to see which process has it, or " : "", command);
+                     err == DI_IN_USE ? HOST_PORT_LISTER " to see which process has it, or " : "",
+                     command);
     else if (err == DI_NOMEM || err == DI_LIMIT)
         problem_hint(p, "%s", setup_server_hint(err));
     else if (dir != NULL && err != DI_IO)

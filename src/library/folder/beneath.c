@@ -7,15 +7,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/openat2.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
 #include <sys/file.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 /* O_NONBLOCK: opening a FIFO must not block. */
@@ -71,17 +67,10 @@ void file_id_settle(const struct file_id *id)
 
 enum file_writers file_find_writers(int fd)
 {
-    /*
-     * The kernel gives no read lease on such a file. If somebody opens it while we have the lease,
-     * it sends a signal: SIGIO would end the process, SIGURG is ignored.
-     */
-    if (fcntl(fd, F_SETSIG, SIGURG) != 0)
-        return FILE_WRITERS_UNKNOWN;
-    if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
-        return errno == EAGAIN && disk_kind(fd, NULL) != DISK_REMOTE ? FILE_HAS_WRITER
-                                                                     : FILE_WRITERS_UNKNOWN;
-    (void)fcntl(fd, F_SETLEASE, F_UNLCK);
-    return FILE_NO_WRITER;
+    if (system_check_unwritten(fd) == 0)
+        return FILE_NO_WRITER;
+    return errno == EAGAIN && disk_kind(fd, NULL) != DISK_REMOTE ? FILE_HAS_WRITER
+                                                                 : FILE_WRITERS_UNKNOWN;
 }
 
 enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got)
@@ -127,13 +116,11 @@ static int open_by_steps(int dir_fd, const char *path, int flags, mode_t mode)
         return openat(dir_fd, path, flags | O_NOFOLLOW, mode);
     memcpy(name, path, len);
     name[len] = '\0';
-    int next = openat(dir_fd, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int next = openat(dir_fd, name, HOST_O_SEARCH | O_NOFOLLOW | O_CLOEXEC);
     if (next < 0)
         return -1;
     int fd = open_by_steps(next, path + len + 1, flags, mode);
-    int errnum = errno;
-    (void)close(next);
-    errno = errnum;
+    close_if_open(next);
     return fd;
 }
 
@@ -145,20 +132,14 @@ static bool is_refused(void)
 }
 
 /*
- * Opens path beneath the directory; no part of it may be a link. Kernels before 5.6 do not know
- * openat2, and some containers refuse it.
+ * Opens path beneath the directory; no part of it may be a link. Only Linux from 5.6 on has
+ * a call for that, and some containers refuse it.
  */
 static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
 {
     static atomic_bool lacking;
     if (!atomic_load_explicit(&lacking, memory_order_relaxed)) {
-        struct open_how how = {
-            /* Unlike openat, this call does not add O_LARGEFILE on a 32-bit machine. */
-            .flags = (unsigned)((flags & O_PATH) != 0 ? flags : flags | O_LARGEFILE),
-            .mode = mode,
-            .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS,
-        };
-        int fd = (int)syscall(__NR_openat2, dir_fd, path, &how, sizeof how);
+        int fd = system_open_beneath(dir_fd, path, flags, mode);
         if (fd >= 0 || !is_refused())
             return fd;
     }
@@ -293,15 +274,16 @@ enum di_err beneath_delete_unowned(int dir_fd, const char *name)
 /* fstatat would follow a link in place of a directory of the path. */
 static int stat_beneath(int dir_fd, const char *path, struct stat *st)
 {
-    if (strchr(path, '/') == NULL)
+    char above[PATH_MAX];
+    const char *slash = strrchr(path, '/');
+    if (slash == NULL)
         return fstatat(dir_fd, path, st, AT_SYMLINK_NOFOLLOW);
-    int fd = open_beneath(dir_fd, path, O_PATH | O_NOFOLLOW | O_CLOEXEC, 0);
+    (void)snprintf(above, sizeof above, "%.*s", (int)(slash - path), path);
+    int fd = open_beneath(dir_fd, above, HOST_O_SEARCH | O_CLOEXEC, 0);
     if (fd < 0)
         return -1;
-    int rc = fstat(fd, st);
-    int errnum = errno;
-    (void)close(fd);
-    errno = errnum;
+    int rc = fstatat(fd, slash + 1, st, AT_SYMLINK_NOFOLLOW);
+    close_if_open(fd);
     return rc;
 }
 
@@ -324,7 +306,10 @@ enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id)
 /* Of our own files the mode says whether we may read them, which saves a system call for each. */
 static bool may_read(int dir_fd, const char *path, const struct stat *st)
 {
-    if (st->st_uid == getauxval(AT_EUID) && (st->st_mode & S_IRUSR) != 0)
+    static _Thread_local uid_t user = (uid_t)-1;
+    if (user == (uid_t)-1)
+        user = geteuid();
+    if (st->st_uid == user && (st->st_mode & S_IRUSR) != 0)
         return true;
     return faccessat(dir_fd, path, R_OK, 0) == 0 || errno != EACCES;
 }
@@ -344,22 +329,17 @@ enum di_err linked_stat(int dir_fd, const char *path, struct file_id *id, bool *
     return err == DI_OK && !may_read(dir_fd, path, &st) ? DI_ACCESS : err;
 }
 
-/*
- * Opening a device can do something to it. So the file is only located first (O_PATH), and opened
- * if it is a regular one. Nobody can exchange it in between.
- */
 static enum di_err open_target(int dir_fd, const char *path, int *out_fd, struct file_id *id)
 {
-    char located[32];
     struct stat st;
-    int at = openat(dir_fd, path, O_PATH | O_CLOEXEC);
-    if (at < 0)
+    const int fd = system_open_regular(dir_fd, path, OPEN_FLAGS & ~O_NOFOLLOW);
+    if (fd < 0)
         return not_opened();
-    enum di_err err = fstat(at, &st) == 0 ? take_state(&st, id) : di_err_from_errno(errno);
-    (void)snprintf(located, sizeof located, "/proc/self/fd/%d", at);
-    if (err == DI_OK && (*out_fd = open(located, OPEN_FLAGS & ~O_NOFOLLOW)) < 0)
-        err = not_opened();
-    (void)close(at);
+    enum di_err err = fstat(fd, &st) == 0 ? take_state(&st, id) : di_err_from_errno(errno);
+    if (err == DI_OK)
+        *out_fd = fd;
+    else
+        (void)close(fd);
     return err;
 }
 

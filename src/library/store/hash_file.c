@@ -10,6 +10,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/rfc/no_text.h"
 
 #include <errno.h>
@@ -19,6 +20,7 @@
 #define BLOCK_BYTES ((size_t)64 << 10) /* most documents are shorter */
 /* How long a file must be unchanged if the system does not show its writers. */
 #define QUIET_S 10
+#define QUIET_UNWATCHED_S 4 /* where it never does: with the 5 s between scans, less than 10 */
 #define QUIET_IF_CUT_S 60
 
 /* The name decides which RFC a file is, so the owner is only told. */
@@ -102,7 +104,8 @@ static bool is_being_written(int fd, const struct file_id *id, enum library_form
         return writers == FILE_HAS_WRITER;
     /* The clock of a file server may be ahead of ours. */
     const int64_t age_s = llabs(clock_wall_s() - id->mtime_ns / INT64_C(1000000000));
-    return (arrival == ARRIVED_UNSEEN && age_s < QUIET_S) ||
+    const int64_t quiet_s = system_watches_files ? QUIET_S : QUIET_UNWATCHED_S;
+    return (arrival == ARRIVED_UNSEEN && age_s < quiet_s) ||
            (age_s < QUIET_IF_CUT_S && seems_cut(fd, id, format));
 }
 

@@ -10,11 +10,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define MANY 4096 /* the scan of fewer documents needs less than the first download */
@@ -24,6 +22,8 @@
 /* Will the directory be scanned again at next_scan_us? */
 static bool scans_again(const struct library *lib)
 {
+    if (!system_watches_files) /* then nothing else would tell that it is back */
+        return true;
     return !lib->gone && (lib->scans_often || lib->incomplete);
 }
 
@@ -68,12 +68,12 @@ static void run(void *arg)
     if (!atomic_load(&lib->stop)) /* else it may have ended early */
         lib->events.scanned(lib->arg, library_count(lib), lib->left_out);
     if (library_count(lib) > MANY)
-        (void)malloc_trim(0); /* what the scan needed */
+        system_trim_heap(); /* what the scan needed */
 
     while (!atomic_load(&lib->stop)) {
         publish_queued(lib);
         watch_read(lib);
-        if (lib->mounts_changed)
+        if (lib->mounts_changed || (!system_watches_files && clock_mono_us() >= lib->next_scan_us))
             watch_look_at_mounts(lib);
         if (atomic_exchange(&lib->found_changed, false))
             lib->incomplete = true; /* the next scan hashes the file again */
@@ -133,10 +133,8 @@ static void destroy(struct library *lib)
     rfc_titles_free(lib->received);
     companions_free(lib->companions);
     watch_stop(lib);
-    if (lib->wake_fd >= 0)
-        (void)close(lib->wake_fd);
-    if (lib->mounts_fd >= 0)
-        (void)close(lib->mounts_fd);
+    bell_close(lib->wake);
+    close_if_open(lib->mounts_fd);
     (void)close(lib->dir_fd);
     free(lib->path);
     free(lib->state_path);
@@ -160,7 +158,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     lib->hashers = cores > 0 ? (unsigned)cores : 1;
     lib->dir_fd = dir_fd;
     lib->watch_fd = -1;
-    lib->mounts_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+    lib->mounts_fd = system_watch_mounts();
     lib->check_us = INT64_MAX;
     lib->write = cfg->write;
     if (cfg->hash_anew)
@@ -172,8 +170,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     publish_init(&lib->publisher);
     lib->path = strdup(cfg->dir);
     lib->state_path = strdup(cfg->state);
-    lib->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (lib->wake_fd < 0)
+    if (bell_open(&lib->wake) != 0)
         err = di_err_from_errno(errno);
     else if (lib->path == NULL || lib->state_path == NULL)
         err = DI_NOMEM;

@@ -23,6 +23,8 @@
 #include "listing.h"
 #include "part.h"
 
+#include "p2pdi/common/system/system.h"
+
 #include <unistd.h>
 
 /* The listed documents, by number and format. Any thread looks up; the library's changes them. */
@@ -59,7 +61,7 @@ struct library {
     char *path; /* for messages */
     char *state_path;
     int dir_fd;
-    int wake_fd; /* eventfd: wakes the library's thread */
+    struct bell wake; /* wakes the library's thread */
     bool write;
     unsigned hashers;
     struct library_events events;
@@ -103,8 +105,7 @@ struct library {
 /* Wakes the library's thread. Any thread. */
 static inline void library_wake(const struct library *lib)
 {
-    ssize_t n = write(lib->wake_fd, &(uint64_t){1}, sizeof(uint64_t));
-    (void)n; /* full means that a wake-up is due already */
+    bell_ring(lib->wake);
 }
 
 /* All functions below are for the library's thread. */

@@ -193,17 +193,21 @@ static void fail_part(struct library_part *p, enum di_err err)
     p->doubtful = true;
 }
 
-static void sync_each(struct library_part *batch, bool *is_unsure)
+static void sync_each(int dir_fd, struct library_part *batch, bool *is_unsure)
 {
     struct library_part *p = NULL;
     /* Write-back of all begins before the first is waited for. */
     DL_FOREACH (batch, p)
-        (void)sync_file_range(p->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+        (void)system_write_back(p->fd, false);
     DL_FOREACH (batch, p) {
-        enum di_err err = p->err == DI_OK ? disk_sync(p->fd, fdatasync, is_unsure) : DI_OK;
+        enum di_err err = p->err == DI_OK ? disk_hand_over(p->fd, fdatasync, is_unsure) : DI_OK;
         if (err != DI_OK)
             fail_part(p, err);
     }
+    const enum di_err flushed = disk_flush(dir_fd, is_unsure);
+    DL_FOREACH (batch, p)
+        if (p->err == DI_OK && flushed != DI_OK)
+            fail_part(p, flushed);
 }
 
 /*
@@ -213,11 +217,11 @@ static void sync_each(struct library_part *batch, bool *is_unsure)
 static bool sync_all(int dir_fd, struct library_part *batch)
 {
     struct library_part *p = NULL;
-    if (disk_kind(dir_fd, NULL) >= DISK_FOREIGN || syncfs(dir_fd) != 0)
+    if (disk_kind(dir_fd, NULL) >= DISK_FOREIGN || system_sync_disk(dir_fd) != 0)
         return false;
     /* Kernels before 5.8 do not report lost writes by syncfs, but each file remembers its own. */
     DL_FOREACH (batch, p)
-        if (p->err == DI_OK && sync_file_range(p->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) != 0 &&
+        if (p->err == DI_OK && system_write_back(p->fd, true) != 0 &&
             (errno == EIO || errno == ENOSPC || errno == EDQUOT))
             fail_part(p, di_err_from_errno(errno));
     return true;
@@ -233,7 +237,7 @@ static void commit(int dir_fd, struct library_part *batch, bool *is_unsure)
     size_t count = 0;
     DL_COUNT(batch, p, count);
     if (count < SYNC_ALL || !sync_all(dir_fd, batch))
-        sync_each(batch, is_unsure);
+        sync_each(dir_fd, batch, is_unsure);
     DL_FOREACH (batch, p) {
         char name[NAME_PLAIN_SIZE];
         name_format_plain(p->rfc, LIBRARY_TXT, name);

@@ -35,7 +35,7 @@ struct library_ranges *library_ranges_new(struct library *lib, uint64_t size_byt
         return NULL;
     t->size_bytes = size_bytes;
     atomic_init(&t->refs, 1);
-    t->fd = openat(lib->dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    t->fd = system_open_unnamed(lib->dir_fd);
     if (t->fd >= 0)
         return t;
     free(t);

@@ -223,7 +223,7 @@ static void clean_part(struct library *lib, const char *name)
         fstatat(lib->dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return;
     const struct doc *held = doc_table_peek(lib, doc_key(rfc, LIBRARY_TXT));
-    bool old = clock_wall_s() - st.st_mtim.tv_sec > OLD_PART_S;
+    bool old = clock_wall_s() - st.st_mtime > OLD_PART_S;
     if (!old && (held == NULL || !sha256_equal(&held->shown.sha256, &edition))) {
         if (lib->scans == 1)
             leftovers_add(&lib->leftovers, name, rfc, (uint64_t)st.st_size);

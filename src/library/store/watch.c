@@ -5,7 +5,7 @@
  * and a directory that comes, goes or is renamed causes another scan.
  *
  * scans_often is set where inotify does not tell everything: there are too many directories, or
- * other machines change the files in one of them (NFS, SMB).
+ * other machines change the files in one of them (NFS, SMB). It is also set on systems without inotify.
  */
 #include "library_impl.h"
 
@@ -22,33 +22,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ENTRY_EVENTS                                                                               \
-    (IN_CLOSE_WRITE | IN_MOVED_TO | IN_MOVED_FROM | IN_CREATE | IN_DELETE | IN_ATTRIB)
-#define SELF_EVENTS (IN_DELETE_SELF | IN_MOVE_SELF)
 #define CHECK_US CLOCK_US_PER_S
-#define READS_MAX 16 /* of events, before the thread does its other work */
 
 /* ---- directories ---------------------------------------------------------------------------- */
 
 /* Returns the watch descriptor, or -1. */
 static int add_watch(const struct library *lib, const char *path)
 {
-    char full[PATH_MAX + 64];
-    uint32_t mask = ENTRY_EVENTS | SELF_EVENTS | IN_ONLYDIR;
-    if (path[0] != '\0')
-        mask |= IN_DONT_FOLLOW;
-    /* By descriptor: the name may meanwhile stand for another directory. */
-    (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", lib->dir_fd,
-                   path[0] == '\0' ? "." : path);
-    int wd = inotify_add_watch(lib->watch_fd, full, mask);
-    if (wd >= 0)
-        return wd;
-    (void)snprintf(full, sizeof full, "%s/%s", lib->path, path);
-    return inotify_add_watch(lib->watch_fd, full, mask);
+    return system_watch_add(lib->watch_fd, lib->dir_fd, lib->path, path);
 }
 
 static struct watched *find_watched(const struct library *lib, int wd)
@@ -91,7 +75,8 @@ void watch_directory(struct library *lib, const char *path)
 {
     if (lib->watch_fd < 0)
         return;
-    int fd = openat(lib->dir_fd, path[0] == '\0' ? "." : path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    int fd =
+        openat(lib->dir_fd, path[0] == '\0' ? "." : path, HOST_O_SEARCH | O_NOFOLLOW | O_CLOEXEC);
     if (fd >= 0) {
         lib->scans_often = lib->scans_often || !disk_announces_changes(fd);
         (void)close(fd);
@@ -111,8 +96,8 @@ void watch_directory(struct library *lib, const char *path)
 void watch_start(struct library *lib)
 {
     lib->scans_often = !disk_announces_changes(lib->dir_fd);
-    lib->watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-    if (lib->watch_fd >= 0) {
+    lib->watch_fd = system_watch_open();
+    if (lib->watch_fd >= 0 || !system_watches_files) {
         watch_directory(lib, "");
         return;
     }
@@ -144,7 +129,7 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
         int64_t left_us = until_us - clock_mono_us();
         timeout_ms = left_us <= 0 ? 0 : (int)((left_us + 999) / 1000);
     }
-    struct pollfd fds[3] = {{.fd = lib->wake_fd, .events = POLLIN},
+    struct pollfd fds[3] = {{.fd = lib->wake.fd, .events = POLLIN},
                             {.fd = watching ? lib->watch_fd : -1, .events = POLLIN},
                             {.fd = lib->mounts_fd, .events = POLLPRI}};
     int ready = poll(fds, lib->mounts_fd >= 0 ? 3 : 2, timeout_ms);
@@ -152,11 +137,8 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
         clock_nap();
     if (ready > 0 && fds[2].revents != 0) /* poll tells it only once */
         lib->mounts_changed = true;
-    if (ready > 0 && (fds[0].revents & POLLIN) != 0) {
-        uint64_t count;
-        ssize_t n = read(lib->wake_fd, &count, sizeof count);
-        (void)n;
-    }
+    if (ready > 0 && (fds[0].revents & POLLIN) != 0)
+        bell_clear(lib->wake);
 }
 
 static void on_gone(struct library *lib)
@@ -185,6 +167,8 @@ void watch_look_at_mounts(struct library *lib)
     struct stat there, ours;
     lib->mounts_changed = false;
     int fd = open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT && !system_watches_files)
+        on_gone(lib);
     if (fd < 0)
         return;
     bool same = fstat(fd, &there) == 0 && fstat(lib->dir_fd, &ours) == 0 &&
@@ -193,7 +177,7 @@ void watch_look_at_mounts(struct library *lib)
     for (size_t i = 0; i < lib->watched_count && !changed; i++)
         changed = add_watch(lib, lib->watched[i].path) != lib->watched[i].wd;
     /* The number stays, so that other threads need not know. What they were writing fails. */
-    if ((!same || lib->gone) && dup3(fd, lib->dir_fd, O_CLOEXEC) >= 0) {
+    if ((!same || lib->gone) && system_replace_fd(fd, lib->dir_fd) >= 0) {
         log_write(LOG_WARN, "%s is on another disk than before: its documents are offered",
                   lib->path);
         lib->gone = false;
@@ -236,12 +220,12 @@ static void on_created(struct library *lib, const char *path)
         scan_soon(lib);
 }
 
-static void on_entry(struct library *lib, const char *dir, const struct inotify_event *ev)
+static void on_entry(struct library *lib, const char *dir, const struct file_event *ev)
 {
     char path[PATH_MAX];
     int n = snprintf(path, sizeof path, "%s%s%s", dir, dir[0] == '\0' ? "" : "/", ev->name);
     /* A deleted directory causes no event while we have it open. But its files are deleted first. */
-    if ((ev->mask & (IN_DELETE | IN_MOVED_FROM)) != 0)
+    if (ev->kind == FILE_REMOVED)
         lib->check_us = clock_mono_us() + CHECK_US;
     if (n < 0 || (size_t)n >= sizeof path)
         return;
@@ -256,45 +240,45 @@ static void on_entry(struct library *lib, const char *dir, const struct inotify_
     }
     if (is_hidden || ev->name[0] == '.')
         return;
-    if ((ev->mask & IN_ISDIR) != 0) {
+    if (ev->is_directory) {
         /* At once, to see which of its files are closed. */
-        if ((ev->mask & IN_CREATE) != 0 && listing_enters(path) &&
+        if (ev->kind == FILE_CREATED && listing_enters(path) &&
             lib->watched_count <= LISTING_DIRECTORIES_MAX)
             watch_directory(lib, path);
         scan_soon(lib);
-    } else if ((ev->mask & IN_CREATE) != 0) {
+    } else if (ev->kind == FILE_CREATED) {
         on_created(lib, path);
-    } else if ((ev->mask & IN_CLOSE_WRITE) != 0) {
+    } else if (ev->kind == FILE_WRITTEN) {
         /*
          * A write sets the file's times when it begins. If a scan read the file in the middle of
          * it, the times do not show the rest.
          */
         look_at_file(lib, path, LOOK_WRITTEN);
     } else {
-        look_at_file(lib, path, (ev->mask & IN_MOVED_TO) != 0 ? LOOK_NAMED : LOOK_TOUCHED);
+        look_at_file(lib, path, ev->kind == FILE_MOVED_IN ? LOOK_NAMED : LOOK_TOUCHED);
     }
 }
 
-static void on_event(struct library *lib, const struct inotify_event *ev)
+static void on_event(void *arg, const struct file_event *ev)
 {
-    if ((ev->mask & IN_Q_OVERFLOW) != 0) {
+    struct library *lib = arg;
+    if (ev->kind == FILE_EVENTS_LOST) {
         log_write(LOG_INFO, "%s: too many changes at once, looking through it again", lib->path);
         lib->rescan = true;
         return;
     }
     struct watched *w = find_watched(lib, ev->wd);
-    if (w == NULL)
+    if (w == NULL || lib->gone)
         return;
     bool is_own = w->path[0] == '\0';
-    if (ev->len > 0) {
+    if (ev->name != NULL) {
         on_entry(lib, w->path, ev);
-    } else if (is_own && (ev->mask & (SELF_EVENTS | IN_UNMOUNT)) != 0) {
+    } else if (is_own && (ev->kind == DIRECTORY_MOVED || ev->kind == DIRECTORY_GONE)) {
         on_gone(lib);
-    } else if ((ev->mask & IN_MOVE_SELF) != 0) {
+    } else if (ev->kind == DIRECTORY_MOVED) {
         /* If it is still below the library's directory, the scan finds it. */
-        (void)inotify_rm_watch(lib->watch_fd, ev->wd);
         scan_soon(lib);
-    } else if (!is_own && (ev->mask & IN_IGNORED) != 0) {
+    } else if (!is_own && ev->kind == DIRECTORY_UNWATCHED) {
         forget_watched(lib, w);
         scan_soon(lib); /* if its disk was unmounted, another directory has its path */
     }
@@ -308,17 +292,5 @@ void watch_read(struct library *lib)
         watch_stop(lib);
         return;
     }
-    union {
-        char bytes[16384];
-        struct inotify_event align;
-    } buf;
-    ssize_t n = sizeof buf;
-    for (int i = 0; i < READS_MAX && n > (ssize_t)sizeof buf / 2; i++) {
-        n = read(lib->watch_fd, &buf, sizeof buf);
-        for (size_t at = 0; n > 0 && at < (size_t)n && !lib->gone;) {
-            const struct inotify_event *ev = (const void *)(buf.bytes + at);
-            on_event(lib, ev);
-            at += sizeof *ev + ev->len;
-        }
-    }
+    system_watch_read(lib->watch_fd, on_event, lib);
 }

@@ -306,17 +306,17 @@ static enum di_err sync_due(const struct update *u, size_t due)
 {
     enum di_err err = DI_OK;
     if (due > SYNCED_SINGLY_MAX && disk_kind(u->incoming_fd, NULL) < DISK_FOREIGN &&
-        syncfs(u->incoming_fd) == 0)
+        system_sync_disk(u->incoming_fd) == 0)
         return DI_OK;
     for (const struct item *item = u->items; item < u->items + u->count && err == DI_OK; item++) {
         int fd = -1;
         if (!item->is_due ||
             (err = beneath_open(u->incoming_fd, path_in_incoming(u, item), &fd, NULL)) != DI_OK)
             continue;
-        err = disk_sync(fd, fdatasync, NULL);
+        err = disk_hand_over(fd, fdatasync, NULL);
         (void)close(fd);
     }
-    return err;
+    return err == DI_OK ? disk_flush(u->incoming_fd, NULL) : err;
 }
 
 static enum di_err name_item(const struct update *u, struct item *item)

@@ -2,6 +2,7 @@
 #include "tool.h"
 
 #include "p2pdi/common/base/program.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +15,7 @@
 static int start(const char *const argv[], pid_t *pid, int *output_fd)
 {
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (system_pipe(ends) != 0)
         return errno;
     const int errnum = program_start(argv, &(struct program_setup){.output_fd = ends[1]}, pid);
     (void)close(ends[1]);
@@ -32,7 +33,7 @@ enum di_err tool_start(const struct update *u, struct tool *t, const char *const
     if (errnum == 0)
         return DI_OK;
     t->pid = 0;
-    (void)snprintf(hint, sizeof hint, "sudo apt install %s, or p2pdi update --from DIRECTORY",
+    (void)snprintf(hint, sizeof hint, HOST_INSTALLER " %s, or p2pdi update --from DIRECTORY",
                    argv[0]);
     return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0],
                        errnum == ENOENT ? "it is not installed" : strerror(errnum),

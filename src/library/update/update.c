@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/common/system/host.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -87,7 +88,7 @@ static void prepare_incoming(const struct update *u)
     clear_incoming(u, readlinkat(u->incoming_fd, SOURCE_LINK, from, sizeof from - 1) > 0 &&
                           strcmp(from, u->from) == 0 &&
                           fstatat(u->incoming_fd, SOURCE_LINK, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-                          clock_gettime(CLOCK_BOOTTIME, &up) == 0 &&
+                          clock_gettime(HOST_CLOCK_BOOT, &up) == 0 &&
                           clock_wall_s() - st.st_mtime < up.tv_sec);
     const int rc = u->kind == FROM_RSYNC ? symlinkat(u->from, u->incoming_fd, SOURCE_LINK) : 0;
     (void)rc; /* on a disk without links the files come again */

@@ -5,6 +5,7 @@
 #include "merge.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
@@ -12,7 +13,6 @@
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
-#include <malloc.h>
 #include <stdlib.h>
 
 #define ROWS_AT_ONCE 128
@@ -215,7 +215,7 @@ enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, s
         err = DI_BUSY; /* it still reads its library, and will have more */
     buf_fini(&reply->body);
     if (is_long) {
-        (void)malloc_trim(0); /* otherwise each thread's arena would keep it */
+        system_trim_heap(); /* otherwise each thread's arena would keep it */
         lock_release(&q->decoding);
     }
     return err;

@@ -13,8 +13,8 @@ struct waits {
 
     struct lock lock;
     struct cond changed;
-    struct wait *list; /* guarded by lock, as all below */
-    uint64_t cancels;  /* how often the user has cancelled everything */
+    struct get_wait *list; /* guarded by lock, as all below */
+    uint64_t cancels;      /* how often the user has cancelled everything */
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out)
@@ -46,7 +46,7 @@ void waits_wake(struct waits *s)
 }
 
 /* The flag that w waits for that document. NULL: it does not. */
-static bool *open_locked(struct waits *s, const struct wait *w, uint32_t rfc)
+static bool *open_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
 {
     lock_assert_held(&s->lock);
     if (w->left == 0)
@@ -59,14 +59,14 @@ bool waits_for(struct waits *s, const struct pool *pool, uint32_t rfc)
 {
     bool waits = false;
     lock_acquire(&s->lock);
-    for (const struct wait *w = s->list; w != NULL; w = w->next)
+    for (const struct get_wait *w = s->list; w != NULL; w = w->next)
         waits = waits || ((pool == NULL || w->pool == pool) && open_locked(s, w, rfc) != NULL);
     lock_release(&s->lock);
     return waits;
 }
 
 /* w need not wait for that document any longer. false: it did not. */
-static bool close_one_locked(struct waits *s, struct wait *w, uint32_t rfc)
+static bool close_one_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
 {
     bool *open = open_locked(s, w, rfc);
     if (open == NULL)
@@ -80,7 +80,7 @@ static bool close_one_locked(struct waits *s, struct wait *w, uint32_t rfc)
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
 {
     lock_acquire(&s->lock);
-    for (struct wait *w = s->list; w != NULL; w = w->next) {
+    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
         if (close_one_locked(s, w, rfc)) {
             w->result.done++;
             w->result.bytes += bytes;
@@ -92,7 +92,7 @@ void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes)
 void waits_on_voted(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
-    for (struct wait *w = s->list; w != NULL; w = w->next)
+    for (struct get_wait *w = s->list; w != NULL; w = w->next)
         w->result.voted += open_locked(s, w, rfc) != NULL;
     lock_release(&s->lock);
 }
@@ -100,7 +100,7 @@ void waits_on_voted(struct waits *s, uint32_t rfc)
 void waits_skip(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
-    for (struct wait *w = s->list; w != NULL; w = w->next)
+    for (struct get_wait *w = s->list; w != NULL; w = w->next)
         (void)close_one_locked(s, w, rfc);
     lock_release(&s->lock);
 }
@@ -109,7 +109,7 @@ void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
 {
     lock_acquire(&s->lock);
     s->cancels += all;
-    for (struct wait *w = s->list; w != NULL; w = w->next)
+    for (struct get_wait *w = s->list; w != NULL; w = w->next)
         for (size_t i = 0; i < rfcs->count; i++)
             if (close_one_locked(s, w, rfcs->n[i]))
                 w->result.cancelled = true;
@@ -119,7 +119,7 @@ void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
 void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc, struct failure why)
 {
     lock_acquire(&s->lock);
-    for (struct wait *w = s->list; w != NULL; w = w->next) {
+    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
         if ((pool == NULL || w->pool == pool) && close_one_locked(s, w, rfc)) {
             w->result.failed++;
             numbers_add(&w->failed, rfc);
@@ -131,7 +131,7 @@ void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc, str
     lock_release(&s->lock);
 }
 
-enum di_err waits_await(struct waits *s, struct wait *w)
+enum di_err waits_await(struct waits *s, struct get_wait *w)
 {
     enum di_err err = DI_OK;
     lock_acquire(&s->lock);
@@ -145,7 +145,7 @@ enum di_err waits_await(struct waits *s, struct wait *w)
     return err;
 }
 
-void waits_add(struct waits *s, struct wait *w)
+void waits_add(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);
     w->next = s->list;
@@ -153,7 +153,7 @@ void waits_add(struct waits *s, struct wait *w)
     lock_release(&s->lock);
 }
 
-enum di_err waits_extend(struct waits *s, struct wait *w, struct pool *pool,
+enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
                          const struct numbers *more)
 {
     size_t count = w->rfcs.count + more->count;
@@ -182,7 +182,7 @@ enum di_err waits_extend(struct waits *s, struct wait *w, struct pool *pool,
     return DI_OK;
 }
 
-void waits_set_growing(struct waits *s, struct wait *w, bool grows)
+void waits_set_growing(struct waits *s, struct get_wait *w, bool grows)
 {
     lock_acquire(&s->lock);
     w->grows = grows;
@@ -193,20 +193,20 @@ bool waits_any_growing(struct waits *s)
 {
     bool grows = false;
     lock_acquire(&s->lock);
-    for (const struct wait *w = s->list; w != NULL; w = w->next)
+    for (const struct get_wait *w = s->list; w != NULL; w = w->next)
         grows = grows || w->grows;
     lock_release(&s->lock);
     return grows;
 }
 
-void wait_fini(struct wait *w)
+void wait_fini(struct get_wait *w)
 {
     numbers_fini(&w->rfcs);
     free(w->open);
     w->open = NULL;
 }
 
-void wait_tell_missing(struct wait *w)
+void wait_tell_missing(struct get_wait *w)
 {
     struct peer_result *r = &w->result;
     struct numbers sorted = {0};
@@ -216,10 +216,10 @@ void wait_tell_missing(struct wait *w)
     numbers_fini(&w->failed);
 }
 
-void waits_remove(struct waits *s, struct wait *w)
+void waits_remove(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);
-    struct wait **at = &s->list;
+    struct get_wait **at = &s->list;
     while (*at != w)
         at = &(*at)->next;
     *at = w->next;

@@ -21,7 +21,7 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
     const bool has_folder =
         path.n >= folder.n && slice_equal_nocase((struct slice){path.p, folder.n}, folder);
     const size_t from = has_folder ? folder.n : 1;
-    const char *dot = memrchr(path.p, '.', path.n);
+    const char *dot = text_find_last(path.p, '.', path.n);
     struct rfc_range range;
     struct slice word;
 

@@ -2,7 +2,7 @@
  * Limits of what a server sends and of what streams receive, over real sockets. What is asserted
  * holds on a machine of any load: never faster than the limit. How much slower is only told.
  */
-/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
+/* ld: -Wl,--wrap=system_poll */
 #include "../../support/line_service.h"
 #include "../../support/test.h"
 #include "../waited.h"

@@ -1,5 +1,5 @@
 /* Client connections: deadlines, wakers, ends and their errors. */
-/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
+/* ld: -Wl,--wrap=system_poll */
 #include "../../support/test.h"
 #include "../waited.h"
 

@@ -1,5 +1,5 @@
 /* The user cancels downloads that are under way. */
-/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
+/* ld: -Wl,--wrap=system_poll */
 #include "../../support/test.h"
 
 #include "../peer_world.h"

@@ -1,5 +1,5 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
-/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk,--wrap=clock_mono_us,--wrap=relay_get */
+/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get */
 #include "../../../src/peer/download/pools.h"
 #include "../../../src/peer/parts.h"
 #include "../../support/test.h"

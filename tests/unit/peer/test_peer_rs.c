@@ -1,6 +1,6 @@
 /* A peer and its registration server: registering, renewing, outages and cancelling. */
 /* ld: -Wl,--wrap=downloads_set_neighbours */
-/* ld: -Wl,--wrap=ppoll,--wrap=__ppoll_chk */
+/* ld: -Wl,--wrap=system_poll */
 #include "../../support/test.h"
 
 #include "../peer_world.h"

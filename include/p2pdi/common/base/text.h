@@ -14,6 +14,15 @@ struct slice {
     size_t n;
 };
 
+/* As memchr, but finds the last one. */
+static inline const char *text_find_last(const char *p, char c, size_t n)
+{
+    while (n-- > 0)
+        if (p[n] == c)
+            return p + n;
+    return NULL;
+}
+
 #define SLICE(literal) ((struct slice){(literal), sizeof(literal) - 1})
 #define TEXT_BOM SLICE("\xef\xbb\xbf") /* the byte order mark of UTF-8 */
 struct slice slice_of(const char *str);

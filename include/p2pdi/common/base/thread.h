@@ -26,8 +26,6 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
     DI_MUST_CHECK;
 /* Waits for the end; nothing if it never started. */
 void thread_join(struct thread *t);
-/* Lowers the priority of the calling thread for good: 1 a little, 19 the most. */
-void thread_be_nice(int nice);
 
 struct lock {
     pthread_mutex_t mutex;

@@ -7,7 +7,7 @@
 
 /*
  * The connection must have SO_KEEPALIVE. Waits until the other machine has acknowledged a probe, which
- * takes a round trip, or for wait_us.
+ * takes a round trip, or for wait_us. Where the system does not tell of that, an open connection counts.
  */
 bool net_is_alive(int fd, int64_t wait_us);
 

@@ -1,5 +1,5 @@
 /*
- * The server side of a port: one listener thread (epoll) and a fixed number of workers.
+ * The server side of a port: one listener thread and a fixed number of workers.
  *
  * The listener accepts connections, reads what is there and asks the service where the message
  * ends. Only a whole message makes a connection a job for the workers. A worker serves it and sends

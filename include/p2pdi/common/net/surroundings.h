@@ -1,7 +1,7 @@
 /*
  * Notices what happens around a running program: the machine gets another address or route, wakes
- * up, or its clock is set. A thread blocks until the system reports such a change, so an idle
- * program does not poll.
+ * up, or its clock is set. On Linux a thread blocks until the system reports such a change. Elsewhere it
+ * looks every two seconds, and does not see routes.
  */
 #ifndef P2PDI_NET_SURROUNDINGS_H
 #define P2PDI_NET_SURROUNDINGS_H

@@ -38,7 +38,7 @@ struct peer_result {
 };
 
 /* One call that waits. It is on its caller's stack, zeroed at first. */
-struct wait {
+struct get_wait {
     struct pool *pool;   /* NULL: it waits for nothing yet */
     struct numbers rfcs; /* ascending */
     bool *open;          /* for each: it is neither here nor given up */
@@ -47,7 +47,7 @@ struct wait {
     struct numbers failed;
     struct peer_result result;
     uint64_t cancels; /* waits_cancels when the call began */
-    struct wait *next;
+    struct get_wait *next;
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out) DI_MUST_CHECK;
@@ -55,22 +55,22 @@ void waits_free(struct waits *s);
 /* Wakes all callers after a stop was requested. */
 void waits_wake(struct waits *s);
 
-void waits_add(struct waits *s, struct wait *w);
-void waits_remove(struct waits *s, struct wait *w);
-void wait_fini(struct wait *w);
+void waits_add(struct waits *s, struct get_wait *w);
+void waits_remove(struct waits *s, struct get_wait *w);
+void wait_fini(struct get_wait *w);
 /* Puts the documents that failed into the result. The call has ended. */
-void wait_tell_missing(struct wait *w);
+void wait_tell_missing(struct get_wait *w);
 /*
  * It waits for these documents too, from that pool. They are ascending, and it did not wait for any
  * of them.
  */
-enum di_err waits_extend(struct waits *s, struct wait *w, struct pool *pool,
+enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
                          const struct numbers *more) DI_MUST_CHECK;
-void waits_set_growing(struct waits *s, struct wait *w, bool grows);
+void waits_set_growing(struct waits *s, struct get_wait *w, bool grows);
 /* May any call find more documents to wait for? Then their number so far is no total. */
 bool waits_any_growing(struct waits *s);
 /* Waits until each of its documents is here or given up. DI_CANCELLED: a stop was requested. */
-enum di_err waits_await(struct waits *s, struct wait *w) DI_MUST_CHECK;
+enum di_err waits_await(struct waits *s, struct get_wait *w) DI_MUST_CHECK;
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes);
 /* Only the vote has decided which edition of it is taken. */

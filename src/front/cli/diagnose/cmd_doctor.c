@@ -19,6 +19,7 @@
 #include "p2pdi/common/net/group.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/system/host.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/peer/join/firewall.h"
 
@@ -76,8 +77,9 @@ static void check_listen(struct doctor *d)
         if (err != DI_OK)
             code = setup_failed(d->where, err, why, &p);
         if (err == DI_IN_USE)
-            problem_hint(&p, "ss -ltnp to see which process has it; if that is your peer, stop it "
-                             "while the doctor tries its port");
+            problem_hint(&p, HOST_PORT_LISTER
+                         " to see which process has it; if that is your peer, stop it "
+                         "while the doctor tries its port");
     }
     if (code != CLI_EXIT_OK) {
         doctor_fail_problem(d, code, "listen", &p);

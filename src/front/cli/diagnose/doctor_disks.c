@@ -165,7 +165,7 @@ void doctor_check_library(struct doctor *d)
     if (missing) {
         char above[STATE_PATH_SIZE];
         setup_existing_part(path, above);
-        fd = open(above, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        fd = open(above, HOST_O_SEARCH | O_CLOEXEC);
     }
     if (fd >= 0) {
         check_disk(d, fd);

@@ -8,6 +8,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/program.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -77,7 +78,7 @@ static enum di_err list(const char *folder, const char *const what[3], struct so
     int ends[2], status = -1;
     pid_t pid = 0;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (system_pipe(ends) != 0)
         return di_err_from_errno(errno);
 
     const int errnum = program_start(

@@ -17,7 +17,7 @@ enum di_err sorted_lines_init(struct sorted_lines *l, char *text, size_t len, ch
 
     *l = (struct sorted_lines){.text = text};
     for (size_t at = 0; at < len;) {
-        char *line = text + at, *line_end = strchrnul(line, end);
+        char *line = text + at, *line_end = line + strcspn(line, (char[]){end, '\0'});
 
         if (!ARRAY_ROOM(l->at, l->count, cap))
             return DI_NOMEM;

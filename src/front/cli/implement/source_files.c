@@ -5,6 +5,8 @@
 #include "p2pdi/front/console/signals.h"
 #include "source_text.h"
 
+#include "p2pdi/common/system/system.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -62,7 +64,7 @@ static ssize_t read_piece(int fd, char *room)
 
     /* Standard input would block. A pipe with a name would never wake poll without a writer. */
     for (bool waits = fd == STDIN_FILENO;; waits = true) {
-        if (waits && poll(fds, 2, -1) > 0 && fds[1].revents != 0)
+        if (waits && system_poll(fds, 2, -1) > 0 && fds[1].revents != 0)
             return 0;
 
         const ssize_t n = read(fd, room, PIECE);

@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/text_file.h"
 
-#include <endian.h>
 #include <string.h>
 
 #define PADDING 8 /* so many NULs in a row are in no text, not even in UTF-32 */
@@ -47,8 +46,9 @@ static void decode(struct slice s, struct buf *out)
         for (size_t at = 4; at + 4 <= s.n; at += 4) {
             uint32_t c = 0;
 
-            memcpy(&c, s.p + at, sizeof(c));
-            text_append_utf8(out, (is_big ? be32toh(c) : le32toh(c)) % 0x110000);
+            for (size_t i = 0; i < sizeof(c); i++)
+                c = c << 8 | (uint8_t)s.p[at + (is_big ? i : sizeof(c) - 1 - i)];
+            text_append_utf8(out, c % 0x110000);
         }
     } else if (is_wide(s)) {
         (void)text_decode(&(struct text_decoder){0}, s, true, out);

@@ -7,11 +7,11 @@
 #include "p2pdi/front/dashboard/demo.h"
 
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/system/host.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/lab/report/report.h"
 
-#include <errno.h> /* program_invocation_name */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -179,7 +179,7 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
         report_json_members(&out, x);
         event_json_end(&out);
     } else if (is_demo) {
-        report_demo(&out, x, program_invocation_name);
+        report_demo(&out, x, host_program_name());
     } else {
         report_text(&out, x, e->level == EVENTS_VERBOSE);
     }

@@ -1,0 +1,87 @@
+/*
+ * What POSIX cannot express, so that each system needs its own words: linux_host.c or darwin.c.
+ * Any thread.
+ */
+#ifndef P2PDI_SYSTEM_HOST_H
+#define P2PDI_SYSTEM_HOST_H
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
+#include <unistd.h>
+
+#ifdef __APPLE__
+#define HOST_CLOCK_AWAKE CLOCK_UPTIME_RAW /* stands still while the machine sleeps */
+#define HOST_CLOCK_BOOT CLOCK_MONOTONIC   /* goes on then */
+#define HOST_O_SEARCH O_SEARCH            /* opens a directory that we may not be allowed to list */
+#define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets have one port */
+#define HOST_CONSTANTS "__TEXT,__const"   /* the assembler's section */
+#define HOST_OPENER "open"
+#define HOST_INSTALLER "brew install"
+#define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
+#define TCP_KEEPIDLE TCP_KEEPALIVE
+#define ENONET EHOSTDOWN
+#define fdatasync fsync
+#define st_mtim st_mtimespec
+#define st_ctim st_ctimespec
+extern char **environ;
+#else
+#define HOST_CLOCK_AWAKE CLOCK_MONOTONIC
+#define HOST_CLOCK_BOOT CLOCK_BOOTTIME
+#define HOST_O_SEARCH (O_PATH | O_DIRECTORY)
+#define HOST_SO_SHARE_PORT SO_REUSEADDR
+#define HOST_CONSTANTS ".rodata"
+#define HOST_OPENER "xdg-open"
+#define HOST_INSTALLER "sudo apt install"
+#define HOST_PORT_LISTER "ss -ltnp"
+#endif
+
+enum disk_kind {
+    DISK_LOCAL,
+    DISK_MEMORY, /* gone when the machine restarts (tmpfs) */
+    DISK_SIMPLE, /* has no owners and modes of its own, and numbers its files anew (vfat, exFAT) */
+    /*
+     * Another program or machine has the files (FUSE, 9p). If it changes them, inotify does not
+     * tell. syncfs may do nothing. Disks that we do not know count as such.
+     */
+    DISK_FOREIGN,
+    DISK_REMOTE, /* the same; and leases are the server's to give (NFS, SMB) */
+};
+
+/* The kind of disk with that open file or directory. *name, which may be NULL: "ext4", "NFS". */
+enum disk_kind disk_kind(int fd, const char **name);
+/* Has the drive store all that fsync gave it, where fsync does not see to that. 0, or -1 with errno. */
+int host_flush_drive(int fd);
+
+/* Finds the user at the other end of a local socket. */
+bool host_socket_user(int fd, uid_t *out);
+/* Counts the bytes of a connection that the other machine has not taken yet. 0: none, or unknown. */
+uint64_t host_socket_queued(int fd);
+
+/* These two concern only the calling thread. nice is as in nice(1), and also slows its disk. */
+void host_name_thread(const char *name);
+void host_lower_thread(int nice);
+/* As pthread_cond_init and pthread_cond_timedwait, but by HOST_CLOCK_AWAKE. */
+int host_cond_init(pthread_cond_t *cond);
+int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us);
+
+/* Returns this program's name as the user typed it; and a path by which it can be started again. */
+const char *host_program_name(void);
+const char *host_program_path(void);
+
+static inline struct timespec host_timespec(int64_t us)
+{
+    return (struct timespec){(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
+}
+
+static inline int64_t host_clock_us(clockid_t clock)
+{
+    struct timespec now = {0};
+
+    (void)clock_gettime(clock, &now);
+    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+#endif

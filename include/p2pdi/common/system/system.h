@@ -1,0 +1,131 @@
+/*
+ * What Linux does better than POSIX, for processes and files. linux.c and posix.c both have all of
+ * it, and the linker takes one. Any thread. A function that returns int fails with -1 and errno;
+ * ENOSYS means that this system cannot do it. No program that we start inherits a descriptor.
+ */
+#ifndef P2PDI_SYSTEM_SYSTEM_H
+#define P2PDI_SYSTEM_SYSTEM_H
+
+#include "p2pdi/common/system/host.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+
+/* Keeps errno. */
+static inline void close_if_open(int fd)
+{
+    const int errnum = errno;
+
+    if (fd >= 0)
+        (void)close(fd);
+    errno = errnum;
+}
+
+/* ---- the process ----------------------------------------------------------------------------- */
+
+/* Raises the limit of descriptors, and tunes the heap. Call it before any thread starts. */
+void system_prepare(void);
+/* Gives free memory back. */
+void system_trim_heap(void);
+unsigned system_processors(void);
+/* Call it with true before starting a program, and with false afterwards. */
+void system_hold_descriptors(bool holds);
+/* Has this process killed when its parent ends. For a child, between fork and exec. */
+void system_end_with(pid_t parent);
+
+/* ---- waiting --------------------------------------------------------------------------------- */
+
+/* As poll, but it also works for terminals. wait_us below 0: no limit. */
+int system_poll(struct pollfd *fds, size_t count, int64_t wait_us);
+int system_pipe(int ends[2]);
+
+/* Wakes a thread that polls: fd is readable from bell_ring until bell_clear. It may be copied. */
+struct bell {
+    int fd, ring_fd;
+};
+
+/* After a failure both are -1, and bell_close is harmless. */
+int bell_open(struct bell *b);
+
+static inline void bell_close(struct bell b)
+{
+    close_if_open(b.fd);
+    if (b.ring_fd != b.fd)
+        close_if_open(b.ring_fd);
+}
+
+/* Is safe in a signal handler. The write fails only if fd is readable anyway. */
+static inline void bell_ring(struct bell b)
+{
+    const int errnum = errno;
+
+    (void)!write(b.ring_fd, &(uint64_t){1}, sizeof(uint64_t));
+    errno = errnum;
+}
+
+static inline void bell_clear(struct bell b)
+{
+    uint64_t rings[64];
+
+    while (read(b.fd, rings, sizeof(rings)) == (ssize_t)sizeof(rings))
+        continue;
+}
+
+/* ---- files ----------------------------------------------------------------------------------- */
+
+/* As dup2. Is safe in a signal handler. */
+int system_replace_fd(int fd, int replaced_fd);
+/* As openat, but no part of the path may be a link or lead out of the directory. */
+int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode);
+/* As openat, but leaves a device alone, since opening can do something to it. ENXIO: no regular file. */
+int system_open_regular(int dir_fd, const char *path, int flags);
+/* Makes a file without a name: on the disk of that directory, or anywhere (NULL: it failed). */
+int system_open_unnamed(int dir_fd);
+FILE *system_scratch_file(void);
+
+/* Syncs all files on the disk that has this one. */
+int system_sync_disk(int fd);
+/* Begins to write a file to the disk; or waits for what has begun, and reports a lost write. */
+int system_write_back(int fd, bool waits);
+
+/* Does the system tell who writes to files, and what changes? If not, all below fails with ENOSYS. */
+extern const bool system_watches_files;
+/* Fails with EAGAIN if somebody has the file open for writing, or mapped. */
+int system_check_unwritten(int fd);
+/* Returns a descriptor that has POLLPRI once after each mount or unmount. */
+int system_watch_mounts(void);
+
+enum file_event_kind {
+    FILE_EVENTS_LOST,
+    /* These concern an entry of the directory. */
+    FILE_CREATED,
+    FILE_WRITTEN, /* and closed */
+    FILE_MOVED_IN,
+    FILE_REMOVED,
+    FILE_TOUCHED,
+    /* These concern the directory itself. After each of the first two comes the third. */
+    DIRECTORY_MOVED,
+    DIRECTORY_GONE,
+    DIRECTORY_UNWATCHED,
+};
+
+struct file_event {
+    enum file_event_kind kind;
+    int wd;           /* from system_watch_add */
+    const char *name; /* of the entry; NULL: none */
+    bool is_directory;
+};
+typedef void file_event_fn(void *arg, const struct file_event *e);
+
+/* Returns a descriptor that is readable while there are events. */
+int system_watch_open(void);
+/*
+ * Watches the directory at path ("": itself) below dir_fd, whose name is dir. Returns a number, which
+ * is the same for the same directory.
+ */
+int system_watch_add(int fd, int dir_fd, const char *dir, const char *path);
+/* Passes on a limited number of events, and does not wait. */
+void system_watch_read(int fd, file_event_fn *take, void *arg);
+
+#endif

@@ -1,0 +1,103 @@
+/* The words of macOS for what POSIX cannot express. No test runs this file, so keep it small. Any thread. */
+#include "p2pdi/common/system/host.h"
+
+#include <crt_externs.h>
+#include <errno.h>
+#include <limits.h>
+#include <mach-o/dyld.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+
+#define WAIT_MAX_US (INT64_C(24) * 3600 * 1000000)
+
+/* The types are f_fstypename of statfs(2). */
+static const struct {
+    const char *type;
+    enum disk_kind kind;
+    const char *name;
+} disks[] = {
+    {"apfs", DISK_LOCAL, "APFS"},  {"hfs", DISK_LOCAL, "HFS+"},     {"tmpfs", DISK_MEMORY, "tmpfs"},
+    {"msdos", DISK_SIMPLE, "FAT"}, {"exfat", DISK_SIMPLE, "exFAT"}, {"ntfs", DISK_SIMPLE, "NTFS"},
+    {"nfs", DISK_REMOTE, "NFS"},   {"smbfs", DISK_REMOTE, "SMB"},
+};
+
+enum disk_kind disk_kind(int fd, const char **name)
+{
+    struct statfs fs;
+
+    if (name != NULL)
+        *name = "unknown";
+    if (fstatfs(fd, &fs) != 0)
+        return DISK_FOREIGN;
+    for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
+        if (strcmp(disks[i].type, fs.f_fstypename) != 0)
+            continue;
+        if (name != NULL)
+            *name = disks[i].name;
+        return disks[i].kind;
+    }
+    return (fs.f_flags & MNT_LOCAL) != 0 ? DISK_FOREIGN : DISK_REMOTE;
+}
+
+/* By fcntl(2) this covers every file on the drive for which fsync has returned. */
+int host_flush_drive(int fd)
+{
+    return fcntl(fd, F_FULLFSYNC) == -1 ? -1 : 0;
+}
+
+bool host_socket_user(int fd, uid_t *out)
+{
+    gid_t group;
+
+    return getpeereid(fd, out, &group) == 0;
+}
+
+uint64_t host_socket_queued(int fd)
+{
+    int queued = 0;
+    socklen_t len = sizeof(queued);
+
+    return getsockopt(fd, SOL_SOCKET, SO_NWRITE, &queued, &len) == 0 ? (uint64_t)queued : 0;
+}
+
+void host_name_thread(const char *name)
+{
+    (void)pthread_setname_np(name);
+}
+
+/* PRIO_PROCESS would lower all threads. A single one has only this lower state. */
+void host_lower_thread(int nice)
+{
+    if (nice > 0)
+        (void)setpriority(PRIO_DARWIN_THREAD, 0, PRIO_DARWIN_BG);
+}
+
+int host_cond_init(pthread_cond_t *cond)
+{
+    return pthread_cond_init(cond, NULL);
+}
+
+/* A very long time would overflow in the kernel. Callers allow for a wake-up without a cause. */
+int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us)
+{
+    const int64_t left_us = deadline_us - host_clock_us(HOST_CLOCK_AWAKE);
+    const struct timespec left = host_timespec(left_us < WAIT_MAX_US ? left_us : WAIT_MAX_US);
+    const int rc = left_us > 0 ? pthread_cond_timedwait_relative_np(cond, mutex, &left) : ETIMEDOUT;
+
+    return rc == ETIMEDOUT && left_us > WAIT_MAX_US ? 0 : rc;
+}
+
+const char *host_program_name(void)
+{
+    return (*_NSGetArgv())[0];
+}
+
+const char *host_program_path(void)
+{
+    static _Thread_local char path[PATH_MAX];
+    uint32_t size = sizeof(path);
+
+    return _NSGetExecutablePath(path, &size) == 0 ? path : host_program_name();
+}

@@ -1,0 +1,220 @@
+/* Processes and files by the calls that only Linux has. Any thread. */
+#include "p2pdi/common/system/system.h"
+
+#include <limits.h>
+#include <linux/openat2.h>
+#include <malloc.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/eventfd.h>
+#include <sys/inotify.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#define READS_MAX 16 /* of events, before the thread does its other work */
+
+/* ---- the process ----------------------------------------------------------------------------- */
+
+void system_prepare(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+    /*
+     * Many threads allocate and free buffers of documents. glibc would give each thread a heap of its
+     * own, grow it page by page, and return the pages after each document.
+     */
+    (void)mallopt(M_ARENA_MAX, 1);
+    (void)mallopt(M_TOP_PAD, 512 << 10);
+    (void)mallopt(M_TRIM_THRESHOLD, 8 << 20);
+    (void)mallopt(M_MMAP_THRESHOLD, 4 << 20);
+}
+
+void system_trim_heap(void)
+{
+    (void)malloc_trim(0);
+}
+
+unsigned system_processors(void)
+{
+    cpu_set_t set;
+
+    return sched_getaffinity(0, sizeof(set), &set) == 0 ? (unsigned)CPU_COUNT(&set) : 1;
+}
+
+void system_hold_descriptors(bool holds)
+{
+    (void)holds; /* each has FD_CLOEXEC from its beginning */
+}
+
+void system_end_with(pid_t parent)
+{
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent)
+        _exit(127);
+}
+
+/* ---- waiting --------------------------------------------------------------------------------- */
+
+int system_poll(struct pollfd *fds, size_t count, int64_t wait_us)
+{
+    const struct timespec most = host_timespec(wait_us);
+
+    return ppoll(fds, count, wait_us < 0 ? NULL : &most, NULL);
+}
+
+int system_pipe(int ends[2])
+{
+    return pipe2(ends, O_CLOEXEC);
+}
+
+int bell_open(struct bell *b)
+{
+    b->fd = b->ring_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    return b->fd < 0 ? -1 : 0;
+}
+
+/* ---- files ----------------------------------------------------------------------------------- */
+
+int system_replace_fd(int fd, int replaced_fd)
+{
+    return dup3(fd, replaced_fd, O_CLOEXEC);
+}
+
+int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
+{
+    struct open_how how = {
+        /* Unlike openat, this call does not add O_LARGEFILE on a 32-bit machine. */
+        .flags = (unsigned)((flags & O_PATH) != 0 ? flags : flags | O_LARGEFILE),
+        .mode = mode,
+        .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS,
+    };
+
+    return (int)syscall(__NR_openat2, dir_fd, path, &how, sizeof how);
+}
+
+/* The file is only located first (O_PATH), so nobody can exchange it before it is opened. */
+int system_open_regular(int dir_fd, const char *path, int flags)
+{
+    char located[32];
+    struct stat st;
+    int fd = -1, at = openat(dir_fd, path, O_PATH | O_CLOEXEC);
+
+    if (at < 0)
+        return -1;
+    (void)snprintf(located, sizeof located, "/proc/self/fd/%d", at);
+    errno = ENXIO;
+    if (fstat(at, &st) == 0 && S_ISREG(st.st_mode))
+        fd = open(located, flags, 0);
+    close_if_open(at);
+    return fd;
+}
+
+int system_open_unnamed(int dir_fd)
+{
+    return openat(dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+}
+
+FILE *system_scratch_file(void)
+{
+    const int fd = memfd_create("document", MFD_CLOEXEC);
+    FILE *f = fd < 0 ? NULL : fdopen(fd, "w+");
+
+    if (f == NULL)
+        close_if_open(fd);
+    return f;
+}
+
+int system_sync_disk(int fd)
+{
+    return syncfs(fd);
+}
+
+int system_write_back(int fd, bool waits)
+{
+    return sync_file_range(fd, 0, 0, waits ? SYNC_FILE_RANGE_WAIT_BEFORE : SYNC_FILE_RANGE_WRITE);
+}
+
+const bool system_watches_files = true;
+
+/*
+ * The kernel gives no read lease on such a file. If somebody opens it while we have the lease,
+ * it sends a signal: SIGIO would end the process, SIGURG is ignored.
+ */
+int system_check_unwritten(int fd)
+{
+    if (fcntl(fd, F_SETSIG, SIGURG) != 0 || fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
+        return -1;
+    (void)fcntl(fd, F_SETLEASE, F_UNLCK);
+    return 0;
+}
+
+int system_watch_mounts(void)
+{
+    return open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+}
+
+int system_watch_open(void)
+{
+    return inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+}
+
+static const uint32_t masks[] = {
+    [FILE_EVENTS_LOST] = IN_Q_OVERFLOW,
+    [FILE_CREATED] = IN_CREATE,
+    [FILE_WRITTEN] = IN_CLOSE_WRITE,
+    [FILE_MOVED_IN] = IN_MOVED_TO,
+    [FILE_REMOVED] = IN_DELETE | IN_MOVED_FROM,
+    [FILE_TOUCHED] = IN_ATTRIB,
+    [DIRECTORY_MOVED] = IN_MOVE_SELF,
+    [DIRECTORY_GONE] = IN_DELETE_SELF | IN_UNMOUNT,
+    [DIRECTORY_UNWATCHED] = IN_IGNORED,
+};
+
+int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
+{
+    char full[PATH_MAX + 64];
+    uint32_t mask = path[0] == '\0' ? IN_ONLYDIR : IN_ONLYDIR | IN_DONT_FOLLOW;
+
+    for (size_t i = 0; i < sizeof masks / sizeof masks[0]; i++)
+        mask |= masks[i] & IN_ALL_EVENTS;
+    /* By descriptor: the name may meanwhile stand for another directory. */
+    (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", dir_fd, path[0] == '\0' ? "." : path);
+    const int wd = inotify_add_watch(fd, full, mask);
+    if (wd >= 0)
+        return wd;
+    (void)snprintf(full, sizeof full, "%s/%s", dir, path);
+    return inotify_add_watch(fd, full, mask);
+}
+
+void system_watch_read(int fd, file_event_fn *take, void *arg)
+{
+    union {
+        char bytes[16384];
+        struct inotify_event align;
+    } buf;
+    ssize_t n = sizeof buf;
+
+    for (int i = 0; i < READS_MAX && n > (ssize_t)sizeof buf / 2; i++) {
+        n = read(fd, &buf, sizeof buf);
+        for (size_t at = 0; n > 0 && at < (size_t)n;) {
+            const struct inotify_event *ev = (const void *)(buf.bytes + at);
+            struct file_event e = {.wd = ev->wd,
+                                   .name = ev->len > 0 ? ev->name : NULL,
+                                   .is_directory = (ev->mask & IN_ISDIR) != 0};
+
+            while (e.kind < DIRECTORY_UNWATCHED && (ev->mask & masks[e.kind]) == 0)
+                e.kind++;
+            if (e.kind == DIRECTORY_MOVED)
+                (void)inotify_rm_watch(fd, ev->wd);
+            take(arg, &e);
+            at += sizeof *ev + ev->len;
+        }
+    }
+}

@@ -1,0 +1,121 @@
+/* Linux's words for what POSIX cannot express. Both back ends use them on Linux. Any thread. */
+#include "p2pdi/common/system/host.h"
+
+#include <errno.h> /* program_invocation_name */
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/vfs.h>
+
+/* The numbers are those of statfs(2) and linux/magic.h, which does not have all of them. */
+static const struct {
+    uint32_t type;
+    enum disk_kind kind;
+    const char *name;
+} disks[] = {
+    {0x0000ef53, DISK_LOCAL, "ext4"}, /* ext2 and ext3 have the same number */
+    {0x58465342, DISK_LOCAL, "XFS"},          {0x9123683e, DISK_LOCAL, "Btrfs"},
+    {0xf2f52010, DISK_LOCAL, "F2FS"},         {0x2fc12fc1, DISK_LOCAL, "ZFS"},
+    {0xca451a4e, DISK_LOCAL, "bcachefs"},     {0x3153464a, DISK_LOCAL, "JFS"},
+    {0x52654973, DISK_LOCAL, "ReiserFS"},     {0x00003434, DISK_LOCAL, "NILFS"},
+    {0x24051905, DISK_LOCAL, "UBIFS"},        {0x794c7630, DISK_LOCAL, "overlayfs"},
+    {0x73717368, DISK_LOCAL, "SquashFS"},     {0xe0f5e1e2, DISK_LOCAL, "EROFS"},
+    {0x00009660, DISK_LOCAL, "ISO 9660"},     {0x01021994, DISK_MEMORY, "tmpfs"},
+    {0x858458f6, DISK_MEMORY, "ramfs"},       {0x00004d44, DISK_SIMPLE, "vfat"},
+    {0x2011bab0, DISK_SIMPLE, "exFAT"},       {0x7366746e, DISK_SIMPLE, "NTFS"},
+    {0x5346544e, DISK_SIMPLE, "NTFS"},        {0x15013346, DISK_SIMPLE, "UDF"},
+    {0x00004244, DISK_SIMPLE, "HFS"},         {0x0000482b, DISK_SIMPLE, "HFS+"},
+    {0x00006969, DISK_REMOTE, "NFS"},         {0xff534d42, DISK_REMOTE, "SMB"},
+    {0xfe534d42, DISK_REMOTE, "SMB"},         {0x0000517b, DISK_REMOTE, "SMB"},
+    {0x01021997, DISK_FOREIGN, "9p"},         {0x65735546, DISK_FOREIGN, "FUSE"},
+    {0x00c36400, DISK_REMOTE, "Ceph"},        {0x0bd00bd0, DISK_REMOTE, "Lustre"},
+    {0x5346414f, DISK_REMOTE, "AFS"},         {0x6b414653, DISK_REMOTE, "AFS"},
+    {0x786f4256, DISK_FOREIGN, "VirtualBox"}, {0xbacbacbc, DISK_FOREIGN, "VMware"},
+};
+
+enum disk_kind disk_kind(int fd, const char **name)
+{
+    const char *ignored;
+    struct statfs fs;
+    if (name == NULL)
+        name = &ignored;
+    *name = "unknown";
+    if (fstatfs(fd, &fs) != 0)
+        return DISK_FOREIGN;
+    for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
+        if (disks[i].type == (uint32_t)fs.f_type) { /* signed on some machines */
+            *name = disks[i].name;
+            return disks[i].kind;
+        }
+    }
+    return DISK_FOREIGN;
+}
+
+int host_flush_drive(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+bool host_socket_user(int fd, uid_t *out)
+{
+    struct ucred who;
+    socklen_t len = sizeof(who);
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) != 0)
+        return false;
+    *out = who.uid;
+    return true;
+}
+
+uint64_t host_socket_queued(int fd)
+{
+    int queued = 0;
+
+    return ioctl(fd, SIOCOUTQ, &queued) == 0 && queued > 0 ? (uint64_t)queued : 0;
+}
+
+void host_name_thread(const char *name)
+{
+    (void)pthread_setname_np(pthread_self(), name);
+}
+
+void host_lower_thread(int nice)
+{
+    /* Each thread has a priority of its own, which that for the disk follows. */
+    if (getpriority(PRIO_PROCESS, 0) < nice)
+        (void)setpriority(PRIO_PROCESS, 0, nice);
+}
+
+int host_cond_init(pthread_cond_t *cond)
+{
+    pthread_condattr_t attr;
+    int rc = pthread_condattr_init(&attr);
+
+    if (rc != 0)
+        return rc;
+    if ((rc = pthread_condattr_setclock(&attr, HOST_CLOCK_AWAKE)) == 0)
+        rc = pthread_cond_init(cond, &attr);
+    (void)pthread_condattr_destroy(&attr);
+    return rc;
+}
+
+int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us)
+{
+    const struct timespec deadline = host_timespec(deadline_us);
+
+    return pthread_cond_timedwait(cond, mutex, &deadline);
+}
+
+const char *host_program_name(void)
+{
+    return program_invocation_name;
+}
+
+const char *host_program_path(void)
+{
+    static const char exe[] = "/proc/self/exe";
+
+    return access(exe, X_OK) == 0 ? exe : host_program_name();
+}

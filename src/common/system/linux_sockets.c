@@ -1,0 +1,167 @@
+/* Sockets by the calls that only Linux has: epoll, TCP_INFO, netlink. Any thread. */
+#include "p2pdi/common/system/sockets.h"
+
+#include <limits.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <linux/tcp.h> /* struct tcp_info of <netinet/tcp.h> ends before the rates */
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+
+#define ESTABLISHED 1  /* tcpi_state; only <netinet/tcp.h> has its names */
+#define SETTLE_MS 1000 /* one change of routes is told in several messages */
+
+const int system_send_more = MSG_MORE;
+const bool system_shares_groups = true;
+
+int system_socket(int family, int type)
+{
+    return socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+}
+
+int system_accept(int fd, struct sockaddr *from, socklen_t *len)
+{
+    return accept4(fd, from, len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+}
+
+void system_socket_hint(int fd, enum socket_hint hint)
+{
+    if (hint == SOCKET_ENDS_SOON)
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
+    else
+        (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+}
+
+struct tcp_facts system_tcp_facts(int fd)
+{
+    struct tcp_info i = {0}; /* an older kernel fills only its beginning */
+    socklen_t len = sizeof(i);
+
+    (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &i, &len);
+    return (struct tcp_facts){
+        .is_open = i.tcpi_state == ESTABLISHED,
+        .silent_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
+                                                                  : i.tcpi_last_data_recv,
+        .round_trip_us = i.tcpi_rtt,
+        .acked_bytes = i.tcpi_bytes_acked,
+        .busy_us = i.tcpi_busy_time,
+        .rate = i.tcpi_delivery_rate,
+    };
+}
+
+/* ---- many sockets ---------------------------------------------------------------------------- */
+
+struct poller {
+    int fd;
+};
+
+struct poller *poller_new(void)
+{
+    struct poller *p = malloc(sizeof(*p));
+
+    if (p != NULL && (p->fd = epoll_create1(EPOLL_CLOEXEC)) >= 0)
+        return p;
+    free(p);
+    return NULL;
+}
+
+void poller_free(struct poller *p)
+{
+    if (p != NULL)
+        (void)close(p->fd);
+    free(p);
+}
+
+/* Connections are edge-triggered, so most calls have nothing to tell the kernel. */
+int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo)
+{
+    struct epoll_event ev = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.u64 = id};
+
+    if (wants & POLLER_STEADY)
+        ev.events = wants & POLLER_INPUT ? EPOLLIN : EPOLLERR;
+    /* Room is asked for only once it was missed: else each new connection would report it. */
+    if (wants & POLLER_ROOM || *memo & EPOLLOUT)
+        ev.events |= EPOLLOUT;
+    if (ev.events != *memo &&
+        epoll_ctl(p->fd, *memo == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, fd, &ev) != 0)
+        return -1;
+    *memo = ev.events;
+    return 0;
+}
+
+void poller_forget(struct poller *p, int fd)
+{
+    (void)p, (void)fd; /* closing does it */
+}
+
+int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
+{
+    struct epoll_event events[POLLER_EVENTS];
+    const int n = epoll_wait(p->fd, events, POLLER_EVENTS, timeout_ms);
+
+    for (int i = 0; i < n; i++) {
+        const uint32_t e = events[i].events;
+
+        out[i].id = events[i].data.u64;
+        out[i].news = (e & EPOLLIN ? POLLER_INPUT : 0U) | (e & EPOLLOUT ? POLLER_ROOM : 0U) |
+                      (e & EPOLLRDHUP ? POLLER_END : 0U) |
+                      (e & (EPOLLERR | EPOLLHUP) ? POLLER_GONE : 0U);
+    }
+    return n;
+}
+
+/* ---- the machine ----------------------------------------------------------------------------- */
+
+/* A timer that never runs out, but is cancelled when the clock is set or the machine wakes up. */
+static void arm_clock(struct machine_watch *w)
+{
+    const struct itimerspec never = {.it_value.tv_sec = INT_MAX};
+    const int flags = TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET;
+
+    if (w->clock_fd >= 0 && timerfd_settime(w->clock_fd, flags, &never, NULL) != 0) {
+        (void)close(w->clock_fd);
+        w->clock_fd = -1;
+    }
+}
+
+/*
+ * Each address has a route of its own, so routes tell of addresses, too. Addresses themselves are also
+ * told of when a router only prolongs them, every few minutes.
+ */
+int machine_watch_start(struct machine_watch *w)
+{
+    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                       .nl_groups = RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE};
+
+    w->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    arm_clock(w);
+    w->routes_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+    if (w->routes_fd < 0)
+        return -1;
+    return bind(w->routes_fd, (const struct sockaddr *)&groups, sizeof(groups));
+}
+
+bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
+{
+    struct pollfd fds[] = {{.fd = end_fd, .events = POLLIN},
+                           {.fd = w->clock_fd, .events = POLLIN},
+                           {.fd = w->routes_fd, .events = POLLIN}};
+    char bytes[4096];
+
+    while (poll(fds, 3, -1) < 0)
+        if (errno != EINTR)
+            return false;
+    if (fds[0].revents != 0 || poll(fds, 1, SETTLE_MS) > 0)
+        return false;
+    /* ENOBUFS: messages were lost. That there were some is all we want to know. */
+    while (recv(w->routes_fd, bytes, sizeof(bytes), 0) > 0 || errno == ENOBUFS || errno == EINTR)
+        continue;
+    *woke = fds[1].revents != 0;
+    if (*woke) {
+        (void)!read(w->clock_fd, bytes, sizeof(uint64_t));
+        arm_clock(w);
+    }
+    return true;
+}

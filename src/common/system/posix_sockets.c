@@ -1,0 +1,243 @@
+/* Sockets by the calls that every POSIX system has, and getifaddrs. Any thread. */
+#include "p2pdi/common/system/sockets.h"
+
+#include <ifaddrs.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MACHINE_LOOK_MS 2000
+#define CLOCK_JUMP_US 1000000 /* less is only the clock being adjusted */
+
+const int system_send_more = 0;
+const bool system_shares_groups = false;
+
+/* Gives a new socket its flags. */
+static int adopt(int fd)
+{
+    if (fd < 0 || (fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0))
+        return fd;
+    close_if_open(fd);
+    return -1;
+}
+
+int system_socket(int family, int type)
+{
+    system_hold_descriptors(true);
+    const int fd = adopt(socket(family, type, 0));
+    system_hold_descriptors(false);
+    return fd;
+}
+
+int system_accept(int fd, struct sockaddr *from, socklen_t *len)
+{
+    system_hold_descriptors(true);
+    const int taken = adopt(accept(fd, from, len));
+    system_hold_descriptors(false);
+    return taken;
+}
+
+void system_socket_hint(int fd, enum socket_hint hint)
+{
+    (void)fd, (void)hint;
+}
+
+/* Tells what a read would find: POLLER_INPUT, POLLER_END, POLLER_GONE, or 0 for nothing yet. */
+static unsigned peek(int fd)
+{
+    char byte;
+    const ssize_t n = recv(fd, &byte, 1, MSG_PEEK);
+
+    if (n < 0)
+        return errno == EAGAIN || errno == EINTR ? 0 : POLLER_GONE;
+    return n > 0 ? POLLER_INPUT : POLLER_END;
+}
+
+struct tcp_facts system_tcp_facts(int fd)
+{
+    return (struct tcp_facts){.is_open = (peek(fd) & (POLLER_END | POLLER_GONE)) == 0};
+}
+
+/* ---- many sockets ---------------------------------------------------------------------------- */
+
+/* poll would report a connection again and again while a worker has it. So an event disarms it. */
+struct poller_entry {
+    uint64_t id;
+    short events;
+    bool is_armed, is_steady;
+    bool is_polled; /* the running poll has it, as it is now */
+};
+
+struct poller {
+    struct bell bell;   /* ends the running poll */
+    struct pollfd *fds; /* the waiting thread's */
+    size_t first;       /* the descriptor to begin with, so that each gets its turn */
+    pthread_mutex_t lock;
+    struct poller_entry *entries; /* by descriptor */
+    size_t count;
+    bool sleeps;
+};
+
+struct poller *poller_new(void)
+{
+    struct poller *p = calloc(1, sizeof(*p));
+
+    if (p == NULL || bell_open(&p->bell) != 0) {
+        free(p);
+        return NULL;
+    }
+    (void)pthread_mutex_init(&p->lock, NULL);
+    return p;
+}
+
+void poller_free(struct poller *p)
+{
+    if (p == NULL)
+        return;
+    bell_close(p->bell);
+    (void)pthread_mutex_destroy(&p->lock);
+    free(p->entries);
+    free(p->fds);
+    free(p);
+}
+
+static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
+{
+    struct poller_entry *more = NULL;
+    const size_t count = fd + 64;
+
+    (void)pthread_mutex_lock(&p->lock);
+    if (fd >= p->count && (more = realloc(p->entries, count * sizeof(*more))) != NULL) {
+        memset(more + p->count, 0, (count - p->count) * sizeof(*more));
+        p->entries = more;
+        p->count = count;
+    }
+    const bool fits = fd < p->count;
+    /* A running poll may also keep a closed socket open. */
+    if (fits && p->sleeps && (entry.is_armed || p->entries[fd].is_polled)) {
+        p->sleeps = false;
+        bell_ring(p->bell);
+    }
+    if (fits)
+        p->entries[fd] = entry;
+    (void)pthread_mutex_unlock(&p->lock);
+    return fits ? 0 : -1;
+}
+
+int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo)
+{
+    struct poller_entry e = {.id = id, .is_armed = true, .is_steady = (wants & POLLER_STEADY) != 0};
+
+    if (wants & POLLER_INPUT || (wants & POLLER_END && peek(fd) != POLLER_INPUT))
+        e.events |= POLLIN;
+    if (wants & POLLER_ROOM)
+        e.events |= POLLOUT;
+    *memo = wants;
+    return set_entry(p, (size_t)fd, e);
+}
+
+void poller_forget(struct poller *p, int fd)
+{
+    (void)set_entry(p, (size_t)fd, (struct poller_entry){0});
+}
+
+/* Fills fds, the bell first. Returns how many they are; 0: no memory. */
+static nfds_t gather_locked(struct poller *p)
+{
+    struct pollfd *fds = realloc(p->fds, (p->count + 1) * sizeof(*fds));
+    nfds_t n = 0;
+
+    if (fds == NULL)
+        return 0;
+    p->fds = fds;
+    fds[n++] = (struct pollfd){.fd = p->bell.fd, .events = POLLIN};
+    for (size_t i = 0; i < p->count; i++) {
+        const size_t fd = (p->first + i) % p->count;
+
+        p->entries[fd].is_polled = p->entries[fd].is_armed;
+        if (p->entries[fd].is_armed)
+            fds[n++] = (struct pollfd){.fd = (int)fd, .events = p->entries[fd].events};
+    }
+    return n;
+}
+
+/* For a reader, macOS has POLLHUP as soon as the other side sends no more. It may still read. */
+static unsigned news_of(const struct pollfd *f)
+{
+    const unsigned room = f->revents & POLLOUT ? POLLER_ROOM : 0;
+
+    if (f->revents & (POLLERR | POLLNVAL) || (f->revents & POLLHUP && !(f->events & POLLIN)))
+        return POLLER_GONE;
+    return f->revents & (POLLIN | POLLHUP) ? room | POLLER_INPUT | peek(f->fd) : room;
+}
+
+int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
+{
+    int n = 0;
+
+    (void)pthread_mutex_lock(&p->lock);
+    const nfds_t count = gather_locked(p);
+    p->sleeps = true;
+    (void)pthread_mutex_unlock(&p->lock);
+    if (count == 0 || poll(p->fds, count, timeout_ms) < 0)
+        return -1;
+    (void)pthread_mutex_lock(&p->lock); /* so nobody closes a socket before the peek */
+    p->sleeps = false;
+    if (p->fds[0].revents != 0)
+        bell_clear(p->bell);
+    for (const struct pollfd *f = p->fds + 1; f < p->fds + count && n < POLLER_EVENTS; f++) {
+        struct poller_entry *e = &p->entries[f->fd];
+
+        if (f->revents == 0 || !e->is_polled)
+            continue;
+        out[n++] = (struct poller_event){e->id, e->is_steady ? POLLER_INPUT : news_of(f)};
+        e->is_armed = e->is_steady;
+        p->first = (size_t)f->fd + 1;
+    }
+    (void)pthread_mutex_unlock(&p->lock);
+    return n;
+}
+
+/* ---- the machine ----------------------------------------------------------------------------- */
+
+static void look_at_machine(struct machine_watch *w)
+{
+    struct ifaddrs *all = NULL;
+
+    w->ahead_us = host_clock_us(CLOCK_REALTIME) - host_clock_us(HOST_CLOCK_AWAKE);
+    if (getifaddrs(&all) != 0)
+        return;
+    w->addresses = 0;
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+        const size_t len =
+            family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+
+        for (size_t at = 0; (family == AF_INET || family == AF_INET6) && at < len; at++)
+            w->addresses = w->addresses * 257 + ((const uint8_t *)i->ifa_addr)[at] + i->ifa_flags;
+    }
+    freeifaddrs(all);
+}
+
+int machine_watch_start(struct machine_watch *w)
+{
+    *w = (struct machine_watch){.routes_fd = -1, .clock_fd = -1};
+    look_at_machine(w);
+    return 0;
+}
+
+bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
+{
+    for (;;) {
+        const struct machine_watch before = *w;
+        const int ready =
+            poll(&(struct pollfd){.fd = end_fd, .events = POLLIN}, 1, MACHINE_LOOK_MS);
+
+        if (ready > 0 || (ready < 0 && errno != EINTR))
+            return false;
+        look_at_machine(w);
+        *woke = llabs(w->ahead_us - before.ahead_us) > CLOCK_JUMP_US;
+        if (*woke || w->addresses != before.addresses)
+            return true;
+    }
+}
