@@ -23,6 +23,7 @@ UNITDIR ?= $(PREFIX)/lib/systemd/system
 # systemd looks here below /usr, /usr/local and ~/.local alike.
 USERUNITDIR ?= $(PREFIX)/share/systemd/user
 DOCDIR  ?= $(PREFIX)/share/doc/p2pdi
+MAN7    := batch events experiment
 
 VARIANT   ?= release
 NATIVE    := $(if $(filter Darwin,$(shell uname -s)),darwin,linux)
@@ -240,7 +241,7 @@ format: ## rewrite the sources as .clang-format wants them
 	$(Q)contrib/deps lint
 	$(Q)clang-format -i $(FORMATTED)
 
-screenshot: ## docs/screenshot.svg, taken from the real program
+screenshot: ## docs/screenshot.svg, taken from the real program; LIBRARY names real RFCs
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) all $(BUILD)/tests/tui/screenshot
 	$(Q)P2PDI='$(CURDIR)/p2pdi' SCREENSHOT='$(BUILD)/tests/tui/screenshot' tests/tui/screenshot.sh
@@ -262,8 +263,10 @@ install: all ## into $(DESTDIR)$(PREFIX)
 	install -m 644 LICENSE README.md CHANGELOG.md CONTRIBUTING.md '$(DESTDIR)$(DOCDIR)'
 	install -m 644 docs/*.md docs/*.png docs/*.svg '$(DESTDIR)$(DOCDIR)/docs'
 	$(call each_unit,sed 's|@BINDIR@|$(BINDIR)|g' "$$u" >"$$to" && chmod 644 "$$to")
-	install -d '$(DESTDIR)$(MANDIR)/man1' '$(DESTDIR)$(BASHDIR)' '$(DESTDIR)$(ZSHDIR)' '$(DESTDIR)$(FISHDIR)'
+	install -d '$(DESTDIR)$(MANDIR)/man1' '$(DESTDIR)$(MANDIR)/man7'
+	install -d '$(DESTDIR)$(BASHDIR)' '$(DESTDIR)$(ZSHDIR)' '$(DESTDIR)$(FISHDIR)'
 	./p2pdi man >'$(DESTDIR)$(MANDIR)/man1/p2pdi.1'
+	for page in $(MAN7); do ./p2pdi man $$page >'$(DESTDIR)$(MANDIR)'/man7/p2pdi-$$page.7 || exit; done
 	./p2pdi completion bash >'$(DESTDIR)$(BASHDIR)/p2pdi'
 	./p2pdi completion zsh >'$(DESTDIR)$(ZSHDIR)/_p2pdi'
 	./p2pdi completion fish >'$(DESTDIR)$(FISHDIR)/p2pdi.fish'
@@ -272,6 +275,7 @@ uninstall: ## take away what install put there
 	rm -f '$(DESTDIR)$(BINDIR)/p2pdi'
 	rm -rf '$(DESTDIR)$(DOCDIR)'
 	$(call each_unit,rm -f "$$to")
+	rm -f $(foreach page,$(MAN7),'$(DESTDIR)$(MANDIR)/man7/p2pdi-$(page).7')
 	rm -f '$(DESTDIR)$(MANDIR)/man1/p2pdi.1' '$(DESTDIR)$(BASHDIR)/p2pdi' \
 	    '$(DESTDIR)$(ZSHDIR)/_p2pdi' '$(DESTDIR)$(FISHDIR)/p2pdi.fish'
 
