@@ -7,10 +7,13 @@
 #include "p2pdi/common/base/program.h"
 #include "p2pdi/common/net/group.h"
 #include "p2pdi/common/service/gate.h"
+#include "p2pdi/common/system/host.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #define WORDS_MAX 32
@@ -33,27 +36,56 @@ bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SI
     return true;
 }
 
-/* Appends the words of a command, each with a NUL. The address stands for "%s", or comes last. */
-static void split_command(struct slice command, const char *address, struct buf *out)
+/* How long is the path of a program with which the text begins, blanks and all? 0: there is none. */
+static size_t measure_path(const char *text)
 {
-    bool has_address = false;
+    char path[PATH_MAX];
+    struct stat st;
 
-    while (command.p != NULL) {
-        const struct slice word = slice_split(command, ' ', &command);
-        for (size_t i = 0; i < word.n; i++) {
-            if (word.p[i] == '%' && i + 1 < word.n && word.p[i + 1] == 's') {
-                buf_append_str(out, address);
-                has_address = true;
-                i++;
-            } else {
-                buf_append_char(out, word.p[i]);
-            }
+    for (size_t n = strcspn(text, ":"); memchr(text, '/', n) != NULL; n--)
+        if (strchr(" :", text[n]) != NULL &&
+            snprintf(path, sizeof(path), "%.*s", (int)n, text) < (int)sizeof(path) &&
+            stat(path, &st) == 0 && S_ISREG(st.st_mode))
+            return n;
+    return 0;
+}
+
+/*
+ * Appends the words of the first command, each with a NUL, and returns where it ends. Quotes, or a
+ * backslash before it, keep a blank or colon in its word. The address stands for "%s", or comes last.
+ */
+static const char *split_command(const char *p, const char *address, struct buf *out)
+{
+    const size_t path_len = measure_path(p);
+    bool has_address = false, is_in_word = path_len > 0;
+    char quote = '\0';
+
+    buf_append(out, p, path_len);
+    for (p += path_len; *p != '\0' && (*p != ':' || quote != '\0'); p++) {
+        const bool is_gap = quote == '\0' && (*p == ' ' || *p == '\t');
+
+        if (is_gap) {
+            buf_append(out, "", is_in_word ? 1 : 0);
+        } else if (*p == quote) {
+            quote = '\0';
+        } else if (quote == '\0' && (*p == '"' || *p == '\'') && strchr(p + 1, *p) != NULL) {
+            quote = *p;
+        } else if (*p == '\\' && quote != '\'' && strspn(p + 1, " :\"'") > 0) {
+            buf_append_char(out, *++p);
+        } else if (*p == '%' && p[1] == 's') {
+            buf_append_str(out, address);
+            has_address = true;
+            p++;
+        } else {
+            buf_append_char(out, *p);
         }
-        if (word.n > 0)
-            buf_append_char(out, '\0');
+        is_in_word = !is_gap;
     }
+    if (is_in_word)
+        buf_append_char(out, '\0');
     if (!has_address)
         buf_append(out, address, strlen(address) + 1);
+    return p;
 }
 
 static bool is_set(const char *variable)
@@ -78,14 +110,15 @@ static bool run(const char *const argv[])
     return ended == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static bool run_command(struct slice command, const char *address)
+/* Runs the first command, and moves *commands behind it. */
+static bool run_command(const char **commands, const char *address)
 {
     const char *argv[WORDS_MAX + 1] = {0};
     struct buf words;
     size_t at = 0;
 
     buf_init(&words, BROWSER_WORDS_MAX);
-    split_command(command, address, &words);
+    *commands = split_command(*commands, address, &words);
     for (size_t i = 0; buf_status(&words) == DI_OK && i < WORDS_MAX && at < words.len; i++) {
         argv[i] = buf_bytes(&words) + at;
         at += strlen(argv[i]) + 1;
@@ -95,15 +128,18 @@ static bool run_command(struct slice command, const char *address)
     return is_shown;
 }
 
+/* Tries commands between colons, as man(1) takes them. */
+static bool run_any(const char *commands, const char *address)
+{
+    while (commands != NULL && *(commands += strspn(commands, ": \t")) != '\0')
+        if (run_command(&commands, address))
+            return true;
+    return false;
+}
+
+/* The last two are for WSL. Its explorer.exe does not open an address with a query. */
 bool browser_show(const char *address)
 {
-    const char *commands = getenv("BROWSER"); /* between colons, as man(1) takes them */
-    struct slice rest = slice_of(commands != NULL ? commands : "");
-
-    while (rest.p != NULL) {
-        const struct slice command = slice_trim(slice_split(rest, ':', &rest));
-        if (command.n > 0 && run_command(command, address))
-            return true;
-    }
-    return run_command(SLICE("xdg-open"), address);
+    return run_any(getenv("BROWSER"), address) ||
+           run_any(HOST_OPENER ":wslview:rundll32.exe url.dll,FileProtocolHandler", address);
 }
