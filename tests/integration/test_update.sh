@@ -121,4 +121,13 @@ printf 'use chroot = no\nrefuse options = compress\nuid = 0\ngid = 0\n[rfcs]\npa
 rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
 pid[rsyncd]=$!
 says rsyncd.log listening
+# Apple's rsync lacks two options, and speaks an older protocol.
+mkdir apple
+cat >apple/rsync <<END
+#!/bin/sh
+case \$* in *--no-inc-recursive* | *--info=*) echo 'rsync: unrecognized option' >&2; exit 1 ;; esac
+exec $(command -v rsync) --protocol=29 "\$@"
+END
+chmod +x apple/rsync
+PATH=$work/apple:$PATH check rsync://127.0.0.1:8873/rfcs mac
 check rsync://127.0.0.1:8873/rfcs 'b: odd name'

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 /* Its exit statuses. */
+#define RSYNC_USAGE 1
 #define RSYNC_SOCKET 10
 #define RSYNC_PARTIAL 23
 #define RSYNC_VANISHED 24 /* a file was deleted at the source meanwhile */
@@ -30,8 +31,8 @@ enum pass { PASS_LIST, PASS_ALL, PASS_DOUBTED };
 
 struct rsync {
     struct update *update;
-    bool only_ipv4, no_compression; /* an earlier run has failed without that */
-    char *compared[COMPARED_MAX];   /* --compare-dest=... */
+    bool only_ipv4, no_compression, no_count; /* an earlier run has failed without that */
+    char *compared[COMPARED_MAX];             /* --compare-dest=... */
     size_t compared_count;
     bool has_skipped_list;
 
@@ -170,15 +171,19 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     (void)snprintf(names, sizeof names, "--include-from=%s/" NAMES_FILE, u->incoming);
     /* clang-format off */
     const char *argv[24 + COMPARED_MAX] = {
-        "rsync", "--recursive", "--no-inc-recursive", "--times", "--omit-dir-times",
+        "rsync", "--recursive", "--times", "--omit-dir-times",
         "--chmod=ugo=rwX", "--no-motd", "--timeout=120", "--max-size=256m", "-ii",
-        "--out-format=/%i %n", "--info=flist2", names, "--exclude=*"};
+        "--out-format=/%i %n", names, "--exclude=*"};
     /* clang-format on */
     size_t n = 0;
     while (argv[n] != NULL)
         n++;
     if (strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0)
         argv[n++] = has_fallback ? "--contimeout=4" : "--contimeout=10";
+    if (!r->no_count) { /* Apple's rsync lacks these two */
+        argv[n++] = "--no-inc-recursive";
+        argv[n++] = "--info=flist2";
+    }
     if (r->only_ipv4)
         argv[n++] = "--ipv4";
     if (!r->no_compression)
@@ -206,7 +211,7 @@ static enum di_err explain(const struct rsync *r, int status)
     const char *hint = r->done > 0 ? HINT_LATER : HINT_OTHER_SOURCE;
     if (status == RSYNC_NO_ANSWER)
         why = "the server does not answer";
-    if (status == RSYNC_PARTIAL && r->total > 0)
+    if (status == RSYNC_PARTIAL && r->total + r->done > 0)
         hint = HINT_UNREAD;
     if (r->done == 0 && (status == RSYNC_NO_ANSWER || status == RSYNC_SOCKET))
         hint = HINT_OFFLINE "if a firewall closes rsync's port (873): RSYNC_PROXY=HOST:PORT before "
@@ -231,6 +236,8 @@ static enum di_err run(struct rsync *r, enum pass pass)
             r->only_ipv4 = true;
         else if (strstr(r->complaint, "--compress") != NULL && !r->no_compression)
             r->no_compression = true;
+        else if (status == RSYNC_USAGE && !r->no_count)
+            r->no_count = true;
         else
             return explain(r, status);
     }
