@@ -37,7 +37,7 @@ text 8631 'Lighter Loads' '1.  Introduction' 'No bird carries a ribbon.'
 text 8632 'Capsule Weight Limit' '1.  Capsule Weight Limit' 'The capsule weight limit is two grams.'
 text 8640 Lofts '1.  Birds' 'The capsule weight limit [RFC8620] holds.  So the capsule weight limit [RFC8620] is known.'
 index 01/02/2020 >full.rfcs/rfc-index.txt
-old='rfc-index.txt is of 2020-01-02'
+old='status as of 2020-01-02'
 start_rs rs
 export P2PDI_RS=$rs
 
@@ -86,16 +86,23 @@ ended mcp 0
 has answers.log 'MUST became SHOULD' 'May be updated by RFC 8630#2' 'Not obsolete as of 2020-01-02' \
     'Changes are listed in: 8620#4'
 
-# Only an old index is warned of, and no status changes.
+# Of an old index, status and doctor warn, and answers give the date. No status changes.
 cp -r full.rfcs fresh
 index "$(date -u -d '80 days ago' +%m/%d/%Y)" >fresh/rfc-index.txt
 for command in status doctor 'info 8640'; do
     read -ra words <<<"$command"
     expect 0 stale "${words[@]}" "${here[@]}"
-    grep -q 'may have been replaced' stale.log stale.err || fail "$command does not warn"
+    said='may have been replaced'
+    [[ $command != info* ]] || said=$old
+    grep -q "$said" stale.log stale.err || fail "$command does not tell"
     expect 0 fresh "${words[@]}" --share fresh
-    ! grep -q 'may have been replaced' fresh.log fresh.err || fail "$command warns of a fresh index"
+    ! grep -qE 'may have been replaced|as of' fresh.log fresh.err || fail "$command warns of a fresh index"
 done
+expect 0 quiet info -q 8640 "${here[@]}"
+has_not quiet.err 2020
+echo '/* RFC 8640 */' >loft.c
+expect 0 verdict check -q loft.c "${here[@]}"
+has verdict.err "$old"
 
 signer librarian
 sign full.rfcs

@@ -223,8 +223,13 @@ static const char *next_gap(const struct inquiry *q, const char *gap)
 
 void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps)
 {
+    size_t count = gaps->count;
     q->has_texts |= gaps->has_texts;
-    for (size_t i = 0; i < gaps->count; i++) {
+    if (gaps->old_index[0] != '\0') {
+        memcpy(q->old_index, gaps->old_index, sizeof q->old_index);
+        count--; /* the last sentence warns of it */
+    }
+    for (size_t i = 0; i < count; i++) {
         const char *same = next_gap(q, NULL);
         while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
             same = next_gap(q, same);
@@ -244,6 +249,16 @@ void inquiry_tell_gaps(struct inquiry *q)
     for (const char *gap = NULL; !is_interrupted(NULL) && (gap = next_gap(q, gap)) != NULL;)
         events_gap(q->events, gap);
     buf_clear(&q->gaps);
+    if (q->old_index[0] == '\0' || is_interrupted(NULL))
+        return;
+    /* The date is no warning. But a verdict or an assistant's answer has it even with -q. */
+    char as_of[64];
+    (void)snprintf(as_of, sizeof as_of, "status as of %s, the date of rfc-index.txt", q->old_index);
+    if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
+        events_gap(q->events, as_of);
+    else
+        events_say(q->events, "(%s)", as_of);
+    q->old_index[0] = '\0';
 }
 
 /* Is there neither a text here nor a server that answers? */

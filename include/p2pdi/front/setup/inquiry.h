@@ -32,10 +32,11 @@ struct inquiry {
     struct problem server; /* why it has not; what is empty if none was asked */
 
     /* Private. */
-    bool has_failed_server;       /* there is one, which refuses or is silent */
-    bool has_texts;               /* a library has some */
-    struct buf gaps;              /* the sentences that are still to be said, each with a NUL */
-    bool is_waiting, is_given_up; /* on the screen */
+    bool has_failed_server; /* there is one, which refuses or is silent */
+    bool has_texts;         /* a library has some */
+    struct buf gaps;        /* the sentences that are still to be said, each with a NUL */
+    char old_index[RFC_INDEX_DATE_SIZE]; /* its date is still to be said; or "" */
+    bool is_waiting, is_given_up;        /* on the screen */
     int64_t draw_us;
     int64_t start_us; /* of the indexing; 0: it has not been announced */
 };
