@@ -67,3 +67,11 @@ ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs
 has review.log 'rfc-index.txt: it is not read: it is a link' 'mirror/rfc-index.txt: it is read only'
+
+# The real RFC 6312 has a misprinted heading, which no user can mend.
+document d.rfcs 6212
+mv d.rfcs/rfc{6212,6312}.txt
+start_peer d
+offer d 1
+ended d 0
+has_not d.err 'heading says'

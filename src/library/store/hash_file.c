@@ -23,13 +23,13 @@
 #define QUIET_UNWATCHED_S 4 /* where it never does: with the 5 s between scans, less than 10 */
 #define QUIET_IF_CUT_S 60
 
-/* The name decides which RFC a file is, so the owner is only told. */
+/* The name decides which RFC a file is, so the owner is only told. RFC 6312 was published as "6212". */
 static void tell_if_odd(const char *name, struct slice head)
 {
     struct doc_name parsed;
     uint32_t number = 0;
     if (head_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
-        number != parsed.rfc)
+        number != parsed.rfc && !(parsed.rfc == 6312 && number == 6212))
         log_write(LOG_WARN, "%s is offered as RFC %u, but its heading says RFC %u", name,
                   parsed.rfc, number);
 }

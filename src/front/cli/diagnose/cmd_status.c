@@ -96,8 +96,7 @@ static void add_companions(struct sheet *s, int dir_fd)
             row(s, labels[c][0], "%s of %s", companion_name(c), date);
             json_text(&s->json, labels[c][1], date);
             if (c == COMPANION_INDEX && rfc_index_is_old(f.edition.date_s, clock_wall_s(), date)) {
-                row(s, "",
-                    "warning: that is more than %d days old; RFCs may have been replaced since",
+                row(s, "", "warning: more than %d days old; RFCs may have been replaced since",
                     RFC_INDEX_OLD_DAYS);
                 json_bool(&s->json, "index_old", true);
             }
