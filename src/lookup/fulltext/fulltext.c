@@ -15,7 +15,7 @@
 #define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
 #define MERGE_PAGES 500                  /* of the index in one transaction */
 #define PRIVATE_MAX 50 /* where nothing can be written, fewer texts are indexed in memory */
-#define AHEAD_MAX 4    /* FTS5 takes two thirds of the time in one thread, so more do not help */
+#define AHEAD_MAX 8    /* texts; so FTS5 has work while a large one is parsed */
 #define AHEAD_FROM 100 /* pending texts; fewer are done too soon to gain from threads */
 #define DEAD_FEW 100   /* so many dead rows are never a reason to begin anew */
 
@@ -227,15 +227,6 @@ static void begin_text(struct update *u, uint32_t rfc, struct new_text *n)
     new_text_parse(n);
 }
 
-static void end_text(struct new_text *n)
-{
-    thread_join(&n->thread);
-    rfc_text_free(n->t);
-    buf_fini(&n->file);
-    buf_fini(&n->decoded);
-    buf_fini(&n->marks);
-}
-
 static void index_text(struct update *u, struct new_text *n)
 {
     struct db *db = &u->f->db;
@@ -292,6 +283,8 @@ static enum di_err index_batch(struct update *u)
     size_t begun = u->done;
     uint64_t end = u->bytes + BATCH_BYTES;
     u->ahead = u->work->gives_way == NULL && u->pending.count >= AHEAD_FROM ? AHEAD_MAX : 1;
+    if (u->ahead > 1) /* citations and definitions go all over their tables; this holds both */
+        db_script(db, "PRAGMA cache_size = -32000");
     for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
         tell(u);
         if (must_give_way(u)) {
@@ -301,11 +294,11 @@ static enum di_err index_batch(struct update *u)
         for (; begun < u->pending.count && begun < u->done + u->ahead; begun++)
             begin_text(u, u->pending.at[begun], &texts[begun % AHEAD_MAX]);
         index_text(u, &texts[u->done % AHEAD_MAX]);
-        end_text(&texts[u->done % AHEAD_MAX]);
+        new_text_fini(&texts[u->done % AHEAD_MAX]);
     }
     /* Another process may change the index before the next batch. */
     for (size_t i = u->done; i < begun; i++)
-        end_text(&texts[i % AHEAD_MAX]);
+        new_text_fini(&texts[i % AHEAD_MAX]);
     return ended;
 }
 
@@ -375,6 +368,7 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
         db_set_note(&f->db, NOTE_UNREAD, (int64_t)u.unread);
     }
     db_end(&f->db);
+    db_script(&f->db, "PRAGMA shrink_memory");
     tell(&u);
     number_set_fini(&u.pending);
     return fulltext_status(f) != DI_OK ? fulltext_status(f) : ended;

@@ -23,7 +23,6 @@ struct reach {
 static const struct reach citation_reach = {4, 2}, section_reach = {8, 3};
 
 struct adding {
-    struct fulltext *f;
     const struct rfc_text *t;
     const struct rfc_link **links; /* first those to its own sections, and later its citations */
     size_t link_count, next_link;
@@ -123,29 +122,28 @@ static void choose_links(struct adding *a,
     qsort((void *)a->links, a->link_count, sizeof(const struct rfc_link *), by_target);
 }
 
-static void add_cite(struct adding *a, int64_t row, uint32_t cited, uint32_t section)
+static void add_cite(struct db *db, int64_t row, uint32_t cited, uint32_t section)
 {
-    (void)db_run(&a->f->db, "INSERT OR IGNORE INTO cite VALUES (?, ?, ?)", "uui", cited, section,
-                 row);
+    (void)db_run(db, "INSERT OR IGNORE INTO cite VALUES (?, ?, ?)", "uui", cited, section, row);
 }
 
-static void add_citations(struct adding *a, int64_t row)
+static void add_citations(struct db *db, struct adding *a, int64_t row)
 {
     uint32_t words = 0;
     choose_links(a, is_to_other_rfc);
     buf_clear(&a->run);
-    for (size_t i = 0; i < a->link_count && db_goes_on(&a->f->db); i++) {
+    for (size_t i = 0; i < a->link_count && db_goes_on(db); i++) {
         const struct rfc_link *link = a->links[i];
         /* In the list of references, the words before the number are the end of a title. */
         if (link->kind == RFC_LINK_SECTION)
-            add_cite(a, row, link->rfc, passage_key(link->section));
+            add_cite(db, row, link->rfc, passage_key(link->section));
         else if (a->t->lines[link->line].part != RFC_PART_REFERENCES)
             append_around(a, link, citation_reach, &a->run, &words);
         if (i + 1 < a->link_count && a->links[i + 1]->rfc == link->rfc)
             continue;
-        add_cite(a, row, link->rfc, 0);
-        db_fail(&a->f->db, buf_status(&a->run));
-        (void)db_run(&a->f->db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
+        add_cite(db, row, link->rfc, 0);
+        db_fail(db, buf_status(&a->run));
+        (void)db_run(db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
                      row << CITED_BITS | link->rfc, held_by(&a->run));
         buf_clear(&a->run);
     }
@@ -272,18 +270,25 @@ static bool add_section(struct adding *a, size_t number)
     return first < t->count;
 }
 
-static void add_text(struct adding *a, int64_t row, const char *title)
+/* Leaves the compressed headings in `run`. */
+static enum di_err fill_columns(struct adding *a, const char *title)
 {
-    struct db *db = &a->f->db;
     uint32_t words = 0;
     /* Or the largest column is copied whenever it grows. */
     (void)buf_reserve(&a->columns[TEXT_BODY], a->rest.n);
     append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
     passages_begin(&a->passages, a->rest.n);
     choose_links(a, is_to_own_section);
-    for (size_t i = 0; a->t->count > 0 && db_goes_on(db) && add_section(a, i); i++)
+    for (size_t i = 0; a->t->count > 0 && !rfc_text_is_cancelled(a->t, i) && add_section(a, i); i++)
         continue;
-    db_fail(db, buf_status(&a->run));
+    return coding_encode(CODING_ZSTD, CODING_LEVEL_FAST, buf_bytes(&a->headings), a->headings.len,
+                         &a->run);
+}
+
+void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
+{
+    struct db *db = &f->db;
+    struct adding *a = n->rows;
     db_fail(db, buf_status(&a->passages));
     db_fail(db, buf_status(&a->headings));
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
@@ -294,10 +299,9 @@ static void add_text(struct adding *a, int64_t row, const char *title)
                  "itttttt", row, held_by(&a->columns[0]), held_by(&a->columns[1]),
                  held_by(&a->columns[2]), held_by(&a->columns[3]), held_by(&a->columns[4]),
                  held_by(&a->columns[5]));
-    db_fail(db, coding_encode(CODING_ZSTD, CODING_LEVEL_FAST, buf_bytes(&a->headings),
-                              a->headings.len, &a->run));
     (void)db_run(db, "REPLACE INTO passages VALUES (?, ?, ?)", "ubb", a->t->rfc,
                  held_by(&a->passages), held_by(&a->run));
+    add_citations(db, a, row);
 }
 
 static void each_buf(struct adding *a, void (*apply)(struct buf *))
@@ -321,21 +325,29 @@ void new_text_parse(void *new_text)
     n->plain = titles_plain(new_text_bytes(n), &n->decoded);
     if (n->err == DI_OK)
         defined_mine(n);
+    if (n->err != DI_OK)
+        return;
+    n->rows = malloc(sizeof *n->rows);
+    if (n->rows != NULL) {
+        *n->rows =
+            (struct adding){.t = n->t,
+                            .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
+                            .rest = n->plain};
+        each_buf(n->rows, init_unbounded);
+    }
+    n->err = n->rows != NULL && n->rows->links != NULL ? fill_columns(n->rows, n->title) : DI_NOMEM;
 }
 
-void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
+void new_text_fini(struct new_text *n)
 {
-    struct adding a = {.f = f,
-                       .t = n->t,
-                       .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
-                       .rest = n->plain};
-    each_buf(&a, init_unbounded);
-    if (a.links != NULL) {
-        add_text(&a, row, n->title);
-        add_citations(&a, row);
-    } else {
-        db_fail(&f->db, DI_NOMEM);
+    thread_join(&n->thread);
+    if (n->rows != NULL) {
+        each_buf(n->rows, buf_fini);
+        free((void *)n->rows->links);
     }
-    each_buf(&a, buf_fini);
-    free((void *)a.links);
+    free(n->rows);
+    rfc_text_free(n->t);
+    buf_fini(&n->file);
+    buf_fini(&n->decoded);
+    buf_fini(&n->marks);
 }

@@ -56,6 +56,7 @@ struct new_text {
     struct rfc_text *t;
     struct slice plain; /* as titles_plain gives it */
     struct buf decoded, marks;
+    struct adding *rows; /* what fulltext_add writes */
 };
 
 static inline struct slice new_text_bytes(const struct new_text *n)
@@ -68,6 +69,8 @@ static inline struct slice new_text_bytes(const struct new_text *n)
 
 /* Fills in the second part of a struct new_text. Any thread may run it. */
 void new_text_parse(void *new_text);
+/* Waits for its thread first. */
+void new_text_fini(struct new_text *n);
 /* Indexes a parsed text as that row, with its passages and citations. */
 void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
 
