@@ -17,7 +17,7 @@
 static bool has_change_word(const char *text)
 {
     for (const char *s = text; *s != '\0'; s++)
-        if ((s == text || !is_alnum(s[-1])) && scan_word(s, CHANGE_WORDS) > 0 &&
+        if (is_alnum(*s) && (s == text || !is_alnum(s[-1])) && scan_word(s, CHANGE_WORDS) > 0 &&
             scan_word(s, "appendi") == 0)
             return true;
     return false;
@@ -82,25 +82,35 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
             above = meant != 0 ? s : NULL;
             above_rfc = meant;
         }
+        if (word == NULL)
+            continue;
         if (meant == 0)
             meant = above_rfc;
         if (meant == 0 && head.updates_count == 1 && has_change_word(s->title))
             meant = head.updates[0];
-        if (meant == rfc && word != NULL && scan_section(word + strlen("Section "), number) > 0)
+        if (meant == rfc && scan_section(word + strlen("Section "), number) > 0)
             each(arg, number, (struct rfc_mention){RFC_MENTION_HEADING, true, s});
     }
 }
 
-void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg)
+/* Weighing takes time. So unless `wanted` is NULL, it skips links that cannot lead to or above that section. */
+static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char *wanted,
+                          rfc_mention_fn *each, void *arg)
 {
     for (size_t i = 0; i < later->link_count; i++) {
         const struct rfc_link *link = &later->links[i];
 
         if (link->rfc == rfc && link->section[0] != '\0' &&
-            later->lines[link->line].part <= RFC_PART_ABSTRACT)
+            later->lines[link->line].part <= RFC_PART_ABSTRACT &&
+            (wanted == NULL || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
             each(arg, link->section, weigh(later, link->line));
     }
     read_headings(later, rfc, each, arg);
+}
+
+void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg)
+{
+    find_mentions(later, rfc, NULL, each, arg);
 }
 
 /* Of equal ones the last is taken, since an early one often sums up. A subsection repeats a heading. */
@@ -136,6 +146,6 @@ struct rfc_mention rfc_mention_of(const struct rfc_text *later, uint32_t rfc, co
 {
     struct wanted_section w = {.number = number};
 
-    rfc_mentions_find(later, rfc, take_wanted, &w);
+    find_mentions(later, rfc, number, take_wanted, &w);
     return w.own.is_change || !w.above.is_change ? w.own : w.above;
 }
