@@ -6,8 +6,8 @@
 TRUTH has queries.tsv (kind, query, rfcs, section), and questions.tsv, changes.tsv, updated.tsv, registry.tsv and
 names.tsv (kind, query, rfcs, sections, source, answer_pattern). The successors of an RFC count as right, and so do the
 subsections of a section. WORK is an empty directory.
-All times are processor times of whole commands. -v prints each query whose answer is not first.
-If EARLIER names another p2pdi, the time that it takes to make its index is measured, too.
+Times are processor times of whole commands. -v prints each query whose answer is not first.
+If EARLIER names another p2pdi, it makes an index, too, and gets each query in turn.
 """
 import collections
 import glob
@@ -34,6 +34,7 @@ HEAVY = ["co* th* re* in* pr* se* de* an* st* to* of* ma* pa* us* is* ad*", '"' 
 verbose = "-v" in sys.argv
 p2pdi, library, truth, work = (os.path.abspath(a) for a in sys.argv[1:] if a != "-v")
 os.environ.update(XDG_STATE_HOME=work + "/state", XDG_CONFIG_HOME=work, P2PDI_DISCOVER="no")
+earlier = os.environ.get("EARLIER") and os.path.abspath(os.environ["EARLIER"])
 texts = sorted(glob.glob(library + "/rfc[0-9]*.txt"))
 Run = collections.namedtuple("Run", "out seconds")
 Query = collections.namedtuple("Query", "words rfcs sections answer")
@@ -89,8 +90,8 @@ def judge(name, options, rival=None):
     """Prints how good the answers to a table are, and returns the times. A rival takes turns with them."""
     ranks, times, first_sections, shown_sections, answers = [], [], [], [], []
     for number, query in enumerate(tables[name]):
-        if rival and number % RG_EVERY == 0:
-            rival(query)
+        if rival:
+            rival(number, query)
         done = run(p2pdi, "search", *options, "--", query.words)
         hits = events(done.out, "hit")
         rank = next((i + 1 for i, hit in enumerate(hits) if hit["rfc"] in query.rfcs), 0)
@@ -141,37 +142,50 @@ def plain_index():
 def build_index():
     """The peak of memory is read while it runs: the system's own figure would include Python's."""
     child = subprocess.Popen([p2pdi, "search", "protocol", *alone], stdout=subprocess.DEVNULL)
-    peak_kb = 0
+    peak_kb, began = 0, time.monotonic()
     while (ended := os.wait4(child.pid, os.WNOHANG))[0] == 0:
         with open(f"/proc/{child.pid}/status") as status:
             peak_kb = max([peak_kb, *map(int, re.findall(r"VmHWM:\s*(\d+)", status.read()))])
         time.sleep(0.05)
     child.returncode = 0
-    seconds, plain = sum(ended[2][:2]), plain_index()
+    waited, seconds, plain = time.monotonic() - began, sum(ended[2][:2]), plain_index()
     size = sum(map(os.path.getsize, glob.glob(work + "/state/p2pdi/library-*/search.db*")))
     print(f"index of {len(texts)} texts: {100 * size / sum(map(os.path.getsize, texts)):.0f}% of their size,",
           f"{peak_kb / 1000:.0f} MB of memory, {seconds:.1f} s; that is {seconds / plain:.2f} times a plain FTS5",
-          f"index ({plain:.1f} s)")
-    if earlier := os.environ.get("EARLIER"):
-        before = run(os.path.abspath(earlier), "search", "protocol", *alone, "--state", work + "/earlier").seconds
-        print(f"  and {seconds / before:.2f} times as long as {earlier} takes ({before:.1f} s)")
+          f"index ({plain:.1f} s); the user waits {waited:.1f} s")
+    if earlier:
+        began = time.monotonic()
+        before = ask_earlier("protocol")
+        print(f"  beside {earlier}: {seconds / before:.2f} times the processor time,",
+              f"{waited / (time.monotonic() - began):.2f} times the wait")
+
+
+def ask_earlier(words):
+    return run(earlier, "search", *alone, "--state", work + "/earlier", "--", words).seconds
 
 
 def one_library():
     print("one library")
-    rg_times = []
+    rg_times, earlier_times = [], []
 
-    def ripgrep(query):
-        rg_times.append(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--", query.words.strip('"'),
-                            library).seconds)
+    def rivals(number, query):
+        if number % RG_EVERY == 0:
+            rg_times.append(run("rg", "-i", "-c", "-F", "--no-ignore", "-g", "rfc[0-9]*.txt", "--",
+                                query.words.strip('"'), library).seconds)
+            run(p2pdi, "--version")  # or the next program alone would find the processor's caches emptied
+        if earlier:
+            earlier_times.append(ask_earlier(query.words))
 
     for name in tables:
         rg_times.clear()
-        times = judge(name, alone, ripgrep)
+        earlier_times.clear()
+        times = judge(name, alone, rivals)
         rg = statistics.median(rg_times)
         median = statistics.median(times)
         print(f"    a query takes {1000 * median:.1f} ms (median), at worst {1000 * max(times):.0f} ms;",
               f"rg -i -c takes {rg / median:.1f} times as long ({1000 * rg:.0f} ms)")
+        if earlier:
+            print(f"    that median is {median / statistics.median(earlier_times):.2f} times that of {earlier}")
     judge_updates(alone)
     worst = max((run(p2pdi, "search", *alone, "-n", "100", "--", words[:256]).seconds, words) for words in HEAVY)
     print(f"  the worst of {len(HEAVY)} heavy queries takes {1000 * worst[0]:.0f} ms: {worst[1][:40]}...")
