@@ -17,6 +17,7 @@ static void try_words(struct slice bytes, struct search_query *q)
         if (*query_words(q, i) == '\0' || strpbrk(query_words(q, i), "\"*\n") != NULL)
             abort(); /* FTS5 would read it as syntax */
     struct search_query other = *q;
+    (void)query_unjoin(&other);
     (void)query_loosen(&other);
     if (other.series != RFC_SERIES_NONE)
         (void)query_name_rfcs(&other, (const uint32_t[]){7, 8}, 2);

@@ -66,6 +66,13 @@ what is dhcp option 43>8601#6
 wick_size>8601#7
 tls extension 77>8601#7
 udp port 4711>8601#8
+udp/4711>8601#8
+4711/tcp>8601#8
+dhcp option-43>8601#6
+550-5.7.98 out of oil>8601#4
+dsn=4.7.98,>8601#4
+(#5.7.98)>8601#4
+text/lantern; charset=utf-8; wick=long>8601#10
 glow record>8601#9
 dns type 321>8601#9
 text/lantern>8601#10

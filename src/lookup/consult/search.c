@@ -173,8 +173,12 @@ static void make_hits(const struct searching *s, struct search_results *out)
     }
     if (needs_peers)
         ask_for_hits(s, s->from->others, out->hits);
+    if (s->from->cards != NULL) /* or each statement locks the file */
+        cards_hold(s->from->cards, true);
     for (size_t i = 0; i < out->count; i++)
         add_card(s->from, r->lineage, &out->hits[i]);
+    if (s->from->cards != NULL)
+        cards_hold(s->from->cards, false);
     for (size_t i = 0; i < s->own_count; i++)
         locate(s, i, out);
     hit_updates_weigh(out, r);
@@ -290,7 +294,9 @@ enum di_err search_find(const struct search *from, const struct search_request *
         lineage_add_all(&s.lineage, own);
     if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
         lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
-    out->is_corrected = understand(&s) == RESPELT_LETTERS;
+    /* Not in query_parse: a released peer must find the same terms in the same words. */
+    out->is_corrected = query_unjoin(s.query);
+    out->is_corrected |= understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,
                                  .lineage = own != NULL && count == 1 ? own : &s.lineage,
                                  .only_current = request->only_current,

@@ -40,6 +40,24 @@ TEST(question_words_count_only_in_capitals_or_quotes)
         assert_read_as(cases[i][0], cases[i][1]);
 }
 
+TEST(only_what_a_log_has_joined_is_parted)
+{
+    static const char *const cases[][2] = {{"open 53/udp", "open 53 udp"},
+                                           {"status=503", "status 503"},
+                                           {"550-5.7.1 no", "550 5.7.1 no"},
+                                           {"text/html; charset=x", "text/html"},
+                                           {"HTTP/2 TCP/IP tcp-ao dns-01 dns64 2-port udp/", NULL},
+                                           {"\"udp/53\"", NULL},
+                                           {"rfc5321 #4.5.3", NULL},
+                                           {"TCP/IP; layers", NULL}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_query q;
+        assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
+        assert_int_equal(query_unjoin(&q), cases[i][1] != NULL);
+        assert_string_equal(q.typed, cases[i][cases[i][1] != NULL]);
+    }
+}
+
 TEST(rfcs_sections_and_series_are_named_as_for_read_and_info)
 {
     static const char *const cases[][2] = {

@@ -83,6 +83,11 @@ bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *l
 bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count);
 /* Puts these texts in place of the terms. A term whose text is NULL stays. */
 bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
+/*
+ * Parts what logs join: "udp/53", "53/udp", "status=503", "550-5.7.1", "#5.1.1". It drops the parameters
+ * behind "text/html;". false also if there is nothing of the kind.
+ */
+bool query_unjoin(struct search_query *q);
 /* Makes a term of each word: "audio/ogg" then also finds "ogg audio". false also if none has several. */
 bool query_loosen(struct search_query *q);
 

@@ -1,0 +1,55 @@
+/* Rewrites numbers and names from logs as one would type them. Pure. */
+#include "query_impl.h"
+
+#include "p2pdi/rfc/definitions.h"
+
+#include <string.h>
+
+#define DIGITS "0123456789"
+
+/* Does the text begin with a word such as "udp" or "status", for a kind that has numbers? */
+static bool begins_with_kind(const char *text)
+{
+    for (unsigned k = 0; k < RFC_KINDS; k++)
+        if ((rfc_kinds[k].max > 0 || k == RFC_KIND_MAIL) &&
+            rfc_kind_phrase(rfc_kinds[k].typed, text) > 0)
+            return true;
+    return false;
+}
+
+static bool begins_with_mail_status(const char *text)
+{
+    return strspn(text, "245") == 1 && text[1] == '.' && text_is_digit(text[2]) && text[3] == '.';
+}
+
+/* Does that sign join a number to the word for its kind, or a mail status code to its reply code? */
+static bool is_joint(const char *term, size_t at)
+{
+    const char *behind = term + at + 1;
+    if (strspn(term, DIGITS) == at)
+        return begins_with_mail_status(behind) || (term[at] == '/' && begins_with_kind(behind));
+    return text_is_digit(*behind) && *behind != '0' &&
+           begins_with_kind(term); /* "dns-01" is a name */
+}
+
+bool query_unjoin(struct search_query *q)
+{
+    char typed[sizeof q->typed];
+    memcpy(typed, q->typed, sizeof typed);
+    for (size_t i = 0; i < q->count && q->rfc_count == 0 && q->quoted == 0; i++) {
+        char *term = typed + q->terms[i].typed.from, *end = term + q->terms[i].typed.len;
+        char *word = term + strspn(term, "(["), *parameters = strchr(word, ';');
+        const size_t at = strcspn(word, "/=:-#(");
+        if (word + at + 1 >= end)
+            continue;
+        if (is_joint(word, at)) {
+            memset(term, ' ', (size_t)(word - term));
+            word[at] = ' ';
+        } else if (word[at] == '/' && parameters != NULL && parameters < end &&
+                   strchr(parameters, '=') != NULL) {
+            *parameters = '\0';
+            break;
+        }
+    }
+    return strcmp(typed, q->typed) != 0 && query_parse(slice_trim(slice_of(typed)), q) == DI_OK;
+}
