@@ -12,8 +12,9 @@
 
 #include "effort.h"
 
+#include "p2pdi/common/system/system.h"
+
 #include <assert.h>
-#include <malloc.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -384,7 +385,7 @@ static void sweep(void *arg)
             /* Else the heap would keep these many small blocks. */
             lock_release(&c->lock);
             effort_rest(&c->effort);
-            (void)malloc_trim(0);
+            system_trim_heap();
             lock_acquire(&c->lock);
         }
     }
