@@ -1,20 +1,38 @@
 #!/bin/bash
-# The version, the manual page and the completions are well-formed.
+# The version, the manual pages, the help and the completions are well-formed.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
 expect 0 version --version
 grep -qxE 'p2pdi [0-9]+\.[0-9]+\.[0-9]+(\+[0-9a-f]{7,}(-dirty)?)?' version.log || fail "version: $(<version.log)"
 
-"$P2PDI" man >p2pdi.1
-mandoc -T lint -W warning p2pdi.1 >lint.log || fail "mandoc: $(<lint.log)"
-mandoc -T utf8 p2pdi.1 | sed 's/.\x08//g' >page.log
-has page.log --downloads rfcquery 'EXIT STATUS'
-groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n p2pdi.1 >page.log 2>groff.log
-[[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
-# shellcheck disable=SC1111 # the page has these quotes
-has page.log "with ‘;’ between them" "is for ‘demo’ and ‘experiment’." \
-    'Renew the registration.' 'The program asks first if' 'The object has rfc, tried.'
+for page in '' batch events experiment; do
+    "$P2PDI" man $page >"page$page"
+    mandoc -T lint -W warning "page$page" >lint.log || fail "mandoc: $(<lint.log)"
+    groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n "page$page" >"page$page.log" 2>groff.log
+    [[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
+done
+has page.log --downloads 'EXIT STATUS' 'The program asks first if' 'p2pdi-batch(7)'
+has_not page.log rfcquery 'The object has' --machines
+has pageevents.log 'The object has rfc, tried.'
+# shellcheck disable=SC1111 # the pages have these quotes
+{
+    has pagebatch.log 'P2PDI-BATCH(7)' rfcquery "with ‘;’ between them" 'Renew the registration.'
+    has pageexperiment.log --machines "is for ‘demo’ and ‘experiment’."
+}
+mandoc -T utf8 page | sed -n '1,46{s/.\x08//g;p}' >two_screens.log
+has two_screens.log SEARCHING 'p2pdi search how' READING 'p2pdi 9110#8.3'
+
+# A command's help only names the shared options, and has the defaults of that command.
+expect 0 search help search
+has search.log --limit --trust 'p2pdi help options'
+has_not search.log SIGNER ./rfcs
+expect 0 get help get
+has get.log '(./rfcs)'
+expect 0 options help options
+has options.log '--trust SIGNER'
+has_not options.log --limit
+
 "$P2PDI" completion bash >bash.completion
 bash -n bash.completion
 # shellcheck source=/dev/null

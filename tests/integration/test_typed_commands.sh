@@ -73,6 +73,13 @@ expect 2 number 8609-8611
 has number.err '  try: p2pdi get 8609-8611'
 expect 2 'help' hlep
 has help.err '  try: p2pdi help'
+expect 2 words tcp keepalive
+has words.err '  try: p2pdi search tcp keepalive,'
+expect 2 quoted "what's" 'a;b' -q
+has quoted.err "p2pdi search 'what'\\''s' 'a;b',"
+expect 2 either serch cache
+has either.err '  try: p2pdi search'
+has_not either.err 'search serch'
 expect 2 option --josn
 has option.err '  try: p2pdi --help'
 expect 2 verb pquery

@@ -1,4 +1,5 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
+#include "complete.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/cli/commands.h"
@@ -26,7 +27,9 @@
 
 #define SYSTEM_CONFIG "/etc/p2pdi.conf"
 
-static enum cli_exit (*const run[])(struct where *w, struct events *e) = {
+typedef enum cli_exit command_fn(struct where *w, struct events *e);
+
+static command_fn *const functions[] = {
 #define X(ID, name, ...) [COMMAND_##ID] = cmd_##name,
     COMMAND_MAP(X)
 #undef X
@@ -96,7 +99,8 @@ static void print_settings(struct buf *out, const struct options *o)
     buf_fini(&raw);
 }
 
-static enum cli_exit run_loaded(const struct options *o, const char *user_file, struct events *e)
+static enum cli_exit run_loaded(command_fn *run, const struct options *o, const char *user_file,
+                                struct events *e)
 {
     const struct needs *needs = needs_of(o->command);
     enum cli_exit code = membership_begin(needs, o, e);
@@ -109,15 +113,15 @@ static enum cli_exit run_loaded(const struct options *o, const char *user_file, 
             o); /* before, since a peer may never end; and after, for a new library or key */
         code = signals_exit_or(vouched_begin(&w, e));
         if (code == CLI_EXIT_OK)
-            code = run[o->command](&w, e);
+            code = run(&w, e);
         places_note(o);
     }
     net_keys_close();
     return code;
 }
 
-static enum cli_exit run_command(struct events *e, enum command c, int argc, char **argv,
-                                 struct buf *text)
+static enum cli_exit run_command(struct events *e, enum command c, command_fn *run, int argc,
+                                 char **argv, struct buf *text)
 {
     struct options o;
     struct problem p = {0};
@@ -143,17 +147,44 @@ static enum cli_exit run_command(struct events *e, enum command c, int argc, cha
                          options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET
                          : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
                                                          : EVENTS_NORMAL);
-        code = run_loaded(&o, user_file, e);
+        code = run_loaded(run, &o, user_file, e);
     }
     options_fini(&o);
     return code;
 }
 
-/* Shows the command line that a wrong word was probably meant for. */
-static enum cli_exit fail_unknown(struct events *e, const char *word)
+/* COMMAND_COUNT: there is none of that name. */
+static enum command find_command(const char *word)
 {
+    enum command c = 0;
+
+    while (c < COMMAND_COUNT && strcasecmp(word, command_info(c)->name) != 0)
+        c++;
+    return strcasecmp(word, "sync") == 0 ? COMMAND_MIRROR : c;
+}
+
+/* Behind argv[0] stand the words up to the cursor. Their options choose the library. */
+static enum cli_exit run_tab(struct events *e, int argc, char **argv, struct buf *text)
+{
+    const enum command c = find_command(argv[1]);
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (c == COMMAND_COUNT)
+        code = run_command(e, COMMAND_READ, complete_place, argc, argv, text);
+    else if (needs_of(c)->library == LIBRARY_READ)
+        code = run_command(e, c, complete_place, argc - 1, argv + 1, text);
+    buf_clear(text); /* what a --help among them has printed */
+    return code;
+}
+
+/* Shows the command line that a wrong word was probably meant for. words: up to a NULL. */
+static enum cli_exit fail_unknown(struct events *e, char *const *words)
+{
+    const char *word = words[0];
+    const bool has_more = words[1] != NULL && words[1][0] != '-';
     const char *names[COMMAND_COUNT + 1] = {[COMMAND_COUNT] = "help"};
     char get[64], hint[80] = "p2pdi --help";
+    struct problem p;
 
     for (enum option_id i = 0; i < OPTION_COUNT && word[0] == '-'; i++)
         if (strcmp(word + strspn(word, "-"), option_info(i)->name) == 0)
@@ -166,13 +197,19 @@ static enum cli_exit fail_unknown(struct events *e, const char *word)
         names[c] = command_info(c)->name;
     const char *nearest = nearest_word(slice_of(word), names, COMMAND_COUNT + 1);
     snprintf(get, sizeof(get), "get %.50s", word);
-    if (batch_is_script(slice_of(word)))
-        snprintf(hint, sizeof(hint), "p2pdi peer -c '%.50s'", word);
-    else if (nearest != NULL || batch_is_script(slice_of(get)))
-        snprintf(hint, sizeof(hint), "p2pdi %s", nearest != NULL ? nearest : get);
+    problem_set(&p, "", "there is no such command", "%.80s", word);
+    /* "tcp keepalive" is no typing error for `mcp`, which takes no words. */
+    if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
+        command_info(find_command(nearest))->most == 0)
+        nearest = NULL;
+    if (!has_more && batch_is_script(slice_of(word)))
+        problem_hint(&p, "p2pdi peer -c '%.50s'", word);
+    else if (nearest == NULL && batch_is_script(slice_of(get)))
+        problem_hint(&p, "p2pdi %s", get);
     else
-        snprintf(hint, sizeof(hint), "p2pdi --help, or p2pdi search WORDS");
-    return events_fail(e, CLI_EXIT_USAGE, hint, "there is no such command", "%.80s", word);
+        option_hint_search(words, nearest, &p);
+    events_problem(e, &p);
+    return CLI_EXIT_USAGE;
 }
 
 /* Runs a command, or one of the words that only print something. */
@@ -180,14 +217,14 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
 {
     const char *word = argc > 1 ? argv[1] : "", *next = argc > 2 ? argv[2] : "";
     const char *name = word + strspn(word, "-");
+    const enum command c = find_command(word);
 
-    if (strcasecmp(word, "sync") == 0)
-        word = command_info(COMMAND_MIRROR)->name;
-    for (enum command c = 0; c < COMMAND_COUNT; c++)
-        if (strcasecmp(word, command_info(c)->name) == 0)
-            return run_command(e, c, argc - 1, argv + 1, text);
+    if (c != COMMAND_COUNT)
+        return run_command(e, c, functions[c], argc - 1, argv + 1, text);
+    if (argc > 3 && strcmp(word, "completion") == 0 && strcmp(next, "places") == 0)
+        return run_tab(e, argc - 2, argv + 2, text);
     if (argc < 2 ? cmd_read_has_terminal(e) : cmd_read_takes(argc - 1, argv + 1))
-        return run_command(e, COMMAND_READ, argc, argv, text);
+        return run_command(e, COMMAND_READ, cmd_read, argc, argv, text);
     if (argc < 2)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "a command is missing");
     if (strcasecmp(name, "help") == 0 || strcmp(word, "-h") == 0)
@@ -195,11 +232,13 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     else if (strcasecmp(name, "version") == 0 || strcmp(word, "-V") == 0)
         print_version(text);
     else if (strcasecmp(word, "man") == 0)
-        help_man(text);
+        help_man(text, next);
     else if (strcasecmp(word, "batch") == 0 && strcmp(next, "--help") == 0)
         help_batch(text); /* from `p2pdi help batch` */
+    else if (strcasecmp(word, "options") == 0 && strcmp(next, "--help") == 0)
+        help_shared_options(text);
     else if (strcasecmp(word, "completion") != 0)
-        return fail_unknown(e, word);
+        return fail_unknown(e, argv + 1);
     else if (argc != 3 || !help_completion(text, next))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi completion bash",
                            "it needs one of bash, zsh, fish", "completion");

@@ -29,8 +29,44 @@ static bool is_file(enum option_kind k)
            k == KIND_GLOBS;
 }
 
-#define KEY_WORDS "new add show drop"
-#define GET_WORDS "all missing from serial" /* what `get` takes besides numbers */
+/* What a command takes besides options. Places in RFCs come from the program (cli/complete.h). */
+static const char *const argument_words[COMMAND_COUNT] = {
+    [COMMAND_GET] = "all missing from serial", [COMMAND_KEY] = "new add show drop"};
+
+static bool takes_files(enum command c)
+{
+    return ((ON(PEER) | ON(CHECK) | ON(READ) | ON(INFO) | ON(DIFF)) >> c & 1U) != 0;
+}
+
+#define PLACE_PATTERN "^([Rr][Ff][Cc])?[0-9]"
+
+/*
+ * Readline inserts whatever it is given. So an error in JSON is left out, and titles stay only while it
+ * lists: COMP_TYPE is '?' then.
+ */
+static const char bash_places[] =
+    "    if [[ ${cur#[\\'\\\"]} =~ " PLACE_PATTERN " ]]; then\n"
+    "        local word title line=()\n"
+    "        for word in \"${COMP_WORDS[@]:1:COMP_CWORD}\"; do\n"
+    "            [[ $word == = ]] || line+=(\"${word//[\\\\\\'\\\"]/}\")\n        done\n"
+    "        while read -r word title; do\n"
+    "            [[ $word == '{'* ]] || COMPREPLY+=(\"$word  ${title:0:60}\")\n"
+    "        done < <(\"${COMP_WORDS[0]}\" completion places \"${line[@]}\" 2>/dev/null)\n"
+    "        [[ ${COMP_TYPE-} == 63 ]] || COMPREPLY=(\"${COMPREPLY[@]%% *}\")\n"
+    "        ((${#COMPREPLY[@]})) && { compopt -o nosort 2>/dev/null; return 0; }\n    fi\n";
+
+static const char zsh_places[] = "if [[ $PREFIX == ([Rr][Ff][Cc]|)[0-9]* ]]; then\n"
+                                 "  local -a places=(${(f)\"$(${(Q)words[1]} completion places \\\n"
+                                 "    ${(Q)words[2,CURRENT-1]} ${(Q)PREFIX} 2>/dev/null)\"})\n"
+                                 "  places=(${places/$'\\t'/:})\n"
+                                 "  _describe -V place places && return\nfi\n";
+
+static const char fish_places[] =
+    "function __p2pdi_places\n"
+    "    set -l line (commandline -opc) (commandline -ct | string unescape)\n"
+    "    string match -qr '" PLACE_PATTERN "' -- $line[-1]\n"
+    "    and $line[1] completion places $line[2..-1] 2>/dev/null\nend\n"
+    "complete -c p2pdi -f -k -a '(__p2pdi_places)'\n";
 
 /*
  * Names of files and directories are left to readline, since it knows "~", quotes and names with
@@ -42,8 +78,9 @@ static void complete_bash(struct buf *out)
                         "    local cur=${COMP_WORDS[COMP_CWORD]} words=''\n"
                         "    local -i at=COMP_CWORD-1\n    COMPREPLY=()\n"
                         "    [[ $cur == = ]] && cur='' at+=1\n"
-                        "    [[ ${COMP_WORDS[at]} == = ]] && at+=-1\n"
-                        "    if ((COMP_CWORD == 1)); then\n        words='");
+                        "    [[ ${COMP_WORDS[at]} == = ]] && at+=-1\n");
+    buf_append_str(out, bash_places);
+    buf_append_str(out, "    if ((COMP_CWORD == 1)); then\n        words='");
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         buf_printf(out, "%s ", command_info(c)->name);
     buf_append_str(out,
@@ -68,11 +105,9 @@ static void complete_bash(struct buf *out)
         for (enum option_id i = 0; i < OPTION_COUNT; i++)
             if (option_applies(i, c))
                 buf_printf(out, "--%s ", option_info(i)->name);
-        if (c == COMMAND_GET)
-            buf_append_str(out, GET_WORDS);
-        if (c == COMMAND_KEY)
-            buf_append_str(out, KEY_WORDS);
-        buf_append_str(out, c == COMMAND_PEER ? "'; compopt -o default ;;\n" : "' ;;\n");
+        if (argument_words[c] != NULL)
+            buf_append_str(out, argument_words[c]);
+        buf_append_str(out, takes_files(c) ? "'; compopt -o default ;;\n" : "' ;;\n");
     }
     buf_append_str(out, "    esac\n    COMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n}\n"
                         "complete -F _p2pdi p2pdi\n");
@@ -80,7 +115,7 @@ static void complete_bash(struct buf *out)
 
 static void complete_zsh(struct buf *out)
 {
-    buf_append_str(out, "#compdef p2pdi\n_p2pdi()\n{\nlocal -a commands\ncommands=(\n");
+    buf_printf(out, "#compdef p2pdi\n_p2pdi()\n{\n%slocal -a commands\ncommands=(\n", zsh_places);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "  '%s:", command_info(c)->name);
         cli_append_quoted(out, command_info(c)->summary, ":");
@@ -113,12 +148,10 @@ static void complete_zsh(struct buf *out)
             }
             buf_append_char(out, '\'');
         }
-        if (c == COMMAND_GET)
-            buf_append_str(out, " \\\n  '*:word:(" GET_WORDS ")'");
-        else if (c == COMMAND_KEY)
-            buf_append_str(out, " \\\n  '1:what:(" KEY_WORDS ")'");
-        else if (c == COMMAND_PEER)
-            buf_append_str(out, " \\\n  '1:file:_files'");
+        if (argument_words[c] != NULL)
+            buf_printf(out, " \\\n  '*:word:(%s)'", argument_words[c]);
+        else if (takes_files(c))
+            buf_append_str(out, " \\\n  '*:file:_files'");
         buf_append_str(out, " ;;\n");
     }
     /* The file is either found in $fpath, or read by `source`. */
@@ -128,12 +161,18 @@ static void complete_zsh(struct buf *out)
 
 static void complete_fish(struct buf *out)
 {
-    buf_append_str(out, "# fish completion for p2pdi\ncomplete -c p2pdi -f\n");
+    buf_printf(out, "# fish completion for p2pdi\n%s", fish_places);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "complete -c p2pdi -n __fish_use_subcommand -a %s -d '",
                    command_info(c)->name);
         cli_append_quoted(out, command_info(c)->summary, "");
         buf_append_str(out, "'\n");
+        if (argument_words[c] != NULL)
+            buf_printf(out, "complete -c p2pdi -n '__fish_seen_subcommand_from %s' -a '%s'\n",
+                       command_info(c)->name, argument_words[c]);
+        else if (takes_files(c))
+            buf_printf(out, "complete -c p2pdi -n '__fish_seen_subcommand_from %s' -F\n",
+                       command_info(c)->name);
     }
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
@@ -156,10 +195,6 @@ static void complete_fish(struct buf *out)
         cli_append_quoted(out, o->help, "");
         buf_append_str(out, "'\n");
     }
-    buf_append_str(out,
-                   "complete -c p2pdi -n '__fish_seen_subcommand_from get' -a '" GET_WORDS "'\n"
-                   "complete -c p2pdi -n '__fish_seen_subcommand_from key' -a '" KEY_WORDS "'\n"
-                   "complete -c p2pdi -n '__fish_seen_subcommand_from peer' -F\n");
 }
 
 bool help_completion(struct buf *out, const char *shell)

@@ -9,14 +9,9 @@
 #include <unistd.h>
 
 #define COLUMN BATCH_HELP_COLUMN /* where explanations start */
-#define HALF 39                  /* of a line */
+#define LINE_MOST 79
 
-static void explain(struct buf *out, const char *left, const char *right)
-{
-    buf_printf(out, "  %-*s%s\n", COLUMN - 2, left, right);
-}
-
-/* The groups of commands, with daily use first. Each ends where another begins in COMMAND_MAP. */
+/* The groups of commands, with daily use first. Each ends where the next begins in COMMAND_MAP. */
 static const struct task {
     enum command first;
     const char *name;
@@ -34,11 +29,8 @@ static const struct task {
 
 static void explain_task(struct buf *out, const struct task *t)
 {
-    enum command end = COMMAND_COUNT;
+    const enum command end = t + 1 < tasks + TASK_COUNT ? t[1].first : COMMAND_COUNT;
 
-    for (size_t i = 0; i < TASK_COUNT; i++)
-        if (tasks[i].first > t->first && tasks[i].first < end)
-            end = tasks[i].first;
     buf_printf(out, "%-15s", t->name);
     for (enum command c = t->first; c < end; c++) {
         const struct command_info *info = command_info(c);
@@ -54,14 +46,15 @@ static void explain_task(struct buf *out, const struct task *t)
 
 void help_program(struct buf *out)
 {
-    buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-                        "An RFC library that the computers of a team share with each other.\n");
+    buf_append_str(out,
+                   "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
+                   "An offline RFC library: from a question to the sentence that answers it.\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
     buf_append_str(
         out, "Examples:\n"
              "  p2pdi 9110#8.3           Reads that section. `p2pdi` alone opens the library.\n"
-             "  p2pdi help get           Lists its options; `help batch` the batch language.\n");
+             "  p2pdi help search        Lists its options. `man p2pdi` tells more.\n");
 }
 
 void help_batch(struct buf *out)
@@ -74,76 +67,97 @@ void help_batch(struct buf *out)
                         "  p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'\n");
 }
 
-#define PART_SIZE 80
+#define ON_LOOK_UP (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
 
-/* "-q, --quiet" and what it does, with its default. */
-static void format_option(const struct option_info *o, char left[PART_SIZE], char right[PART_SIZE])
+/* What a command does without an option, if that is more than a value. The first row that fits counts. */
+static const struct {
+    enum option_id id;
+    unsigned commands;
+    const char *text;
+} defaults[] = {
+    {OPT_SHARE, ON_LOOK_UP, "the one that `p2pdi status` names"},
+    {OPT_SHARE, ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY), "./rfcs, else the remembered one"},
+    {OPT_RS, ON(STATUS), "your peer's"},
+    {OPT_RS, ON_LOOK_UP, "your peer's, else one here or nearby"},
+    {OPT_RS, ON_ALL, "127.0.0.1:65423, else one nearby"},
+    {OPT_LISTEN, ON(RS), ":65423"},
+    {OPT_LISTEN, ON(PEER) | ON(MIRROR), "its last port, else a free one"},
+    {OPT_LISTEN, ON_ALL, "a free port"},
+    {OPT_LIMIT, ON_ALL, "a screenful; in a pipe 10"},
+    {OPT_PRECOMPRESS, ON(PEER), "yes"},
+    {OPT_FILES, ON(DEMO), "100"},
+    {OPT_FILES, ON_ALL, "10 from each other"},
+};
+
+static const char *default_of(enum option_id id, enum command c)
 {
-    char letter[8] = "";
-    bool show = o->value != NULL && o->deflt != NULL;
+    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++)
+        if (defaults[i].id == id && (defaults[i].commands >> c & 1U) != 0)
+            return defaults[i].text;
+    return option_info(id)->value != NULL ? option_info(id)->deflt : NULL;
+}
+
+/* "-q, --quiet" and what it does. deflt may be NULL. */
+static void explain_option(struct buf *out, const struct option_info *o, const char *deflt)
+{
+    char letter[8] = "", left[LINE_MOST];
 
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
-    snprintf(left, PART_SIZE, "%s--%s%s%s", letter, o->name,
+    snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name,
              o->value == NULL || strncmp(o->value, "[=", 2) == 0 ? "" : " ",
              o->value == NULL ? "" : o->value);
-    snprintf(right, PART_SIZE, "%s%s%s%s", o->help, show ? " (" : "", show ? o->deflt : "",
-             show ? ")" : "");
+    buf_printf(out, "  %-*s%s", COLUMN - 2, left, o->help);
+    if (deflt != NULL)
+        buf_printf(out, " (%s)", deflt);
+    buf_append_char(out, '\n');
 }
 
-static void explain_option(struct buf *out, enum option_id id)
-{
-    char left[PART_SIZE], right[PART_SIZE];
-
-    if (id == OPTION_COUNT)
-        return;
-    format_option(option_info(id), left, right);
-    explain(out, left, right);
-}
-
-static bool may_share_line(enum option_kind kind)
-{
-    return kind == KIND_PORT || kind == KIND_FLAG || kind == KIND_RATE || kind == KIND_THREADS ||
-           kind == KIND_KEY || kind == KIND_SIGNERS || kind == KIND_WEB || kind == KIND_COMPRESS;
-}
-
-enum option_group { GROUP_OWN, GROUP_LIBRARY, GROUP_SHARED, GROUPS };
+/* In the order of a command's help. */
+enum option_group { GROUP_OWN, GROUP_WHERE, GROUP_RELATED, GROUP_SHARED };
+#define SHARED_BY 10 /* commands, or more */
 
 static enum option_group group_of(enum option_id id)
 {
     size_t commands = 0;
 
+    if (id == OPT_SHARE || id == OPT_RS)
+        return GROUP_WHERE;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         commands += option_applies(id, c);
     if (commands == 1)
         return GROUP_OWN;
-    return id == OPT_SHARE ? GROUP_LIBRARY : GROUP_SHARED;
+    return commands < SHARED_BY ? GROUP_RELATED : GROUP_SHARED;
 }
 
-/* Two options share a line if they are short, so that the help fits a screen. */
-static void explain_options(struct buf *out, enum command c, enum option_group group)
+static void name_shared_options(struct buf *out, enum command c)
 {
-    enum option_id waits = OPTION_COUNT; /* a short one, for another */
-    char left[PART_SIZE], right[PART_SIZE], first[HALF], second[HALF];
+    size_t line = out->len;
 
+    buf_append_str(out, "Also (`p2pdi help options`):");
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
-        enum option_kind kind = option_info(i)->kind;
-        if (!option_applies(i, c) || group_of(i) != group)
+        const struct option_info *o = option_info(i);
+
+        if (!option_applies(i, c) || group_of(i) != GROUP_SHARED)
             continue;
-        format_option(option_info(i), left, right);
-        if (!may_share_line(kind) || snprintf(second, HALF, "%s  %s", left, right) >= HALF) {
-            explain_option(out, waits);
-            explain(out, left, right);
-            waits = OPTION_COUNT;
-        } else if (waits == OPTION_COUNT) {
-            memcpy(first, second, HALF);
-            waits = i;
-        } else {
-            buf_printf(out, "  %-*s%s\n", HALF, first, second);
-            waits = OPTION_COUNT;
+        if (out->len - line + strlen(" --") + strlen(o->name) > LINE_MOST) {
+            line = out->len + 1;
+            buf_append_str(out, "\n ");
         }
+        if (o->letter != 0)
+            buf_printf(out, " -%c", o->letter);
+        else
+            buf_printf(out, " --%s", o->name);
     }
-    explain_option(out, waits);
+    buf_append_char(out, '\n');
+}
+
+void help_shared_options(struct buf *out)
+{
+    buf_append_str(out, "Many commands share these options. =no undoes one that takes no value.\n");
+    for (enum option_id i = 0; i < OPTION_COUNT; i++)
+        if (group_of(i) == GROUP_SHARED)
+            explain_option(out, option_info(i), NULL);
 }
 
 void help_command(struct buf *out, enum command c)
@@ -155,8 +169,11 @@ void help_command(struct buf *out, enum command c)
     if (c == COMMAND_CHECK)
         buf_append_str(
             out, "To accept one, write \"p2pdi: ignore\" in its line or in the line above.\n");
-    for (enum option_group group = 0; group < GROUPS; group++)
-        explain_options(out, c, group);
+    for (enum option_group group = 0; group < GROUP_SHARED; group++)
+        for (enum option_id i = 0; i < OPTION_COUNT; i++)
+            if (option_applies(i, c) && group_of(i) == group)
+                explain_option(out, option_info(i), default_of(i, c));
+    name_shared_options(out, c);
     buf_printf(out, "Examples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 

@@ -1,4 +1,4 @@
-/* The manual page p2pdi(1) in mdoc, written as plain text and made from tables. Main thread. */
+/* The manual pages in mdoc, written as plain text and made from tables. Main thread. */
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/help/help.h"
@@ -63,7 +63,14 @@ static const char *literal(struct buf *out, const char *c)
     return *c == ' ' ? c + 1 : c;
 }
 
-/* Appends running text. A newline in it begins a paragraph. */
+static void example(struct buf *out, struct slice line)
+{
+    buf_append_str(out, ".Dl ");
+    quoted(out, line);
+    buf_append_char(out, '\n');
+}
+
+/* Appends running text. A newline in it begins a paragraph, and a tab a line of an example. */
 static void prose(struct buf *out, const char *c)
 {
     size_t column = 0;
@@ -71,8 +78,14 @@ static void prose(struct buf *out, const char *c)
     while (*c != '\0') {
         bool ends = *c == ' ' &&
                     (column == 0 || c[-1] == '.' || column + 1 + strcspn(c + 1, " ") > LINE_MOST);
-        if (ends || *c == '`' || *c == '\n')
+        if (ends || *c == '`' || *c == '\n' || *c == '\t')
             end_line(out, &column);
+        if (*c == '\t') {
+            const struct slice line = {c + 1, strcspn(c + 1, "\t\n")};
+            example(out, line);
+            c = line.p + line.n;
+            continue;
+        }
         if (*c == '`') {
             c = literal(out, c + 1);
             continue;
@@ -110,11 +123,19 @@ static void item(struct buf *out, const char *macro, const char *name, const cha
     buf_append_char(out, '\n');
 }
 
-static void commands(struct buf *out)
+/* The commands of the experiment, and the options that only they take, have their own page. */
+static void commands_of(struct buf *out, bool of_lab)
 {
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
-        item(out, "Nm Cm", command_info(i)->name, command_info(i)->arguments);
+        if (((ON_LAB >> i & 1U) != 0) != of_lab)
+            continue;
+        item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments);
         prose(out, command_info(i)->summary);
+        for (size_t j = 0; j < 2; j++) {
+            buf_append_str(out, j == 0 ? ".Pp\n" : "");
+            prose(out, manual_examples[i][j]);
+            example(out, slice_of(command_info(i)->examples[j]));
+        }
     }
 }
 
@@ -141,27 +162,43 @@ static void takers(struct buf *text, enum option_id id)
     }
 }
 
-static void options(struct buf *out)
+static void options_of(struct buf *out, bool of_lab)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
         char macro[16] = "Fl", name[32];
         struct buf text;
 
+        if (((o->commands & ~ON_LAB) == 0) != of_lab)
+            continue;
         if (o->letter != 0)
             snprintf(macro, sizeof(macro), "Fl %c , Fl", o->letter);
         snprintf(name, sizeof(name), "-%s", o->name);
         item(out, macro, name, o->value == NULL ? "" : o->value);
         prose(out, manual_options[i]);
         buf_init(&text, SENTENCES_MAX);
-        if (o->value != NULL && o->deflt != NULL)
-            buf_printf(&text, "The default is `%s`. ", o->deflt);
         takers(&text, i);
         buf_append_char(&text, '\0');
         if (buf_status(&text) == DI_OK)
             prose(out, buf_bytes(&text));
         buf_fini(&text);
     }
+}
+
+static void commands(struct buf *out)
+{
+    commands_of(out, false);
+}
+
+static void options(struct buf *out)
+{
+    options_of(out, false);
+}
+
+static void lab(struct buf *out)
+{
+    commands_of(out, true);
+    options_of(out, true);
 }
 
 static void batch(struct buf *out)
@@ -223,53 +260,102 @@ static void exits(struct buf *out)
 #undef X
 }
 
-static void examples(struct buf *out)
-{
-    for (enum command i = 0; i < COMMAND_COUNT; i++) {
-        for (size_t j = 0; j < 2; j++) {
-            buf_append_str(out, i > 0 || j > 0 ? ".Pp\n" : "");
-            prose(out, manual_examples[i][j]);
-            buf_append_str(out, ".Dl ");
-            quoted(out, slice_of(command_info(i)->examples[j]));
-            buf_append_char(out, '\n');
-        }
-    }
-}
-
-/* ---- the page -------------------------------------------------------------------------------- */
+/* ---- the pages ------------------------------------------------------------------------------- */
 
 /* A section: running text, with literal text in backquotes, then a list. */
-static const struct {
+struct section {
     const char *name, *text;
     void (*items)(struct buf *out);  /* of a list behind the text; NULL: there is none */
     void (*behind)(struct buf *out); /* what else stands there */
-} sections[] = {
+};
+
+static const struct section sections[] = {
     {"DESCRIPTION",
-     "p2pdi keeps a library of RFCs that the computers of a team share, with or without internet. "
-     "It searches the texts, and shows them in a terminal or a browser. A registration server "
-     "knows which peers are active. Each peer serves what it has, and downloads from all others "
-     "at once.\n"
-     "`p2pdi 9110`, `p2pdi 9110#8.3` and `p2pdi bcp14` are short for `p2pdi read`. On a terminal, "
-     "`p2pdi` alone opens the library: a list of its RFCs, the search and the reader. It runs no "
-     "peer and opens no port. DASHBOARDS lists the keys.\n"
-     "`p2pdi help COMMAND` prints the options of a command, `p2pdi man` prints this page, and "
-     "`p2pdi completion SHELL` prints completions for bash, zsh or fish. The other commands are:",
+     "p2pdi is an offline RFC library. It takes you from a question to the sentence that answers "
+     "it, and knows which RFC is in force. A team can share one library. Fill it once, then ask in "
+     "any directory:\n"
+     "\tp2pdi update --share ~/rfcs"
+     "\tp2pdi search how long can a line in an email be"
+     "\tp2pdi 5322#2.1.1",
+     NULL, NULL},
+    {"SEARCHING",
+     "`p2pdi search` prints the sections that answer best. Any word may be missing, unless it is "
+     "in double quotes. Nothing is a syntax error. Obsolete RFCs rank lower and are marked.\n"
+     "\tp2pdi search '\"must not\" cach*'   # a phrase; a word's beginning"
+     "\tp2pdi search rfc 5280 key usage   # only in that RFC"
+     "\tp2pdi search 550 5.7.1            # where a code is defined"
+     "\tp2pdi ls 'http*' --since 2022     # only in titles",
+     NULL, NULL},
+    {"READING",
+     "\tp2pdi                   # the library, with a search line"
+     "\tp2pdi 9110#8.3          # a section, with its errata"
+     "\tp2pdi open 9110#8.3     # the same in the browser"
+     "\tp2pdi info 2616         # is it in force?"
+     "\tp2pdi diff 7231#6.5.1   # what changed in the section in force\n"
+     "The reader has the keys of less(1). `t` shows the contents, Tab and Enter follow a link, and "
+     "`?` lists all keys. In bash, zsh and fish, Tab completes the numbers and sections of this "
+     "machine's RFCs.",
+     NULL, NULL},
+    {"COMMANDS",
+     "`p2pdi help COMMAND` prints the options of a command, `p2pdi man` this page, and `p2pdi "
+     "completion SHELL` the completions for bash, zsh or fish. `demo` and `experiment` are in "
+     "p2pdi-experiment(7).",
      commands, NULL},
-    {"OPTIONS", "", options, NULL},
-    {"VALUES",
-     "An address is `HOST`, `HOST:PORT`, `:PORT` or `PORT`. An IPv6 address stands in brackets if "
-     "a port follows. A link-local one ends with the interface that leads there: `fe80::1%eth0`. "
-     "Without a host, `--rs` means this machine, and `--listen` all its addresses, as `*:PORT` "
-     "does. An address may be copied from a browser: `http://HOST:PORT/`. `127.0.0.010` is "
-     "refused, since it may mean octal.\n"
-     "A rate is in bytes a second: `500k`, `2.5m`, `2MB` or `2MB/s`. k, m and g are powers of "
-     "1000; Ki, Mi and Gi are powers of 1024. A rate in bits is `16Mbit` or `16Mbps`. People mean "
-     "either by `2mb`, so it is refused.\n"
-     "The name of a directory or file may begin with `~/` or `~USER/`, also where no shell "
-     "replaces that.\n"
-     "An option without a value is undone by `=no`: `--quiet=no`. Yes, on, true and 1 mean the "
-     "same, and so do no, off, false and 0. Capital letters make no difference.\n"
-     "`get -` reads numbers and ranges from standard input. There `#` starts a comment.",
+    {"THE LIBRARY",
+     "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
+     "that is gone. A command that only reads takes the first of these: `--share`, the library of "
+     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. What "
+     "`./rfcs` lacks, it takes from the remembered one.\n"
+     "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
+     "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one "
+     "library. `p2pdi status` tells which library counts.\n"
+     "The search index is in the state directory, and takes a third of the size of the texts. A "
+     "peer keeps it up to date; without one, `update` and the look-ups do. "
+     "If a library is not found any more, its search index is removed from the state directory "
+     "after 90 days without use. Until then `status` and `doctor` name it.",
+     NULL, NULL},
+    {"UPDATING",
+     "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
+     "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets "
+     "`rfc-index.txt` and the missing texts from that site, through the proxy in `https_proxy`. "
+     "These addresses were looked up, but not tried: the tests have no way to the Internet. With "
+     "`--from` it contacts only that source: a directory, an address for `rsync`, or an "
+     "`https://` site that is laid out like the RFC Editor's.\n"
+     "If something is lacking at its end, it names that and ends with 1. A file that it replaces "
+     "moves to `.p2pdi/replaced` in the library. A peer may run meanwhile.",
+     NULL, NULL},
+    {"A TEAM",
+     "A registration server knows which peers are active. Each peer serves its library, and "
+     "downloads from all others at once.\n"
+     "A look-up asks the peers for the RFCs that this machine lacks. It checks their texts, and "
+     "does not store them; `get` does. Your search words go only to the peers of a server that "
+     "runs here, has your key, or that you have named or agreed to.",
+     NULL, NULL},
+    {"IN A BROWSER",
+     "The address of a peer is a web site: `/` has a search box and lists, `/read/9110` is that "
+     "RFC with its status, errata and links, and `/rfc/` lists the files. A peer also shows what "
+     "only other peers hold, without storing it.\n"
+     "The address of the server shows the peers. Its `/library` leads to the peer with the most "
+     "documents, and is the address to bookmark. `--web` says who gets pages.",
+     NULL, NULL},
+    {"SHARED FILES",
+     "A peer offers only the RFCs in its library and the directories below, such as `rfc8609.txt` "
+     "or `RFC 8609.pdf`. A name like `8609.txt` counts only if the heading or your `rfc-index.txt` "
+     "confirms it. `p2pdi library` lists the other files, each with the reason. LIBRARY.md has the "
+     "rules.\n"
+     "Every `mirror` and `get all` also takes the newest `rfc-index.txt` and `errata.json`. "
+     "Without `--trust`, any peer can forge both, and so the titles and errata that you see.",
+     NULL, NULL},
+    {"MIRRORS AND EDITIONS",
+     "`p2pdi mirror`, or `p2pdi sync`, gets every RFC that others have and goes on getting new "
+     "ones. It waits for its server, and leaves out the generated samples from 90001 on. `mirror "
+     "= yes` in a configuration file makes a peer without commands a mirror. A peer takes the "
+     "port that it had last time, if that is free.\n"
+     "If the holders of an RFC differ, a copy that is cut off or has CRLF line ends loses. Among "
+     "the rest the one with the most holders wins, with a warning. MIRROR.md has the limits.\n"
+     "`get` and `mirror` replace a copy in the library that is cut off or has CRLF. If it merely "
+     "differs, they say so. `p2pdi verify` reads all files again and lists what differs or is "
+     "missing. `--repair` takes the others' edition. Replaced files are kept in `.p2pdi/replaced`.",
      NULL, NULL},
     {"A NETWORK WITH A KEY",
      "Without a key anybody can join, and nothing is encrypted. `p2pdi key new` makes a key, and "
@@ -304,21 +390,23 @@ static const struct {
      "and the source's newer list; so the signer updates with `--trust none`. `experiment` and "
      "`demo` trust nobody.",
      NULL, NULL},
-    {"BATCH LANGUAGE",
-     "Commands stand one a line, or several with `;` between them. `#` starts a comment. A "
-     "command that fails ends the script with its exit code, unless `-` stands before it. A "
-     "`wait` that times out fails with 1.\n"
-     "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and "
-     "`cancel` also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` "
-     "it is a comment, and the peer says so. `sync` takes yes and no as options do.\n"
-     "Give the commands with `-c`, or in a file: `p2pdi peer FILE` or `--batch FILE`. `--batch` "
-     "alone reads standard input, and runs each line as soon as it has arrived. If you type the "
-     "commands at a terminal, a failure does not end them. A file may have the encoding and the "
-     "line ends of any system.\n"
-     "A peer without commands is a daemon if it has no terminal or runs in the background. It "
-     "does not read standard input. It registers, unless `--manual` is given, and serves until a "
-     "signal comes.",
-     batch, NULL},
+    {"OPTIONS", "", options, NULL},
+    {"VALUES",
+     "An address is `HOST`, `HOST:PORT`, `:PORT` or `PORT`. An IPv6 address stands in brackets if "
+     "a port follows. A link-local one ends with the interface that leads there: `fe80::1%eth0`. "
+     "Without a host, `--rs` means this machine, and `--listen` all its addresses, as `*:PORT` "
+     "does. An address may be copied from a browser: `http://HOST:PORT/`. `127.0.0.010` is "
+     "refused, since it may mean octal.\n"
+     "A rate is in bytes a second: `500k`, `2.5m`, `2MB` or `2MB/s`. k, m and g are powers of "
+     "1000; Ki, Mi and Gi are powers of 1024. A rate in bits is `16Mbit` or `16Mbps`. People mean "
+     "either by `2mb`, so it is refused.\n"
+     "The name of a directory or file may begin with `~/` or `~USER/`, also where no shell "
+     "replaces that.\n"
+     "An option without a value is undone by `=no`: `--quiet=no`. Yes, on, true and 1 mean the "
+     "same, and so do no, off, false and 0. Capital letters make no difference.\n"
+     "`bcp14`, `std97` and `fyi36` stand for the RFCs of that series. "
+     "`get -` reads numbers and ranges from standard input. There `#` starts a comment.",
+     NULL, NULL},
     {"DASHBOARDS",
      "On a terminal `p2pdi rs` and `p2pdi peer` without batch commands fill the screen. A peer or "
      "server that runs without a terminal, such as a system service, is shown by `p2pdi top`. The "
@@ -331,106 +419,6 @@ static const struct {
      "is ignored. This needs a terminal with bracketed paste.\n"
      "In this list of the keys, RS is the registration server, and `^B` is Ctrl-B.",
      NULL, key_lists},
-    {"THE EXPERIMENT",
-     "`p2pdi experiment` times four ways to bring documents to all peers. `--task` chooses among "
-     "them, with commas: `centralised` (1), `best` (2), `worst` (2worst) and `swarm` (3). The "
-     "report compares each time with the least that the links allowed. `--repeat` gives medians "
-     "and ranges.\n"
-     "With `--machines` this computer leads. It prints a command with `--join` for the others, "
-     "and starts when all are there, or on Enter. A computer that joins works in a temporary "
-     "directory, offers none of its own files, and ignores all other options of the experiment. "
-     "If one leaves or cannot be reached, the leader keeps what was measured and offers to repeat "
-     "without it.",
-     NULL, NULL},
-    {"THE LIBRARY",
-     "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
-     "that is gone. A command that only reads takes the first of these: `--share`, the library of "
-     "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. What "
-     "`./rfcs` lacks, it takes from the remembered one.\n"
-     "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
-     "always `./rfcs`. The line `share = DIR` in the configuration gives all commands one "
-     "library. `p2pdi status` tells which library counts.\n"
-     "If a library is not found any more, its search index is removed from the state directory "
-     "after 90 days without use. Until then `status` and `doctor` name it.",
-     NULL, NULL},
-    {"SEARCHING",
-     "`p2pdi search` finds the sections that best answer a question or some words. Any word may "
-     "be missing, unless it is in double quotes. `prefix*` finds the beginning of a word. Only "
-     "letters and digits count, and nothing is a syntax error. Obsolete RFCs rank lower and are "
-     "marked. `p2pdi info` tells what `rfc-index.txt`, `errata.json` and the texts say about an "
-     "RFC.\n"
-     "Both use the library and the server of your running peer, unless you name others. They make "
-     "no library. They also ask the peers that have RFCs which this machine lacks. Your words go "
-     "only to the peers of a server that runs here, that you named, or that you agreed to.\n"
-     "The search index is kept in the state directory, and takes a third of the size of the "
-     "texts. A peer keeps it up to date in the background. Without a peer, `update` and these "
-     "commands do that. `--search=no` turns it off. In a peer's dashboard, `f` searches the "
-     "texts.\n"
-     "`p2pdi read` takes a text that is not here from the peers. It checks the text and does not "
-     "store it. `p2pdi ls` shows year and status, and marks obsolete RFCs. Its words may have a "
-     "`*`, and `>9000` lists the RFCs after that one.\n"
-     "`p2pdi get` names the successors of an obsolete RFC. It takes `bcp14`, `std97` and `fyi36` "
-     "for their parts. With `--with-references` it also gets what the texts cite as normative, "
-     "one step deep. `--with-references=all` gets all that they cite.",
-     NULL, NULL},
-    {"IN A BROWSER",
-     "The address of a peer is a web site: `/` has a search box and lists, `/read/9110` is that "
-     "RFC with its status, errata and links, and `/rfc/` lists the files. A peer also shows what "
-     "only other peers hold, without storing it.\n"
-     "The address of the server shows the peers. Its `/library` leads to the peer with the most "
-     "documents, and is the address to bookmark. `--web` says who gets pages.",
-     NULL, NULL},
-    {"SHARED FILES",
-     "A peer offers only the RFCs in the directory that `--share` names. A file counts as an RFC "
-     "if its name says RFC and a number, and nothing else: `rfc8609.txt`, `RFC 8609.TXT`, "
-     "`rfc8609 (1).txt`. A text that is plainly no RFC, such as a web page, is not offered. The "
-     "name may end in `.txt`, `.pdf`, `.xml` or `.html`.\n"
-     "A text whose name has only the number, or more words than that, such as `8609.txt` or "
-     "`8609_CCNx_Messages.txt`, counts if its first page has the heading of an RFC with `Request "
-     "for Comments: 8609`. It also counts if `rfc-index.txt` in the same directory has a title "
-     "for that RFC, and this title is in the file's name or begins a text without such a "
-     "heading.\n"
-     "Directories in it are part of it, but hidden files and directories, recycle bins and "
-     "`authors` are not. A link counts only if it leads to a text with the heading of that RFC. "
-     "When the peer starts, it says how many files it left out. `p2pdi library` lists them, each "
-     "with the reason.\n"
-     "`rfc-index.txt` and `errata.json` travel to every `mirror`, `sync` and `get all`. Received "
-     "ones go into the hidden directory `.p2pdi` of the library, and the newest edition counts. "
-     "Any peer can forge both, and so the titles and errata that you see. A received "
-     "`rfc-index.txt` never makes a file count as an RFC.",
-     NULL, NULL},
-    {"UPDATING",
-     "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
-     "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets "
-     "`rfc-index.txt` and the missing texts from that site, through the proxy in `https_proxy`. "
-     "These addresses were looked up, but not tried: the tests have no way to the Internet. With "
-     "`--from` it contacts only that source: a directory, an address for `rsync`, or an "
-     "`https://` site that is laid out like the RFC Editor's.\n"
-     "It takes the texts of RFCs, `rfc-index.txt`, `errata.json` and the signed list. At its end "
-     "it compares the library with the source, or under `--trust` with the list. It names what is "
-     "lacking, also with `-q`, and then ends with 1.\n"
-     "A file that it replaces moves to `.p2pdi/replaced` in the library. Of `rfc-index.txt` and "
-     "`errata.json` it keeps the first edition and the last three there. It deletes no other "
-     "file. A peer may run on the library meanwhile.",
-     NULL, NULL},
-    {"MIRRORS AND EDITIONS",
-     "`p2pdi mirror`, or `p2pdi sync`, gets every RFC that others have and goes on getting new "
-     "ones. It waits for its server, and leaves out the generated samples from 90001 on. `mirror "
-     "= yes` in a configuration file makes a peer without commands a mirror. A peer takes the "
-     "port that it had last time, if that is free.\n"
-     "Holders may have different editions of an RFC. An edition is cut off if it ends within a "
-     "line and is the beginning of one that ends properly. Such an edition loses, and so does a "
-     "copy of another one with CRLF line ends. Among the rest the one with the most holders wins, "
-     "with a warning. 24 real RFCs end within a line, so they lose against a copy to which "
-     "somebody has appended lines.\n"
-     "`get` and `mirror` replace a copy in the library that is cut off or has CRLF. If it merely "
-     "differs, they say so. `p2pdi verify` reads all files again and lists what differs or is "
-     "missing. `--repair` takes the others' edition. Replaced files are kept in `.p2pdi/replaced`.",
-     NULL, NULL},
-    {"EVENTS",
-     "With `--json` each line of standard output is an object. Its members are `v` (1), `event`, "
-     "`t` (seconds since the start) and those of the event:",
-     events, NULL},
     {"ENVIRONMENT",
      "An option can also be set by `P2PDI_NAME`, such as `P2PDI_RS`, unless it is for the command "
      "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
@@ -451,27 +439,87 @@ static const struct {
      NULL, NULL},
     {"EXIT STATUS", "If several apply, the first of these counts: 130 or 143, 2, 6, 3, 5, 4, 1.",
      exits, NULL},
-    {"EXAMPLES", "", NULL, examples},
     {"SEE ALSO",
+     "p2pdi-batch(7) has the language for scripts, p2pdi-events(7) the output of `--json`, and "
+     "p2pdi-experiment(7) the experiment. `p2pdi man batch` prints the first, and so on.\n"
      "`share/doc/p2pdi/docs/GUIDE.md` below `/usr` or `/usr/local` leads through the common "
-     "tasks. The reference pages are beside it.",
-     NULL, NULL}};
+     "tasks. LIBRARY.md and the other references are beside it.",
+     NULL, NULL},
+};
 
-void help_man(struct buf *out)
+/* The pages p2pdi-NAME(7), which the Makefile names, too. */
+static const struct {
+    const char *name, *summary;
+    struct section section;
+} topics[] = {
+    {"batch",
+     "the language in which scripts drive a peer",
+     {"DESCRIPTION",
+      "Commands stand one a line, or several with `;` between them. `#` starts a comment. A "
+      "command that fails ends the script with its exit code, unless `-` stands before it. A "
+      "`wait` that times out fails with 1.\n"
+      "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and "
+      "`cancel` also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` "
+      "it is a comment, and the peer says so. `sync` takes yes and no as options do.\n"
+      "Give the commands with `-c`, or in a file: `p2pdi peer FILE` or `--batch FILE`. `--batch` "
+      "alone reads standard input, and runs each line as soon as it has arrived. If you type the "
+      "commands at a terminal, a failure does not end them. A file may have the encoding and the "
+      "line ends of any system.\n"
+      "A peer without commands is a daemon if it has no terminal or runs in the background. It "
+      "does not read standard input. It registers, unless `--manual` is given, and serves until a "
+      "signal comes.",
+      batch, NULL}},
+    {"events",
+     "what p2pdi prints as JSON",
+     {"DESCRIPTION",
+      "With `--json` each line of standard output is an object. Its members are `v` (1), `event`, "
+      "`t` (seconds since the start) and those of the event:",
+      events, NULL}},
+    {"experiment",
+     "compare one server with peers",
+     {"DESCRIPTION",
+      "`p2pdi experiment` times four ways to bring documents to all peers. `--task` chooses among "
+      "them, with commas: `centralised` (1), `best` (2), `worst` (2worst) and `swarm` (3). The "
+      "report compares each time with the least that the links allowed. `--repeat` gives medians "
+      "and ranges. `--up` limits what each peer sends.\n"
+      "With `--machines` this computer leads. It prints a command with `--join` for the others, "
+      "and starts when all are there, or on Enter. A computer that joins works in a temporary "
+      "directory, offers none of its own files, and ignores all other options of the experiment. "
+      "If one leaves or cannot be reached, the leader keeps what was measured and offers to repeat "
+      "without it.",
+      lab, NULL}},
+};
+
+static void put_section(struct buf *out, const struct section *s)
 {
-    buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI 1\n.Os\n.Sh NAME\n.Nm p2pdi\n"
-                        ".Nd an RFC library that the computers of a team share\n.Sh SYNOPSIS\n"
-                        ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n"
-                        ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n");
-    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-        buf_printf(out, ".Sh %s\n", sections[i].name);
-        prose(out, sections[i].text);
-        if (sections[i].items != NULL) {
-            buf_append_str(out, ".Bl -tag -width Ds\n");
-            sections[i].items(out);
-            buf_append_str(out, ".El\n");
-        }
-        if (sections[i].behind != NULL)
-            sections[i].behind(out);
+    buf_printf(out, ".Sh %s\n", s->name);
+    prose(out, s->text);
+    if (s->items != NULL) {
+        buf_append_str(out, ".Bl -tag -width Ds\n");
+        s->items(out);
+        buf_append_str(out, ".El\n");
     }
+    if (s->behind != NULL)
+        s->behind(out);
+}
+
+void help_man(struct buf *out, const char *topic)
+{
+    buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI");
+    for (size_t i = 0; i < sizeof(topics) / sizeof(topics[0]); i++) {
+        if (strcmp(topic, topics[i].name) != 0)
+            continue;
+        buf_append_char(out, '-');
+        for (const char *c = topic; *c != '\0'; c++)
+            buf_append_char(out, (char)toupper((unsigned char)*c));
+        buf_printf(out, " 7\n.Os\n.Sh NAME\n.Nm p2pdi-%s\n.Nd %s\n", topic, topics[i].summary);
+        put_section(out, &topics[i].section);
+        buf_append_str(out, ".Sh SEE ALSO\n.Xr p2pdi 1\n");
+        return;
+    }
+    buf_append_str(out, " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd an offline RFC library\n.Sh SYNOPSIS\n"
+                        ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n"
+                        ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
+    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++)
+        put_section(out, &sections[i]);
 }

@@ -1,9 +1,11 @@
-/* See manual_text.h. */
+/* The manual's sentences about each option and example. Main thread. */
 #include "manual_text.h"
 
 const char *const manual_options[OPTION_COUNT] = {
     [OPT_RS] =
-        "Names the registration server. With several between commas, a peer registers with "
+        "Names the registration server. The default is that of your running peer for a look-up, "
+        "else `127.0.0.1:65423`, else one that answers nearby: see `--discover`. "
+        "With several between commas, a peer registers with "
         "each, so that others find it while one is down. If none answers, `read`, `info` and "
         "`get` ask the peers that it named in the last 24 hours, and so does `search` with a key.",
     [OPT_LISTEN] =
@@ -23,8 +25,9 @@ const char *const manual_options[OPTION_COUNT] = {
                     "each core, and at least 4.",
     [OPT_DOWNLOADS] = "Sets how many threads download. Without this option there are two for each "
                       "core, at least 4 and at most 16.",
-    [OPT_COMPRESS] = "Says whether documents travel compressed between peers: `always`, `never` or "
-                     "`auto`. With `auto` they do if the link is slower than the compressor.",
+    [OPT_COMPRESS] =
+        "Says whether documents travel compressed between peers: `always`, `never` or "
+        "`auto`. With `auto`, the default, they do if the link is slower than the compressor.",
     [OPT_PRECOMPRESS] =
         "Compresses a large library once, in the background, so that it crosses slow links sooner. "
         "A peer does so without this option, a mirror only with it. The work pauses on battery. "
@@ -45,7 +48,7 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_YES] = "Signs without asking first: also changed and doubtful texts, a list that has lost "
                 "many texts, and with another key than the last list.",
     [OPT_BATCH] = "Runs the commands in the file, or those from standard input if no file is "
-                  "named. BATCH LANGUAGE lists the commands.",
+                  "named. p2pdi-batch(7) lists the commands.",
     [OPT_COMMAND] = "Runs these commands of the batch language, with `;` between them, and ends.",
     [OPT_WEB] = "Says who gets pages in a browser: `all`, only this machine with `local`, or "
                 "nobody with `off`. Without this option it is `all`, or `local` if there is a key.",
@@ -59,7 +62,7 @@ const char *const manual_options[OPTION_COUNT] = {
                             "With `=all` it gets all RFCs that they cite.",
     [OPT_CURRENT] = "Leaves obsolete RFCs out of the results.",
     [OPT_LIMIT] = "Sets how many results are printed, up to 100. Without this option a terminal "
-                  "gets only those that fit its screen.",
+                  "gets only those that fit its screen, and a pipe ten.",
     [OPT_AUTHOR] = "Lists only the RFCs of this author, such as `Postel` or `'Jon Postel'`. "
                    "Of a first name only the initial counts.",
     [OPT_SINCE] = "Lists only the RFCs of this year or a later one.",
@@ -78,7 +81,7 @@ const char *const manual_options[OPTION_COUNT] = {
                      "`--format baseline` prints such a file. To accept a single citation, write "
                      "`p2pdi: ignore` in its line or in the line above.",
     [OPT_FORMAT] =
-        "Prints the findings as `text`, as `json` like `--json`, as `sarif` for code "
+        "Prints the findings as `text` (the default), as `json` like `--json`, as `sarif` for code "
         "scanning, or as a `baseline`. With `baseline`, findings do not change the status.",
     [OPT_CLASSIC] = "Speaks as the programs of the original experiment do. You need it if the "
                     "registration server is one of them.",
@@ -90,7 +93,7 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_REPAIR] = "Replaces each copy that differs with the edition of the others, or with the "
                    "signed one. The old files move to `.p2pdi/replaced` in the library.",
     [OPT_TASK] = "Chooses what the experiment times: `centralised`, `best`, `worst` or `swarm`. "
-                 "Several tasks stand between commas.",
+                 "Several tasks stand between commas. The default is `all`.",
     [OPT_REPEAT] = "Runs each task this many times, in place of once. The report then gives "
                    "medians and ranges.",
     [OPT_MACHINES] = "Leads an experiment on this many computers, this one included. It prints the "
@@ -102,9 +105,11 @@ const char *const manual_options[OPTION_COUNT] = {
                   "each computer if there are more.",
     [OPT_FILES] = "Sets how many files each peer gets. Without this option that is 50 in an "
                   "experiment with six peers, and 100 in the demo.",
-    [OPT_SEED] = "Chooses the documents and who holds them. The same number gives the same choice.",
+    [OPT_SEED] = "Chooses the documents and who holds them. The same number gives the same choice. "
+                 "The default is 1.",
     [OPT_OUT] = "Writes `report.html`, tables as CSV and JSON, and plots into this directory.",
-    [OPT_JSON] = "Prints one JSON object a line in place of text. EVENTS lists the objects.",
+    [OPT_JSON] =
+        "Prints one JSON object a line in place of text. p2pdi-events(7) lists the objects.",
     [OPT_TRACE] = "Prints every message of the protocol on standard error.",
     [OPT_QUIET] = "Says less on standard error.",
     [OPT_VERBOSE] = "Says more on standard error, such as why a peer did not answer.",

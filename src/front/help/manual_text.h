@@ -7,7 +7,7 @@
 
 #include "p2pdi/front/options/options.h"
 
-/* The manual adds the default from the table of options, and the commands that take it. */
+/* The manual adds the commands that take an option. */
 extern const char *const manual_options[OPTION_COUNT];
 /* In the order of a command's examples. */
 extern const char *const manual_examples[COMMAND_COUNT][2];

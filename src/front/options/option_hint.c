@@ -113,6 +113,30 @@ static const char *quote_for(const char *word)
     return strchr(word, '\'') == NULL ? "'" : "\"";
 }
 
+void option_hint_search(char *const *words, const char *command, struct problem *p)
+{
+    struct buf line;
+
+    buf_init(&line, HINT_SIZE);
+    buf_append_str(&line, "p2pdi search");
+    for (; *words != NULL && **words != '-'; words++) {
+        const char *quote = *quote_for(*words) != '\0' ? "'" : "";
+
+        buf_printf(&line, " %s", quote);
+        cli_append_quoted(&line, *words, "");
+        buf_append_str(&line, quote);
+    }
+    buf_append_char(&line, '\0');
+    const char *search = buf_status(&line) == DI_OK ? buf_bytes(&line) : "p2pdi search WORDS";
+    if (command != NULL && strcmp(command, "search") == 0)
+        problem_hint(p, "p2pdi search");
+    else if (command != NULL)
+        problem_hint(p, "p2pdi %s, or %s", command, search);
+    else
+        problem_hint(p, "%s, or p2pdi --help", search);
+    buf_fini(&line);
+}
+
 void option_hint_zeros(const struct options *o, enum option_id id, char *text, struct problem *p)
 {
     enum option_kind kind = option_info(id)->kind;

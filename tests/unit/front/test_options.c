@@ -368,7 +368,7 @@ TEST(help_begins_with_the_options_of_the_command)
     } cases[] = {{COMMAND_SEARCH, "--limit"},
                  {COMMAND_GET, "--with-references"},
                  {COMMAND_VERIFY, "--repair"},
-                 {COMMAND_READ, "--share"}};
+                 {COMMAND_READ, "--grammar"}};
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct buf b;
@@ -408,10 +408,12 @@ TEST(completions_and_manual_name_every_option)
     for (size_t s = 0; s < COUNT(shells); s++) {
         struct buf b;
         buf_init(&b, 1 << 20);
-        if (shells[s] != NULL)
+        if (shells[s] != NULL) {
             assert_true(help_completion(&b, shells[s]));
-        else
-            help_man(&b);
+        } else {
+            help_man(&b, "");
+            help_man(&b, "experiment");
+        }
         const char *text = text_of(&b);
         for (enum option_id i = 0; i < OPTION_COUNT; i++)
             assert_says(text, option_info(i)->name);

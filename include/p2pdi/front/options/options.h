@@ -16,18 +16,11 @@
 #include <stdint.h>
 
 /*
- * A new command is a row here and a function cmd_<name>. The help groups the rows by task.
+ * A new command is a row here and a function cmd_<name>. Help and manual keep this order.
  * src/front/help/manual_text.c explains its examples.
  * X(ID, name, arguments, fewest, most, summary, first example, second example)
  */
 #define COMMAND_MAP(X)                                                                             \
-    X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
-      "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
-    X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
-      "Downloads RFCs from peers, checks them, and ends.", "p2pdi get 8609 8620-8650",             \
-      "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
-    X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
-      "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
     X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
       "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
     X(READ, read, "[N[#SECTION] | LINK | bcpN | FILE]", 0, INT_MAX,                                \
@@ -48,6 +41,13 @@
       "p2pdi diff 7231")                                                                           \
     X(MCP, mcp, "", 0, 0, "Serves the library to a coding assistant.", "p2pdi mcp",                \
       "p2pdi mcp --rs rs.example.org --share ~/rfcs")                                              \
+    X(UPDATE, update, "", 0, 0, "Fills or refreshes a library from the RFC Editor.",               \
+      "p2pdi update --share ~/rfcs", "p2pdi update --from /media/stick/rfcs")                      \
+    X(GET, get, "N... | A-B | all | -", 1, INT_MAX,                                                \
+      "Downloads RFCs from peers, checks them, and ends.", "p2pdi get 8609 8620-8650",             \
+      "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
+    X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
+      "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
     X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
       "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
     X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
@@ -57,10 +57,6 @@
       "p2pdi peers --rs rs.example.org --json")                                                    \
     X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows the dashboard of a running peer or server.",    \
       "p2pdi top", "p2pdi top rs.example.org:65423")                                               \
-    X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
-      "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
-    X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
-      "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
     X(STATUS, status, "", 0, 0, "Tells how library, peer and disk stand.", "p2pdi status",         \
       "p2pdi status --json")                                                                       \
     X(VERIFY, verify, "", 0, 0, "Compares the library with what others have.", "p2pdi verify",     \
@@ -69,6 +65,10 @@
       "p2pdi library", "p2pdi library --share ~/rfcs")                                             \
     X(DOCTOR, doctor, "", 0, 0, "Finds common problems and says how to fix them.", "p2pdi doctor", \
       "p2pdi doctor --rs rs.example.org --listen :40001 --share ~/rfcs")                           \
+    X(KEY, key, "[WHAT]", 0, 2, "Keeps a network's key: new, add, show, drop NAME.",               \
+      "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
+    X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
+      "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
     X(DEMO, demo, "", 0, 0, "Runs a server and six peers for you to watch.", "p2pdi demo",         \
       "p2pdi demo --seed 7")                                                                       \
     X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
@@ -147,34 +147,38 @@ enum option_kind {
  */
 #define OPTION_MAP(X)                                                                              \
     X(RS, 0, "rs", SERVERS, "HOST[:PORT][,...]", "127.0.0.1:65423", ANYWHERE,                      \
-      ON_ASK | ON(OPEN) | ON(STATUS), "registration server(s)")                                    \
-    X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN,                       \
-      "where to serve; port 0: any (peer :0, rs :65423)")                                          \
+      ON_ASK | ON(OPEN) | ON(STATUS), "the server")                                                \
+    X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN, "where to serve")     \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
           ON(STATUS) | ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                         \
-      "the library: a directory of RFCs")                                                          \
+      "the library")                                                                               \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "directory, rsync or https address (RFC Editor)")                                            \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
       ON_OPEN | ON(LS) | ON(TOP) | ON(STATUS) | ON(LIBRARY) | ON(VERIFY) | ON(UPDATE) | ON(OPEN) | \
           ON_CONSULT,                                                                              \
-      "for cookies, hashes, logs (~/.local/state/p2pdi)")                                          \
-    X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN, "threads that serve")           \
+      "for search index and logs (~/.local/state/p2pdi)")                                          \
+    X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN,                                 \
+      "threads that serve (2 a core, at least 4)")                                                 \
     X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
-      "threads that download")                                                                     \
+      "threads that download (2 a core, 4 to 16)")                                                 \
     X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE,                                 \
-      ON(PEER) | ON(GET) | ON(VERIFY), "always, never")                                            \
-    X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER), "no: only on demand")  \
+      ON(PEER) | ON(GET) | ON(VERIFY), "always, never, or on slow links")                          \
+    X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER),                        \
+      "compress the library beforehand")                                                           \
     X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(EXPERIMENT),              \
       "most bytes/s a peer sends")                                                                 \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \
       "most bytes/s received")                                                                     \
     X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
       "a router's outer port")                                                                     \
-    X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED, "network's key, or none")              \
-    X(TRUST, 0, "trust", SIGNERS, "SIGNER", NULL, ANYWHERE, ON_TRUST, "only what it signed")       \
-    X(UNLISTED, 0, "unlisted", FLAG, NULL, "no", ANYWHERE, ON_TRUST, "also what it did not")       \
+    X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED,                                        \
+      "the network's key, or none (~/.config/p2pdi/key)")                                          \
+    X(TRUST, 0, "trust", SIGNERS, "SIGNER", NULL, ANYWHERE, ON_TRUST,                              \
+      "take only the texts that this key has signed")                                              \
+    X(UNLISTED, 0, "unlisted", FLAG, NULL, "no", ANYWHERE, ON_TRUST,                               \
+      "with --trust: also RFCs that the list lacks")                                               \
     X(WITH, 0, "with", SSH_KEY, "FILE", NULL, ANYWHERE, ON(SIGN),                                  \
       "the signer's SSH key, of type Ed25519")                                                     \
     X(YES, 0, "yes", FLAG, NULL, "no", LINE, ON(SIGN),                                             \
@@ -183,16 +187,16 @@ enum option_kind {
       "run commands from FILE or standard input")                                                  \
     X(COMMAND, 'c', "command", SCRIPT, "'CMD; CMD'", NULL, LINE, ON(PEER),                         \
       "run these commands, see p2pdi help batch")                                                  \
-    X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN, "pages: local, all or off")              \
+    X(WEB, 0, "web", WEB, "WHO", NULL, ANYWHERE, ON_OPEN,                                          \
+      "pages for all, local, off (all; with a key local)")                                         \
     X(MANUAL, 0, "manual", FLAG, NULL, "no", ANYWHERE, ON(PEER), "do not register by itself")      \
     X(MIRROR, 0, "mirror", FLAG, NULL, "no", ANYWHERE, ON(PEER), "be a mirror")                    \
     X(SEARCH, 0, "search", FLAG, NULL, "yes", ANYWHERE,                                            \
-      ON(PEER) | ON(UPDATE) | ON(STATUS) | ON(OPEN) | ON_CONSULT, "no: no search index")           \
+      ON(PEER) | ON(UPDATE) | ON(STATUS) | ON(OPEN) | ON_CONSULT, "keep a search index (yes)")     \
     X(WITH_REFERENCES, 0, "with-references", REFERENCES, "[=all]", NULL, LINE, ON(GET),            \
       "also what they cite as normative, or at all")                                               \
     X(CURRENT, 0, "current", FLAG, NULL, "no", ANYWHERE, ON(SEARCH), "leave out obsolete RFCs")    \
-    X(LIMIT, 'n', "limit", RESULTS, "N", "10", ANYWHERE, ON(SEARCH),                               \
-      "how many results, up to 100")                                                               \
+    X(LIMIT, 'n', "limit", RESULTS, "N", "10", ANYWHERE, ON(SEARCH), "results, up to 100")         \
     X(AUTHOR, 0, "author", NAME, "NAME", NULL, LINE, ON(LS), "only the RFCs of this author")       \
     X(SINCE, 0, "since", YEAR, "YEAR", NULL, LINE, ON(LS), "only the RFCs of this year or later")  \
     X(REQUIREMENTS, 0, "requirements", FLAG, NULL, "no", LINE, ON(READ),                           \
@@ -207,11 +211,12 @@ enum option_kind {
       "accept the findings that it lists")                                                         \
     X(FORMAT, 0, "format", FORMAT, "FORM", "text", LINE, ON(CHECK),                                \
       "json, sarif, or baseline to make one")                                                      \
-    X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK, "for an original RS")             \
+    X(CLASSIC, 0, "classic", FLAG, NULL, "no", ANYWHERE, ON_ASK,                                   \
+      "the server is the original experiment's")                                                   \
     X(DISCOVER, 0, "discover", FLAG, NULL, NULL, ANYWHERE, ON_ASK | ON(RS) | ON(OPEN),             \
-      "find a server, or be found")                                                                \
+      "use a server nearby unasked; =no: no discovery")                                            \
     X(REPAIR, 0, "repair", FLAG, NULL, "no", LINE, ON(VERIFY),                                     \
-      "replace what differs; the old files are kept")                                              \
+      "replace what differs in ./rfcs or --share")                                                 \
     X(TASK, 0, "task", TASK, "TASK", "all", ANYWHERE, ON(EXPERIMENT),                              \
       "centralised, best, worst, swarm")                                                           \
     X(REPEAT, 0, "repeat", COUNTED, "N", NULL, ANYWHERE, ON(EXPERIMENT),                           \
@@ -223,8 +228,7 @@ enum option_kind {
     X(RFCS, 0, "rfcs", DIR, "DIR", NULL, ANYWHERE, ON_LAB,                                         \
       "documents to use (generated from the seed)")                                                \
     X(PEERS, 0, "peers", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "how many peers (6)")               \
-    X(FILES, 0, "files", COUNTED, "N", NULL, ANYWHERE, ON_LAB,                                     \
-      "files that each peer gets (10 from each other)")                                            \
+    X(FILES, 0, "files", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "files that each peer gets")        \
     X(SEED, 0, "seed", SEED, "N", "1", ANYWHERE, ON_LAB, "for generated documents and order")      \
     X(OUT, 0, "out", DIR, "DIR", NULL, ANYWHERE, ON(EXPERIMENT),                                   \
       "write report.html, CSV, JSON and plots there")                                              \
@@ -234,8 +238,9 @@ enum option_kind {
     X(VERBOSE, 'v', "verbose", FLAG, NULL, "no", ANYWHERE, ON_ALL, "more on standard error")       \
     X(BELL, 0, "bell", FLAG, NULL, "no", ANYWHERE, ON(PEER) | ON(GET),                             \
       "ring after a get over 10s")                                                                 \
-    X(PRINT_CONFIG, 0, "print-config", FLAG, NULL, "no", LINE, ON_ALL, "print all settings")       \
-    X(HELP, 'h', "help", FLAG, NULL, "no", LINE, ON_ALL, "print this")                             \
+    X(PRINT_CONFIG, 0, "print-config", FLAG, NULL, "no", LINE, ON_ALL,                             \
+      "print each setting and where it comes from")                                                \
+    X(HELP, 'h', "help", FLAG, NULL, "no", LINE, ON_ALL, "print the command's help")               \
     X(VERSION, 'V', "version", FLAG, NULL, "no", LINE, ON_ALL, "print the version")
 
 #define ONLY_PEER(id)                                                                              \
@@ -330,6 +335,8 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
 /* Is an argument meant as the value of the flag before it, as in "--quiet yes"? Then p says so. */
 bool option_hint_flag(const struct options *o, const char *flag, const char *word,
                       struct problem *p);
+/* Words in place of a command, up to a NULL: only the hint. command: a similar one, or NULL. */
+void option_hint_search(char *const *words, const char *command, struct problem *p);
 /* A value that is refused. If leading zeros in an address are why, takes them out and says so. */
 void option_hint_zeros(const struct options *o, enum option_id id, char *text, struct problem *p);
 /* An argument that has no place there: only the hint. */

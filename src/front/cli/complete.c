@@ -1,0 +1,73 @@
+/* Completes "911" and "9110#8." from the libraries of this machine. Main thread. */
+#include "complete.h"
+
+#include "p2pdi/front/setup/inquiry.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+struct offers {
+    struct slice lead;   /* "rfc", if the user has typed that */
+    struct slice digits; /* that follow it */
+    bool has_longer;     /* some number goes on behind these */
+    struct buf lines;
+};
+
+static bool offer_number(void *arg, const struct card_brief *card)
+{
+    struct offers *o = arg;
+    char number[16];
+
+    snprintf(number, sizeof(number), "%u", card->rfc);
+    if (strncmp(number, o->digits.p, o->digits.n) == 0) {
+        buf_printf(&o->lines, "%.*s%s\t%s%s\n", (int)o->lead.n, o->lead.p, number,
+                   card->is_obsolete ? "[obsolete] " : "", card->title);
+        o->has_longer |= strlen(number) > o->digits.n;
+    }
+    return true;
+}
+
+/* It goes only one level deeper than what is typed, since an RFC may have hundreds of sections. */
+static void offer_sections(struct offers *o, const struct rfc_text *text, const char *typed)
+{
+    const size_t n = strlen(typed);
+
+    for (size_t i = 0; i < text->section_count; i++) {
+        const struct rfc_section *s = &text->sections[i];
+        const char *dot = strrchr(s->number, '.');
+        const bool is_deeper = s->depth > 0 && dot != NULL && (size_t)(dot - s->number) > n;
+
+        if (s->number[0] != '\0' && strncasecmp(s->number, typed, n) == 0 && !is_deeper)
+            buf_printf(&o->lines, "%.*s#%s%s\t%s\n", (int)(o->lead.n + o->digits.n), o->lead.p,
+                       typed, s->number + n, s->title);
+    }
+}
+
+enum cli_exit complete_place(struct where *w, struct events *e)
+{
+    const int count = w->options->arg_count;
+    const char *word = count > 0 ? w->options->args[count - 1] : "", *mark = strchr(word, '#');
+    const size_t lead = strncasecmp(word, "rfc", 3) == 0 ? 3 : 0;
+    const struct consult_config cfg = {
+        .library = w->library, .second = w->second, .state = options_text(w->options, OPT_STATE)};
+    struct offers o = {.lead = {word, lead}, .digits = {word + lead, strcspn(word + lead, "#")}};
+    struct consult_rfc doc = {0};
+    struct consult *c = NULL;
+
+    if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
+        return CLI_EXIT_OK;
+    buf_init(&o.lines, EVENTS_RESULT_MAX);
+    enum di_err err = consult_new(&cfg, &c);
+    if (err == DI_OK && mark == NULL)
+        err = consult_cards(c, NULL, offer_number, &o);
+    if (err == DI_OK && !o.has_longer)
+        err = consult_open(c, CONSULT_TEXT, &doc);
+    if (err == DI_OK && doc.text != NULL)
+        offer_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
+    events_result(e, &o.lines);
+    consult_close(&doc);
+    consult_free(c);
+    buf_fini(&o.lines);
+    return err == DI_OK ? CLI_EXIT_OK : CLI_EXIT_OPEN;
+}

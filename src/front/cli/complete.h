@@ -1,0 +1,13 @@
+/* What Tab offers for a place in an RFC. The scripts of help/completion.c ask for it. Main thread. */
+#ifndef P2PDI_CLI_COMPLETE_H
+#define P2PDI_CLI_COMPLETE_H
+
+#include "p2pdi/front/cli/commands.h"
+
+/*
+ * Prints the numbers or sections that begin like the last argument, each with a tab and its title. It
+ * asks no peer, and builds no search index.
+ */
+enum cli_exit complete_place(struct where *w, struct events *e) DI_MUST_CHECK;
+
+#endif
