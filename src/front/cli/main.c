@@ -15,14 +15,13 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/console/event_format.h"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #define SYSTEM_CONFIG "/etc/p2pdi.conf"
@@ -47,27 +46,6 @@ static void open_standard_streams(void)
     while (fd >= 0 && fd <= STDERR_FILENO);
     if (fd > STDERR_FILENO)
         close(fd);
-}
-
-static void raise_descriptor_limit(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-    }
-}
-
-/*
- * Many threads allocate and free buffers of documents. glibc would give each thread a heap of its
- * own, grow it page by page, and return the pages after each document.
- */
-static void tune_heap(void)
-{
-    (void)mallopt(M_ARENA_MAX, 1);
-    (void)mallopt(M_TOP_PAD, 512 << 10);
-    (void)mallopt(M_TRIM_THRESHOLD, 8 << 20);
-    (void)mallopt(M_MMAP_THRESHOLD, 4 << 20);
 }
 
 /* Looks for --json before the options are checked, so that an error in them is an event, too. */
@@ -264,8 +242,7 @@ int main(int argc, char **argv)
         close(STDIN_FILENO);
     open_standard_streams();
     places_find_home();
-    raise_descriptor_limit();
-    tune_heap();
+    system_prepare();
     sqlite_tune();
     events_init(&e, start_us);
     e.json = wants_json(argc, argv);
