@@ -44,30 +44,31 @@ static void offer_sections(struct offers *o, const struct rfc_text *text, const 
     }
 }
 
+static enum di_err offer_places(struct inquiry *q, void *arg)
+{
+    const char *word = arg, *mark = strchr(word, '#');
+    const size_t lead = strncasecmp(word, "rfc", 3) == 0 ? 3 : 0;
+    struct offers o = {.lead = {word, lead}, .digits = {word + lead, strcspn(word + lead, "#")}};
+    struct consult_rfc doc = {0};
+
+    if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
+        return DI_OK;
+    q->has_looked = true; /* so it knows no peers */
+    buf_init(&o.lines, EVENTS_RESULT_MAX);
+    enum di_err err = mark == NULL ? consult_cards(q->consult, NULL, offer_number, &o) : DI_OK;
+    if (err == DI_OK && !o.has_longer)
+        err = consult_open(q->consult, CONSULT_TEXT, &doc);
+    if (err == DI_OK && doc.text != NULL)
+        offer_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
+    events_result(q->events, &o.lines);
+    consult_close(&doc);
+    buf_fini(&o.lines);
+    return err;
+}
+
 enum cli_exit complete_place(struct where *w, struct events *e)
 {
     const int count = w->options->arg_count;
-    const char *word = count > 0 ? w->options->args[count - 1] : "", *mark = strchr(word, '#');
-    const size_t lead = strncasecmp(word, "rfc", 3) == 0 ? 3 : 0;
-    const struct consult_config cfg = {
-        .library = w->library, .second = w->second, .state = options_text(w->options, OPT_STATE)};
-    struct offers o = {.lead = {word, lead}, .digits = {word + lead, strcspn(word + lead, "#")}};
-    struct consult_rfc doc = {0};
-    struct consult *c = NULL;
 
-    if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
-        return CLI_EXIT_OK;
-    buf_init(&o.lines, EVENTS_RESULT_MAX);
-    enum di_err err = consult_new(&cfg, &c);
-    if (err == DI_OK && mark == NULL)
-        err = consult_cards(c, NULL, offer_number, &o);
-    if (err == DI_OK && !o.has_longer)
-        err = consult_open(c, CONSULT_TEXT, &doc);
-    if (err == DI_OK && doc.text != NULL)
-        offer_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
-    events_result(e, &o.lines);
-    consult_close(&doc);
-    consult_free(c);
-    buf_fini(&o.lines);
-    return err == DI_OK ? CLI_EXIT_OK : CLI_EXIT_OPEN;
+    return count > 0 ? inquiry_run(w, e, offer_places, w->options->args[count - 1]) : CLI_EXIT_OK;
 }
