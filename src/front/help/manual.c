@@ -287,12 +287,13 @@ static const struct section sections[] = {
      "\tp2pdi ls 'http*' --since 2022     # only in titles",
      NULL, NULL},
     {"READING",
-     "\tp2pdi                   # the library, with a search line"
+     "\tp2pdi                   # the library, where f searches"
      "\tp2pdi 9110#8.3          # a section, with its errata"
      "\tp2pdi open 9110#8.3     # the same in the browser"
      "\tp2pdi info 2616         # is it in force?"
      "\tp2pdi diff 7231#6.5.1   # what changed in the section in force\n"
-     "The reader has the keys of less(1). `t` shows the contents, Tab and Enter follow a link, and "
+     "The reader has the keys of less(1). `t` shows the contents, `C` copies a citation, Tab and "
+     "Enter follow a link, and "
      "`?` lists all keys. In bash, zsh and fish, Tab completes the numbers and sections of this "
      "machine's RFCs.",
      NULL, NULL},

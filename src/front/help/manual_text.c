@@ -133,7 +133,7 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
     [COMMAND_INFO] = {"Learn whether RFC 2616 is in force, and what has replaced it.",
                       "Print the facts about the RFCs of BCP 14 for a script."},
     [COMMAND_OPEN] =
-        {"Show that section with `$BROWSER` or `xdg-open`. If no peer runs, the command "
+        {"Show that section with `$BROWSER` or the system's browser. If no peer runs, the command "
          "serves the pages to this machine until Ctrl-C.",
          "Show the results of a search."},
     [COMMAND_LS] =
