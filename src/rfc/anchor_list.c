@@ -320,9 +320,10 @@ static int compare_places(const void *x, const void *y)
     return (a->rank > b->rank) - (a->rank < b->rank);
 }
 
-static void keep_id(void *id)
+static int match_any(const void *a, const void *b)
 {
-    (void)id;
+    (void)a, (void)b;
+    return 0;
 }
 
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
@@ -339,7 +340,8 @@ enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *b
     add_pages(&l);
     add_references(&l);
     add_paragraphs(&l, blocks, count);
-    tdestroy(l.taken, keep_id);
+    while (l.taken != NULL)
+        (void)tdelete("", &l.taken, match_any);
     qsort(l.all.at, l.all.count, sizeof(*l.all.at), compare_places);
     *out = l.all;
     return l.err;

@@ -57,7 +57,7 @@ static void append_name(struct buf *out, struct slice name, struct slice suffix)
         return;
     }
 
-    const char *blank = memrchr(family.p, ' ', family.n), *end = family.p + family.n;
+    const char *blank = text_find_last(family.p, ' ', family.n), *end = family.p + family.n;
 
     if (blank != NULL && is_suffix((struct slice){blank + 1, (size_t)(end - blank - 1)})) {
         suffix = (struct slice){blank + 1, (size_t)(end - blank - 1)};

@@ -139,7 +139,7 @@ static const char *read_sections_behind(const char *s, struct sections *out)
     const char *line_end = memchr(s, '\n', (size_t)(gap - s));
 
     out->count = 0;
-    if (line_end != memrchr(s, '\n', (size_t)(gap - s))) /* another paragraph */
+    if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* another paragraph */
         return s;
     if ((end = read_sections(gap, out)) != NULL) {
         const char *other = skip_of(end, "of|in");
@@ -216,21 +216,21 @@ static void next_mark(struct finder *f, const char *line)
     if (f->mark == NULL)
         return;
 
-    const char *before = memrchr(line, '\n', (size_t)(f->mark - line));
+    const char *before = text_find_last(line, '\n', (size_t)(f->mark - line));
     bool follows_rfc = false;
 
     f->mark_line = before != NULL ? before + 1 : line;
     for (const char *s = f->mark_line; s < f->mark && !follows_rfc; s++)
         follows_rfc = scan_word(s, "rfc") > 0;
-    f->mark_end = strchrnul(f->mark, '\n');
+    f->mark_end = f->mark + strcspn(f->mark, "\n");
     if (!follows_rfc && *f->mark_end != '\0')
-        f->mark_end = strchrnul(f->mark_end + 1, '\n');
+        f->mark_end = f->mark_end + 1 + strcspn(f->mark_end + 1, "\n");
 }
 
 static bool is_marked(struct finder *f, const char *begin, const char *end)
 {
     while (f->mark != NULL && f->mark_end < begin)
-        next_mark(f, strchrnul(f->mark, '\n'));
+        next_mark(f, f->mark + strcspn(f->mark, "\n"));
     return f->mark != NULL && f->mark_line < end;
 }
 

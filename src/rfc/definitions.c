@@ -365,7 +365,7 @@ static void read_authors(const struct miner *m)
     rfc_text_head(m->t, &head);
     for (struct slice rest = slice_of(head.authors); rest.n > 0;) {
         const struct slice author = slice_trim(slice_split(rest, ',', &rest));
-        const char *last = memrchr(author.p, ' ', author.n);
+        const char *last = text_find_last(author.p, ' ', author.n);
         if (last == NULL)
             continue;
         (void)snprintf(name, sizeof name, "%c%.*s", *author.p, (int)(author.p + author.n - last),

@@ -260,12 +260,25 @@ static bool goes_on(struct diff *d)
     return d->err == DI_OK && d->work > 0;
 }
 
+/* "4.9" comes before "4.10". */
+static int compare_numbers(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        const size_t a_digits = strspn(a, "0123456789"), b_digits = strspn(b, "0123456789");
+
+        if (a_digits > 0 && b_digits > 0 && a_digits != b_digits)
+            return a_digits < b_digits ? -1 : 1;
+        if (*a != *b || *a == '\0')
+            return *a - *b;
+    }
+}
+
 static int compare_places(const void *x, const void *y)
 {
     const struct rfc_finding *a = x, *b = y;
 
     return a->rfc != b->rfc ? (a->rfc > b->rfc) - (a->rfc < b->rfc)
-                            : strverscmp(a->section, b->section);
+                            : compare_numbers(a->section, b->section);
 }
 
 /* The parts of a split section are joined in the order of their text. */

@@ -466,7 +466,7 @@ void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
 {
     const struct rfc_line *l = &t->lines[line];
     const char *marks = rfc_notes_marks(t, line), *sign = l->note == RFC_NOTE_EDITORIAL ? "~" : "^";
-    const char *last = marks == NULL ? NULL : memrchr(marks, RFC_CHANGED, l->len);
+    const char *last = marks == NULL ? NULL : text_find_last(marks, RFC_CHANGED, l->len);
 
     if (last == NULL)
         return;

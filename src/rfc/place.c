@@ -72,7 +72,7 @@ static bool read_series(struct slice text, struct rfc_place *out)
 {
     text.n -= ends_with(text, SLICE("/"));
 
-    const char *slash = text.n > 0 ? memrchr(text.p, '/', text.n) : NULL;
+    const char *slash = text.n > 0 ? text_find_last(text.p, '/', text.n) : NULL;
 
     if (slash != NULL)
         text = (struct slice){slash + 1, (size_t)(text.p + text.n - slash - 1)};

@@ -127,7 +127,7 @@ static struct slice file_name(struct slice path)
 {
     while (path.n > 0 && path.p[path.n - 1] == '/')
         path.n--;
-    const char *slash = path.n == 0 ? NULL : memrchr(path.p, '/', path.n);
+    const char *slash = path.n == 0 ? NULL : text_find_last(path.p, '/', path.n);
     const char *begin = slash == NULL ? path.p : slash + 1;
     struct slice name = {begin, path.n - (size_t)(begin - path.p)}, after = name;
     bool is_in_rfc = begin - path.p >= 4 && memcmp(begin - 4, "rfc/", 4) == 0;

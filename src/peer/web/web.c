@@ -9,10 +9,10 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/service/service.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/library/store/library.h"
 
 #include <assert.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -154,7 +154,7 @@ static void run(void *arg)
             trim_us = 0;
             lock_release(&w->lock);
             kept_clear(&w->kept);
-            (void)malloc_trim(0);
+            system_trim_heap();
             lock_acquire(&w->lock);
         }
     }
