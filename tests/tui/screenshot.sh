@@ -2,6 +2,7 @@
 # Writes docs/screenshot.svg, the picture in README.md. Run by `make screenshot`.
 #   P2PDI    the program    SCREENSHOT   tests/tui/screenshot, built
 set -euo pipefail
+: "${LIBRARY:?must name a directory with the real RFCs, their index and their errata}"
 cd "$(dirname "$0")/../.."
 
 TMPDIR=$(mktemp -d)
@@ -12,16 +13,6 @@ export P2PDI_DISCOVER=no TMPDIR TERMINFO=$TMPDIR/terminfo HOME=$TMPDIR XDG_STATE
 infocmp -x -1 xterm-256color |
     sed -e 's/dim=\\E\[2m/dim=\\E[11m/' -e 's/%?%p5%t;2%;/%?%p5%t;11%;/' >"$TMPDIR/source"
 tic -x -o "$TERMINFO" "$TMPDIR/source"
-
-# Runs the program on a machine that is called $AS, where the system lets us.
-cat >"$TMPDIR/p2pdi" <<'END'
-#!/bin/sh
-as='hostname "$AS"; exec "$PROGRAM" "$@"'
-[ -z "$AS" ] || ! unshare -Ur --uts hostname "$AS" || exec unshare -Ur --uts sh -c "$as" sh "$@"
-exec "$PROGRAM" "$@"
-END
-chmod +x "$TMPDIR/p2pdi"
-export PROGRAM=$P2PDI P2PDI=$TMPDIR/p2pdi AS=
 
 "$SCREENSHOT" >"$TMPDIR/picture.svg"
 mv "$TMPDIR/picture.svg" docs/screenshot.svg
