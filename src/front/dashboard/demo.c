@@ -9,12 +9,11 @@
 #include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/system.h"
 
-#include <errno.h> /* program_invocation_name */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 /*
@@ -37,7 +36,7 @@ struct demo_run {
     struct experiment *out;
     char *why;
     enum di_err err;
-    int interrupt; /* the lab */
+    struct bell interrupt; /* the lab */
     struct thread thread;
     /* Guarded by the screen's lock. */
     struct sample sample[SAMPLES]; /* a ring */
@@ -154,7 +153,7 @@ static void run_lab(void *arg)
 
     buf_init(&text, (size_t)64 << 10);
     if (stays)
-        report_demo(&text, d->out, program_invocation_name);
+        report_demo(&text, d->out, host_program_name());
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays)
@@ -173,7 +172,7 @@ static void on_signal(void *arg)
 {
     struct demo_run *d = arg;
 
-    (void)eventfd_write(d->interrupt, 1);
+    bell_ring(d->interrupt);
     lock_acquire(&d->screen.lock);
     top_screen_tell_locked(&d->screen);
     lock_release(&d->screen.lock);
@@ -191,18 +190,18 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
     d->kind = kind;
     d->out = out;
     d->why = why;
-    d->interrupt = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    lab_observe(lab, d->interrupt, on_progress, d);
+    (void)bell_open(&d->interrupt);
+    lab_observe(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
     d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
     if (err == DI_OK)
-        err = d->interrupt < 0 ? DI_LIMIT : thread_start(&d->thread, "lab", run_lab, d);
+        err = d->interrupt.fd < 0 ? DI_LIMIT : thread_start(&d->thread, "lab", run_lab, d);
     if (err == DI_OK) {
         top_screen_connect(&d->screen, &tui);
         signals_notify(on_signal, d);
         err = tui_run(&tui, trouble);
         signals_notify(NULL, NULL);
-        (void)eventfd_write(d->interrupt, 1); /* the user has quit */
+        bell_ring(d->interrupt); /* the user has quit */
         thread_join(&d->thread);
         if (err == DI_INVALID)
             snprintf(why, 512, "%s", trouble);
@@ -210,8 +209,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
             err = d->err;
     }
     top_screen_fini(&d->screen);
-    if (d->interrupt >= 0)
-        close(d->interrupt);
+    bell_close(d->interrupt);
     free(d);
     return err;
 }

@@ -11,7 +11,6 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 
 #define HITS 50
 #define AGAIN_US (3 * CLOCK_US_PER_S)    /* between two looks at the cards, while documents come */
@@ -127,7 +126,7 @@ static void tell(struct librarian *l, const struct tui_found *f)
     l->found = *f;
     l->has_found = !l->has_query;
     lock_release(&l->lock);
-    (void)eventfd_write(l->with.wake_fd, 1); /* fails only if it is readable anyway */
+    bell_ring(l->with.wake);
 }
 
 static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
@@ -217,7 +216,7 @@ static void run(void *arg)
             l->looked_at = l->documents;
             lock_release(&l->lock);
             look_at_cards(l);
-            (void)eventfd_write(l->with.wake_fd, 1);
+            bell_ring(l->with.wake);
             again_us = clock_mono_us() + AGAIN_US;
             lock_acquire(&l->lock);
         }

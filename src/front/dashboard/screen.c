@@ -24,7 +24,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 static const char unshown[] = "the dashboard cannot be shown";
@@ -40,7 +39,7 @@ struct screen {
     const char *library;
     bool has_index; /* of the texts */
     bool bell;      /* rings when a long download ends */
-    int wake;
+    struct bell wake;
     _Atomic(bool) quit;  /* by a command */
     struct log_file log; /* guarded by the lock of events */
     bool hidden;         /* there is no terminal: */
@@ -57,7 +56,7 @@ void screen_on_news(void *arg)
 {
     struct screen *s = arg;
 
-    (void)eventfd_write(s->wake, 1); /* fails only if it is readable anyway */
+    bell_ring(s->wake);
 }
 
 void screen_on_event(void *arg, const struct peer_event *ev)
@@ -261,7 +260,7 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
 {
     struct tui_config cfg = *callbacks;
 
-    cfg.wake_fd = s->wake;
+    cfg.wake_fd = s->wake.fd;
     cfg.ctx = s;
     cfg.stopping = is_stopping;
     cfg.bell = s->bell;
@@ -269,7 +268,7 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
                                           .library = s->library,
                                           .has_index = s->has_index,
                                           .peer = s->peer,
-                                          .wake_fd = s->wake};
+                                          .wake = s->wake};
     struct librarian *librarian = s->peer != NULL ? librarian_new(&with, &cfg) : NULL;
     signals_notify(on_signal, s);
     enum cli_exit code = screen_run(s->events, &cfg, s->root);
@@ -361,7 +360,7 @@ static void serve(struct screen *s, const struct tui_config *callbacks, const st
     (void)text_clean(s->place, sizeof(s->place), slice_of(whole != NULL ? whole : place));
     free(whole);
     cfg.screen.ctx = s;
-    cfg.screen.wake_fd = s->wake;
+    cfg.wake = s->wake;
     log_set_listener(on_log, s);
     enum di_err err = viewers_start(&cfg, &s->viewers);
     if (err != DI_OK)
@@ -436,8 +435,8 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         s->has_index = options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
         s->log.fd = -1;
-        s->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-        err = s->wake < 0 ? di_err_from_errno(errno) : peer_view_new(screen_on_news, s, &s->view);
+        err = bell_open(&s->wake) != 0 ? di_err_from_errno(errno)
+                                       : peer_view_new(screen_on_news, s, &s->view);
     }
     if (err == DI_OK) {
         *out = s;
@@ -460,8 +459,7 @@ void screen_free(struct screen *s)
     fetches_free(s->fetches);
     peer_view_free(s->view);
     free(s->state);
-    if (s->wake >= 0)
-        close(s->wake);
+    bell_close(s->wake);
     lock_fini(&s->lines.lock);
     free(s);
 }

@@ -8,18 +8,17 @@
 #include "p2pdi/common/state/state.h"
 
 #include <errno.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define FIRST_US (30 * CLOCK_US_PER_S) /* a server with a million records takes seconds */
 
 enum di_err top_screen_init(struct top_screen *s)
 {
-    *s = (struct top_screen){.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    *s = (struct top_screen){0};
     lock_init(&s->lock);
     cond_init(&s->changed);
     snap_board_init(&s->board);
-    return s->wake < 0 ? di_err_from_errno(errno) : DI_OK;
+    return bell_open(&s->wake) != 0 ? di_err_from_errno(errno) : DI_OK;
 }
 
 void top_screen_fini(struct top_screen *s)
@@ -27,15 +26,14 @@ void top_screen_fini(struct top_screen *s)
     snap_board_fini(&s->board);
     cond_fini(&s->changed);
     lock_fini(&s->lock);
-    if (s->wake >= 0)
-        close(s->wake);
+    bell_close(s->wake);
 }
 
 void top_screen_tell_locked(struct top_screen *s)
 {
     lock_assert_held(&s->lock);
     cond_broadcast(&s->changed);
-    (void)eventfd_write(s->wake, 1); /* fails only if it is readable anyway */
+    bell_ring(s->wake);
 }
 
 static void on_signal(void *arg)
@@ -71,7 +69,7 @@ void top_screen_connect(struct top_screen *s, struct tui_config *cfg)
 {
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
-    cfg->wake_fd = s->wake;
+    cfg->wake_fd = s->wake.fd;
     cfg->ctx = s;
     cfg->snapshot = snapshot;
     cfg->stopping = is_stopping;

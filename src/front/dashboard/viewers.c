@@ -14,7 +14,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define VIEWERS_MAX 8
@@ -248,10 +247,9 @@ static void look(struct viewers *v)
 static void wait_and_answer(struct viewers *v)
 {
     struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listener, .events = POLLIN},
-                                          {.fd = v->cfg.screen.wake_fd, .events = POLLIN}};
+                                          {.fd = v->cfg.wake.fd, .events = POLLIN}};
     int64_t next_us = next_look_us(v), left_us = next_us - clock_mono_us();
     int timeout_ms = left_us <= 0 ? 0 : next_us == INT64_MAX ? -1 : (int)(left_us / 1000) + 1;
-    eventfd_t news = 0;
 
     if (v->count == 0) /* a command still runs */
         timeout_ms = 1000;
@@ -260,8 +258,10 @@ static void wait_and_answer(struct viewers *v)
             .fd = v->viewer[i].fd, .events = (short)(v->viewer[i].out.len > 0 ? POLLOUT : POLLIN)};
     if (poll(fds, (nfds_t)v->count + 2, timeout_ms) < 0 && errno != EINTR)
         clock_nap();
-    if (fds[1].revents != 0 && eventfd_read(v->cfg.screen.wake_fd, &news) == 0)
+    if (fds[1].revents != 0) {
+        bell_clear(v->cfg.wake);
         v->news = true;
+    }
     for (size_t i = v->count; i-- > 0;) {
         bool readable = (fds[i + 2].revents & ~POLLOUT) != 0;
 
@@ -328,7 +328,7 @@ void viewers_stop(struct viewers *v)
     lock_acquire(&v->lock);
     v->stop = true;
     lock_release(&v->lock);
-    (void)eventfd_write(v->cfg.screen.wake_fd, 1); /* fails only if it is readable anyway */
+    bell_ring(v->cfg.wake);
     thread_join(&v->thread);
     net_local_close(v->listener, v->cfg.state, VIEWERS_SOCKET);
     lock_fini(&v->lock);

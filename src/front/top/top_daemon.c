@@ -284,7 +284,7 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const
         err = thread_start(&d->thread, "mirror", receive, d);
     if (err == DI_OK) {
         const struct librarian_config with = {
-            .state = state, .library = what->place, .has_index = true, .wake_fd = d->screen.wake};
+            .state = state, .library = what->place, .has_index = true, .wake = d->screen.wake};
         struct librarian *librarian = what->is_rs ? NULL : librarian_new(&with, &cfg);
         code = top_screen_run(&d->screen, e, &cfg);
         librarian_free(librarian);

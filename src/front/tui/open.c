@@ -336,8 +336,7 @@ void open_pager(struct app *a)
 {
     screen_leave();
 
-    enum di_err err =
-        pager_run(a->reader.text, a->reader.at.top, a->cfg->wake_fd, a->cfg->stopping, a->cfg->ctx);
+    enum di_err err = pager_run(a->reader.text, a->reader.at.top, a->cfg->stopping, a->cfg->ctx);
 
     screen_return();
     if (err != DI_OK)

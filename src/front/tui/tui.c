@@ -9,16 +9,17 @@
 #include "kept.h"
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/widget/terminal.h"
 #include "views.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
@@ -82,22 +83,31 @@ static bool take_answers(struct app *a)
     return true;
 }
 
-static void drain(int fd)
-{
-    char bytes[256];
+/* Other threads block these signals, so their handler runs in this one. */
+static const int caught[] = {SIGTSTP, SIGCONT, SIGWINCH};
+#define CAUGHT (sizeof(caught) / sizeof(caught[0]))
+static atomic_bool has_come[CAUGHT];
+static struct bell signals;
 
-    while (read(fd, bytes, sizeof(bytes)) == (ssize_t)sizeof(bytes))
-        ;
+static void note_signal(int sig)
+{
+    for (size_t i = 0; i < CAUGHT; i++)
+        if (caught[i] == sig)
+            has_come[i] = true;
+        else if (caught[i] == SIGTSTP && sig == SIGCONT) /* as with a signal that is pending */
+            has_come[i] = false;
+    bell_ring(signals);
 }
 
-static void on_signals(struct app *a, int fd)
+static void on_signals(struct app *a)
 {
-    struct signalfd_siginfo si;
-
-    while (read(fd, &si, sizeof(si)) == (ssize_t)sizeof(si)) {
-        if (si.ssi_signo == SIGTSTP) {
+    bell_clear(signals);
+    for (size_t i = 0; i < CAUGHT; i++) {
+        if (!atomic_exchange(&has_come[i], false))
+            continue;
+        if (caught[i] == SIGTSTP) {
             input_suspend(a);
-        } else if (si.ssi_signo == SIGCONT) {
+        } else if (caught[i] == SIGCONT) {
             /* The shell had the terminal. */
             screen_leave();
             screen_return();
@@ -131,7 +141,7 @@ static bool on_keys(struct app *a)
 
 enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
 
-static enum di_err loop(struct app *a, int signals)
+static enum di_err loop(struct app *a)
 {
     int64_t began_us = clock_mono_us();
     int64_t drawn_us = 0, looked_us = 0; /* last frame; last look at the snapshot */
@@ -168,28 +178,27 @@ static enum di_err loop(struct app *a, int signals)
         int64_t wait_us = next - clock_mono_us();
         struct pollfd fds[SOURCES] = {
             [FROM_KEYS] = {.fd = a->snapshot == NULL ? -1 : a->cfg->in_fd, .events = POLLIN},
-            [FROM_SIGNALS] = {.fd = signals, .events = POLLIN},
+            [FROM_SIGNALS] = {.fd = signals.fd, .events = POLLIN},
             /* News that wait to be drawn need no second wake-up. */
             [FROM_WAKE] = {.fd = news ? -1 : a->cfg->wake_fd, .events = POLLIN},
         };
 
-        if (poll(fds, SOURCES, wait_us <= 0 ? 0 : (int)(wait_us / 1000) + 1) < 0 && errno != EINTR)
+        if (system_poll(fds, SOURCES, wait_us <= 0 ? 0 : wait_us) < 0 && errno != EINTR)
             return DI_IO;
         if (fds[FROM_WAKE].revents != 0) {
-            drain(a->cfg->wake_fd);
+            bell_clear((struct bell){.fd = a->cfg->wake_fd});
             news = true;
         }
         if (a->cfg->stopping(a->cfg->ctx))
             return DI_OK;
-        if (fds[FROM_SIGNALS].revents != 0)
-            on_signals(a, signals);
+        on_signals(a);
         if (a->snapshot == NULL) {
             if (clock_mono_us() - began_us >= FIRST_US)
                 return DI_NOMEM;
             news = true;
         } else if (fds[FROM_KEYS].revents != 0) {
             a->moment.now_us = now_us(a);
-            if (!on_keys(a) || (fds[FROM_KEYS].revents & (POLLHUP | POLLERR)) != 0)
+            if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* it was hung up */
                 return DI_CLOSED;
         }
     }
@@ -199,23 +208,18 @@ static enum di_err loop(struct app *a, int signals)
 enum di_err tui_run(const struct tui_config *cfg, char why[256])
 {
     struct app *a = calloc(1, sizeof(*a));
-    sigset_t mine, before;
+    struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, before[CAUGHT];
     enum di_err err = DI_NOMEM;
 
     snprintf(why, 256, "out of memory");
-    if (a == NULL)
+    if (a == NULL || bell_open(&signals) != 0) {
+        free(a);
         return err;
+    }
     a->cfg = cfg;
-    sigemptyset(&mine);
-    sigaddset(&mine, SIGWINCH);
-    sigaddset(&mine, SIGCONT);
-    sigaddset(&mine, SIGTSTP);
-    pthread_sigmask(SIG_BLOCK, &mine, &before);
-
-    int signals = signalfd(-1, &mine, SFD_NONBLOCK | SFD_CLOEXEC);
-
-    if (signals < 0)
-        goto out;
+    sigemptyset(&note.sa_mask);
+    for (size_t i = 0; i < CAUGHT; i++)
+        sigaction(caught[i], &note, &before[i]);
     err = screen_start(cfg->in_fd, cfg->out_fd, why);
     if (err != DI_OK)
         goto out;
@@ -230,7 +234,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
         app_say(a, "%s has several RFCs: q lists them", cfg->title);
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);
-    err = loop(a, signals);
+    err = loop(a);
     kept_save(a);
     snprintf(why, 256, "%s", di_err_text(err));
     screen_end();
@@ -246,9 +250,9 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     free(a->on_yes);
     free(a->undo);
 out:
-    if (signals >= 0)
-        close(signals);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    for (size_t i = 0; i < CAUGHT; i++)
+        sigaction(caught[i], &before[i], NULL);
+    bell_close(signals);
     free(a);
     return err;
 }

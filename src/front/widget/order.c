@@ -8,20 +8,20 @@ struct item {
     uint64_t key;
     const char *text; /* NULL: sorted by key alone */
     uint32_t row;
+    bool falling; /* the same in all: qsort passes no argument on */
 };
 
 /* Equal rows stay in the order in which they came. */
-static int compare(const void *pa, const void *pb, void *arg)
+static int compare(const void *pa, const void *pb)
 {
     const struct item *a = pa, *b = pb;
-    const bool *falling = arg;
     int by = a->key != b->key  ? (a->key < b->key ? -1 : 1)
              : a->text != NULL ? strcasecmp(a->text, b->text)
                                : 0;
 
     if (by == 0)
         return a->row < b->row ? -1 : 1;
-    return *falling ? -by : by;
+    return a->falling ? -by : by;
 }
 
 static bool is_shown(const struct order *o, const struct table_type *type, const void *row)
@@ -66,14 +66,12 @@ enum di_err order_rows(const struct order *o, const struct table_type *type,
         if (column != NULL) {
             items[n].key = column_key(column, row);
             items[n].text = column_text(column, row);
+            items[n].falling = column->falling != o->reverse;
         }
         n++;
     }
-    if (column != NULL) {
-        bool falling = column->falling != o->reverse;
-
-        qsort_r(items, n, sizeof(*items), compare, &falling);
-    }
+    if (column != NULL)
+        qsort(items, n, sizeof(*items), compare);
     for (size_t i = 0; i < n; i++)
         order[i] = items[column == NULL && o->reverse ? n - 1 - i : i].row;
     free(items);

@@ -1,7 +1,8 @@
-/* See pager.h. The pager reads the text from a file in memory, and keys from the terminal. */
+/* See pager.h. The pager reads the text from a file without a name, and keys from the terminal. */
 #include "p2pdi/front/widget/pager.h"
 
 #include "p2pdi/common/base/program.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -9,16 +10,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Returns a file in memory with the text, to be read from its start; NULL: no memory. */
+#define LOOK_MS 50
+
+/* Returns a file without a name with the text, to be read from its start; NULL: no memory. */
 static FILE *text_file(const struct rfc_text *t)
 {
-    int fd = memfd_create("document", MFD_CLOEXEC);
-    FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
+    FILE *f = system_scratch_file();
 
     for (size_t i = 0; f != NULL && i < t->count; i++)
         fprintf(f, "%s\n", t->lines[i].text);
@@ -26,8 +26,6 @@ static FILE *text_file(const struct rfc_text *t)
         return f;
     if (f != NULL)
         fclose(f);
-    else if (fd >= 0)
-        close(fd);
     return NULL;
 }
 
@@ -50,8 +48,8 @@ static bool start(const char *pager, int text, pid_t *pid)
     return program_start(argv, &(struct program_setup){.input_fd = text}, pid) == 0;
 }
 
-enum di_err pager_run(const struct rfc_text *t, size_t line, int wake_fd,
-                      bool (*should_stop)(void *arg), void *arg)
+enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
+                      void *arg)
 {
     const char *pager = getenv("PAGER");
     FILE *text = text_file(t);
@@ -75,24 +73,10 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, int wake_fd,
     fclose(text);
     if (!started)
         return DI_IO;
-
-    int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
-
-    while (pidfd >= 0) {
-        struct pollfd fds[2] = {{.fd = pidfd, .events = POLLIN}, {.fd = wake_fd, .events = POLLIN}};
-
-        /* wake_fd stays readable until the screen is back, so ask only once a second. */
-        if (poll(fds, 2, -1) < 0 && errno != EINTR)
-            break;
-        if (fds[0].revents != 0)
-            break;
+    while (waitpid(pid, &status, WNOHANG) == 0) {
         if (should_stop(arg))
             kill(pid, SIGTERM);
-        poll(fds, 1, 1000);
+        (void)poll(NULL, 0, LOOK_MS);
     }
-    if (pidfd >= 0)
-        close(pidfd);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        ;
     return WIFEXITED(status) && WEXITSTATUS(status) != 127 ? DI_OK : DI_IO;
 }

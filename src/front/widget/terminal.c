@@ -5,6 +5,7 @@
  */
 #include "p2pdi/front/widget/terminal.h"
 
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/widget/keys.h"
 
 #include <fcntl.h>
@@ -63,7 +64,7 @@ void screen_restore(void)
     if (!atomic_load(&self.taken))
         return;
     /* The screen's thread may be drawing, or taking the terminal back after SIGCONT. */
-    dup3(self.null_fd, self.curses_fd, O_CLOEXEC);
+    (void)system_replace_fd(self.null_fd, self.curses_fd);
 
     const char *p = self.restore;
     size_t left = self.restore_len;

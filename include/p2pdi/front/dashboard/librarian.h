@@ -5,6 +5,7 @@
 #ifndef P2PDI_DASHBOARD_LIBRARIAN_H
 #define P2PDI_DASHBOARD_LIBRARIAN_H
 
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/tui/tui.h"
 
 struct librarian;
@@ -15,7 +16,7 @@ struct librarian_config {
     const char *library;
     bool has_index;     /* false: the texts here are neither indexed nor searched */
     struct peer *peer;  /* knows the other peers; NULL: none are asked */
-    int wake_fd;        /* an eventfd, which tells the screen of news */
+    struct bell wake;   /* tells the screen of news */
     const char *second; /* as in struct consult_config; may be NULL */
 };
 

@@ -9,12 +9,13 @@
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/tui/tui.h"
 
 #include <stdbool.h>
 
 struct top_screen {
-    int wake;
+    struct bell wake;
     events_line_fn *line; /* gets what this process prints while it is shown; NULL: nothing does */
     struct lock lock;     /* guards what follows */
     struct cond changed;

@@ -13,6 +13,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/system/system.h"
 #include "p2pdi/front/tui/tui.h"
 
 #include <stdbool.h>
@@ -44,6 +45,7 @@ struct viewer_message {
 /* What the viewers see. */
 struct viewers_config {
     struct tui_config screen; /* its callbacks are called by the thread "viewers" */
+    struct bell wake;         /* rings when there is news */
     /* Called by it, too, when somebody looks. false: there is no memory for that. */
     bool (*begin)(void *ctx);
     /* Called when the last viewer has gone. false: that is too early, and it is called again. */

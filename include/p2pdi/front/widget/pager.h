@@ -7,11 +7,10 @@
 #include <stdbool.h>
 
 /*
- * Runs $PAGER (or less), if it can from that line on, until it ends or should_stop says so. That is
- * asked each time wake_fd becomes readable (-1: never). The caller has left the terminal.
- * DI_IO: no pager ran.
+ * Runs $PAGER (or less), if it can from that line on, until it ends or should_stop says so.
+ * The caller has left the terminal. DI_IO: no pager ran.
  */
-enum di_err pager_run(const struct rfc_text *t, size_t line, int wake_fd,
-                      bool (*should_stop)(void *arg), void *arg) DI_MUST_CHECK;
+enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
+                      void *arg) DI_MUST_CHECK;
 
 #endif

@@ -10,7 +10,7 @@
 /*
  * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
  * the screen writes after that is dropped. Any thread or signal handler may call it: it uses only
- * dup3, write and tcsetattr.
+ * system_replace_fd, write and tcsetattr.
  */
 void screen_restore(void);
 

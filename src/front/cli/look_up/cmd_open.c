@@ -13,6 +13,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/common/service/gate.h"
+#include "p2pdi/common/system/host.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/rfc/place.h"
 
@@ -72,7 +73,8 @@ static enum cli_exit show(struct events *e, const char *site, struct slice typed
     if (err == DI_OK) {
         print_address(e, buf_bytes(&address));
         if (!e->json && !browser_show(buf_bytes(&address)))
-            events_say(e, "neither $BROWSER nor xdg-open has shown it: open this address yourself");
+            events_say(e, "neither $BROWSER nor " HOST_OPENER
+                          " has shown it: open this address yourself");
     }
     buf_fini(&address);
     return err == DI_OK ? CLI_EXIT_OK

@@ -370,7 +370,7 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
                                           .library = in->where->library,
                                           .second = in->where->second,
                                           .has_index = options_flag(in->where->options, OPT_SEARCH),
-                                          .wake_fd = r->screen.wake};
+                                          .wake = r->screen.wake};
     struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
     const enum di_err err = consult_cards(in->consult, NULL, add_row, r);
 
