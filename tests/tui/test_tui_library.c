@@ -70,7 +70,7 @@ static bool is_marked(struct vt *v, void *text)
     const int row = vt_find(v, text);
 
     vt_row(v, row > 0 ? row : 0, line);
-    return row > 0 && vt_cell(v, row, (int)(strstr(line, text) - line)).attrs.reverse;
+    return row > 0 && vt_cell(v, row, (int)(strstr(line, text) - line)).attrs.reverse != 0;
 }
 
 TEST(a_hit_opens_at_its_sentence_and_n_skips_common_words)
@@ -135,6 +135,15 @@ TEST(without_rfcs_it_says_what_to_type)
     run(&v, 80, "none", "");
     vt_wait(&v, "p2pdi update");
     wait_for_exit(&v, 2);
+    vt_stop(&v);
+}
+
+TEST(info_has_the_public_link)
+{
+    struct vt v;
+
+    run(&v, 80, "full", "info 90020");
+    vt_wait(&v, "https://www.rfc-editor.org/rfc/rfc90020.html");
     vt_stop(&v);
 }
 
