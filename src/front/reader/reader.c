@@ -259,17 +259,21 @@ static bool has_search(const struct reader *r, size_t i)
     return (terms_in(r, i) & (r->term != 0 ? r->term : UINT_MAX)) != 0;
 }
 
-/* Searches for the rarest term that comes again: "TCP" would stop at each line of its RFC. */
-static void search_rarest(struct reader *r, const struct search_query *q)
+/* Searches for the context's rarest term that comes again: "TCP" would stop at each line of its RFC. */
+static void search_rarest(struct reader *r, const struct search_query *q, struct slice context)
 {
     size_t lines[QUERY_TERMS_MAX] = {0}, best = 0;
+    unsigned shown = 0;
+    struct slice found;
 
     r->query = *q;
     query_stem(&r->query);
-    r->term = UINT_MAX;
+    while (context.n > 0)
+        shown |= query_find(&r->query, &context, &found);
+    r->term = shown != 0 ? shown : UINT_MAX;
     (void)text_clean(r->search, sizeof(r->search), slice_of(q->typed));
     for (size_t line = 0; line < r->text->count; line++)
-        for (unsigned terms = terms_in(r, line), i = 0; i < q->count; i++)
+        for (unsigned terms = terms_in(r, line) & r->term, i = 0; i < q->count; i++)
             lines[i] += terms >> i & 1U;
     for (size_t i = 0; i < q->count; i++)
         if (lines[best] < 2 ? lines[i] > lines[best] : lines[i] >= 2 && lines[i] < lines[best])
@@ -286,7 +290,7 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
 
     if (q->count == 0) /* it only names a place */
         return;
-    search_rarest(r, q);
+    search_rarest(r, q, slice_of(context));
     if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
         return;
     r->sentence = p;

@@ -128,6 +128,17 @@ READER_TEST(a_search_starts_from_the_visible_lines)
     assert_false(reader_search(&r, true, false));
 }
 
+READER_TEST(after_a_hit_the_search_is_for_a_word_of_its_context)
+{
+    struct search_query q;
+
+    show("Thanks by post.\n\nOwls hunt.\n\nBy post.\n\nOwls sleep.\n\nOwls fly.\n", 20);
+    assert_int_equal(query_parse(SLICE("post owls"), &q), DI_OK);
+    reader_show_hit(&r, &q, "Owls hunt.");
+    assert_true(reader_search(&r, true, false));
+    assert_string_equal(r.text->lines[r.found_line].text, "Owls sleep.");
+}
+
 READER_TEST(the_way_back_has_a_limit)
 {
     struct reader_place place;
