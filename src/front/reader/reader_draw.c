@@ -209,7 +209,7 @@ static void draw_standing(const struct document *d, struct rect line)
     char date[48];
     struct buf text;
 
-    snprintf(date, sizeof(date), " status as of %s ", d->old_index);
+    snprintf(date, sizeof(date), " %sas of %s ", line.w < WIDE ? "" : "status ", d->old_index);
     if (!is_obsolete && d->old_index[0] != '\0') {
         line.w -= text_cells(date);
         draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
