@@ -70,7 +70,7 @@ static bool is_marked(struct vt *v, void *text)
     const int row = vt_find(v, text);
 
     vt_row(v, row > 0 ? row : 0, line);
-    return row > 0 && vt_cell(v, row, (int)(strstr(line, text) - line)).attrs.reverse != 0;
+    return row > 0 && (bool)vt_cell(v, row, (int)(strstr(line, text) - line)).attrs.reverse;
 }
 
 TEST(a_hit_opens_at_its_sentence_and_n_skips_common_words)
