@@ -18,7 +18,7 @@ static struct point place_of(enum experiment_task task, size_t peer, size_t peer
 {
     double angle = 2 * M_PI * (double)peer / (double)peers;
 
-    return (struct point){PANEL * ((double)task + 0.5) + RING * sin(angle), 84 - RING * cos(angle)};
+    return (struct point){PANEL * ((double)task + 0.5) + RING * sin(angle), 98 - RING * cos(angle)};
 }
 
 static void put_arrow(struct buf *out, struct point from, struct point to)
@@ -57,7 +57,7 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
         [EXPERIMENT_SWARM] = {"P0 has everything,", "and the others pass it on."},
     };
 
-    svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 180 * PX, "The four arrangements",
+    svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 194 * PX, "The four arrangements",
               "Circles are peers, and arrows show who sends to whom");
     buf_append_str(out,
                    "<marker id=\"tip\" orient=\"auto\" refX=\"3\" refY=\"2\" markerWidth=\"4\" "
@@ -66,9 +66,10 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
         int64_t x = PX * PANEL * t + PX * PANEL / 2;
 
         svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", system_name(t));
+        svg_text(out, x, 40 * PX, SVG_MIDDLE, "tick", "P0");
         put_peers(out, t, e->peers < DOTS_MAX ? e->peers : DOTS_MAX);
-        svg_text(out, x, 156 * PX, SVG_MIDDLE, "tick", captions[t][0]);
-        svg_text(out, x, 172 * PX, SVG_MIDDLE, "tick", captions[t][1]);
+        svg_text(out, x, 170 * PX, SVG_MIDDLE, "tick", captions[t][0]);
+        svg_text(out, x, 186 * PX, SVG_MIDDLE, "tick", captions[t][1]);
     }
     svg_end(out);
 }

@@ -273,7 +273,8 @@ void put_original(struct page *p, const struct experiment *e)
     page_say(p, "Students made this experiment with laptops in 2019. Their task 1 was centralised, "
                 "and their task 2 the two distributed cases; the swarm is new. They added up how "
                 "long the peers waited for each document. Downloads that run at once all count in "
-                "that Sum. So it can be largest where the Time is shortest.");
+                "that Sum. So it can be largest where the Time is shortest. The numbers below "
+                "are from this run, not from 2019.");
     page_paragraph(p);
     page_say(p, "Arrangement\tTime\tSum\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
