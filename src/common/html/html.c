@@ -46,17 +46,21 @@ void html_text(struct buf *out, struct slice text)
     }
 }
 
+/* Is it among the unreserved characters of RFC 3986, section 2.3? */
+static bool is_unreserved(char c)
+{
+    return (uint8_t)(text_lower(c) - 'a') < 26 || text_is_digit(c) || c == '-' || c == '.' ||
+           c == '_' || c == '~';
+}
+
 void html_url_part(struct buf *out, struct slice text)
 {
-    for (size_t i = 0; i < text.n; i++) {
-        char c = text.p[i], lower = text_lower(c);
-
-        /* The unreserved characters of RFC 3986, section 2.3. */
-        if ((lower >= 'a' && lower <= 'z') || text_is_digit(c) ||
-            (c != '\0' && strchr("-._~", c) != NULL))
-            buf_append_char(out, c);
-        else
-            buf_printf(out, "%%%02X", (uint8_t)c);
+    for (size_t i = 0, from = 0; i < text.n; from = ++i) {
+        while (i < text.n && is_unreserved(text.p[i]))
+            i++;
+        buf_append(out, text.p + from, i - from);
+        if (i < text.n)
+            buf_printf(out, "%%%02X", (uint8_t)text.p[i]);
     }
 }
 
@@ -77,7 +81,8 @@ void html_put(struct buf *out, const char *markup, ...)
 
     va_start(ap, markup);
     while (*markup != '\0') {
-        size_t n = strcspn(markup, "%");
+        const char *sign = strchr(markup, '%'); /* is faster than strcspn */
+        size_t n = sign != NULL ? (size_t)(sign - markup) : strlen(markup);
 
         if (n > 0) {
             buf_append(out, markup, n);
