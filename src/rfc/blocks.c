@@ -6,6 +6,7 @@
 #include "p2pdi/rfc/blocks.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/table.h"
 #include "parse.h"
 
 #include <stdlib.h>
@@ -49,16 +50,6 @@ struct finder {
 };
 
 /* ---- lines ----------------------------------------------------------------------------------- */
-
-bool rfc_line_joins_next(const struct rfc_line *l)
-{
-    const char *end = l->text + l->len, *word = strrchr(l->text, ' ');
-
-    word = word == NULL ? l->text : word + 1;
-    return end - word > 1 &&
-           ((end[-1] == '-' && end[-2] != '-') || end[-1] == '/' ||
-            (*word == '<' && strstr(word, "://") != NULL && strchr(word, '>') == NULL));
-}
 
 /* Returns the length of the bullet, number or label that begins an item; 0: there is none. */
 static size_t marker_of(const struct rfc_line *l)
@@ -413,6 +404,11 @@ static enum grade grade_run(const struct finder *f, const struct run *r)
 
         if (grade == GRADE_SHAPE)
             return GRADE_SHAPE;
+        /* The rows of a list of fields may look filled. */
+        for (size_t i = b.line > r->line ? b.line - 1 : b.line;
+             b.end > b.line + 1 && i + 1 < b.end && i + 2 < r->end; i++)
+            if (rfc_table_has_column(&f->t->lines[i]))
+                return GRADE_SHAPE;
         /* A term above its explanation may be a piece of code. */
         if (before == GRADE_CODE && grade == GRADE_PROSE && l->indent > l[-1].indent &&
             ends_sentence(&f->t->lines[b.end - 1]))

@@ -2,8 +2,10 @@
  * Finds the links of a text. Pure. A citation may be broken over lines, so the lines of a paragraph
  * are read as one string: for that time a blank stands in place of the NUL between them.
  */
+#include "p2pdi/rfc/anchor.h"
 #include "parse.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,6 +29,9 @@ struct finder {
     struct cited last;              /* the citation before; end is NULL if there is none */
     const char *awaited;            /* the citation that a section has named, and */
     char section[RFC_SECTION_SIZE]; /* that section */
+    struct rfc_anchors figures;     /* and tables, sorted by their ids */
+    const char
+        *figure_word; /* "figure" or "table"; NULL: the numbers at hand are those of sections */
 };
 
 static const char *skip_blanks(const char *s)
@@ -240,6 +245,28 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
     return is_of ? OWNER_UNKNOWN : OWNER_UNSAID;
 }
 
+/* An anchor begins with its id. */
+static int compare_anchors(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* A caption is no link to its own figure, and "Figure 3-1" is not figure 3. */
+static void add_figure(struct finder *f, const char *from, const char *to, struct rfc_link link)
+{
+    char id[RFC_ID_SIZE];
+
+    (void)snprintf(id, sizeof(id), "%s-%s", f->figure_word, link.section);
+
+    const struct rfc_anchor *a =
+        bsearch(id, f->figures.at, f->figures.count, sizeof(*a), compare_anchors);
+
+    f->awaited = NULL;
+    if (a != NULL && link.rfc == 0 && *to != '-' && (from == f->start || from[-1] != '-') &&
+        (f->line < a->line || f->line >= a->end))
+        add(f, from, to, (struct rfc_link){.kind = RFC_LINK_FIGURE, .target_line = a->line});
+}
+
 static void add_section(struct finder *f, const char *from, const char *to, struct rfc_link link)
 {
     if (link.rfc == 0 || link.rfc == f->t->rfc) {
@@ -266,7 +293,7 @@ static const char *next_section(const char *end, bool is_plural, bool is_letter)
     return is_plural || strchr(number, '.') != NULL ? s : NULL;
 }
 
-/* Adds the links of "Section 4" or "Appendices A and B" at s. Returns what follows. */
+/* Adds the links of "Section 4", "Appendices A and B" or "Figure 3" at s. Returns what follows. */
 static const char *add_sections(struct finder *f, const char *s, size_t word)
 {
     const char *first = skip_blanks(s + word), *end = NULL, *gap;
@@ -312,7 +339,10 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
     for (const char *p = first; p != NULL && goes_on(f);
          s = p = next_section(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
-        add_section(f, s, end, link);
+        if (f->figure_word != NULL)
+            add_figure(f, s, end, link);
+        else
+            add_section(f, s, end, link);
     }
     /* "[HTTP], Section 4 and Section 5" */
     if (whose == OWNER_CITED && last > end)
@@ -333,7 +363,8 @@ static inline uint8_t has_letters(const char *s, char a, char b, char c)
 static inline uint8_t may_start(const char *s)
 {
     return (uint8_t)((*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
-                     has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a'));
+                     has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a') |
+                     has_letters(s, 'f', 'i', 'g') | has_letters(s, 't', 'a', 'b'));
 }
 
 /* Finds the next place where a link may begin, or the end. All bytes of a text pass this loop. */
@@ -372,6 +403,11 @@ static void read_paragraph(struct finder *f, const char *s)
             } while (in_brackets && s[-1] != ']' && read_citation(f, s, &c));
         } else if ((n = scan_word(s, "RFCs |RFC's ")) > 0) {
             s = add_numbers(f, s, skip_blanks(s + n));
+        } else if (f->figures.count > 0 &&
+                   (n = scan_word(s, "Figures|Figure|Fig.|Tables|Table")) > 0) {
+            f->figure_word = text_lower(*s) == 'f' ? "figure" : "table";
+            s = add_sections(f, s, n);
+            f->figure_word = NULL;
         } else {
             n = scan_word(s, "Sections|Section|Sec.|Appendix|Appendices|Chapter");
             s = n > 0 ? add_sections(f, s, n) : s + 1;
@@ -404,9 +440,10 @@ static void set_separators(struct rfc_text *t, size_t line, size_t end, char c)
         t->bytes[t->lines[line].text - t->bytes - 1] = c;
 }
 
-enum di_err links_find(struct rfc_text *t)
+static enum di_err find_all(struct rfc_text *t, struct rfc_anchors figures)
 {
-    struct finder f = {.t = t, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
+    struct finder f = {
+        .t = t, .figures = figures, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
     bool in_list = false;
 
     if (f.by_label == NULL)
@@ -432,6 +469,28 @@ enum di_err links_find(struct rfc_text *t)
     }
     free((void *)f.by_label);
     return f.err;
+}
+
+enum di_err links_find(struct rfc_text *t)
+{
+    return find_all(t, (struct rfc_anchors){0});
+}
+
+enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all)
+{
+    struct rfc_anchors figures = {malloc((all->count + 1) * sizeof(*all->at)), 0};
+    enum di_err err = figures.at != NULL ? DI_OK : DI_NOMEM;
+
+    for (size_t i = 0; i < all->count && err == DI_OK; i++)
+        if (scan_word(all->at[i].id, "figure-|table-") > 0)
+            figures.at[figures.count++] = all->at[i];
+    if (figures.count > 0) {
+        qsort(figures.at, figures.count, sizeof(*figures.at), compare_anchors);
+        t->link_count = 0;
+        err = find_all(t, figures);
+    }
+    free(figures.at);
+    return err == DI_LIMIT ? DI_OK : err;
 }
 
 const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count)

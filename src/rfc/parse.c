@@ -69,6 +69,16 @@ size_t scan_section(const char *s, char out[RFC_SECTION_SIZE])
     return n;
 }
 
+bool rfc_line_joins_next(const struct rfc_line *l)
+{
+    const char *end = l->text + l->len, *word = strrchr(l->text, ' ');
+
+    word = word == NULL ? l->text : word + 1;
+    return end - word > 1 &&
+           ((end[-1] == '-' && end[-2] != '-') || end[-1] == '/' ||
+            (*word == '<' && strstr(word, "://") != NULL && strchr(word, '>') == NULL));
+}
+
 void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, size_t size)
 {
     size_t n = 0;

@@ -49,6 +49,11 @@ async function closesContents(page) {
     assert.strictEqual(await page.evaluate(() => scrollY), before);
 }
 
+function marksInContents(page, title) {
+    return page.waitForFunction(wanted => [...document.querySelectorAll('.contents a')]
+        .every(a => (getComputedStyle(a).boxShadow !== 'none') === (a.textContent === wanted)), title);
+}
+
 function isInSight(locator) {
     return locator.evaluate(e => {
         const { top, left, width, height } = e.getBoundingClientRect();
@@ -73,9 +78,15 @@ async function visit(browser, root, width, colorScheme) {
     await search(page, 'pigeon messages');
     await arrives(page, 'search?q=pigeon+messages', 'Results');
     await check(page);
-    await page.locator('a[href="read/20#section-2"]').click();
-    await arrives(page, 'read/20#section-2', 'Details');
+    await page.locator('a[href^="read/20?section=2&"]').click();
+    await arrives(page, '#hit', 'Details');
+    assert(await isInSight(page.locator('mark', { hasText: 'A pigeon carries two messages.' })), 'the sentence is marked');
     await check(page);
+    await marksInContents(page, '2. Details');
+    await page.locator('p:has(mark)').hover();
+    await page.locator('p:has(mark) .here').press('Enter');
+    await page.waitForURL(url => url.hash === '#section-2-1');
+    await page.goto(`${root}read/20#section-2`);
     const scrolls = await page.locator('article > pre').last().evaluate(e => e.scrollWidth > e.clientWidth);
     assert(!scrolls, 'a drawing of 70 columns fits');
 
@@ -89,6 +100,8 @@ async function visit(browser, root, width, colorScheme) {
     }
     await page.getByRole('navigation').getByRole('link', { name: 'Introduction' }).click();
     await arrives(page, 'read/20#section-1', 'Introduction');
+    if (width > 500 && await page.evaluate(() => CSS.supports('scroll-target-group', 'auto')))
+        await marksInContents(page, '1. Introduction');
 
     await search(page, 'mesages', 'Search in this RFC');
     await arrives(page, 'search?in=20&q=mesages', 'Results');

@@ -64,9 +64,13 @@ static void write_article(struct slice bytes)
         memcpy(end, bytes.p + bytes.n - n, n);
     if (rfc_text_new(1, bytes, &t) != DI_OK)
         return;
+
+    struct rfc_phrase hit;
+    const bool has_hit = rfc_phrase_of_hit(t, 0, t->count, slice_of(end), &hit);
+
     buf_init(&page, SIZE_MAX);
     if (article_write(&page, t, &(struct rfc_notes){.errata = &erratum, .errata_count = 1},
-                      &(struct article_extras){0}) == DI_OK)
+                      &(struct article_extras){.hit = has_hit ? &hit : NULL}) == DI_OK)
         CHECK(memmem(buf_bytes(&page), page.len, "<x", 2) == NULL &&
               memmem(buf_bytes(&page), page.len, "\"x", 2) == NULL);
     buf_fini(&page);

@@ -98,6 +98,6 @@ END
     start_peer a
     offer a 3
     a=$at
-    shows "http://$a/search?q=millet" 'read/40#section-2'
+    shows "http://$a/search?q=millet" 'read/40?section=2&amp;hit=Millet'
     shows "http://$a/search?q=pigeon" 'read/20'
 }

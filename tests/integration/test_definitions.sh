@@ -106,7 +106,7 @@ signer librarian
 sign full.rfcs
 start_peer full
 offer full 6
-shows "http://$at/search?q=dhcp+option+43" read/8601#section-6
+shows "http://$at/search?q=dhcp+option+43" 'read/8601?section=6&'
 leads_to=$(curl -s --noproxy '*' -o /dev/null -w '%{redirect_url}' "http://$at/search?q=498")
 [[ $leads_to == */read/498 ]] || fail "a number in the search box leads to $leads_to"
 mkdir empty

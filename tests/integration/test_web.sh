@@ -28,6 +28,16 @@ answers 404 "$a/read/10.txt?section=9"
 answers 404 "$a/read/99"
 answers 200 "$a/read/" # for lftp
 
+# A hit is marked only for its visitor. If its sentence is not there, it leads to its section.
+answers 200 "$a/read/20"
+answers 200 "$a/read/20?section=2&hit=It+eats+what+Sec"
+has page 'messages.  <mark>It eats what </mark>' '<mark>Appendix A</mark></a><mark>.</mark>' 'of-hit"><a href="#section-2"'
+answers 200 "$a/read/20"
+has_not page '<mark>' 'of-hit'
+answers 200 "$a/read/20?section=2&hit=%3Cscript%3E"
+has page '<span id="hit"></span><a href="#section-2">'
+has_not page '<mark>' '<script'
+
 # A changed text has a new page.
 sed -i 's/has a roof/has a door/' a.rfcs/rfc10.txt
 shows "$a/read/10" 'has a door'

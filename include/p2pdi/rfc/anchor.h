@@ -41,6 +41,11 @@ struct rfc_block;
 /* blocks: all that rfc_blocks_find has found. DI_NOMEM, DI_CANCELLED. */
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out) DI_MUST_CHECK;
+/*
+ * Finds the links of a text anew, with those to its figures and tables (links.c). It must have no
+ * inserted notes. DI_NOMEM, DI_CANCELLED.
+ */
+enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all) DI_MUST_CHECK;
 /* As rfc_anchor_lines, for many anchors of one text. *all begins empty, and is filled when needed. */
 bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
                             struct rfc_section *out);

@@ -26,7 +26,5 @@ struct rfc_block {
 /* Every line that is not empty is in one block. The caller frees *out. DI_NOMEM, DI_CANCELLED. */
 enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, size_t *count)
     DI_MUST_CHECK;
-/* Does the next line of a paragraph follow this one without a blank, as after "Retry-"? */
-bool rfc_line_joins_next(const struct rfc_line *l);
 
 #endif

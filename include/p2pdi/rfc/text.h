@@ -83,6 +83,7 @@ struct rfc_reference {
 enum rfc_link_kind {
     RFC_LINK_CITATION, /* "RFC 793", "[RFC793]", "[HTTP]", "793" in "Obsoletes: 793" */
     RFC_LINK_SECTION,  /* "Section 5.3", "Appendix A", a number in the table of contents */
+    RFC_LINK_FIGURE,   /* "Figure 3", "Table 2"; only rfc_anchors_link finds these */
 };
 
 /*
@@ -95,7 +96,7 @@ struct rfc_link {
     enum rfc_link_kind kind;
     uint32_t rfc;                          /* 0: it leads to target_line of this document */
     char section[RFC_SECTION_SIZE];        /* "": the top, or an entry of the references */
-    size_t target_line;                    /* a heading, or an entry that is no RFC */
+    size_t target_line;                    /* a heading, a figure, or an entry that is no RFC */
     const struct rfc_reference *reference; /* the entry whose label it uses; NULL: none */
 };
 
@@ -151,6 +152,8 @@ static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
            t->cancel.is_cancelled(t->cancel.arg);
 }
 
+/* Does the next line of a paragraph follow this one without a blank, as after "Retry-"? */
+bool rfc_line_joins_next(const struct rfc_line *l);
 /* Finds a section by its number, such as "4.2" or "a.1". NULL: there is none. */
 const struct rfc_section *rfc_text_section(const struct rfc_text *t, const char *number);
 /* Finds the innermost section that has a line. NULL: the line stands before the first. */

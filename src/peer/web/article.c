@@ -8,6 +8,7 @@
 #include "p2pdi/rfc/blocks.h"
 #include "p2pdi/rfc/errata_place.h"
 #include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/table.h"
 #include "p2pdi/rfc/url.h"
 
 #include <stdlib.h>
@@ -27,6 +28,7 @@ struct article {
     const struct article_extras *extras;
     const struct rfc_block *blocks_end;
     struct rfc_url address; /* the last one that was written */
+    struct rfc_phrase hit;  /* line SIZE_MAX: there is none */
     struct rfc_anchors anchors;
     size_t anchors_written;
     const char *heading_id;           /* of the last heading; it points into the anchors */
@@ -39,14 +41,15 @@ struct article {
 
 /* ---- anchors --------------------------------------------------------------------------------- */
 
-/* Returns the id of the section that begins at that line; "": there is none. */
+/* Returns the id of the section, figure or paragraph that begins at that line; "": there is none. */
 static const char *id_at(const struct article *a, size_t line)
 {
-    const struct rfc_section *s = rfc_text_section_at(a->text, line);
     size_t count = 0;
     const struct rfc_anchor *first = rfc_anchors_at(&a->anchors, line, &count);
 
-    return s != NULL && s->line == line && count > 0 ? first->id : "";
+    if (count > 1 && strncmp(first->id, "page-", 5) == 0)
+        first++;
+    return count > 0 ? first->id : "";
 }
 
 static void find_targets(struct article *a)
@@ -56,19 +59,22 @@ static void find_targets(struct article *a)
     for (size_t i = 0; i < t->link_count; i++) {
         const struct rfc_link *l = &t->links[i];
         if (l->rfc == 0)
-            a->is_target[l->target_line] = id_at(a, l->target_line)[0] == '\0';
+            a->is_target[l->target_line] |=
+                l->kind == RFC_LINK_CITATION || id_at(a, l->target_line)[0] == '\0';
     }
     for (size_t i = 0; i < t->section_count; i++)
         a->is_target[t->sections[i].line] = id_at(a, t->sections[i].line)[0] == '\0';
 }
 
-static void begin_link_to_line(const struct article *a, size_t line)
+/* Ends the tag of a link to a line. */
+static void put_href(const struct article *a, size_t line)
 {
-    html_put(a->out, "<a href=\"#");
-    if (a->is_target[line])
+    const char *id = id_at(a, line);
+
+    html_put(a->out, " href=\"#");
+    html_url_part(a->out, slice_of(id));
+    if (id[0] == '\0')
         html_put(a->out, "line-%u", a->text->lines[line].source);
-    else
-        html_url_part(a->out, slice_of(id_at(a, line)));
     html_put(a->out, "\">");
 }
 
@@ -86,9 +92,27 @@ static void put_target(struct article *a, size_t line)
             html_put(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
     if (a->is_target[line])
         html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source);
+    if (a->hit.line == line)
+        html_put(a->out, "<span id=\"hit\"></span>");
 }
 
 /* ---- words ----------------------------------------------------------------------------------- */
+
+/* Writes n bytes of a line, and marks those of the hit. */
+static void put_text(const struct article *a, size_t line, const char *at, size_t n)
+{
+    const char *text = a->text->lines[line].text;
+    size_t from = (size_t)(at - text), to = from + n;
+    const size_t first = line == a->hit.line && a->hit.from > from ? a->hit.from : from;
+    const size_t end = line == a->hit.last_line && a->hit.to < to ? a->hit.to : to;
+
+    if (a->hit.line <= line && line <= a->hit.last_line && first < end) {
+        html_put(a->out, "%.*s<mark>%.*s</mark>", (int)(first - from), text + from,
+                 (int)(end - first), text + first);
+        from = end;
+    }
+    html_text(a->out, (struct slice){text + from, to - from});
+}
 
 /* Are there two capitals in a row? Most lines have none, and so no key word. */
 static bool has_capitals(const char *s, size_t n)
@@ -132,10 +156,12 @@ static void put_plain(const struct article *a, size_t line, size_t from, size_t 
     for (struct slice key;
          may_have_key && (key = next_key_word(a->text, l, at)).n > 0 && key.p + key.n <= end;
          at = key.p + key.n) {
-        html_text(a->out, (struct slice){at, (size_t)(key.p - at)});
-        html_put(a->out, "<b class=\"bcp14\">%.*s</b>", (int)key.n, key.p);
+        put_text(a, line, at, (size_t)(key.p - at));
+        html_put(a->out, "<b class=\"bcp14\">");
+        put_text(a, line, key.p, key.n);
+        html_put(a->out, "</b>");
     }
-    html_text(a->out, (struct slice){at, (size_t)(end - at)});
+    put_text(a, line, at, (size_t)(end - at));
 }
 
 /* Does the same, with the links to RFCs and sections that lie within these bytes. */
@@ -149,34 +175,38 @@ static void put_linked(const struct article *a, size_t line, size_t from, size_t
         if (l->from < from || l->to > to)
             continue;
         put_plain(a, line, from, l->from);
-        if (l->rfc == 0)
-            begin_link_to_line(a, l->target_line);
-        else
+        if (l->rfc == 0) {
+            html_put(a->out, "<a");
+            put_href(a, l->target_line);
+        } else {
             markup_begin_link(a->out, l->rfc, l->section, &a->extras->cited);
-        html_put(a->out, "%.*s</a>", l->to - l->from, text + l->from);
+        }
+        put_text(a, line, text + l->from, (size_t)(l->to - l->from));
+        html_put(a->out, "</a>");
         from = l->to;
     }
     if (from < to)
         put_plain(a, line, from, to);
 }
 
-/* Writes a line from that byte on. Each line of a web address is a link to the whole address. */
-static void put_words(struct article *a, size_t line, size_t from)
+/* Does the same, with web addresses. Each line of one is a link to the whole address. */
+static void put_words(struct article *a, size_t line, size_t from, size_t end)
 {
     const struct rfc_line *l = &a->text->lines[line];
     struct rfc_url *w = &a->address;
 
-    while (from < l->len && ((w->line < line && line <= w->last_line && from <= l->indent) ||
-                             rfc_url_find(a->text, line, from, w))) {
+    while (from < end && ((w->line < line && line <= w->last_line && from <= l->indent) ||
+                          (rfc_url_find(a->text, line, from, w) && w->from < end))) {
         const size_t first = w->line == line ? w->from : l->indent;
         const size_t to = w->last_line == line ? w->to : l->len;
 
         put_linked(a, line, from, first);
-        html_put(a->out, "<a href=\"%s\" rel=\"noreferrer\">%.*s</a>", w->text, (int)(to - first),
-                 l->text + first);
+        html_put(a->out, "<a href=\"%s\" rel=\"noreferrer\">", w->text);
+        put_text(a, line, l->text + first, to - first);
+        html_put(a->out, "</a>");
         from = to;
     }
-    put_linked(a, line, from, l->len);
+    put_linked(a, line, from, end);
 }
 
 /* Writes what stands between a line of prose and the next one. */
@@ -187,7 +217,7 @@ static void put_line_end(const struct article *a, size_t line)
 
     if (w->last_line <= line &&
         (!rfc_line_joins_next(l) || (w->last_line == line && w->to == l->len)))
-        html_put(a->out, "\n");
+        html_put(a->out, a->hit.line <= line && line < a->hit.last_line ? "<mark>\n</mark>" : "\n");
 }
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
@@ -198,7 +228,7 @@ static void put_flowing(struct article *a, const struct rfc_block *b, size_t fro
     for (size_t i = b->line; i < b->end; i++) {
         if (i > b->line || b->kind != RFC_BLOCK_HEADING)
             put_target(a, i);
-        put_words(a, i, i == b->line ? from : a->text->lines[i].indent);
+        put_words(a, i, i == b->line ? from : a->text->lines[i].indent, a->text->lines[i].len);
         if (i + 1 < b->end)
             put_line_end(a, i);
     }
@@ -217,28 +247,6 @@ static void put_title(const struct article *a, const struct rfc_section *s)
             html_put(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
 }
 
-static void put_findings(const struct article *a, const struct rfc_section *s)
-{
-    const size_t index = (size_t)(s - a->text->sections);
-    const bool is_lacking = s->number[0] != '\0' &&
-                            a->text->lines[s->line].part == RFC_PART_HEADING &&
-                            rfc_notes_successor(a->notes, index) == NULL;
-
-    if (is_lacking && a->extras->lack == ARTICLE_NOT_FOUND)
-        html_put(
-            a->out,
-            "<p class=\"finding faint\">p2pdi has found no section in force for this one.</p>\n");
-    if (is_lacking && a->extras->lack == ARTICLE_NOT_AT_HAND)
-        html_put(a->out, "<p class=\"finding faint\">The section in force is not known: a later "
-                         "RFC is not at hand.</p>\n");
-    if (is_lacking && a->extras->lack == ARTICLE_NOT_COMPARED) {
-        html_put(a->out, "<p class=\"finding successor\"><a href=\"%u-compared", a->text->rfc);
-        markup_fragment(a->out, s->number);
-        html_put(a->out, "\">Look for the section in force</a></p>\n");
-    }
-    remarks_put_findings(a->out, a->notes, a->text, s, &a->extras->cited);
-}
-
 static void put_heading(struct article *a, const struct rfc_block *b)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, b->line);
@@ -252,10 +260,11 @@ static void put_heading(struct article *a, const struct rfc_block *b)
     html_put(a->out, ">");
     for (size_t i = s->line; i < s->line + s->heading_lines; i++)
         put_target(a, i);
-    begin_link_to_line(a, b->line);
+    html_put(a->out, "<a");
+    put_href(a, b->line);
     put_title(a, s);
     html_put(a->out, "</a></h%d>\n", level);
-    put_findings(a, s);
+    remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
     if (s->text_at > 0) {
         html_put(a->out, "<p class=\"i0\">");
         put_flowing(a, b, s->text_at);
@@ -305,7 +314,11 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
         put_linked(a, b->line, first->indent, from);
         html_put(a->out, "</span> <span>");
     }
+    a->is_target[b->line] |= id_at(a, b->line)[0] == '\0';
     put_flowing(a, b, from);
+    html_put(a->out, "<a class=\"here\" title=\"Link\"");
+    put_href(a, b->line);
+    html_put(a->out, "</a>");
     html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
 }
 
@@ -318,7 +331,7 @@ static void put_aside(struct article *a, const struct rfc_block *b)
         const size_t from = l->indent + strspn(l->text + l->indent, "| ");
 
         put_target(a, i);
-        put_words(a, i, from);
+        put_words(a, i, from, l->len);
         if (from == l->len)
             html_put(a->out, "</p>\n<p>");
         else
@@ -344,6 +357,8 @@ static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
 
     while (line < end && lines[line].len == 0)
         line++;
+    while (line < end && lines[end - 1].len == 0)
+        end--;
     if (line == end)
         return;
 
@@ -357,10 +372,85 @@ static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
         if (is_tall && begins_part(&lines[i], &lines[line]))
             html_put(a->out, "</span><span>");
         put_target(a, i);
-        put_words(a, i, indent);
+        put_words(a, i, indent, lines[i].len);
         html_put(a->out, i + 1 < end ? "\n" : "");
     }
     html_put(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
+}
+
+/* ---- tables ---------------------------------------------------------------------------------- */
+
+/* A line of a cell flows into the next one, unless its author has ended it early. */
+static void put_cell(struct article *a, size_t line, size_t end, size_t column)
+{
+    bool has_words = false, is_joined = false;
+
+    for (; line < end; line++) {
+        const struct rfc_line *l = &a->text->lines[line];
+        const struct slice cell = rfc_table_cell(l, column);
+        const size_t from = (size_t)(cell.p - l->text);
+
+        if (column == 0)
+            put_target(a, line);
+        if (cell.n == 0)
+            continue;
+        if (has_words && !rfc_table_wraps(l, column))
+            html_put(a->out, "<br>");
+        else if (has_words && !is_joined)
+            html_put(a->out, "\n");
+        put_words(a, line, from, from + cell.n);
+        has_words = true;
+        is_joined =
+            cell.n > 1 && cell.p[cell.n - 2] != ' ' && strchr("-/", cell.p[cell.n - 1]) != NULL;
+    }
+}
+
+/* It takes the focus, so that the keyboard can scroll it. */
+static void put_table(struct article *a, const struct rfc_table *t)
+{
+    const struct rfc_line *lines = a->text->lines;
+    size_t line = (size_t)(t->top - lines);
+
+    html_put(a->out, "<figure tabindex=\"0\">");
+    put_target(a, line);
+    html_put(a->out, "<table>\n");
+    for (size_t n; &lines[line]<t->bottom; line += n> 0 ? n : 1) {
+        const bool is_head = &lines[line] < t->middle;
+
+        if ((n = rfc_table_row(t, &lines[line])) == 0)
+            continue;
+        html_put(a->out, "<tr>");
+        for (size_t c = 0; c < t->columns; c++) {
+            html_put(a->out, is_head ? "<th>" : "<td>");
+            put_cell(a, line, line + n, c);
+            html_put(a->out, is_head ? "</th>" : "</td>");
+        }
+        html_put(a->out, "</tr>\n");
+    }
+    html_put(a->out, "</table>");
+    put_target(a, line++);
+    if (t->end > &lines[line]) {
+        html_put(a->out, "<figcaption>");
+        put_flowing(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
+                    lines[line + 1].indent);
+        html_put(a->out, "</figcaption>");
+    }
+    html_put(a->out, "</figure>\n");
+}
+
+/* Writes the tables among these lines as such, and the rest in boxes. */
+static void put_drawn(struct article *a, size_t line, size_t end, size_t indent)
+{
+    const struct rfc_line *lines = a->text->lines;
+    struct rfc_table table;
+
+    for (size_t i = line; i < end; i++)
+        if ((i == 0 || lines[i - 1].len == 0) && rfc_table_read(&lines[i], &lines[end], &table)) {
+            put_shape(a, line, i, indent);
+            put_table(a, &table);
+            line = (size_t)(table.end - lines);
+        }
+    put_shape(a, line, end, indent);
 }
 
 /* ---- errata ---------------------------------------------------------------------------------- */
@@ -410,10 +500,10 @@ static void put_block(struct article *a, const struct rfc_block *b)
         html_put(a->out, "</details>\n");
     } else {
         for (size_t end; (end = next_erratum(a)) < b->end; line = end) {
-            put_shape(a, line, end, b->indent);
+            put_drawn(a, line, end, b->indent);
             put_errata_before(a, end);
         }
-        put_shape(a, line, b->end, b->indent);
+        put_drawn(a, line, b->end, b->indent);
     }
 }
 
@@ -434,7 +524,11 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
 static void put_contents(const struct article *a)
 {
     const struct rfc_text *t = a->text;
+    const struct rfc_section *of_hit = NULL;
 
+    for (size_t i = 0; i < t->section_count && a->extras->hit != NULL; i++)
+        if (t->sections[i].line <= a->hit.line && t->sections[i].depth < CONTENTS_DEPTH)
+            of_hit = &t->sections[i];
     html_put(a->out,
              "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
              "<a class=\"close\" href=\"#stay\">Close</a>"
@@ -444,8 +538,8 @@ static void put_contents(const struct article *a)
          s++) {
         if (s->depth >= CONTENTS_DEPTH)
             continue;
-        html_put(a->out, "<li class=\"i%d\">", s->depth);
-        begin_link_to_line(a, s->line);
+        html_put(a->out, "<li class=\"i%d%s\"><a", s->depth, s == of_hit ? " of-hit" : "");
+        put_href(a, s->line);
         html_put(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
                  s->title);
     }
@@ -471,13 +565,15 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
     return DI_OK;
 }
 
-enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes,
+enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
                           const struct article_extras *extras)
 {
     struct article a = {.out = out,
                         .text = t,
                         .notes = notes,
                         .extras = extras,
+                        .hit = extras->hit != NULL ? *extras->hit
+                                                   : (struct rfc_phrase){.line = SIZE_MAX},
                         .is_target = calloc(t->count + 1, sizeof(*a.is_target)),
                         .errata = calloc(notes->errata_count + 1, sizeof(*a.errata)),
                         .errata_count = notes->errata_count};
@@ -491,6 +587,8 @@ enum di_err article_write(struct buf *out, const struct rfc_text *t, const struc
         err = rfc_blocks_find(t, &blocks, &count);
     if (err == DI_OK)
         err = rfc_anchors_list(t, blocks, count, &a.anchors);
+    if (err == DI_OK)
+        err = rfc_anchors_link(t, &a.anchors);
     if (err == DI_OK)
         err = put_article(&a, blocks, count);
     free(blocks);

@@ -4,6 +4,8 @@
 
 #include "cited.h"
 
+#include "p2pdi/rfc/phrase.h"
+
 /* What a section of an obsolete RFC says if the notes name no section in force. */
 enum article_lack {
     ARTICLE_SILENT,
@@ -16,13 +18,15 @@ enum article_lack {
 struct article_extras {
     struct cited cited;
     enum article_lack lack;
+    const struct rfc_phrase *hit; /* is marked, and has the anchor "hit" */
 };
 
 /*
  * Writes the text with the errata and findings at their places, and ends the <article> that the
- * caller has begun. Then writes the contents. The page must be in read/. DI_NOMEM, DI_CANCELLED.
+ * caller has begun. Then writes the contents. The page must be in read/. The text gets the links
+ * to its figures. DI_NOMEM, DI_CANCELLED.
  */
-enum di_err article_write(struct buf *out, const struct rfc_text *t, const struct rfc_notes *notes,
+enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
                           const struct article_extras *extras) DI_MUST_CHECK;
 
 #endif

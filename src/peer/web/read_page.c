@@ -276,10 +276,26 @@ static enum di_err read_notes(struct reading *r, bool compares)
     return err;
 }
 
+/* If the text lacks the sentence, the hit is the top of its section, and has no words. */
+static struct rfc_phrase find_hit(const struct visit *v, const struct rfc_text *t)
+{
+    struct rfc_section s = {.end = t->count};
+    struct rfc_phrase hit;
+    (void)rfc_anchor_lines(t, v->section, &s);
+    if (rfc_phrase_of_hit(t, s.line, s.end, slice_of(v->hit), &hit))
+        return hit;
+    return (struct rfc_phrase){.line = s.line, .last_line = s.line};
+}
+
 static enum di_err write_page(const struct visit *v, const struct page_source *from, bool compares,
                               struct buf *out)
 {
     struct reading r = {.from = from, .doc = from->doc};
+    struct rfc_phrase hit;
+    if (v->hit[0] != '\0' && r.doc->text != NULL) {
+        hit = find_hit(v, r.doc->text);
+        r.extras.hit = &hit;
+    }
     enum di_err err = consult_open(from->consult, CONSULT_INFO, r.doc);
     if (err == DI_OK && r.doc->text != NULL)
         err = read_notes(&r, compares);

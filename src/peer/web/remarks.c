@@ -99,9 +99,24 @@ static void put_place(struct buf *out, const struct rfc_finding *f, const struct
     html_put(out, "</a>");
 }
 
-void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
-                          const struct rfc_section *s, const struct cited *cited)
+static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum article_lack lack)
 {
+    if (lack == ARTICLE_NOT_COMPARED) {
+        html_put(out, "<p class=\"finding successor\"><a href=\"%u-compared", rfc);
+        markup_fragment(out, section);
+        html_put(out, "\">Look for the section in force</a></p>\n");
+    } else if (lack != ARTICLE_SILENT) {
+        html_put(out, "<p class=\"finding faint\">%s</p>\n",
+                 lack == ARTICLE_NOT_FOUND
+                     ? "p2pdi has found no section in force for this one."
+                     : "The section in force is not known: a later RFC is not at hand.");
+    }
+}
+
+void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
+                          const struct rfc_section *s, const struct article_extras *extras)
+{
+    const struct cited *cited = &extras->cited;
     size_t count = 0, i = 0;
     const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 
@@ -114,6 +129,8 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
         html_put(out, "<a href=\"%u-diff?section=", t->rfc);
         html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
         html_put(out, "\">What changed?</a></p>\n");
+    } else if (s->number[0] != '\0' && t->lines[s->line].part == RFC_PART_HEADING) {
+        put_lack(out, t->rfc, s->number, extras->lack);
     }
     for (const size_t first = i; i < count; i++) {
         html_put(out,

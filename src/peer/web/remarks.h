@@ -2,12 +2,12 @@
 #ifndef P2PDI_WEB_REMARKS_H
 #define P2PDI_WEB_REMARKS_H
 
-#include "cited.h"
+#include "article.h"
 
 /* Without memory the words that change are not marked. */
 void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e);
-/* Writes the findings of the section with that index, if it has any. */
+/* Writes the findings of a section, or why it has no section in force. */
 void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
-                          const struct rfc_section *s, const struct cited *cited);
+                          const struct rfc_section *s, const struct article_extras *extras);
 
 #endif

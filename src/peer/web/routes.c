@@ -220,6 +220,8 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
         return "in needs the number of an RFC";
     if (slice_equal(name, SLICE("section")))
         (void)text_clean(v->section, sizeof v->section, value);
+    if (slice_equal(name, SLICE("hit")))
+        (void)text_clean(v->hit, sizeof v->hit, value);
     if (slice_equal(name, SLICE("against")) &&
         (rfc_place_parse(value, &v->against) == RFC_PLACE_NONE || v->against.rfc == 0))
         return "against needs a place, such as 9110%238.3";

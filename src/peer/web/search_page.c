@@ -34,19 +34,30 @@ static void put_updates(struct buf *out, const struct hit_section *s)
         html_put(out, " <small>found by p2pdi</small></p>\n");
 }
 
+static void begin_link_to_hit(struct buf *out, uint32_t rfc, const char *section, const char *text)
+{
+    char start[VISIT_HIT_SIZE];
+    (void)text_clean(start, sizeof start, slice_of(text[0] != '\0' ? text : "..."));
+    html_put(out, "<a href=\"read/%u?section=", rfc);
+    html_url_part(out, slice_of(section));
+    html_put(out, "&amp;hit=");
+    html_url_part(out, slice_of(start));
+    html_put(out, "#hit\">");
+}
+
 static void put_section(struct buf *out, const struct search_query *q, const struct search_hit *hit,
                         const struct hit_section *s)
 {
     html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
-        html_put(out, "<a href=\"read/%u", hit->rfc);
-        markup_fragment(out, s->number);
-        html_put(out, "\">%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
+        begin_link_to_hit(out, hit->rfc, s->number, s->text);
+        html_put(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
                  s->title[0] != '\0' ? ": " : "", s->title);
-    } else if (s->title[0] != '\0') {
+    } else if (s->title[0] != '\0' || s->text[0] != '\0') {
         char name[RFC_ID_SIZE];
         rfc_anchor_name(s->title, name);
-        html_put(out, "<a href=\"read/%u#%s\">%s</a><br>\n", hit->rfc, name, s->title);
+        begin_link_to_hit(out, hit->rfc, name, s->text);
+        html_put(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
     put_marked(out, q, s->text);
     html_put(out, "</p>\n");

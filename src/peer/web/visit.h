@@ -6,6 +6,7 @@
 #include "p2pdi/rfc/place.h"
 
 #define ORIGIN_SIZE 512
+#define VISIT_HIT_SIZE 81
 
 /* A request whose path is a page. */
 struct visit {
@@ -18,6 +19,7 @@ struct visit {
     bool takes_proposals;   /* of other spellings */
     uint32_t within;        /* the RFC on whose page the words were typed; 0: none */
     char section[RFC_ANCHOR_SIZE];
+    char hit[VISIT_HIT_SIZE]; /* how the sentence of a result begins; "": none */
     struct rfc_place against; /* rfc 0: none */
     uint32_t first, year;     /* of a list; 0: any */
     uint32_t last;            /* of cards; 0: any */

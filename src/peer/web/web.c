@@ -118,7 +118,7 @@ static void answer(struct lane *l, const struct job *job)
         struct page_about *about = service_page_about(page);
         service_page_describe(about, service_page_text(page), HTML_POLICY);
         about->is_not_found = err == DI_NOT_FOUND;
-        if (route->write == read_page && made.is_of_own_text)
+        if (route->write == read_page && job->visit.hit[0] == '\0' && made.is_of_own_text)
             kept_put(&l->web->kept, job->visit.rfc, &made.text, page);
         service_answer_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
     } else {
@@ -218,7 +218,7 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
 {
     struct library *lib = w->with.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
-    struct service_page *page = doc != NULL && v->route->write == read_page
+    struct service_page *page = doc != NULL && v->route->write == read_page && v->hit[0] == '\0'
                                     ? kept_get(&w->kept, v->rfc, &doc->sha256)
                                     : NULL;
     const struct peer_config *cfg = &w->with.env->cfg;
