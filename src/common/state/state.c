@@ -7,6 +7,7 @@
 #include "sync.h"
 
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/system/host.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -214,10 +215,9 @@ bool state_is_locked(const char *dir, const char *name)
                        : -1;
     if (fd < 0)
         return false;
-    /* Only one file is locked by flock. On macOS, trying it on others would keep their owners out. */
-    const bool is =
-        (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
-        (strcmp(name, LOCK_NAME) == 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
+    /* Where the first call sees both kinds, trying flock would only keep the file's owner out. */
+    const bool is = (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
+                    (!HOST_LOCKS_MEET && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
     (void)close(fd);
     return is;
 }

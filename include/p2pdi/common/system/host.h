@@ -18,6 +18,7 @@
 #define HOST_O_SEARCH O_SEARCH            /* opens a directory that we may not be allowed to list */
 #define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets have one port */
 #define HOST_CONSTANTS "__TEXT,__const"   /* the assembler's section */
+#define HOST_LOCKS_MEET true              /* flock and the locks of fcntl see each other */
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
 #define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
@@ -33,6 +34,7 @@ extern char **environ;
 #define HOST_O_SEARCH (O_PATH | O_DIRECTORY)
 #define HOST_SO_SHARE_PORT SO_REUSEADDR
 #define HOST_CONSTANTS ".rodata"
+#define HOST_LOCKS_MEET false
 #define HOST_OPENER "xdg-open"
 #define HOST_INSTALLER "sudo apt install"
 #define HOST_PORT_LISTER "ss -ltnp"
