@@ -46,6 +46,11 @@ expect_found() { # FILE LINE
 clean_tree
 expect_clean 'the tree without violation'
 
+# What only some systems have.
+expect_found src/net/x.c 'fd = eventfd(0, 0);'
+expect_found src/net/x.c '#include <linux/tcp.h>'
+expect_found src/base/x.c '#ifdef __APPLE__'
+
 # Arrows that point down the table, from sources and from public headers.
 expect_found src/base/x.c '#include <p2pdi/stats/counters.h>'
 expect_found src/wire/x.c '#include <p2pdi/net/sock.h>'
