@@ -99,7 +99,7 @@ obj = $(patsubst %.c,$(OBJECTS)/%.o,$(1))
 # What compiler and libraries offer is asked once and kept; `make distclean` asks again. The targets
 # listed here do not compile, or call make again when everything is installed.
 NO_CONFIG := help deps clean distclean format dist uninstall demo check asan ubsan tsan cover bench \
-             fuzz lint bench-% screenshot torture soak mutate deb bundle cross
+             fuzz lint bench-% screenshot torture soak mutate deb bundle cross macos
 CONFIG := build/config-$(subst /,_,$(subst $() ,_,$(CC))).mk
 CONFIG_FROM := Makefile contrib/probe contrib/deps
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(NO_CONFIG),$(MAKECMDGOALS)),all),)
@@ -149,7 +149,7 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 # --- what a user types ----------------------------------------------------------------------------
 
 .PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
-        distclean deps help screenshot
+        distclean deps help screenshot smoke macos
 
 all: program ## build ./p2pdi (the default)
 
@@ -168,6 +168,9 @@ demo: ## install what is missing, build, show the whole system on this machine, 
 check: ## install what is missing, build, and run all tests (T=unit/common/test_buf: one)
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) run-tests
+
+smoke: all ## a user's first ten minutes, on any system
+	$(Q)sh tests/smoke $(PROGRAM)
 
 torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test
@@ -309,6 +312,13 @@ cross: ## the bundles for 64-bit and 32-bit ARM, tried under qemu-user; needs De
 	$(Q)contrib/cross arm64 aarch64-linux-gnu $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-aarch64
 	$(Q)contrib/cross armhf arm-linux-gnueabihf $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-armv7l
 	$(Q)tests/cross build/p2pdi-$(VERSION)-aarch64 build/p2pdi-$(VERSION)-armv7l
+
+MACOS_COMPILE = $(or $(ZIG),zig) cc -target aarch64-macos -isystem build/macos/include $(OUR_CPPFLAGS) \
+                -std=c17 -g0 -fno-sanitize=undefined $(WARN) -Wcomma -Werror
+macos: ## compile every file for macOS on arm64, and link nothing; needs zig
+	$(Q)contrib/deps build
+	$(Q)contrib/macos build/macos/include
+	$(Q)$(MAKE) $(AGAIN) objects SYSTEM=darwin BUILD=build/macos 'COMPILE=$$(MACOS_COMPILE)' 'ALL_C=$$(MAIN_C) $$(LIB_C)'
 
 clean: ## remove objects and programs
 	rm -rf $(filter-out build/config-%,$(wildcard build/*)) p2pdi

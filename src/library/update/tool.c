@@ -89,7 +89,7 @@ bool tool_read(const struct update *u, struct tool *tools, size_t count)
     }
     if (running == 0)
         return false;
-    const int ready = poll(fds, 1 + count, silent != NULL ? silent->patience_ms : -1);
+    const int ready = poll(fds, (nfds_t)count + 1, silent != NULL ? silent->patience_ms : -1);
     if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
         return false;
     if (ready == 0 && silent != NULL)
