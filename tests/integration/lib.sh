@@ -38,6 +38,13 @@ fail() {
     exit 1
 }
 
+# needs_linux WHAT: skips the test with SYSTEM=posix.
+needs_linux() {
+    [[ ${SYSTEM-} == posix ]] || return 0
+    echo "only the back end for Linux has $1"
+    exit 77
+}
+
 # start NAME ARGUMENT...: p2pdi in the background. Its standard input is ${in[NAME]}, its output is read by
 # `event`, what it says on standard error lies in NAME.err.
 start() {

@@ -89,6 +89,7 @@ for page in / /peers.tsv /peers.json; do
 done
 rs=10.9.0.1:$port
 
+needs_linux 'TCP_INFO, which the last case needs'
 # The server hears nothing of this end, and still has the connection.
 ./first ip link set eth0 down
 sleep 1.1 # TCP asks nobody from whom it has heard in the last second

@@ -8,6 +8,7 @@ for number in 8001 8002 8003 8004 8005; do document right $number; done
 for name in a b c; do cp -r right $name.rfcs; done
 for name in a b; do
     head -c 1000 right/rfc8001.txt >$name.rfcs/rfc8001.txt
+    touch -d '2 minutes ago' $name.rfcs/rfc8001.txt # without leases a new, cut file waits
     sed 's/$/\r/' right/rfc8002.txt >$name.rfcs/rfc8002.txt
 done
 echo 'My notes.' >>c.rfcs/rfc8003.txt
@@ -41,7 +42,7 @@ expect 0 anew verify "${own[@]}"
 
 # Own copies that lose by evidence are replaced and kept. One that merely differs stays.
 for what in all '8001 8002 8004'; do
-    cp a.rfcs/rfc800[12].txt mine
+    cp -p a.rfcs/rfc800[12].txt mine
     echo 'My notes.' >>mine/rfc8004.txt
     expect 0 get get "$what" "${own[@]}"
     is_right 8001 8002
@@ -53,7 +54,7 @@ done
 
 # verify changes nothing without --repair. A web page under an RFC's name differs, too.
 echo '<!DOCTYPE html><html><body>Not Found</body></html>' >mine/rfc8005.txt
-cp a.rfcs/rfc8001.txt mine
+cp -p a.rfcs/rfc8001.txt mine
 cp -r mine before
 expect 5 verify verify "${own[@]}"
 has verify.log 'RFC 8001 here differs from what others have, and is cut off' 'RFC 8004 here differs' 'RFC 8005 here differs'
@@ -68,7 +69,7 @@ document corrected 8004 201
 for name in a b c; do cp corrected/rfc8004.txt $name.rfcs; done
 event m differs
 for _ in 1 2; do
-    cp a.rfcs/rfc8001.txt mine
+    cp -p a.rfcs/rfc8001.txt mine
     event m replaced
     is_right 8001 8004
 done

@@ -59,8 +59,10 @@ echo '<!doctype html><title>Not found</title>' >b.rfcs/rfc8623.txt
 cp b.rfcs/RFC8601.TXT b.rfcs/rfc8624.txt
 say b 'wait rfcs 10 timeout 60' quit
 ended b 0
-has b.err 'rfc8622.txt is not offered: it is packed' 'rfc8623.txt is not offered: it is a web page' \
-    'rfc8624.txt is offered as RFC 8624, but its heading says RFC 8601'
+# A scan names such files only at the start.
+[[ ${SYSTEM-} == posix ]] ||
+    has b.err 'rfc8622.txt is not offered: it is packed' 'rfc8623.txt is not offered: it is a web page'
+has b.err 'rfc8624.txt is offered as RFC 8624, but its heading says RFC 8601'
 has_not b.err 'rfc8621.txt is offered'
 
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt

@@ -1,6 +1,8 @@
 /* Runs the tests that registered themselves. */
 #include "test.h"
 
+#include "p2pdi/common/system/system.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -23,6 +25,14 @@ void test_group(CMFixtureFunction setup, CMFixtureFunction teardown)
 {
     group_setup = setup;
     group_teardown = teardown;
+}
+
+void test_needs_linux(const char *what)
+{
+    if (system_watches_files)
+        return;
+    print_message("only the back end for Linux has %s\n", what);
+    skip();
 }
 
 int test_run(void)

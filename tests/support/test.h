@@ -32,6 +32,9 @@ int test_run(void);
 /* Runs before the first test and after the last one; either may be NULL. */
 void test_group(CMFixtureFunction setup, CMFixtureFunction teardown);
 
+/* Skips the test with SYSTEM=posix, and says what it would need. */
+void test_needs_linux(const char *what);
+
 /* A test whose fixtures (either may be NULL) run before and after it. */
 #define TEST_WITH(name, setup, teardown)                                                           \
     static void name(void **state);                                                                \

@@ -88,6 +88,7 @@ class Lab:
         folder.mkdir()
         for rfc, state in machine.library.items():
             (folder / f"rfc{rfc}.txt").write_bytes(model.content(rfc, state))
+            os.utime(folder / f"rfc{rfc}.txt", (time.time() - 100,) * 2)  # without leases a new, cut file waits
             (folder / f"rfc{rfc}.txt").chmod(0 if state == model.UNREADABLE else 0o644)
         for file in LIST_FILES if machine.has_list else ():
             shutil.copy(self.top / "master" / file, folder)

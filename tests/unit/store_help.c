@@ -3,6 +3,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/system/system.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 void help_make_dir(char out[256], const char *name)
@@ -29,6 +31,10 @@ void help_write_file(const char *dir, const char *name, const void *bytes, size_
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     assert_true(fd >= 0);
     assert_int_equal(write(fd, bytes, len), (ssize_t)len);
+    if (!system_watches_files) { /* then only its age tells that the file is finished */
+        const struct timespec old = host_timespec(clock_wall_us() - 100 * CLOCK_US_PER_S);
+        assert_int_equal(futimens(fd, (struct timespec[]){old, old}), 0);
+    }
     assert_int_equal(close(fd), 0);
 }
 

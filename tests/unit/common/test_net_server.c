@@ -73,6 +73,7 @@ int __wrap_setsockopt(int fd, int level, int name, const void *value, socklen_t 
 /* With TCP_CORK the system holds back the last packet until the close, or for 200 ms. */
 ON_A_SERVER(the_answer_on_a_tether_is_not_held_back)
 {
+    test_needs_linux("TCP_CORK");
     struct line_service *ls = *state;
     int fd = line_connect(addr_of(state));
 

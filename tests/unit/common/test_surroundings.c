@@ -1,19 +1,20 @@
 /*
  * What the system tells of sleep and of a clock that is set. A descriptor of the test stands for the
- * kernel's timer. Routes: tests/integration/test_two_machines.sh.
+ * kernel's timer; without one the wall clock jumps. Routes: tests/integration/test_two_machines.sh.
  */
-/* ld: -Wl,--wrap=timerfd_create,--wrap=timerfd_settime */
+/* ld: -Wl,--wrap=timerfd_create,--wrap=timerfd_settime,--wrap=clock_gettime */
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/system/system.h"
 
 #include <stdatomic.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
 
 static int timer_fd;
-static atomic_int armed, woken;
+static atomic_int armed, woken, slept_s;
 
 int __wrap_timerfd_create(int clock, int flags);
 int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *old);
@@ -35,6 +36,17 @@ int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struc
     return 0;
 }
 
+int __real_clock_gettime(clockid_t clock, struct timespec *now);
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now);
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
+{
+    const int rc = __real_clock_gettime(clock, now);
+    if (clock == CLOCK_REALTIME)
+        now->tv_sec += slept_s;
+    return rc;
+}
+
 static void on_changed(void *arg, bool woke)
 {
     (void)arg;
@@ -46,8 +58,11 @@ TEST(each_wake_up_is_told_once)
     struct net_surroundings *s = NULL;
     assert_int_equal(net_surroundings_watch(on_changed, NULL, &s), DI_OK);
     for (int i = 1; i <= 2; i++) {
-        assert_int_equal(armed, i);
-        assert_int_equal(eventfd_write(timer_fd, 1), 0);
+        slept_s += 60;
+        if (system_watches_files) {
+            assert_int_equal(armed, i);
+            assert_int_equal(eventfd_write(timer_fd, 1), 0);
+        }
         for (int64_t until_us = clock_mono_us() + 20 * CLOCK_US_PER_S; woken < i;) {
             assert_true(clock_mono_us() < until_us);
             clock_nap();

@@ -177,6 +177,7 @@ TEST_WITH(other_modes_links_and_times_do_not_stop_a_transfer, make_dirs, NULL)
 /* The kernel updates the file's times at the first store only. */
 TEST_WITH(a_document_that_is_mapped_for_writing_is_not_hashed, make_dirs, NULL)
 {
+    test_needs_linux("leases");
     struct library_file *f = NULL;
     char path[512];
     const struct library_doc *d = list_old_text(path);

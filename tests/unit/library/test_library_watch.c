@@ -1,11 +1,12 @@
 /* Files appear, change and disappear while the library is open. */
-/* ld: -Wl,--wrap=fstat,--wrap=fstatat */
+/* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=poll,--wrap=__poll_chk,--wrap=clock_mono_us,--wrap=clock_wall_s */
 #include "../../support/test.h"
 
 #include "../store_help.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/system/system.h"
 
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -48,6 +49,41 @@ int __wrap_fstat(int fd, struct stat *st)
 int __wrap_fstatat(int dir_fd, const char *name, struct stat *st, int flags)
 {
     return coarsen(__real_fstatat(dir_fd, name, st, flags), st);
+}
+
+/* ---- without inotify, the pauses between scans pass quickly --------------------------------- */
+
+int __real_poll(struct pollfd *fds, nfds_t count, int wait_ms);
+int __wrap_poll(struct pollfd *fds, nfds_t count, int wait_ms);
+int __wrap___poll_chk(struct pollfd *fds, nfds_t count, int wait_ms, size_t size);
+int64_t __wrap_clock_mono_us(void);
+int64_t __wrap_clock_wall_s(void);
+
+static _Thread_local int64_t skipped_us;
+static _Atomic(int64_t) frozen_s; /* 0: the wall clock runs */
+
+int __wrap_poll(struct pollfd *fds, nfds_t count, int wait_ms)
+{
+    if (system_watches_files || wait_ms < 100)
+        return __real_poll(fds, count, wait_ms);
+    skipped_us += INT64_C(1000) * wait_ms;
+    return __real_poll(fds, count, 100);
+}
+
+int __wrap___poll_chk(struct pollfd *fds, nfds_t count, int wait_ms, size_t size)
+{
+    (void)size;
+    return __wrap_poll(fds, count, wait_ms);
+}
+
+int64_t __wrap_clock_mono_us(void)
+{
+    return host_clock_us(HOST_CLOCK_AWAKE) + skipped_us;
+}
+
+int64_t __wrap_clock_wall_s(void)
+{
+    return frozen_s != 0 ? frozen_s : time(NULL);
 }
 
 /* --------------------------------------------------------------------------------------------- */
@@ -130,6 +166,29 @@ WATCH_TEST(files_that_come_change_and_go_are_noticed)
     assert_int_equal(library_count(h.lib), 0);
 }
 
+static void put_aged(const char *name, const char *text, time_t age_s)
+{
+    char path[512];
+    (void)snprintf(path, sizeof path, "%s/x", dir);
+    help_write_text(dir, "x", text);
+    assert_int_equal(utime(path, &(struct utimbuf){.modtime = frozen_s - age_s}), 0);
+    rename_file("x", name);
+}
+
+WATCH_TEST(without_leases_a_whole_file_waits_less_than_one_that_breaks_off)
+{
+    frozen_s = time(NULL);
+    put_aged("rfc1.txt", "breaks of", 30);
+    put_aged("rfc2.txt", "may go on\n", 1);
+    put_aged("rfc3.txt", "whole\n", 5);
+    (void)wait_content(3, "whole\n", 0);
+    assert_int_equal(library_count(h.lib), system_watches_files ? 3 : 1);
+    frozen_s += 30;
+    (void)wait_content(1, "breaks of", 0);
+    (void)wait_content(2, "may go on\n", 0);
+    frozen_s = 0;
+}
+
 WATCH_TEST(of_two_quick_writes_the_last_is_listed)
 {
     char text[32];
@@ -199,7 +258,7 @@ WATCH_TEST(a_file_that_could_not_be_read_is_tried_again)
     none = before;
     none.rlim_cur = 3;
     assert_int_equal(sem_init(&logged, 0, 0), 0);
-    awaited_log = "rfc1.txt is not offered";
+    awaited_log = system_watches_files ? "rfc1.txt is not offered" : "cannot be looked through";
     log_set_level(LOG_WARN);
     log_set_sink(on_log, NULL);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -250,6 +309,7 @@ WATCH_TEST(a_document_that_the_index_stops_confirming_is_replaced)
  */
 WATCH_TEST(a_write_is_noticed_even_if_the_times_stay)
 {
+    test_needs_linux("inotify");
     atomic_store(&times_stand_still, true);
     help_write_text(dir, "rfc1.txt", "one");
     size_t at = wait_content(1, "one", 0);
@@ -383,6 +443,7 @@ static size_t queue_length(void)
 
 WATCH_TEST(after_an_inotify_overflow_the_directory_is_scanned)
 {
+    test_needs_linux("inotify");
     struct library_events events = help_ignore_events;
     events.added = block_once;
     struct library *lib = NULL;

@@ -244,7 +244,7 @@ DISK_TEST(documents_are_stored_where_directories_or_files_cannot_be_synced)
         disk.sync = refusals[i];
         whole_syncs = 0;
         serve_and_store();
-        assert_true(whole_syncs > 0); /* in place of it */
+        assert_int_equal(whole_syncs > 0, system_watches_files); /* on Linux, in place of it */
     }
 }
 
@@ -355,7 +355,7 @@ DISK_TEST(only_disks_that_others_cannot_change_announce_all_changes)
         disk.type = disks[i].type;
         (void)disk_kind(fd, &name);
         assert_string_equal(name, disks[i].name);
-        assert_int_equal(disk_announces_changes(fd), disks[i].announces);
+        assert_int_equal(disk_announces_changes(fd), disks[i].announces && system_watches_files);
     }
     assert_int_equal(close(fd), 0);
 }
@@ -376,7 +376,7 @@ DISK_TEST(a_remote_disk_below_a_local_library_is_looked_at_again)
     disk.only = st.st_ino;
     help_library_open(&h, dir, state_dir);
     const size_t from = help_event_count(&h);
-    assert_int_equal(truncate(outside, 2), 0);
+    help_write_text(state_dir, "other", "on");
     (void)help_wait_event(&h, HELP_ADDED, 1, from);
     assert_served(1, "on");
     help_library_close(&h);

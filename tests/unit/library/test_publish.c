@@ -2,7 +2,7 @@
  * Publishing: what is served before a document is safe on the disk, what is in its way, and what
  * failures leave behind. tests/torture/test_publish_order.sh has the order of the system calls.
  */
-/* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync,--wrap=linkat */
+/* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync,--wrap=linkat,--wrap=host_flush_drive */
 #include "../../support/test.h"
 
 #include "../store_help.h"
@@ -69,6 +69,19 @@ int __wrap_fdatasync(int fd)
     return rc;
 }
 
+/* As on macOS, the drive keeps what was synced in its cache until it is flushed. */
+static atomic_size_t flushed_count, flushes, cached_renames;
+static _Atomic int fail_flush;
+int __wrap_host_flush_drive(int fd);
+
+int __wrap_host_flush_drive(int fd)
+{
+    (void)fd;
+    flushed_count = synced_count;
+    flushes++;
+    return fails(fail_flush) ? -1 : 0;
+}
+
 int __wrap_syncfs(int fd)
 {
     return fails(fail_syncfs) ? -1 : __real_syncfs(fd);
@@ -79,6 +92,7 @@ int __wrap_renameat(int from_dir, const char *from, int to_dir, const char *to)
     struct stat st;
     if (fstatat(from_dir, from, &st, AT_SYMLINK_NOFOLLOW) == 0 && !is_synced(st.st_ino))
         unsynced_renames++;
+    cached_renames += synced_count - flushed_count;
     return fails(fail_renameat) ? -1 : __real_renameat(from_dir, from, to_dir, to);
 }
 
@@ -172,6 +186,20 @@ static void let_disk_go_on(struct help_waiter *told)
     disk_is_slow = false;
     (void)sem_post(&disk_goes_on);
     (void)help_wait_done(told);
+}
+
+PUBLISH_TEST(the_drive_is_flushed_before_and_after_a_document_gets_its_name)
+{
+    flushes = cached_renames = 0;
+    assert_int_equal(help_publish(h.lib, 5, "five", 4, ""), DI_OK);
+    assert_int_equal(cached_renames, 0);
+    assert_int_equal(flushes, 2);
+    fail_flush = EIO;
+    assert_int_equal(help_publish(h.lib, 6, "six", 3, ""), DI_IO);
+    assert_false(help_exists(dir, "rfc6.txt"));
+    fail_flush = ENOTTY; /* the disk has no such call */
+    assert_int_equal(help_publish(h.lib, 6, "six", 3, ""), DI_OK);
+    fail_flush = 0;
 }
 
 PUBLISH_TEST(a_verified_document_is_served_before_it_is_safe)
