@@ -229,12 +229,12 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
         lib->check_us = clock_mono_us() + CHECK_US;
     if (n < 0 || (size_t)n >= sizeof path)
         return;
+    const bool is_top = dir[0] == '\0', is_hidden = strcmp(dir, HIDDEN_FOLDER) == 0;
     if (strcmp(path, HIDDEN_FOLDER) == 0)
-        watch_directory(lib, path);
+        watch_directory(lib, path); /* may free dir */
     enum companion companion;
-    const bool is_hidden = strcmp(dir, HIDDEN_FOLDER) == 0;
     if (strcmp(path, HIDDEN_FOLDER) == 0 || sums_is_file_name(path) ||
-        ((is_hidden || dir[0] == '\0') && companion_find(slice_of(ev->name), &companion))) {
+        ((is_hidden || is_top) && companion_find(slice_of(ev->name), &companion))) {
         atomic_store(&lib->companions_due, true);
         return;
     }
