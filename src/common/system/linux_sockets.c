@@ -135,11 +135,12 @@ int machine_watch_start(struct machine_watch *w)
     const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
                                        .nl_groups = RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE};
 
-    w->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-    arm_clock(w);
+    w->clock_fd = -1;
     w->routes_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
     if (w->routes_fd < 0)
         return -1;
+    w->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    arm_clock(w);
     return bind(w->routes_fd, (const struct sockaddr *)&groups, sizeof(groups));
 }
 
