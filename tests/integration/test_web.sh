@@ -96,7 +96,7 @@ done
 
 # A text in Latin-1 is not called UTF-8. A character may cross any offset.
 memo a.rfcs 50 Latin '' < <(printf '   F\xe4lt\n')
-memo a.rfcs 60 Unicode '' < <(printf '€%.0s' {1..20000})
+memo a.rfcs 60 Unicode '' < <(printf '€%.0s' {1..20000} && echo .)
 shows "$a/rfc/50.txt" Latin
 has head 'charset=windows-1252'
 shows "$a/rfc/60.txt" Unicode
