@@ -30,8 +30,7 @@ struct finder {
     const char *awaited;            /* the citation that a section has named, and */
     char section[RFC_SECTION_SIZE]; /* that section */
     struct rfc_anchors figures;     /* and tables, sorted by their ids */
-    const char
-        *figure_word; /* "figure" or "table"; NULL: the numbers at hand are those of sections */
+    const char *figure_word;        /* "figure" or "table"; NULL: the numbers are of sections */
 };
 
 static const char *skip_blanks(const char *s)

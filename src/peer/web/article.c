@@ -409,12 +409,12 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
 static void put_table(struct article *a, const struct rfc_table *t)
 {
     const struct rfc_line *lines = a->text->lines;
-    size_t line = (size_t)(t->top - lines);
+    size_t line = (size_t)(t->top - lines), bottom = (size_t)(t->bottom - lines);
 
     html_put(a->out, "<figure tabindex=\"0\">");
     put_target(a, line);
     html_put(a->out, "<table>\n");
-    for (size_t n; &lines[line]<t->bottom; line += n> 0 ? n : 1) {
+    for (size_t n; line < bottom; line += (n == 0 ? 1 : n)) {
         const bool is_head = &lines[line] < t->middle;
 
         if ((n = rfc_table_row(t, &lines[line])) == 0)
