@@ -32,6 +32,7 @@
     X(HEADING, 0.9)         /* share in its heading */                                             \
     X(HEADING_NEW, 1.7)     /* the same for the terms that the title lacks */                      \
     X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
+    X(HEADING_WHOLE, 2.0)   /* is its heading just several terms, and has the title the rest? */   \
     X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
     X(LINKS, 1.3)           /* share in the words around the text's links to its section */        \
     X(CITED, 0.9)           /* ln(1 + n), if n texts cite its section */                           \
@@ -308,6 +309,9 @@ static void signals_of_passage(const struct judging *j, size_t i, const struct f
     signals[SIGNAL_PHRASE] = found->has_phrase;
     signals[SIGNAL_HEADING_NEW] = share_of(j->weights, heading->in_heading & ~title);
     signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
+    signals[SIGNAL_HEADING_WHOLE] = j->q->count > 1 && heading->heading_words > 1 &&
+                                    signals[SIGNAL_HEADING_COVERED] > WHOLE &&
+                                    share_of(j->weights, heading->in_heading | title) > WHOLE;
     signals[SIGNAL_HEADINGS] = share_of(j->weights, headings);
     signals[SIGNAL_HEADING] = share_of(j->weights, heading->in_heading);
     signals[SIGNAL_ABSTRACT] = p->words[TEXT_ABSTRACT] > 0;

@@ -138,6 +138,17 @@ TEST_WITH(a_hit_has_its_three_best_sections, shelf_setup, shelf_teardown)
     assert_sections("2");
 }
 
+TEST_WITH(a_heading_that_is_the_query_goes_before_a_longer_one, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1, "Birds", "",
+              "1.  Feeding Grey Doves\n\n   Doves that are grey eat corn.\n\n"
+              "2.  Grey Doves\n\n   They are shy.\n");
+    assert_finds(*state, "grey doves", "1");
+    assert_sections("2 1");
+    assert_finds(*state, "birds grey doves", "1");
+    assert_sections("2 1");
+}
+
 TEST_WITH(the_section_that_answers_goes_before_scattered_words, shelf_setup, shelf_teardown)
 {
     shelf_rfc(*state, 1, "Birds", "",
