@@ -389,7 +389,8 @@ enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
     }
     if (is_trusting)
         return fail_by_list(e, rfc, doc->listing);
-    snprintf(hint, sizeof(hint), "p2pdi %s %u", q->has_server ? "ls" : "get", rfc);
+    snprintf(hint, sizeof(hint), q->has_server ? "p2pdi ls %u" : "p2pdi get %u, or p2pdi update",
+             rfc);
     snprintf(why, sizeof(why), "its text is not in %.180s%s", q->where->library,
              q->has_server ? ", and no active peer that answers has it" : "");
     return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", rfc);
