@@ -93,7 +93,7 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
     }
 }
 
-/* Weighing takes time. So unless `wanted` is NULL, it skips links that cannot lead to or above that section. */
+/* Weighing takes time. So unless `wanted` is "", it skips links that cannot lead to or above that section. */
 static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char *wanted,
                           rfc_mention_fn *each, void *arg)
 {
@@ -102,7 +102,7 @@ static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char
 
         if (link->rfc == rfc && link->section[0] != '\0' &&
             later->lines[link->line].part <= RFC_PART_ABSTRACT &&
-            (wanted == NULL || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
+            (*wanted == '\0' || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
             each(arg, link->section, weigh(later, link->line));
     }
     read_headings(later, rfc, each, arg);
@@ -110,7 +110,7 @@ static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char
 
 void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg)
 {
-    find_mentions(later, rfc, NULL, each, arg);
+    find_mentions(later, rfc, "", each, arg);
 }
 
 /* Of equal ones the last is taken, since an early one often sums up. A subsection repeats a heading. */
