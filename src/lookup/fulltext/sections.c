@@ -32,7 +32,7 @@
     X(HEADING, 0.9)         /* share in its heading */                                             \
     X(HEADING_NEW, 1.7)     /* the same for the terms that the title lacks */                      \
     X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
-    X(HEADING_WHOLE, 2.0)   /* is its heading just several terms, and has the title the rest? */   \
+    X(HEADING_WHOLE, 2.0)   /* is its heading the query, apart from terms in the title? */         \
     X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
     X(LINKS, 1.3)           /* share in the words around the text's links to its section */        \
     X(CITED, 0.9)           /* ln(1 + n), if n texts cite its section */                           \
