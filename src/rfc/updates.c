@@ -16,9 +16,13 @@
 
 static bool has_change_word(const char *text)
 {
+    uint32_t seconds[32] = {0}; /* by first letter; most words fail at their second */
+
+    for (const char *w = "|" CHANGE_WORDS; w != NULL; w = strchr(w + 1, '|'))
+        seconds[w[1] & 31] |= 1U << (w[2] & 31);
     for (const char *s = text; *s != '\0'; s++)
-        if (is_alnum(*s) && (s == text || !is_alnum(s[-1])) && scan_word(s, CHANGE_WORDS) > 0 &&
-            scan_word(s, "appendi") == 0)
+        if ((seconds[*s & 31] >> (s[1] & 31) & 1) != 0 && (s == text || !is_alnum(s[-1])) &&
+            scan_word(s, CHANGE_WORDS) > 0 && scan_word(s, "appendi") == 0)
             return true;
     return false;
 }

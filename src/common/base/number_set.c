@@ -43,8 +43,10 @@ bool number_set_add(struct number_set *s, uint32_t rfc)
         s->failed = true;
         return false;
     }
-    memmove(s->at + i + 1, s->at + i, (s->count++ - i) * sizeof *s->at);
+    if (i < s->count)
+        memmove(s->at + i + 1, s->at + i, (s->count - i) * sizeof *s->at);
     s->at[i] = rfc;
+    s->count++;
     return true;
 }
 
@@ -67,6 +69,17 @@ void number_set_format(const struct number_set *s, struct buf *out)
     }
 }
 
+/* Each search reads the ranges of a whole library, so this appends without a look-up. */
+static void add_range(struct number_set *s, uint32_t rfc, uint32_t last)
+{
+    while (rfc <= last && !s->failed) {
+        if (!number_set_add(s, rfc++) || s->at[s->count - 1] >= rfc)
+            continue;
+        while (rfc <= last && s->count < s->cap && s->count < NUMBER_SET_MAX)
+            s->at[s->count++] = rfc++;
+    }
+}
+
 bool number_set_parse(struct number_set *s, struct slice text)
 {
     uint32_t before = 0;
@@ -76,8 +89,7 @@ bool number_set_parse(struct number_set *s, struct slice text)
         if (!text_parse_u32(begin, RFC_NUMBER_MAX, &first) || first <= before ||
             !text_parse_u32(end.p == NULL ? begin : end, RFC_NUMBER_MAX, &last) || last < first)
             return false;
-        for (uint32_t rfc = first; rfc <= last && !s->failed; rfc++)
-            (void)number_set_add(s, rfc);
+        add_range(s, first, last);
         before = last;
     }
     return !s->failed;

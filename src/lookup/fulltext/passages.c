@@ -41,6 +41,10 @@ void passages_append(struct buf *out, const struct passage *p)
 static inline uint32_t take_number(struct slice *rest)
 {
     uint32_t n = 0, byte = MORE;
+    if (rest->n > 0 && (uint8_t)*rest->p < MORE) { /* most have one byte */
+        rest->n--;
+        return (uint8_t)*rest->p++;
+    }
     for (unsigned shift = 0; byte >= MORE && shift < 32 && rest->n > 0; shift += 7, rest->n--) {
         byte = (uint8_t)*rest->p++;
         n |= (byte % MORE) << shift;

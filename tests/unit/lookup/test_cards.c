@@ -178,6 +178,14 @@ TEST(a_circle_of_successors_ends)
     lineage_fini(&l);
 }
 
+TEST(a_range_joins_the_numbers_that_a_set_has)
+{
+    struct number_set s = {0};
+    assert_true(number_set_parse(&s, SLICE("3,6-7,40")));
+    assert_true(number_set_parse(&s, SLICE("2-9,39-5000")));
+    assert_numbers(&s, "2-9,39-5000");
+}
+
 TEST(sets_of_numbers_from_others_have_limits)
 {
     static const char *const bad[] = {"0", "5,4", "3-2", "1-99999999", "1,,2", "x"};
