@@ -19,6 +19,11 @@
 #define AHEAD_FROM 100 /* pending texts; fewer are done too soon to gain from threads */
 #define DEAD_FEW 100   /* so many dead rows are never a reason to begin anew */
 
+/* Sizes FTS5's table of words. The file keeps the size, and a peer must stay small. */
+#define WORDS_TABLE(bytes) "INSERT INTO texts (texts, rank) VALUES ('hashsize', " #bytes ");"
+#define WORDS_TABLE_SMALL WORDS_TABLE(3000000)
+#define WORDS_TABLE_LARGE WORDS_TABLE(24000000) /* leaves fewer segments to merge */
+
 /* Give it a new version when rfc_text finds other sections or parts, or findings change. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
@@ -27,9 +32,9 @@ static const struct sqlite_schema schema = {
     .is_shared = true,
     .create = DB_NOTES
     "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest, links,"
-    " content = '', tokenize = 'ascii');"
-    /* A table of words that fits the processor's cache; see merge_segments. */
-    "INSERT INTO texts (texts, rank) VALUES ('hashsize', 3000000), ('automerge', 0),"
+    " content = '', tokenize = 'ascii');" WORDS_TABLE_SMALL
+    /* See merge_segments. */
+    "INSERT INTO texts (texts, rank) VALUES ('automerge', 0),"
     " ('usermerge', 8), ('crisismerge', 500);"
     "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
     " columnsize = 0, tokenize = 'porter ascii');"
@@ -283,8 +288,8 @@ static enum di_err index_batch(struct update *u)
     size_t begun = u->done;
     uint64_t end = u->bytes + BATCH_BYTES;
     u->ahead = u->work->gives_way == NULL && u->pending.count >= AHEAD_FROM ? AHEAD_MAX : 1;
-    if (u->ahead > 1) /* citations and definitions go all over their tables; this holds both */
-        db_script(db, "PRAGMA cache_size = -32000");
+    if (u->ahead > 1) /* citations and definitions go all over their tables; the cache holds both */
+        db_script(db, "PRAGMA cache_size = -32000;" WORDS_TABLE_LARGE);
     for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
         tell(u);
         if (must_give_way(u)) {
@@ -299,6 +304,8 @@ static enum di_err index_batch(struct update *u)
     /* Another process may change the index before the next batch. */
     for (size_t i = u->done; i < begun; i++)
         new_text_fini(&texts[i % AHEAD_MAX]);
+    if (u->ahead > 1)
+        db_script(db, WORDS_TABLE_SMALL);
     return ended;
 }
 

@@ -401,6 +401,24 @@ TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardow
     assert_finds(*state, "round0003", "79 78 77 76 75 74 73 72 71 70");
 }
 
+TEST_WITH(a_command_leaves_a_small_table_of_words_for_peers, shelf_setup, shelf_teardown)
+{
+    const struct shelf *shelf = *state;
+    char dir[STATE_PATH_SIZE], path[STATE_PATH_SIZE + 32];
+    sqlite3 *db = NULL;
+    int bytes = 0;
+    for (unsigned rfc = 1; rfc <= 120; rfc++)
+        shelf_rfc(*state, rfc, "Many", "", rfc == 77 ? BODY("Doves.", "") : BODY("Carp.", ""));
+    assert_finds(*state, "doves", "77");
+    assert_int_equal(state_library_directory(shelf->state, shelf->library, dir), DI_OK);
+    (void)snprintf(path, sizeof path, "%s/search.db", dir);
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(
+        sqlite_query_int(db, "SELECT v FROM texts_config WHERE k = 'hashsize'", &bytes), DI_OK);
+    assert_in_range(bytes, 1, 4000000);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
 TEST_WITH(a_damaged_index_is_made_anew, shelf_setup, shelf_teardown)
 {
     char found[100];
