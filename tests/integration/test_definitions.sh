@@ -72,6 +72,7 @@ dhcp option-43>8601#6
 550-5.7.98 out of oil>8601#4
 dsn=4.7.98,>8601#4
 (#5.7.98)>8601#4
+(5.7.98)>8601#4
 text/lantern; charset=utf-8; wick=long>8601#10
 glow record>8601#9
 dns type 321>8601#9

@@ -185,7 +185,8 @@ static void try_kind(struct asking *a, const struct part *name, unsigned kind)
 static bool try_mail_status(struct asking *a, const struct part *p)
 {
     struct part name = *p;
-    if (strchr("245x", *p->words) == NULL || p->typed.n < 5 || p->typed.p[1] != '.' ||
+    const size_t at = *p->typed.p == '(' || *p->typed.p == '[' ? strspn(p->typed.p, "([#") : 0;
+    if (strchr("245x", *p->words) == NULL || p->typed.n < at + 5 || p->typed.p[at + 1] != '.' ||
         (p > a->parts && rfc_kind_phrase("section", p[-1].words) > 0))
         return false;
     name.words[0] = 'x';
