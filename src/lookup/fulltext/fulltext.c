@@ -205,6 +205,7 @@ static void find_pending(struct update *u)
     db_set_note(db, NOTE_COMPLETE, 0);
     fulltext_pending(u->f, &u->pending);
     defined_prepare(u->f, &u->pending);
+    mentions_prepare(u->f);
 }
 
 static bool has_digest(struct fulltext *f, const struct new_text *n)
@@ -244,8 +245,10 @@ static void index_text(struct update *u, struct new_text *n)
         return;
     }
     u->bytes += new_text_bytes(n).n;
-    if (n->t != NULL)
+    if (n->t != NULL) {
         defined_add(u->f, n);
+        mentions_add(u->f, n);
+    }
     /* Statements that may change several rows make FTS5 write all that it has gathered. */
     int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", n->rfc);
     if (has_digest(u->f, n)) {
@@ -364,6 +367,7 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
     note_held(&f->db);
     db_script(&f->db, "DELETE FROM mined WHERE digest NOT IN (SELECT digest FROM doc);"
                       "DELETE FROM defined WHERE digest NOT IN (SELECT digest FROM mined);"
+                      "DELETE FROM mention WHERE digest NOT IN (SELECT digest FROM mined);"
                       "DELETE FROM cite WHERE row IN dead; DELETE FROM cited;"
                       "INSERT INTO cited SELECT cited, section, count(*) FROM cite"
                       " GROUP BY cited, section");

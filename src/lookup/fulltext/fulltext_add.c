@@ -327,6 +327,7 @@ void new_text_parse(void *new_text)
         defined_mine(n);
     if (n->err != DI_OK)
         return;
+    mentions_mine(n);
     n->rows = malloc(sizeof *n->rows);
     if (n->rows != NULL) {
         *n->rows =
@@ -350,4 +351,5 @@ void new_text_fini(struct new_text *n)
     buf_fini(&n->file);
     buf_fini(&n->decoded);
     buf_fini(&n->marks);
+    buf_fini(&n->mentions);
 }

@@ -6,7 +6,6 @@
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/rfc/findings.h"
-#include "p2pdi/rfc/updates.h"
 
 #include <string.h>
 
@@ -162,15 +161,12 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
 }
 
 /* The later RFCs come from the newest on. A change goes before a mere mention. */
-static void add_update(struct hit_section *s, const struct rfc_text *later, struct rfc_mention m)
+static void add_update(struct hit_section *s, struct hit_update update)
 {
-    struct hit_update update = {.rfc = later->rfc, .is_change = m.is_change};
     size_t at = s->update_count;
-    if (m.place != NULL)
-        memcpy(update.section, m.place->number, sizeof update.section);
     while (update.is_change && at > 0 && !s->updates[at - 1].is_change)
         at--;
-    if (m.weight != RFC_MENTION_NONE)
+    if (update.rfc != 0)
         hit_insert_update(s, at, update);
 }
 
@@ -184,24 +180,32 @@ void hit_insert_update(struct hit_section *s, size_t at, struct hit_update updat
     s->updates[at] = update;
 }
 
-static void find_updates(struct fulltext *f, struct search_hit *hit)
+static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *hit)
 {
     const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    struct hit_update kept[HIT_SECTIONS_MAX] = {0};
+    struct rfc_text *later = NULL;
+    if (cards_judge_text(f->cards, rfc) != TRUST_RIGHT)
+        return;
+    if (!mentions_find(f, rfc, hit, kept))
+        db_fail(&f->db, rfc_findings_read(rfc, read_text, f->cards, cancel, &later));
+    for (size_t i = 0; i < hit->section_count; i++) {
+        struct hit_section *s = &hit->sections[i];
+        add_update(s, later != NULL ? mentions_read(later, hit->rfc, s->number) : kept[i]);
+    }
+    rfc_text_free(later);
+}
+
+static void find_updates(struct fulltext *f, struct search_hit *hit)
+{
     struct number_set citers = {0};
     size_t texts = 0;
     find_citers(f, hit, &citers);
-    for (size_t i = hit->updaters.count; i-- > 0 && texts < TEXTS_READ_MAX;) {
-        struct rfc_text *later = NULL;
-        if (!number_set_has(&citers, hit->updaters.rfcs[i]))
-            continue;
-        texts++;
-        db_fail(&f->db,
-                rfc_findings_read(hit->updaters.rfcs[i], read_text, f->cards, cancel, &later));
-        for (size_t k = 0; later != NULL && k < hit->section_count; k++)
-            add_update(&hit->sections[k], later,
-                       rfc_mention_of(later, hit->rfc, hit->sections[k].number));
-        rfc_text_free(later);
-    }
+    for (size_t i = hit->updaters.count; i-- > 0 && texts < TEXTS_READ_MAX;)
+        if (number_set_has(&citers, hit->updaters.rfcs[i])) {
+            add_updates_by(f, hit->updaters.rfcs[i], hit);
+            texts++;
+        }
     number_set_fini(&citers);
 }
 

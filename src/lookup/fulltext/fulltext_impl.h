@@ -9,6 +9,7 @@
  *   dead      rows of texts that have changed or gone: FTS5 cannot delete what it has no content of
  *   defined   for each name or number: the texts that define it, and the best place in each
  *   mined     for each RFC: the digest of the text whose definitions are kept
+ *   mention   for each text: where it names the sections of the RFCs that it updates
  *   compared  for each obsolete or updated RFC: what its findings were made from
  *   finding   these findings; `own` is the index of the RFC's section
  */
@@ -55,7 +56,7 @@ struct new_text {
     enum di_err err;
     struct rfc_text *t;
     struct slice plain; /* as titles_plain gives it */
-    struct buf decoded, marks;
+    struct buf decoded, marks, mentions;
     struct adding *rows; /* what fulltext_add writes */
 };
 
@@ -93,6 +94,19 @@ struct term_places {
 /* Adds the definitions that the query asks for. */
 void defined_find(struct fulltext *f, const struct search_query *q,
                   const struct term_places *places, struct scores *out);
+
+/* These are in fulltext_mentions.c. An update with RFC 0 is none. */
+
+/* Returns where a later text names or changes that section. */
+struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section);
+/* The same from the index, for each section of a hit. `out` begins all zero. False: it is not kept. */
+bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
+                   struct hit_update out[HIT_SECTIONS_MAX]);
+/* Makes the table if it is missing. */
+void mentions_prepare(struct fulltext *f);
+/* Fills in the mentions of a parsed text. Any thread may run it. */
+void mentions_mine(struct new_text *n);
+void mentions_add(struct fulltext *f, const struct new_text *n);
 
 /* These are in match.c. A set of forms has a bool for each; NULL is all. */
 

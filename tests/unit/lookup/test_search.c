@@ -354,7 +354,7 @@ TEST(counting_words_agrees_with_folding_them)
     }
 }
 
-static int count_segments(const struct shelf *shelf)
+static int ask_index(const struct shelf *shelf, const char *sql)
 {
     char dir[STATE_PATH_SIZE], path[STATE_PATH_SIZE + 16];
     sqlite3 *db = NULL;
@@ -362,8 +362,7 @@ static int count_segments(const struct shelf *shelf)
     assert_int_equal(state_library_directory(shelf->state, shelf->library, dir), DI_OK);
     (void)snprintf(path, sizeof path, "%s/search.db", dir);
     assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
-    assert_int_equal(sqlite_query_int(db, "SELECT count(DISTINCT segid) FROM texts_idx", &count),
-                     DI_OK);
+    assert_int_equal(sqlite_query_int(db, sql, &count), DI_OK);
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
     return count;
 }
@@ -375,7 +374,7 @@ TEST_WITH(many_small_updates_leave_few_segments, shelf_setup, shelf_teardown)
         shelf_rfc(*state, rfc, "Fish", "", BODY("Carp.", ""));
         assert_finds(*state, "doves", "1");
     }
-    assert_in_range(count_segments(*state), 1, 20);
+    assert_in_range(ask_index(*state, "SELECT count(DISTINCT segid) FROM texts_idx"), 1, 20);
 }
 
 TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardown)
@@ -403,20 +402,54 @@ TEST_WITH(changed_and_deleted_texts_lose_their_words, shelf_setup, shelf_teardow
 
 TEST_WITH(a_command_leaves_a_small_table_of_words_for_peers, shelf_setup, shelf_teardown)
 {
-    const struct shelf *shelf = *state;
-    char dir[STATE_PATH_SIZE], path[STATE_PATH_SIZE + 32];
-    sqlite3 *db = NULL;
-    int bytes = 0;
     for (unsigned rfc = 1; rfc <= 120; rfc++)
         shelf_rfc(*state, rfc, "Many", "", rfc == 77 ? BODY("Doves.", "") : BODY("Carp.", ""));
     assert_finds(*state, "doves", "77");
-    assert_int_equal(state_library_directory(shelf->state, shelf->library, dir), DI_OK);
-    (void)snprintf(path, sizeof path, "%s/search.db", dir);
-    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
-    assert_int_equal(
-        sqlite_query_int(db, "SELECT v FROM texts_config WHERE k = 'hashsize'", &bytes), DI_OK);
-    assert_in_range(bytes, 1, 4000000);
-    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+    assert_in_range(ask_index(*state, "SELECT v FROM texts_config WHERE k = 'hashsize'"), 1,
+                    4000000);
+}
+
+/* place: in the update that the first hit names; NULL: it names none. */
+static void assert_updated_at(const struct shelf *shelf, const char *words, const char *place)
+{
+    assert_finds(shelf, words, "1001");
+    assert_int_equal(first_hit.sections[0].update_count, place != NULL);
+    if (place != NULL)
+        assert_string_equal(first_hit.sections[0].updates[0].section, place);
+}
+
+TEST_WITH(the_index_knows_what_an_update_changes, shelf_setup, shelf_teardown)
+{
+    shelf_rfc(*state, 1001, "Birds", "",
+              BODY("Doves.\n\n1.1.  Small\n\n   Wrens.", "Hawks.\n\n2.1.  Large\n\n   Eagles."));
+    shelf_rfc(*state, 1002, "News", "Updates: 1001\n",
+              BODY("See Section 2 of RFC 1001.", "This replaces Section 1 of RFC 1001."));
+    assert_updated_at(*state, "doves", "2");
+    assert_updated_at(*state, "wrens", "2");
+    assert_updated_at(*state, "hawks", "1");
+    assert_updated_at(*state, "eagles", NULL);
+    assert_int_equal(ask_index(*state, "SELECT count(*) FROM mention"), 4);
+
+    shelf_rfc(*state, 1002, "News", "Updates: 1001\n",
+              BODY("This amends Section 1 of RFC 1001.", ""));
+    assert_updated_at(*state, "wrens", "1");
+    assert_updated_at(*state, "hawks", NULL);
+    assert_int_equal(ask_index(*state, "SELECT count(*) FROM mention"), 2);
+}
+
+TEST_WITH(an_update_with_too_many_mentions_is_parsed, shelf_setup, shelf_teardown)
+{
+    struct buf body;
+    buf_init(&body, 100000);
+    buf_append_str(&body, BODY("", ""));
+    for (int i = 300; i > 0; i--)
+        buf_printf(&body, "\n   This replaces Section %d of RFC 1001.\n", i > 1 ? 2 : 1);
+    buf_append_char(&body, '\0');
+    shelf_rfc(*state, 1001, "Birds", "", BODY("Doves.", "Hawks."));
+    shelf_rfc(*state, 1002, "News", "Updates: 1001\n", buf_bytes(&body));
+    buf_fini(&body);
+    assert_updated_at(*state, "doves", "2");
+    assert_int_equal(ask_index(*state, "SELECT count(*) FROM mention"), 0);
 }
 
 TEST_WITH(a_damaged_index_is_made_anew, shelf_setup, shelf_teardown)

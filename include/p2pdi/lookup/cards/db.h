@@ -12,7 +12,7 @@
 
 #include <sys/types.h>
 
-#define DB_STATEMENTS_MAX 48
+#define DB_STATEMENTS_MAX 64
 
 struct db {
     sqlite3 *sql;

@@ -1,0 +1,108 @@
+/*
+ * Keeps what a text says of the sections that it updates, so that a search need not parse it. Run by
+ * the thread that opened the index; a thread *parse* may run mentions_mine.
+ *
+ * A section that the text names has two rows: "4.2" for itself, and "4.2." for those below it. Like
+ * the definitions, the table is no part of the file's version. A text may lack its rows.
+ */
+#include "fulltext_impl.h"
+
+#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/updates.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define NOTE_MENTIONS "mentions" /* 1: the file has the table */
+#define ROWS_MAX 512             /* each costs a pass over the links; a text with more gets none */
+
+struct row {
+    uint32_t cited;
+    char section[RFC_SECTION_SIZE + 1];
+    struct hit_update update;
+};
+
+struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section)
+{
+    const struct rfc_mention m = rfc_mention_of(later, cited, section);
+    struct hit_update update = {.rfc = m.weight != RFC_MENTION_NONE ? later->rfc : 0,
+                                .is_change = m.is_change};
+    if (m.place != NULL)
+        memcpy(update.section, m.place->number, sizeof update.section);
+    return update;
+}
+
+void mentions_prepare(struct fulltext *f)
+{
+    db_script(&f->db,
+              "CREATE TABLE IF NOT EXISTS mention (cited, rfc, digest, section, counts,"
+              " is_change, place, PRIMARY KEY (cited, rfc, digest, section)) WITHOUT ROWID");
+    db_set_note(&f->db, NOTE_MENTIONS, 1);
+}
+
+struct mentioning {
+    struct new_text *n;
+    uint32_t cited;
+};
+
+static void note_section(void *arg, const char *number, struct rfc_mention mention)
+{
+    const struct mentioning *m = arg;
+    (void)mention;
+    for (int dots = 0; dots < 2 && buf_status(&m->n->mentions) == DI_OK; dots++) {
+        struct row row = {.cited = m->cited};
+        (void)snprintf(row.section, sizeof row.section, "%s%.*s", number, dots, ".");
+        row.update = mentions_read(m->n->t, row.cited, row.section);
+        buf_append(&m->n->mentions, &row, sizeof row);
+    }
+}
+
+void mentions_mine(struct new_text *n)
+{
+    struct rfc_head head;
+    rfc_text_head(n->t, &head);
+    buf_init(&n->mentions, ROWS_MAX * sizeof(struct row));
+    for (size_t i = 0; i < head.updates_count && buf_status(&n->mentions) == DI_OK; i++)
+        rfc_mentions_find(n->t, head.updates[i], note_section,
+                          &(struct mentioning){n, head.updates[i]});
+}
+
+void mentions_add(struct fulltext *f, const struct new_text *n)
+{
+    struct row row;
+    for (size_t at = 0; at < n->mentions.len && buf_status(&n->mentions) == DI_OK;
+         at += sizeof row) {
+        memcpy(&row, buf_bytes(&n->mentions) + at, sizeof row);
+        (void)db_run(&f->db, "REPLACE INTO mention VALUES (?, ?, ?, ?, ?, ?, ?)", "uuisuus",
+                     row.cited, n->rfc, n->digest, row.section, row.update.rfc != 0,
+                     row.update.is_change, row.update.section);
+    }
+}
+
+bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
+                   struct hit_update out[HIT_SECTIONS_MAX])
+{
+    bool is_kept = false;
+    if (db_note(&f->db, NOTE_MENTIONS) == 0)
+        return false;
+    size_t longest[HIT_SECTIONS_MAX] = {0};
+    sqlite3_stmt *rows = db_ask(&f->db,
+                                "SELECT section, counts, is_change, place FROM doc CROSS JOIN"
+                                " mention USING (rfc, digest) WHERE cited = ? AND rfc = ?",
+                                "uu", hit->rfc, later);
+    for (; db_next(&f->db, rows); is_kept = true) {
+        const struct slice named = slice_of(db_text(rows, 0));
+        for (size_t i = 0; i < hit->section_count; i++) {
+            const char *number = hit->sections[i].number;
+            if (named.n <= longest[i] || strncasecmp(number, named.p, named.n) != 0 ||
+                (number[named.n] != '\0' && named.p[named.n - 1] != '.'))
+                continue;
+            longest[i] = named.n;
+            out[i] = (struct hit_update){.rfc = db_u32(rows, 1) != 0 ? later : 0,
+                                         .is_change = db_u32(rows, 2) != 0};
+            (void)text_clean(out[i].section, sizeof out[i].section, slice_of(db_text(rows, 3)));
+        }
+    }
+    return is_kept;
+}
