@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/keys.h"
-#include "p2pdi/rfc/address.h"
+#include "p2pdi/rfc/cite/address.h"
 
 #include <stdio.h>
 #include <string.h>

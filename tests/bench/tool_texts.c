@@ -4,9 +4,9 @@
  *     tool_texts sections|references|links|blocks|head|requirements|nothing LIBRARY RFC...
  *     tool_texts errata LIBRARY ERRATA.json
  */
-#include "p2pdi/rfc/blocks.h"
-#include "p2pdi/rfc/errata_place.h"
-#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/text/blocks.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "p2pdi/front/batch/batch.h"
 
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Reads arbitrary bytes as source code. Citations come in the order of its lines, with clean anchors. */
-#include "p2pdi/rfc/citations.h"
+#include "p2pdi/rfc/cite/citations.h"
 
 #include <stdlib.h>
 #include <string.h>

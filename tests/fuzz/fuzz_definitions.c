@@ -1,5 +1,5 @@
 /* Reads arbitrary bytes as an RFC. Each definition has a kind, a name that fits, and one of its lines. */
-#include "p2pdi/rfc/definitions.h"
+#include "p2pdi/rfc/extract/definitions.h"
 
 #include <stdlib.h>
 #include <string.h>

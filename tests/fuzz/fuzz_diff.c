@@ -2,7 +2,7 @@
  * Reads the bytes before and behind the first "@" as an RFC and the one that replaces and updates it.
  * Each mark of their diff ends in its line, and what is written has no control character.
  */
-#include "p2pdi/rfc/diff.h"
+#include "p2pdi/rfc/compare/diff.h"
 
 #include <stdlib.h>
 #include <string.h>

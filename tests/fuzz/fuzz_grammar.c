@@ -1,5 +1,5 @@
 /* Collects the grammar of arbitrary bytes, which are also each RFC that they cite. It is plain ASCII. */
-#include "p2pdi/rfc/grammar.h"
+#include "p2pdi/rfc/extract/grammar.h"
 
 #include <stdlib.h>
 

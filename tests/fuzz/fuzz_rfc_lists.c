@@ -1,6 +1,6 @@
 /* Any bytes as rfc-index.txt and as errata.json: what comes out is within its limits. */
-#include "p2pdi/rfc/errata_json.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/errata_json.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>

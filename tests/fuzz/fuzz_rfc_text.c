@@ -2,11 +2,11 @@
  * Reads arbitrary bytes as an RFC, and their end as an erratum and an anchor. Lines are clean, and whatever is
  * found lies within the text and in its order.
  */
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/blocks.h"
-#include "p2pdi/rfc/errata_place.h"
-#include "p2pdi/rfc/phrase.h"
-#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/phrase.h"
 
 #include <stdlib.h>
 #include <string.h>

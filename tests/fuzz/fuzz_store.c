@@ -4,9 +4,9 @@
  */
 #include "../../src/library/store/names.h"
 #include "p2pdi/library/companion/kind.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/no_text.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "../../src/peer/web/routes.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/rfc/address.h"
+#include "p2pdi/rfc/cite/address.h"
 
 #include <stdlib.h>
 #include <string.h>

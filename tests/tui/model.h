@@ -5,7 +5,7 @@
 #ifndef TESTS_TUI_MODEL_H
 #define TESTS_TUI_MODEL_H
 
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #include <stdatomic.h>
 

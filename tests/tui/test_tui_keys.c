@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "p2pdi/front/widget/keys.h"
+#include "p2pdi/ui/widget/keys.h"
 #include "vt.h"
 
 static const struct vt_step the_cursor_moves_by_rows_and_pages[] = {

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "../../src/front/tui/views.h"
-#include "p2pdi/front/widget/grid.h"
+#include "../../src/ui/tui/views.h"
+#include "p2pdi/ui/widget/grid.h"
 #include "vt.h"
 
 static clock_t begin;

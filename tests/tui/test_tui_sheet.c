@@ -1,10 +1,10 @@
 /* Text, frames, bars and curves at the edges of the screen, and where there is little room. */
 
-#include "../../src/front/tui/views.h"
+#include "../../src/ui/tui/views.h"
 #include "../support/test.h"
-#include "p2pdi/front/widget/plot.h"
-#include "p2pdi/front/widget/prompt.h"
-#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/ui/widget/plot.h"
+#include "p2pdi/ui/widget/prompt.h"
+#include "p2pdi/ui/widget/terminal.h"
 #include "vt.h"
 
 #include <ncurses.h>

@@ -1,7 +1,7 @@
 /* See vt.h. One thread. */
 #include "../support/test.h"
 
-#include "p2pdi/front/widget/cells.h"
+#include "p2pdi/ui/widget/cells.h"
 #include "vt.h"
 
 #include <fcntl.h>

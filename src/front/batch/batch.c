@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 #include <ctype.h>
 #include <stdarg.h>

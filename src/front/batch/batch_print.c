@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 #include <inttypes.h>
 

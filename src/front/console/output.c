@@ -1,7 +1,7 @@
 /* See output.h. */
 #include "p2pdi/front/console/output.h"
 
-#include "p2pdi/front/widget/cells.h"
+#include "p2pdi/ui/widget/cells.h"
 
 #include <stdio.h>
 #include <stdlib.h>

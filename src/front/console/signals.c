@@ -4,7 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_DASHBOARD_KEEPER_H
 #define P2PDI_DASHBOARD_KEEPER_H
 
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 struct keeper {
     const char *root; /* NULL: nothing can be kept */

@@ -5,8 +5,8 @@
 #ifndef P2PDI_DASHBOARD_READING_H
 #define P2PDI_DASHBOARD_READING_H
 
-#include "p2pdi/front/tui/tui.h"
 #include "p2pdi/peer/peer.h"
+#include "p2pdi/ui/tui/tui.h"
 
 struct fetches;
 

@@ -16,9 +16,9 @@
 
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/front/tui/tui.h"
-#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/peer/view/view.h"
+#include "p2pdi/ui/tui/tui.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <errno.h>
 #include <stdatomic.h>

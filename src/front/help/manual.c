@@ -4,7 +4,7 @@
 #include "p2pdi/front/help/help.h"
 
 #include "manual_text.h"
-#include "p2pdi/front/widget/keys.h"
+#include "p2pdi/ui/widget/keys.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* See answers.h. Whatever quotes an RFC stands below a head that says whether it still holds. */
 #include "p2pdi/front/mcp/answers.h"
 
-#include "p2pdi/rfc/place.h"
-#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/extract/requirements.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #include "p2pdi/front/setup/drafts.h"
 
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/rfc/draft.h"
+#include "p2pdi/rfc/cite/draft.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <stdio.h>
 #include <stdlib.h>

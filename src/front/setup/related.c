@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
-#include "p2pdi/rfc/text.h"
+#include "p2pdi/rfc/text/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The table of companions, and the rules for their editions. Pure. */
 #include "p2pdi/library/companion/kind.h"
 
-#include "p2pdi/rfc/errata_json.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/errata_json.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/rfc/no_text.h"
+#include "p2pdi/rfc/metadata/no_text.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #include "hash_file.h"
 
 #include "p2pdi/library/companion/sums.h"
-#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include "p2pdi/common/index/rfc_index.h"
 

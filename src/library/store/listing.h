@@ -8,7 +8,7 @@
 
 #include "names.h"
 #include "p2pdi/library/folder/beneath.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 struct listed_file {
     const char *name; /* its path below the directory; in names */

@@ -9,7 +9,7 @@
 #include "names.h"
 
 #include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/rfc/no_text.h"
+#include "p2pdi/rfc/metadata/no_text.h"
 
 struct library_part {
     struct library *lib;

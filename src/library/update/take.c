@@ -7,9 +7,9 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/library/store/survey.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/no_text.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include <errno.h>
 #include <fcntl.h>

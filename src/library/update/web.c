@@ -11,7 +11,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/rfc/draft.h"
+#include "p2pdi/rfc/cite/draft.h"
 
 #include <jansson.h>
 #include <math.h>

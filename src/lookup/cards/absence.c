@@ -3,7 +3,7 @@
 
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>
 

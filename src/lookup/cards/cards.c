@@ -4,8 +4,8 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/lookup/cards/words.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/no_text.h"
+#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/no_text.h"
 
 #include <string.h>
 #include <unistd.h>

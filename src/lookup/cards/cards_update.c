@@ -5,9 +5,9 @@
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
-#include "p2pdi/rfc/text.h"
+#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
+#include "p2pdi/rfc/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include <stdlib.h>
 

@@ -3,8 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/companion/kind.h"
-#include "p2pdi/rfc/pattern.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #define INDEX_US (60 * CLOCK_US_PER_S)
 

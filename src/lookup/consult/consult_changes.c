@@ -1,7 +1,7 @@
 /* Finds the sections in which RFCs list their changes from earlier ones. Run by the thread that asks. */
 #include "consult_impl.h"
 
-#include "p2pdi/rfc/change_list.h"
+#include "p2pdi/rfc/compare/change_list.h"
 
 #include <string.h>
 

@@ -8,9 +8,9 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/pattern.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -119,7 +119,7 @@ enum di_err consult_fetch(struct consult *c, uint32_t rfc, bool is_hurried, stru
     DI_MUST_CHECK;
 /*
  * Asks one holder after another until the deadline. All offers are of one RFC. If they differ, the
- * edition is chosen as for a download (rfc/verdict.h). The bytes that it appends have the SHA-256 of
+ * edition is chosen as for a download (rfc/metadata/verdict.h). The bytes that it appends have the SHA-256 of
  * their offer. DI_NOT_FOUND: nobody offers a sound text that the signed list allows. Otherwise the
  * error of the last holder that was asked. Any thread.
  */

@@ -2,7 +2,7 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/rfc/draft.h"
+#include "p2pdi/rfc/cite/draft.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"
-#include "p2pdi/rfc/draft.h"
-#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include <stdio.h>
 #include <string.h>

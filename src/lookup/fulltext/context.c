@@ -5,7 +5,7 @@
 
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/lookup/query/forms.h"
-#include "p2pdi/rfc/definitions.h"
+#include "p2pdi/rfc/extract/definitions.h"
 
 #include <string.h>
 

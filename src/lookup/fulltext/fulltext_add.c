@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/lookup/cards/words.h"
-#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/lookup/cards/words.h"
-#include "p2pdi/rfc/definitions.h"
+#include "p2pdi/rfc/extract/definitions.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/rfc/findings.h"
+#include "p2pdi/rfc/compare/findings.h"
 
 #include <string.h>
 

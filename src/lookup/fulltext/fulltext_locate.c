@@ -6,7 +6,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/rfc/head.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,8 @@
  */
 #include "fulltext_impl.h"
 
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/updates.h"
+#include "p2pdi/rfc/compare/updates.h"
+#include "p2pdi/rfc/metadata/head.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Rewrites numbers and names from logs as one would type them. Pure. */
 #include "query_impl.h"
 
-#include "p2pdi/rfc/definitions.h"
+#include "p2pdi/rfc/extract/definitions.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "query_impl.h"
 
 #include "p2pdi/common/base/typed.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #define P2PDI_COPIES_TEXTS_H
 
 #include "p2pdi/peer/copies/copies.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 /* A text that a holder has sent. */
 struct fetched {

@@ -2,7 +2,7 @@
 #include "dispute.h"
 
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Lists a document's editions for the verdict, and keeps its result. Pure, under the caller's lock. */
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include "link.h"
 

@@ -32,7 +32,7 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/peer/sched/sched.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include "ready.h"
 

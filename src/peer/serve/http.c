@@ -2,8 +2,8 @@
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/rfc/address.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/address.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <ctype.h>
 #include <string.h>

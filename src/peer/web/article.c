@@ -4,12 +4,12 @@
 #include "markup.h"
 #include "remarks.h"
 
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/blocks.h"
-#include "p2pdi/rfc/errata_place.h"
-#include "p2pdi/rfc/requirements.h"
-#include "p2pdi/rfc/table.h"
-#include "p2pdi/rfc/url.h"
+#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/table.h"
+#include "p2pdi/rfc/text/url.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "cited.h"
 
-#include "p2pdi/rfc/phrase.h"
+#include "p2pdi/rfc/text/phrase.h"
 
 /* What a section of an obsolete RFC says if the notes name no section in force. */
 enum article_lack {

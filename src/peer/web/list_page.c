@@ -5,7 +5,7 @@
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 #include <stdio.h>
 #include <stdlib.h>

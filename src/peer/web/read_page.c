@@ -6,7 +6,7 @@
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
-#include "p2pdi/rfc/bibtex.h"
+#include "p2pdi/rfc/cite/bibtex.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "markup.h"
 
-#include "p2pdi/rfc/changes.h"
+#include "p2pdi/rfc/notes/changes.h"
 
 #include <stdlib.h>
 #include <string.h>

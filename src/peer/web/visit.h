@@ -3,7 +3,7 @@
 #define P2PDI_WEB_VISIT_H
 
 #include "p2pdi/lookup/consult/consult.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/place.h"
 
 #define ORIGIN_SIZE 512
 #define VISIT_HIT_SIZE 81

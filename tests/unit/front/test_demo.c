@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/dashboard/demo.h"
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #define LIMIT 4000000 /* bytes a second */
 #define BATCH_US (400 * CLOCK_US_PER_MS)

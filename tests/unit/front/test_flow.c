@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/front/reader/reader.h"
+#include "p2pdi/ui/reader/reader.h"
 
 #define DRAWING "+----------------------------+-------------------------------+"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/front/widget/grid.h"
+#include "p2pdi/ui/widget/grid.h"
 
 struct line {
     uint64_t id, number;

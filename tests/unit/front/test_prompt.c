@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/front/widget/keys.h"
-#include "p2pdi/front/widget/prompt.h"
+#include "p2pdi/ui/widget/keys.h"
+#include "p2pdi/ui/widget/prompt.h"
 
 static struct prompt p;
 

@@ -4,7 +4,7 @@
 #include "../sched_help.h"
 
 #include "../../../src/peer/sched/plan.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 /* ---- wrong content --------------------------------------------------------------------------- */
 

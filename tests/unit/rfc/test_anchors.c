@@ -1,8 +1,8 @@
 /* The anchors that a text has at the public sites, and the lines that they name. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/blocks.h"
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/rfc/text/blocks.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Names and titles in an entry for BibTeX. tests/bench/bench_library.sh runs BibTeX itself. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/bibtex.h"
+#include "p2pdi/rfc/cite/bibtex.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/rfc/citations.h"
+#include "p2pdi/rfc/cite/citations.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "p2pdi/rfc/diff.h"
+#include "p2pdi/rfc/compare/diff.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define SECTION(heading, words) heading "\n\n   " words "\n\n"

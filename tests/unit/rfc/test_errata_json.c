@@ -1,6 +1,6 @@
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/errata_json.h"
+#include "p2pdi/rfc/metadata/errata_json.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Which lines are rules, where their names lead, and how they are written as ABNF. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/grammar.h"
+#include "p2pdi/rfc/extract/grammar.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 TEST(patterns_are_numbers_ranges_or_words)
 {

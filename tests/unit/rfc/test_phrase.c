@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "p2pdi/rfc/phrase.h"
+#include "p2pdi/rfc/text/phrase.h"
 
 #define TEXT                                                                                       \
     "   A keeper feeds the birds at noon.  A keeper feeds the birds at\n"                          \

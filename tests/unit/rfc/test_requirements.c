@@ -1,7 +1,7 @@
 /* Which sentences of a text are requirements, and how a checklist shows them. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/extract/requirements.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define HEAD "Network Working Group\nRequest for Comments: 100\n\n   Lamps\n\n1.  Wicks\n\n"

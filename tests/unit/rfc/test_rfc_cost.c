@@ -14,12 +14,12 @@
 
 #include "../../../src/peer/web/article.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/front/reader/document.h"
 #include "p2pdi/library/companion/sums.h"
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/head.h"
-#include "p2pdi/rfc/no_text.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/ui/reader/document.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define SMALL_BYTES ((size_t)2500)

@@ -12,7 +12,7 @@
 
 #include "../../../src/peer/web/article.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/front/reader/document.h"
+#include "p2pdi/ui/reader/document.h"
 
 #define FILE_MAX ((size_t)1 << 20)
 #define RFC 90100

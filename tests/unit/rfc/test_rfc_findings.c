@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/rfc/change_list.h"
-#include "p2pdi/rfc/changes.h"
-#include "p2pdi/rfc/findings.h"
+#include "p2pdi/rfc/compare/change_list.h"
+#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/notes/changes.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define SECTION(heading, words) heading "\n\n   " words "\n\n"

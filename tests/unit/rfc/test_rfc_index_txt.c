@@ -1,6 +1,6 @@
 /* Titles from rfc-index.txt, in its forms of 2020 and 2026. */
 #include "../../support/test.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 #include <stdlib.h>
 #include <string.h>
 

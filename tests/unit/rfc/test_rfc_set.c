@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #define MAX 99999999u
 

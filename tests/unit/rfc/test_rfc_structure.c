@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/blocks.h"
-#include "p2pdi/rfc/errata_place.h"
-#include "p2pdi/rfc/notes.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/rfc/text/blocks.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define WORDS "\n\n   Some words.\n\n"

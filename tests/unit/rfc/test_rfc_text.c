@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../../src/front/tui/layout.h"
+#include "../../../src/ui/tui/layout.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/rfc/text.h"
+#include "p2pdi/rfc/text/text.h"
 
 static struct rfc_text *read_text(uint32_t rfc, const char *text)
 {

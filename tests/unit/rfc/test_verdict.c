@@ -1,7 +1,7 @@
 /* Which edition of a document is wanted: evidence first, then the vote. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include <string.h>
 

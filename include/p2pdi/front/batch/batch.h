@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/lookup/answer/briefs.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/rfc/pattern.h"
+#include "p2pdi/rfc/cite/pattern.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 #define P2PDI_DASHBOARD_LIBRARIAN_H
 
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 struct librarian;
 struct peer;

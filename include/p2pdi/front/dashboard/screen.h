@@ -9,9 +9,9 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/front/tui/tui.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rs/rs.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #include <stdbool.h>
 

@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #include <stdbool.h>
 

@@ -14,7 +14,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/front/tui/tui.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -12,8 +12,8 @@
 
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/lookup/cards/lineage.h"
-#include "p2pdi/rfc/card.h"
-#include "p2pdi/rfc/errata_json.h"
+#include "p2pdi/rfc/metadata/card.h"
+#include "p2pdi/rfc/metadata/errata_json.h"
 
 struct search_place {
     const char *state;   /* what --state names */

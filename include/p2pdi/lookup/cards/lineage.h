@@ -3,7 +3,7 @@
 #define P2PDI_CARDS_LINEAGE_H
 
 #include "p2pdi/common/base/number_set.h"
-#include "p2pdi/rfc/card.h"
+#include "p2pdi/rfc/metadata/card.h"
 
 /* All zero is an empty one. */
 struct lineage {

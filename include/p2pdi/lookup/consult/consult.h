@@ -17,10 +17,10 @@
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/lookup/answer/search_json.h"
 #include "p2pdi/lookup/consult/gaps.h"
-#include "p2pdi/rfc/diff.h"
-#include "p2pdi/rfc/errata_place.h"
-#include "p2pdi/rfc/findings.h"
-#include "p2pdi/rfc/grammar.h"
+#include "p2pdi/rfc/compare/diff.h"
+#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/extract/grammar.h"
+#include "p2pdi/rfc/notes/errata_place.h"
 
 #define CONSULT_BORROW_MAX ((uint64_t)8 << 20) /* of a text from a peer; no RFC has 2 MB */
 
@@ -123,7 +123,7 @@ enum consult_listing {
 
 /* The caller sets rfc, and perhaps shown, question or grammar, and leaves the rest zero. */
 struct consult_rfc {
-    uint32_t rfc;                 /* or the number of a draft (rfc/draft.h) */
+    uint32_t rfc;                 /* or the number of a draft (rfc/cite/draft.h) */
     const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
     struct rfc_diff_question question;
     struct rfc_grammar grammar; /* the caller says which rules; they are left out without a text */
@@ -172,13 +172,13 @@ enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, cons
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
                            struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/* Adds the RFCs of an author (rfc/pattern.h). It adds to gaps, which may be those of the briefs. */
+/* Adds the RFCs of an author (rfc/cite/pattern.h). It adds to gaps, which may be those of the briefs. */
 enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
                            struct consult_gaps *gaps) DI_MUST_CHECK;
 
 /* The caller sets the first five, and leaves the rest zero. */
 struct consult_holders {
-    struct slice pattern; /* rfc/pattern.h; empty: all documents */
+    struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
     unsigned since;       /* the earliest year; 0: any */
     bool (*visit)(void *arg, const struct rfc_entry *e);

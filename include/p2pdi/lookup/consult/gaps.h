@@ -2,7 +2,7 @@
 #ifndef P2PDI_CONSULT_GAPS_H
 #define P2PDI_CONSULT_GAPS_H
 
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdbool.h>
 #include <stddef.h>

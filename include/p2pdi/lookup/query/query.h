@@ -8,9 +8,9 @@
 #ifndef P2PDI_QUERY_QUERY_H
 #define P2PDI_QUERY_QUERY_H
 
-#include "p2pdi/rfc/anchor.h"
-#include "p2pdi/rfc/card.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/metadata/card.h"
+#include "p2pdi/rfc/text/anchor.h"
 
 #define QUERY_BYTES_MAX 256
 #define QUERY_TERMS_MAX 16 /* later ones are not searched */

@@ -42,7 +42,7 @@ struct spelling {
 /* A text that defines the name or number that a query asks for. */
 struct defined {
     uint32_t rfc;
-    uint32_t strength; /* of its marks (rfc/definitions.h) */
+    uint32_t strength; /* of its marks (rfc/extract/definitions.h) */
     uint32_t at;       /* its byte, or DEFINED_ANYWHERE. Only for the library that found it. */
     bool is_sure; /* false: the query is a plain word, and may ask for more than a definition */
 };

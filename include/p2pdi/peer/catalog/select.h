@@ -6,7 +6,7 @@
 #define P2PDI_CATALOG_SELECT_H
 
 #include "p2pdi/common/index/rfc_index.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 struct catalog;
 

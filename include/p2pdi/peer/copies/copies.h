@@ -1,6 +1,6 @@
 /*
  * Compares the copies in this peer's library with what the catalog says that others hold, and replaces
- * those that lose (rfc/verdict.h). Where all agree, that costs one walk through the catalog. Any
+ * those that lose (rfc/metadata/verdict.h). Where all agree, that costs one walk through the catalog. Any
  * thread; one check runs at a time.
  */
 #ifndef P2PDI_COPIES_COPIES_H

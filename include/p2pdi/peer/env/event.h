@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/sched/sched.h"
-#include "p2pdi/rfc/verdict.h"
+#include "p2pdi/rfc/metadata/verdict.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -20,8 +20,8 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/system/host.h"
-#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/peer/join/firewall.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -6,7 +6,7 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/rfc/rfc_index_txt.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <errno.h>
 #include <fcntl.h>

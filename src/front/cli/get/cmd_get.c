@@ -8,8 +8,8 @@
 #include "p2pdi/front/setup/related.h"
 #include "p2pdi/front/setup/setup.h"
 
-#include "p2pdi/front/tui/tui.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/ui/tui/tui.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/rfc/citations.h"
-#include "p2pdi/rfc/errata_place.h"
+#include "p2pdi/rfc/cite/citations.h"
+#include "p2pdi/rfc/notes/errata_place.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/drafts.h"
 #include "p2pdi/front/setup/inquiry.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/place.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/number_set.h"
-#include "p2pdi/rfc/findings.h"
+#include "p2pdi/rfc/compare/findings.h"
 
 /* X(KIND, name, level in SARIF, meaning) */
 #define FINDING_MAP(X)                                                                             \

@@ -4,8 +4,8 @@
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/rfc/draft.h"
-#include "p2pdi/rfc/requirements.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/extract/requirements.h"
 
 #include <stdio.h>
 

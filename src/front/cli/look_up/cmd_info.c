@@ -8,11 +8,11 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/front/setup/drafts.h"
-#include "p2pdi/rfc/address.h"
-#include "p2pdi/rfc/bibtex.h"
-#include "p2pdi/rfc/draft.h"
-#include "p2pdi/rfc/place.h"
-#include "p2pdi/rfc/rfc_set.h"
+#include "p2pdi/rfc/cite/address.h"
+#include "p2pdi/rfc/cite/bibtex.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <stdio.h>
 

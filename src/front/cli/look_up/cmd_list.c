@@ -9,8 +9,8 @@
 #include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/typed.h"
-#include "p2pdi/rfc/pattern.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/cite/place.h"
 
 #include <ctype.h>
 #include <stdio.h>

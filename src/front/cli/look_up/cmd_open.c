@@ -15,7 +15,7 @@
 #include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/front/setup/nearby.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/place.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -12,9 +12,9 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/drafts.h"
-#include "p2pdi/front/widget/terminal.h"
-#include "p2pdi/rfc/draft.h"
-#include "p2pdi/rfc/place.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/inquiry.h"
-#include "p2pdi/front/widget/cells.h"
+#include "p2pdi/ui/widget/cells.h"
 
 #include <stdio.h>
 #include <string.h>

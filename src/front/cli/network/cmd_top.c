@@ -5,7 +5,7 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/front/widget/terminal.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>
 #include <unistd.h>

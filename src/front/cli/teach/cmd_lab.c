@@ -8,9 +8,9 @@
 
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/system/host.h"
-#include "p2pdi/front/widget/terminal.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/lab/report/report.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

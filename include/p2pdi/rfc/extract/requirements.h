@@ -1,0 +1,37 @@
+/* Finds the sentences of an RFC that have a key word of BCP 14 in capitals. Pure. */
+#ifndef P2PDI_RFC_REQUIREMENTS_H
+#define P2PDI_RFC_REQUIREMENTS_H
+
+#include "p2pdi/rfc/notes/notes.h"
+
+#define RFC_REQUIREMENT_ERRATA_MAX 8
+
+struct rfc_requirement {
+    uint32_t rfc;
+    const struct rfc_section *section; /* the innermost; NULL: it stands before the first */
+    const char *level;                 /* its strongest key word: "MUST NOT", "SHALL", "MAY" */
+    const char *text; /* one clean line, with the list that it leads into; "[...]" marks a gap */
+    uint32_t errata[RFC_REQUIREMENT_ERRATA_MAX]; /* the verified ones that quote a part of it */
+    size_t erratum_count;
+};
+
+/* The requirement is valid during the call. */
+typedef void rfc_requirement_fn(void *arg, const struct rfc_requirement *r);
+
+/*
+ * Calls each for the requirements of a section and its subsections, or of all if within is NULL.
+ * Call it before rfc_notes_insert. DI_NOMEM, DI_CANCELLED.
+ */
+enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_section *within,
+                                  const struct rfc_notes *notes, rfc_requirement_fn *each,
+                                  void *arg) DI_MUST_CHECK;
+/* Appends a line of a checklist: "- [ ] 9000#10.1: An endpoint MUST ... (verified erratum 6811)". */
+void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r);
+
+/*
+ * Finds the next key word in a text, at or behind `from`. Its length is 0 if there is none. A key
+ * word in quotes is only mentioned, and does not count.
+ */
+struct slice rfc_key_word_next(const char *text, const char *from);
+
+#endif

@@ -1,0 +1,138 @@
+/*
+ * The full-screen dashboards. tui_run takes the terminal and draws snapshots until the user quits.
+ * All calls of curses are made in its thread, which waits for keys, wake_fd and signals.
+ */
+#ifndef P2PDI_TUI_TUI_H
+#define P2PDI_TUI_TUI_H
+
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
+#include "p2pdi/rfc/notes/notes.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* TUI_LIBRARY has the list of RFCs, the search and the reader, but no peer. */
+enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
+
+/* The download of a document that the user wants to read. */
+#define TUI_ASKED_MAX 64
+struct tui_fetch {
+    uint32_t rfc;
+    bool over;  /* it is here, or why says what is wrong */
+    bool comes; /* a peer sends it: */
+    struct addr from;
+    uint64_t size_bytes, have_bytes;
+    char why[1280]; /* sentences and lists, a line each */
+    /* The first peers that were asked in vain, and what came of it. */
+    struct tui_asked {
+        struct addr addr;
+        char why[56];
+    } asked[TUI_ASKED_MAX];
+    size_t asked_count;
+};
+
+/* What a line is that the user has typed after `:`. */
+struct tui_line {
+    /* The line is this one command, which the screen may carry out itself. */
+    enum { TUI_LINE_OTHER, TUI_LINE_QUIT, TUI_LINE_PEERS, TUI_LINE_INDEX, TUI_LINE_TRANSFERS } kind;
+    struct slice arguments; /* of that command; points into the line */
+    bool prints;            /* one of the line's commands prints a table */
+};
+
+/* How far a search of the texts is. */
+struct tui_found {
+    bool is_over;
+    struct search_results results;
+    char note[CONSULT_SENTENCE_SIZE]; /* what it is doing, or what the results may lack */
+};
+
+#define TUI_BELL_US INT64_C(10000000) /* a download that takes so long is a long one */
+
+/* All callbacks are called in the thread of tui_run. */
+struct tui_config {
+    enum tui_kind kind;
+    int in_fd, out_fd; /* the terminal */
+    bool elsewhere;    /* it shows another process, which goes on when the user quits */
+    /*
+     * Becomes readable when there is a new snapshot, or when the screen is to stop. The screen
+     * reads it empty, so it must not block. -1: there is none, and the screen looks once a second.
+     */
+    int wake_fd;
+    bool bell; /* rings when a long download ends */
+    void *ctx; /* for all callbacks */
+    /* Returns the newest snapshot, with a reference for the screen; NULL: none yet. Is quick. */
+    struct snapshot *(*snapshot)(void *ctx);
+    /* Is the screen to stop? It asks after each wake-up. */
+    bool (*stopping)(void *ctx);
+    /* Tells what a typed line is. The demo needs none. */
+    struct tui_line (*read_line)(const char *line);
+
+    /* ---- only for a peer; a library has open, and the callbacks that take `library` ---- */
+    /*
+     * Takes a line of the batch language, from a key or from `:`. Must not wait: another thread
+     * runs the line, and later snapshots show its effect. `quit` is never passed on.
+     */
+    void (*command)(void *ctx, const char *line);
+    /* Cancels the downloads of the RFCs in all ranges. Returns how many there were. */
+    size_t (*cancel)(void *ctx, const struct rfc_range *ranges, size_t count);
+    /* The user looks at the documents of that peer, so snapshots must name it among the holders. */
+    void (*choose)(void *ctx, uint32_t peer);
+    /* Reads a document; *bytes are for free(). DI_NOT_FOUND: it is not here. */
+    enum di_err (*open)(void *ctx, uint32_t rfc, char **bytes, size_t *len);
+    /*
+     * Downloads a document for reading, before others that wait. Returns at once; fetched tells how
+     * it goes. A second call does nothing while the first one's download goes on.
+     */
+    void (*fetch)(void *ctx, uint32_t rfc);
+    void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
+
+    /* Does what consult_open does; the screen closes doc. NULL: nothing is known beside the texts. */
+    void (*look_up)(void *library, unsigned parts, struct consult_rfc *doc);
+    /*
+     * Replaces *out and returns true if years and statuses are known anew. They are looked up again
+     * when the number of documents changes. Does not wait; may be NULL, as the next two.
+     */
+    bool (*briefs)(void *library, size_t documents, struct briefs *out);
+    /* Begins a search of the texts, in place of the one before. Does not wait. */
+    void (*find)(void *library, const struct search_query *q, bool asks_peers);
+    /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
+    bool (*found)(void *library, struct tui_found *out);
+    void *library; /* for these four callbacks */
+    /*
+     * The reader opens at this RFC and section ("": the top); 0: it does not. When the user closes
+     * it, a library shows its list, and any other screen ends.
+     */
+    uint32_t read_rfc;
+    const char *read_section;
+    const char *title; /* of a library: its directory, or the series that it lists */
+
+    /* ---- what the user sets, until the next start; NULL: it is forgotten ---- */
+#define TUI_KEPT_SIZE 160
+    void *keeper; /* for both callbacks */
+    /* Writes the value that keep got last for that setting; empty: there is none. */
+    void (*kept)(void *keeper, const char *name, char value[TUI_KEPT_SIZE]);
+    /* Keeps a line of clean text; empty: the default. Is quick. */
+    void (*keep)(void *keeper, const char *name, const char *value);
+
+    /* Words that Tab completes after `:`: first words, and the others. NULL at the end. */
+    const char *const *commands;
+    const char *const *arguments;
+    /* The monotonic clock; NULL: the real one. */
+    int64_t (*mono_us)(void *ctx);
+};
+
+/*
+ * Runs until the user quits or stopping() says so. DI_CANCELLED: the user quit by ^C. DI_CLOSED:
+ * the terminal is gone. DI_INVALID: this terminal cannot be used; why says the reason, and nothing
+ * was written to it. The caller has blocked SIGWINCH, SIGCONT and SIGTSTP in every thread.
+ */
+enum di_err tui_run(const struct tui_config *cfg, char why[256]) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,25 @@
+/* Small graphics made of characters: curves, sparklines, bars. In the thread of tui_run. */
+#ifndef P2PDI_WIDGET_PLOT_H
+#define P2PDI_WIDGET_PLOT_H
+
+#include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/ui/widget/cells.h"
+
+#define PLOT_LABEL_SIZE 96
+struct plot_curve {
+    char label[PLOT_LABEL_SIZE]; /* stands at its end */
+    const int64_t *values_us;    /* ascending: when each document had come */
+    size_t count;
+};
+
+/*
+ * Draws time upward and the number of documents to the right, with axes if there is room. The axis of
+ * time reaches at least least_us.
+ */
+void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us);
+/* Draws the last samples of h in w cells, scaled to the largest of them. */
+void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_history *h);
+/* Draws part of whole as a bar, in eighths of a cell. */
+void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole);
+
+#endif

@@ -1,0 +1,55 @@
+/* Takes the terminal and gives it back, after a crash too; reads keys. In the thread of tui_run. */
+#ifndef P2PDI_WIDGET_TERMINAL_H
+#define P2PDI_WIDGET_TERMINAL_H
+
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/ui/widget/cells.h"
+
+#include <stdint.h>
+
+/*
+ * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
+ * the screen writes after that is dropped. Any thread or signal handler may call it: it uses only
+ * system_replace_fd, write and tcsetattr.
+ */
+void screen_restore(void);
+
+/* Can tui_run use this terminal? If not, why gets a sentence. */
+bool screen_is_usable(int in_fd, int out_fd, char why[256]);
+
+/* Takes the terminal, if screen_is_usable. DI_INVALID: it is not; why says the reason. */
+enum di_err screen_start(int in_fd, int out_fd, char why[256]) DI_MUST_CHECK;
+void screen_end(void);
+/* Gives the terminal to a shell or a pager, and takes it back. */
+void screen_leave(void);
+void screen_return(void);
+/* Asks the terminal for its size. */
+void screen_fit(void);
+void screen_repaint(void); /* sends every cell with the next screen_show */
+/* Begins a drawing: blanks the screen, hides the cursor and returns the size. */
+struct rect screen_begin(void);
+void screen_show(void);
+int screen_width(void);
+void screen_ring(void);
+/* Sends a control sequence, if this terminal ignores those that it does not know. */
+void screen_send(const char *bytes);
+/* Turns the mouse on or off. Returns whether it is on. */
+bool screen_set_mouse(bool on);
+/* Shows the cursor there, with the next screen_show. The last call counts. */
+void screen_cursor(int y, int x);
+
+/*
+ * Returns the next key: a code of curses or an ASCII character; KEY_CHARACTER for any other one.
+ * *ch gets the character. -1: no key is waiting. -2: the terminal is gone.
+ */
+#define KEY_CHARACTER 0x200000
+#define KEY_PASTE_BEGIN 0x7000 /* the marks around pasted text; curses keeps codes in a short */
+#define KEY_PASTE_END 0x7001
+int screen_key(uint32_t *ch);
+
+/* These two are for a callback of tui_run that has to wait. The next drawing removes the sentence. */
+void screen_tell_wait(const char *sentence);
+/* Takes all keys that are waiting. Should the wait end? */
+bool screen_ends_wait(void);
+
+#endif

@@ -1,0 +1,99 @@
+/* See address.h. */
+#include "p2pdi/rfc/cite/address.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PATH_SIZE 128 /* a longer path is no such address */
+
+/* A folder stands before those that it begins with. */
+#define PAGE_FOLDERS                                                                               \
+    "/doc/html/|/doc/pdf/|/doc/|/html/|/info/|/read/|/errata/|/pdf/|/pdfrfc/|/rfc/pdfrfc/|"        \
+    "/rfc/inline-errata/"
+#define SERIES_FOLDERS "/bcp/|/std/|/fyi/|/rfc/bcp/|/rfc/std/|/rfc/fyi/"
+#define FILE_FOLDERS "/rfc/|/in-notes/|/"
+#define SUFFIXES ".txt.pdf|.txt.html|.txt|.html|.pdf|.xml"
+#define DATATRACKER_TABS "/history|/references|/referencedby|/bibtex|/email|/ballot|/writeup"
+
+static const char *const formats[] = {"txt", "pdf", "xml", "html"};
+
+/* Reads "rfc9110", "9110" or "bcp14". Returns its length; 0: it is none of these. */
+static size_t scan_name(const char *s, struct rfc_address *out)
+{
+    const size_t word = scan_word(s, "rfc-|rfc%20|rfc|bcp|std|fyi");
+    const size_t digits = strspn(s + word, "0123456789");
+
+    out->series = rfc_series_parse((struct slice){s, word + digits}, &out->number);
+    return text_parse_u32((struct slice){s + word, digits}, RFC_NUMBER_MAX, &out->number) &&
+                   out->number > 0
+               ? word + digits
+               : 0;
+}
+
+/* The RFC Editor's list of the errata of an RFC is "/errata_search.php?rfc=9110". */
+static bool parse_errata_search(struct slice query, struct rfc_address *out)
+{
+    while (query.p != NULL) {
+        struct slice value, name = slice_split(slice_split(query, '&', &query), '=', &value);
+
+        if (slice_equal(name, SLICE("rfc")))
+            return text_parse_u32(value, RFC_NUMBER_MAX, &out->number) && out->number > 0;
+    }
+    return false;
+}
+
+bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address *out)
+{
+    char copy[PATH_SIZE];
+
+    *out = (struct rfc_address){0};
+    if (slice_equal(path, SLICE("/errata_search.php")))
+        return parse_errata_search(query, out);
+    if (path.n >= sizeof(copy))
+        return false;
+    (void)snprintf(copy, sizeof(copy), "%.*s", (int)path.n, path.p);
+
+    const size_t folder = scan_word(copy, PAGE_FOLDERS "|" SERIES_FOLDERS "|" FILE_FOLDERS);
+    const size_t name = scan_name(copy + folder, out);
+    const char *rest = copy + folder + name;
+    const bool is_rfc = out->series == RFC_SERIES_NONE;
+
+    /* "/read/9110.txt" is a peer's own address, and no file. */
+    if (name == 0 || (is_rfc && scan_word(copy, SERIES_FOLDERS) > 0) ||
+        (*rest == '.' && scan_word(copy, "/read/") > 0))
+        return false;
+    for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++)
+        if (is_rfc && folder == scan_word(copy, FILE_FOLDERS) && *rest == '.' &&
+            strcasecmp(rest + 1, formats[i]) == 0)
+            out->format = formats[i];
+    rest += scan_word(rest, SUFFIXES "|" DATATRACKER_TABS);
+    return rest[*rest == '/'] == '\0';
+}
+
+void rfc_address_page(struct buf *out, const struct rfc_address *a)
+{
+    if (a->series == RFC_SERIES_NONE) {
+        buf_append_str(out, "read/");
+    } else {
+        buf_append_str(out, "search?q=");
+        for (const char *s = rfc_series_text(a->series); *s != '\0'; s++)
+            buf_append_char(out, text_lower(*s));
+        buf_append_char(out, '+'); /* a peer of version 1.0.0 finds only "bcp 14" */
+    }
+    buf_append_u64(out, a->number);
+}
+
+const char *rfc_address_list(struct slice path)
+{
+    /* "/rfc/errata.json" is ours alone: a copy of that folder is a whole library. */
+    static const char *const paths[] = {"/rfc-index.txt",          "/rfc/rfc-index.txt",
+                                        "/in-notes/rfc-index.txt", "/errata.json",
+                                        "/rfc/errata.json",        "/api/v1/errata.json"};
+
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+        if (slice_equal(path, slice_of(paths[i])))
+            return strrchr(paths[i], '/') + 1;
+    return NULL;
+}

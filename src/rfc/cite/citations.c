@@ -1,0 +1,307 @@
+/*
+ * Finds citations. Few bytes of a source tree are near one. So the reader looks for "rfc", and then
+ * for a section before and behind it. Pure.
+ */
+#include "p2pdi/rfc/cite/citations.h"
+
+#include "code_names.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NEAR 160 /* bytes between the parts of a citation, and in a link before "rfc" */
+#define SECTIONS_MAX 8
+#define SECTION_WORDS                                                                              \
+    "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
+    "chapters|chapter|chap.|chap|ch.|ch|\xc2\xa7\xc2\xa7|\xc2\xa7|&sect;"
+#define LINK_ENDS " \t\r\n\"'`<>()[]{}|\\"
+
+struct sections {
+    char numbers[SECTIONS_MAX][RFC_ANCHOR_SIZE];
+    size_t count;
+    bool is_sure;
+};
+
+struct finder {
+    const char *text;
+    const char *done;    /* the end of the last citation */
+    const char *counted; /* the lines are counted up to here */
+    size_t line;
+    const char *mark, *mark_end; /* the next mark, and the end of what it covers; NULL: none */
+    const char *mark_line;       /* where its line begins */
+    struct code_names names;
+    rfc_citation_fn *each;
+    void *arg;
+};
+
+/* Skips blanks, and the end of one line with the signs that begin the next line of a comment. */
+static const char *skip_gap(const char *s)
+{
+    for (size_t n; (n = scan_word(s, " |\t|\r|\xc2\xa0|&nbsp;")) > 0;)
+        s += n;
+
+    const char *end = s + scan_word(s, "*/");
+
+    end += strspn(end, " \r");
+    return *end == '\n' ? end + 1 + strspn(end + 1, " \t*/#;%!>-") : s;
+}
+
+/* Returns the next item of "4, 5 and 6"; NULL: no separator follows. */
+static const char *next_item(const char *s)
+{
+    const char *next = skip_gap(s + (*s == ',' || *s == '/'));
+    const size_t n = scan_word(next, "and|or|&");
+
+    return n > 0 || *s == ',' || *s == '/' ? skip_gap(next + n) : NULL;
+}
+
+/* Reads "section 4.2" or "Appendices A and B". Returns what follows; NULL: it is something else. */
+static const char *read_sections(const char *s, struct sections *out)
+{
+    const size_t word = scan_word(s, SECTION_WORDS);
+    const char *end = NULL, *first = skip_gap(s + word);
+    const bool is_appendix = scan_word(s, "app") > 0;
+
+    out->count = 0;
+    if (word == 0 || (first == s + word && !text_is_digit(*first)))
+        return NULL;
+
+    const bool is_plural = text_lower(s[word - 1]) == 's' || scan_word(s, "\xc2\xa7\xc2\xa7") > 0;
+
+    out->is_sure = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
+    for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_item(end)) {
+        char *number = out->numbers[out->count];
+        const char *again = skip_gap(s + scan_word(s, SECTION_WORDS)); /* "and section 5" */
+        const size_t n = scan_section(again, number);
+
+        if (n == 0 || (s != first && again == s &&
+                       (is_upper(*s) != is_upper(*first) || (!is_plural && !strchr(number, '.')))))
+            break;
+        end = again + n;
+        out->count++;
+    }
+    return end;
+}
+
+/* Skips a title in brackets or quotes, and the gap behind it. */
+static const char *skip_title(const char *s)
+{
+    const char *close = NULL;
+
+    if (*s == '(' || *s == '"')
+        close = memchr(s + 1, *s == '(' ? ')' : '"', strnlen(s + 1, NEAR));
+    return close != NULL ? skip_gap(close + 1 + (close[1] == ',')) : s;
+}
+
+/* Returns what follows the " of " in "section 4 (Framing) of RFC 9112"; NULL: there is none. */
+static const char *skip_of(const char *s, const char *words)
+{
+    s = skip_title(skip_gap(s + (*s == '.' || *s == ',')));
+
+    const size_t n = scan_word(s, words);
+
+    if (n == 0 || is_alnum(s[n]))
+        return NULL;
+    s = skip_gap(s + n);
+    s = skip_gap(s + scan_word(s, "the "));
+    return s + strspn(s, "[(<`*_\"");
+}
+
+/* Finds "section 4 of" directly before a citation. Returns where that begins; NULL: it does not. */
+static const char *find_sections_before(const struct finder *f, const char *citation,
+                                        struct sections *out)
+{
+    for (const char *s = citation - f->done > NEAR ? citation - NEAR : f->done; s < citation; s++) {
+        const char *end = s > f->text && is_alnum(s[-1]) ? NULL : read_sections(s, out);
+
+        if (end != NULL && skip_of(end, "of|in|from") == citation)
+            return s;
+        if (end != NULL && end + scan_word(end, ", | ") == citation) {
+            out->is_sure = false;
+            return s;
+        }
+    }
+    out->count = 0;
+    return NULL;
+}
+
+/* Reads the ", section 4.2" or " 4.2" behind a citation. Returns what follows. */
+static const char *read_sections_behind(const char *s, struct sections *out)
+{
+    const char *gap = s + strspn(s, "])>`*_"), *end;
+
+    gap = skip_gap(gap + scan_word(gap, ",|:|/|-|'s"));
+    if (scan_word(skip_title(gap), SECTION_WORDS) > 0)
+        gap = skip_title(gap);
+    gap = skip_gap(gap + scan_word(gap, "(|[|- |in "));
+
+    const char *line_end = memchr(s, '\n', (size_t)(gap - s));
+
+    out->count = 0;
+    if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* another paragraph */
+        return s;
+    if ((end = read_sections(gap, out)) != NULL) {
+        const char *other = skip_of(end, "of|in");
+
+        /* In "RFC 793, section 4 of RFC 1122" the section is not of the first. */
+        if (skip_of(end, "of") == NULL && (other == NULL || scan_word(other, "rfc") == 0))
+            return end;
+    }
+
+    const size_t n = scan_section(gap, out->numbers[0]);
+
+    out->is_sure = false;
+    out->count = end == NULL && n > 0 && strchr(out->numbers[0], '.') != NULL && line_end == NULL;
+    return out->count > 0 ? gap + n : s;
+}
+
+/* Reads the ".html#section-4.2" that ends a link. Returns what follows. */
+static const char *read_anchor(const char *s, struct sections *out)
+{
+    char number[RFC_SECTION_SIZE];
+    const char *hash = s + strcspn(s, "#," LINK_ENDS);
+    size_t n = 0;
+
+    if (*hash != '#')
+        return hash;
+    while (is_alnum(hash[n + 1]) || (hash[n + 1] != '\0' && strchr("-_.", hash[n + 1]) != NULL))
+        n++;
+    snprintf(out->numbers[0], RFC_ANCHOR_SIZE, "%.*s", n < RFC_ANCHOR_SIZE ? (int)n : 0, hash + 1);
+    out->is_sure = rfc_anchor_number(out->numbers[0], number);
+    out->count = 1;
+    return hash + 1 + n;
+}
+
+/* Returns the beginning of the link that has this "rfc" in its path; NULL: it is in none. */
+static const char *link_around(const struct finder *f, const char *rfc)
+{
+    const char *s = rfc;
+
+    while (s > f->done && rfc - s < NEAR && strchr(LINK_ENDS, s[-1]) == NULL)
+        s--;
+
+    const size_t n = (size_t)(rfc - s);
+
+    return n > 0 && rfc[-1] == '/' && (memmem(s, n, "://", 3) || memmem(s, n, ".org/", 5)) ? s
+                                                                                           : NULL;
+}
+
+/* Is "rfc822" a part of a name, as in time.RFC822, RFC822-MIB and message/rfc822? */
+static bool is_in_name(const struct finder *f, const char *s, const char *end)
+{
+    const bool is_joined = s - f->text >= 2 && is_lower(s[-2]);
+
+    if (scan_word(end, ".txt|.html|-RFC") > 0)
+        return false;
+    if (is_joined && (s[-1] == '.' || (*s == 'r' && (s[-1] == '/' || s[-1] == '-'))))
+        return true;
+    if (*end == '.')
+        return is_lower(text_lower(end[1]));
+    return *end == '(' || (*end == '_' && is_alnum(end[1])) ||
+           (*end == '-' && is_upper(end[1]) && is_upper(end[2]));
+}
+
+static const char *find_mark(const char *s)
+{
+    while ((s = strstr(s, "p2pdi:")) != NULL && scan_word(s + 6, " ignore|ignore") == 0)
+        s++;
+    return s;
+}
+
+/* Takes the first mark from this line on. One that follows an RFC is only for its own line. */
+static void next_mark(struct finder *f, const char *line)
+{
+    f->mark = find_mark(line);
+    if (f->mark == NULL)
+        return;
+
+    const char *before = text_find_last(line, '\n', (size_t)(f->mark - line));
+    bool follows_rfc = false;
+
+    f->mark_line = before != NULL ? before + 1 : line;
+    for (const char *s = f->mark_line; s < f->mark && !follows_rfc; s++)
+        follows_rfc = scan_word(s, "rfc") > 0;
+    f->mark_end = f->mark + strcspn(f->mark, "\n");
+    if (!follows_rfc && *f->mark_end != '\0')
+        f->mark_end = f->mark_end + 1 + strcspn(f->mark_end + 1, "\n");
+}
+
+static bool is_marked(struct finder *f, const char *begin, const char *end)
+{
+    while (f->mark != NULL && f->mark_end < begin)
+        next_mark(f, f->mark + strcspn(f->mark, "\n"));
+    return f->mark != NULL && f->mark_line < end;
+}
+
+static void report(struct finder *f, const char *begin, const char *end, uint32_t rfc,
+                   const struct sections *found)
+{
+    for (const char *s; (s = memchr(f->counted, '\n', (size_t)(begin - f->counted))) != NULL;
+         f->counted = s + 1)
+        f->line++;
+    f->counted = begin;
+    for (size_t i = 0; i == 0 || i < found->count; i++) {
+        struct rfc_citation c = {.line = f->line,
+                                 .offset = (size_t)(begin - f->text),
+                                 .rfc = rfc,
+                                 .is_meant = is_marked(f, begin, end)};
+
+        if (i < found->count) {
+            memcpy(c.anchor, found->numbers[i], sizeof(c.anchor));
+            c.is_sure = found->is_sure;
+        }
+        f->each(f->arg, &c);
+    }
+}
+
+static void read_citation(struct finder *f, const char *s)
+{
+    const bool is_plural = s[3] == 's';
+    const char *digits = is_plural ? s + 4 : s + 3 + scan_word(s + 3, "-|:`|:|#| #|.|~");
+    struct sections found = {0};
+    uint32_t rfc;
+
+    if (is_plural || digits == s + 3 || s[3] == ':')
+        digits = skip_gap(digits);
+
+    const char *end = digits + scan_number(digits, &rfc), *link = link_around(f, s);
+
+    if (end == digits || is_alnum(*end) || (link == NULL && is_in_name(f, s, end)))
+        return;
+
+    const struct slice word = {s, (size_t)(end - s)};
+    const char *begin = find_sections_before(f, link != NULL ? link : s, &found);
+
+    if (link != NULL || *end == '#' || scan_word(end, ".txt|.html") > 0)
+        end = read_anchor(end, &found);
+    if (found.count == 0)
+        end = read_sections_behind(end, &found);
+    if (link == NULL && found.count == 0 && end == word.p + word.n && digits - s <= 4 &&
+        strchr("cC-", digits[-1]) != NULL && code_names_has(&f->names, word))
+        return;
+    report(f, begin != NULL ? begin : s, end, rfc, &found);
+    /* "RFCs 793 and 1122", "RFC 1034/1035" */
+    while (found.count == 0 && (is_plural || *end == '/') && (s = next_item(end)) != NULL &&
+           scan_number(s, &rfc) >= 3 && !is_alnum(s[scan_number(s, &rfc)])) {
+        end = s + scan_number(s, &rfc);
+        report(f, s, end, rfc, &found);
+    }
+    f->done = end;
+}
+
+void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
+{
+    struct finder f = {.text = text,
+                       .done = text,
+                       .counted = text,
+                       .line = 1,
+                       .names = {.text = text},
+                       .each = each,
+                       .arg = arg};
+
+    next_mark(&f, text);
+    for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL; s = s < f.done ? f.done : s + 3)
+        if (s == text || (!is_alnum(s[-1]) && (s[-1] != '_' || s - text < 2 || !is_alnum(s[-2]))))
+            read_citation(&f, s);
+}

@@ -1,0 +1,152 @@
+/*
+ * Judges a word such as "RFC850" by what stands around it, without knowing the language. In doubt it
+ * is a citation: a false alarm can be accepted, but nobody notices a missed one. Pure.
+ */
+#include "code_names.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+
+#define NEAR 160 /* bytes of the line on each side */
+
+static const struct {
+    const char *begin, *end;
+} comments[] = {{"/*", "*/"}, {"<!--", "-->"}, {"\"\"\"", "\"\"\""}, {"'''", "'''"},
+                {"//", "\n"}, {"#", "\n"},     {"-- ", "\n"},        {";", "\n"},
+                {"%", "\n"},  {"! ", "\n"},    {"(* ", "*)"}};
+
+static bool is_one_of(char c, const char *signs)
+{
+    return c != '\0' && strchr(signs, c) != NULL;
+}
+
+/* Returns the length of the sign that begins a comment at s, or 0. Such signs follow a blank. */
+static size_t begin_comment(struct code_names *n, const char *s)
+{
+    const bool is_apart = s == n->text || is_one_of(s[-1], *s == '/' ? " \t\n;,(){}" : " \t\n");
+
+    for (size_t i = 0; i < sizeof(comments) / sizeof(comments[0]); i++) {
+        const char *begin = comments[i].begin;
+
+        if (*s == *begin && (is_apart || is_one_of(*s, "\"'<")) && scan_word(s, begin) > 0) {
+            n->comment_end = comments[i].end;
+            return strlen(begin);
+        }
+    }
+    return 0;
+}
+
+static void read_up_to(struct code_names *n, const char *word)
+{
+    for (const char *s; (s = n->text + n->read) < word;) {
+        size_t sign = 0;
+
+        if (n->comment_end == NULL)
+            sign = begin_comment(n, s);
+        else if ((sign = scan_word(s, n->comment_end)) > 0)
+            n->comment_end = NULL;
+        n->is_in_string = *s != '\n' && sign == 0 && n->is_in_string != (*s == '"');
+        n->read += sign > 0 ? sign : 1;
+    }
+}
+
+/* The word, and the near part of its line without the blanks at its ends. */
+struct place {
+    const char *line, *word, *end, *line_end;
+};
+
+static bool follows(const struct place *p, const char *sign)
+{
+    const size_t n = strlen(sign);
+
+    return (size_t)(p->word - p->line) >= n && memcmp(p->word - n, sign, n) == 0;
+}
+
+/* Does the run of other bytes than blanks that ends at s begin like "-o" or "--date"? */
+static bool is_option(const struct place *p, const char *s)
+{
+    while (s > p->line && !is_one_of(s[-1], " \t\"'`"))
+        s--;
+    return *s == '-' && is_lower(s[s[1] == '-' ? 2 : 1]);
+}
+
+/* Counts the words in lower case that stand in a row beside the word. step: 1 or -1. */
+static size_t count_words(const struct place *p, ptrdiff_t step)
+{
+    const char *s = step > 0 ? p->end : p->word - 1;
+    size_t count = 0;
+
+    for (; s >= p->line && s < p->line_end; s += step) {
+        if (!is_lower(text_lower(*s)) && !is_one_of(*s, step > 0 ? " -:" : " "))
+            break;
+        if (is_lower(text_lower(*s)) && is_lower(s[1]) && (s == p->line || !is_alnum(s[-1])))
+            count++;
+    }
+    return count;
+}
+
+static bool is_assigned(const struct place *p)
+{
+    return scan_word(p->end, "=| =| :=") > 0;
+}
+
+/* Does the line assign, call, or end as a statement does? */
+static bool is_statement(const struct place *p)
+{
+    for (const char *s = p->line + 1; s < p->line_end; s++)
+        if (*s == '=' || (*s == '(' && (is_one_of(s[1], "\"'") || is_alnum(s[-1]))))
+            return true;
+    return is_one_of(p->line_end[-1], ";{") ||
+           (p->line_end - p->end == 1 && *p->end == ',' && p->word == p->line) ||
+           scan_word(p->line, "if |case |return |import ") > 0;
+}
+
+/* DateTime::RFC850, $rfc822, x->rfc822, --rfc-2822, --date=rfc2822, `Rfc2822` */
+static bool is_name_anywhere(const struct place *p, bool is_mixed_case)
+{
+    return follows(p, "::") || follows(p, "$") ||
+           (follows(p, "->") && !follows(p, " ->") && !follows(p, "-->")) ||
+           (is_lower(*p->word) && (follows(p, "--") || follows(p, "=")) && is_option(p, p->word)) ||
+           (is_mixed_case && follows(p, "`"));
+}
+
+static bool is_name_in_code(const struct place *p, bool is_in_string)
+{
+    const size_t brackets = follows(p, "(") && *p->end == ')';
+    const char *before = p->word - brackets;
+    const size_t words = count_words(p, -1) + count_words(p, 1);
+
+    if (follows(p, "[") && *p->end == ']') /* [RFC822], as RFCs cite */
+        return false;
+    if (before > p->line && is_one_of(before[-1], "\"'") && p->end[brackets] == before[-1])
+        return true; /* "rfc822", '(RFC822)' */
+    if (is_assigned(p) || scan_word(p->end, " {") > 0 ||
+        (follows(p, " ") && is_option(p, p->word - 1)))
+        return true; /* String RFC1123 = ..., -nameopt RFC2253 */
+    return words < (is_in_string ? 1U : 2U) && is_statement(p);
+}
+
+bool code_names_has(struct code_names *n, struct slice word)
+{
+    struct place p = {word.p, word.p, word.p + word.n, word.p + word.n};
+    const bool is_mixed_case = strncmp(word.p, "Rfc", 3) == 0 && word.p[3] != '-';
+
+    while (p.line > n->text && p.word - p.line < NEAR && p.line[-1] != '\n')
+        p.line--;
+    while (*p.line_end != '\0' && p.line_end - p.end < NEAR && *p.line_end != '\n')
+        p.line_end++;
+    p.line += strspn(p.line, " \t");
+    while (is_one_of(p.line_end[-1], " \t\r"))
+        p.line_end--;
+    read_up_to(n, word.p);
+    if (is_name_anywhere(&p, is_mixed_case))
+        return true;
+    if (n->comment_end != NULL)
+        return false;
+    if (!n->is_in_string && slice_equal(word, n->variable))
+        return true;
+    if (is_lower(*word.p) && is_assigned(&p))
+        n->variable = word;
+    return is_mixed_case || is_name_in_code(&p, n->is_in_string);
+}

@@ -1,0 +1,221 @@
+/* Numbers and words in commands and filters. Pure. */
+#include "p2pdi/rfc/cite/pattern.h"
+
+#include "p2pdi/common/base/typed.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* Does the title have the word? A "*" in it stands for any text; "86*" is no word. */
+static bool has_word(const char *title, struct slice word)
+{
+    if (word.p[0] >= '0' && word.p[0] <= '9' && memchr(word.p, '*', word.n) != NULL)
+        return false;
+    if (memchr(word.p, '\0', word.n) !=
+        NULL) /* it would match the title's end, and go on behind it */
+        return false;
+    while (word.p != NULL) {
+        struct slice part = slice_split(word, '*', &word);
+        while (part.n > 0 && strncasecmp(title, part.p, part.n) != 0)
+            if (*title++ == '\0')
+                return false;
+        title += part.n;
+    }
+    return true;
+}
+
+/* Reads a pattern such as ">8645" or "<= 100". */
+static bool is_comparison(struct slice pattern, uint32_t rfc, bool *holds)
+{
+    uint32_t bound = 0;
+
+    pattern = typed_trim(pattern);
+    bool is_above = typed_skip(&pattern, ">") == 1;
+    if (!is_above && typed_skip(&pattern, "<") != 1)
+        return false;
+    bool may_equal = typed_skip(&pattern, "=") == 1;
+    if (!text_parse_u32(typed_trim(pattern), UINT32_MAX, &bound))
+        return false;
+    *holds = rfc == bound ? may_equal : is_above == (rfc > bound);
+    return true;
+}
+
+/* Does the pattern have only numbers and ranges? *inside: rfc is one of them. */
+static bool is_of_numbers(struct slice pattern, uint32_t rfc, bool *inside)
+{
+    struct rfc_range r;
+    struct slice word;
+    size_t count = 0;
+
+    *inside = false;
+    for (;; count++) {
+        enum rfc_set_part part = rfc_set_next(&pattern, UINT32_MAX, &r, &word);
+        if (part != RFC_SET_RANGE)
+            return part == RFC_SET_END && count > 0;
+        *inside = *inside || (rfc >= r.first && rfc <= r.last);
+    }
+}
+
+/* Takes the word "title", if others follow it. */
+static bool skip_title(struct slice *pattern)
+{
+    struct slice rest = *pattern;
+
+    typed_skip(&rest, TYPED_BLANKS);
+    if (!typed_take(&rest, "title"))
+        return false;
+    typed_skip(&rest, ": ");
+    struct slice others = rest;
+    if (typed_word(&others).n == 0)
+        return false;
+    *pattern = rest;
+    return true;
+}
+
+static bool selects_numbers(struct slice *pattern, uint32_t rfc, bool *inside)
+{
+    return !skip_title(pattern) &&
+           (is_comparison(*pattern, rfc, inside) || is_of_numbers(*pattern, rfc, inside));
+}
+
+bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
+{
+    bool inside = false;
+
+    if (selects_numbers(&pattern, rfc, &inside))
+        return inside;
+    for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern))
+        if (!has_word(title, word))
+            return false;
+    return true;
+}
+
+static bool is_letter(char c)
+{
+    return (text_lower(c) >= 'a' && text_lower(c) <= 'z') || (unsigned char)c >= 0x80;
+}
+
+/* A word ends where letters meet digits, or either meets another character. */
+static bool are_joined(char a, char b)
+{
+    return is_letter(a) ? is_letter(b) : text_is_digit(a) && text_is_digit(b);
+}
+
+static enum pattern_grade grade_word(const char *title, struct slice word)
+{
+    enum pattern_grade best = PATTERN_WITHIN;
+
+    for (const char *at = title; *at != '\0'; at++) {
+        if (strncasecmp(at, word.p, word.n) != 0 || (at > title && are_joined(at[-1], *at)))
+            continue;
+        const char *last = at + word.n - 1;
+        last += last[1] == 's' ? 1 : 0;
+        if (!are_joined(*last, last[1]))
+            return PATTERN_WHOLE;
+        best = PATTERN_BEGINS;
+    }
+    return best;
+}
+
+enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title)
+{
+    enum pattern_grade worst = PATTERN_WHOLE;
+    bool inside = false;
+
+    if (selects_numbers(&pattern, rfc, &inside))
+        return worst;
+    for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern)) {
+        if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
+            continue;
+        const enum pattern_grade grade = grade_word(title, word);
+        worst = grade > worst ? grade : worst;
+    }
+    return worst;
+}
+
+/* Takes the next run of letters; it is empty at the end. */
+static struct slice next_letters(struct slice *rest)
+{
+    struct slice word = {rest->p, 0};
+
+    for (; rest->n > 0 && (word.n == 0 || is_letter(*rest->p)); rest->p++, rest->n--)
+        word = is_letter(*rest->p) ? (struct slice){word.p, word.n + 1}
+                                   : (struct slice){rest->p + 1, 0};
+    return word;
+}
+
+/* Each typed word is a word of the name, or begins with an initial. One is more than an initial. */
+static bool is_called(struct slice typed, struct slice author)
+{
+    bool has_surname = false;
+
+    for (struct slice word = next_letters(&typed); word.n > 0; word = next_letters(&typed)) {
+        struct slice rest = author;
+        bool is_found = false;
+
+        for (struct slice part = next_letters(&rest); part.n > 0; part = next_letters(&rest)) {
+            const bool fits =
+                slice_equal_nocase(part, (struct slice){word.p, part.n == 1 ? 1 : word.n});
+            has_surname |= fits && part.n > 1;
+            is_found |= fits;
+        }
+        if (!is_found)
+            return false;
+    }
+    return has_surname;
+}
+
+bool pattern_is_author(struct slice name, const char *authors)
+{
+    for (struct slice rest = slice_of(authors); rest.p != NULL;) {
+        const struct slice author = slice_trim(slice_split(rest, ',', &rest));
+
+        if (!slice_equal(author, SLICE("Ed.")) && is_called(name, author))
+            return true;
+    }
+    return false;
+}
+
+struct slice pattern_of_command(struct slice typed)
+{
+    struct slice rest = typed, word = typed_word(&rest);
+
+    if (typed_is(word, "all")) {
+        word = typed_word(&rest);
+        if (typed_is(word, "rfcs"))
+            word = typed_word(&rest);
+    }
+    return word.n == 0 ? SLICE("") : slice_trim(typed);
+}
+
+bool pattern_is_missing(struct slice pattern)
+{
+    return typed_is(typed_word(&pattern), "missing") && typed_word(&pattern).n == 0;
+}
+
+bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
+{
+    bool numbers = false, words = false;
+    enum rfc_set_part part = RFC_SET_END;
+    struct rfc_range r;
+    struct slice word;
+
+    if (skip_title(&pattern))
+        return false;
+    if (pattern_is_missing(pattern)) {
+        snprintf(why, RFC_SET_WHY_SIZE,
+                 "only a peer knows what it lacks: p2pdi peer -c 'rfcquery; index missing'");
+        return true;
+    }
+    while ((part = rfc_set_next(&pattern, UINT32_MAX, &r, &word)) != RFC_SET_END) {
+        if (part == RFC_SET_WORD && rfc_set_explain(word, why))
+            return true;
+        numbers = numbers || part == RFC_SET_RANGE;
+        words = words || part != RFC_SET_RANGE;
+    }
+    if (numbers && words)
+        snprintf(why, RFC_SET_WHY_SIZE,
+                 "with a word among them, numbers are searched for in titles: give them alone");
+    return numbers && words;
+}

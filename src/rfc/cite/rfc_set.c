@@ -1,0 +1,234 @@
+/* Numbers, ranges and lists of RFCs, as people write them. Pure. */
+#include "p2pdi/rfc/cite/rfc_set.h"
+
+#include "p2pdi/common/base/typed.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BEFORE TYPED_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
+#define AFTER TYPED_BLANKS TYPED_QUOTES ",;&+/)]}"
+#define STOPS ".~:" /* may follow a part, before the next blank */
+#define WORD_SHOWN 60
+#define NUMBER_MAX 99999999 /* all callers take at least that */
+
+static char peek(struct slice s)
+{
+    size_t len = 0;
+    if (s.n == 0)
+        return ' ';
+    return typed_char(s, &len);
+}
+
+/* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
+static bool skip_rfc(struct slice *s)
+{
+    if (!typed_take(s, "rfcs") && !typed_take(s, "rfc"))
+        return false;
+    struct slice after = *s;
+    typed_skip(&after, TYPED_BLANKS "-_:.#");
+    if (text_is_digit(peek(after)))
+        *s = after;
+    return true;
+}
+
+static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
+{
+    struct slice at = *s;
+    uint64_t value = 0;
+
+    if (!text_is_digit(peek(at)) && (!skip_rfc(&at) || !text_is_digit(peek(at))))
+        return false;
+    while (text_is_digit(peek(at))) {
+        size_t len = 0;
+        value = value * 10 + (uint64_t)(typed_char(at, &len) - '0');
+        if (value > max)
+            return false;
+        at = (struct slice){at.p + len, at.n - len};
+    }
+    if (peek(at) == '.')
+        (void)(typed_take(&at, ".txt.gz") || typed_take(&at, ".txt"));
+    *out = (uint32_t)value;
+    *s = at;
+    return true;
+}
+
+/* Takes what stands between the numbers of a range. The second may lack after "-" and "..". */
+static bool take_dash(struct slice *s)
+{
+    struct slice at = *s;
+    bool blank = typed_skip(&at, TYPED_BLANKS) > 0;
+    bool dash = typed_skip(&at, "-") > 0;
+    size_t dots = dash ? 0 : typed_skip(&at, ".");
+
+    /* "6to4" is a word of titles. */
+    bool joins = dash || dots > 0 || typed_skip(&at, "~") > 0 ||
+                 (blank && (typed_take(&at, "to") || typed_take(&at, "through")));
+    if (!joins || dots == 1)
+        return false;
+    struct slice number = at;
+    typed_skip(&number, TYPED_BLANKS);
+    (void)skip_rfc(&number);
+    if (!dash && dots != 2 && !text_is_digit(peek(number)))
+        return false;
+    *s = at;
+    return true;
+}
+
+/* Does a part end here? Not if another dash follows. */
+static bool is_end(struct slice s)
+{
+    struct slice after = s;
+
+    typed_skip(&after, STOPS);
+    return strchr(AFTER, peek(after)) != NULL && !take_dash(&s);
+}
+
+/* Takes a number or a range, which may run backwards. */
+static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
+{
+    *out = (struct rfc_range){1, max};
+    bool has_first = take_number(s, max, &out->first);
+
+    struct slice after = *s;
+    if (has_first && typed_skip(&after, "+") == 1 && is_end(after)) { /* "9000+" */
+        *s = after;
+        return true;
+    }
+    if (!take_dash(s)) {
+        out->last = out->first;
+        return has_first && is_end(*s);
+    }
+    struct slice end = *s;
+    typed_skip(&end, TYPED_BLANKS);
+    if (take_number(&end, max, &out->last))
+        *s = end;
+    else if (!has_first)
+        return false;
+    return is_end(*s);
+}
+
+/*
+ * "8600-10" may mean 8600-8610, as in the numbers of pages. Returns that end, or 0 if the range is
+ * clear, like "5-1" and "10000-9000".
+ */
+static uint64_t long_end(const struct rfc_range *r)
+{
+    uint64_t scale = 10;
+    while (scale <= r->last)
+        scale *= 10;
+    if (r->first < 100 || r->first < scale || (r->first == scale && r->last >= 100))
+        return 0;
+    return r->first - r->first % scale + r->last + (r->first % scale > r->last ? scale : 0);
+}
+
+/* The file that a path or a URL names, if it is called after an RFC or lies in rfc/. */
+static struct slice file_name(struct slice path)
+{
+    while (path.n > 0 && path.p[path.n - 1] == '/')
+        path.n--;
+    const char *slash = path.n == 0 ? NULL : text_find_last(path.p, '/', path.n);
+    const char *begin = slash == NULL ? path.p : slash + 1;
+    struct slice name = {begin, path.n - (size_t)(begin - path.p)}, after = name;
+    bool is_in_rfc = begin - path.p >= 4 && memcmp(begin - 4, "rfc/", 4) == 0;
+    return is_in_rfc || skip_rfc(&after) ? name : (struct slice){0};
+}
+
+/*
+ * Reads a word that is a file's name, or a link as a browser shows it. A "#..." at its end may have
+ * commas, so it is taken from rest up to the next blank.
+ */
+static bool take_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
+{
+    struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
+    struct slice name =
+        anchor.p != NULL && text_is_digit(peek(path)) && memchr(path.p, '/', path.n) == NULL
+            ? path
+            : file_name(path);
+    uint32_t other = 0;
+
+    if (name.n > 5 && typed_is((struct slice){name.p + name.n - 5, 5}, ".html"))
+        name.n -= 5;
+    /* In "8609#8610" the second number is hardly a section. */
+    if (name.n == 0 || !take_range(&name, max, out) || name.n > 0 ||
+        (anchor.p != NULL && text_parse_u32(anchor, UINT32_MAX, &other) && other > 99))
+        return false;
+    while (anchor.p != NULL && rest->n > 0 && *rest->p != ' ')
+        *rest = (struct slice){rest->p + 1, rest->n - 1};
+    return true;
+}
+
+enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
+                               struct slice *word)
+{
+    for (;;) {
+        typed_skip(rest, BEFORE);
+        struct slice s = *rest;
+        bool digit = text_is_digit(peek(s));
+        *word = s;
+        if (s.n == 0)
+            return RFC_SET_END;
+        if (!digit && (typed_take(&s, "and") || skip_rfc(&s) || typed_skip(&s, STOPS) > 0) &&
+            is_end(s)) {
+            *rest = s;
+            continue;
+        }
+        s = *rest;
+        if (!digit && (typed_take(&s, "all") || typed_take(&s, "missing")) && is_end(s)) {
+            word->n = (size_t)(s.p - word->p);
+            *rest = s;
+            return RFC_SET_ALL;
+        }
+        s = *rest;
+        bool found = take_range(&s, max, out);
+        if (found) {
+            word->n = (size_t)(s.p - word->p);
+        } else {
+            s = *rest;
+            *word = typed_word(&s);
+            found = take_link(*word, &s, max, out);
+        }
+        *rest = s;
+        if (!found || out->last == 0 || long_end(out) > 0)
+            return RFC_SET_WORD;
+        if (out->first > out->last)
+            *out = (struct rfc_range){out->last, out->first};
+        if (out->first == 0)
+            out->first = 1;
+        return RFC_SET_RANGE;
+    }
+}
+
+/* Is the word a set by itself? Then what follows it is at fault, as in "all -8609". */
+static bool is_good_alone(struct slice word)
+{
+    struct rfc_range r;
+    struct slice part;
+    enum rfc_set_part kind = rfc_set_next(&word, NUMBER_MAX, &r, &part);
+    return (kind == RFC_SET_RANGE || kind == RFC_SET_ALL) && word.n == 0;
+}
+
+bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
+{
+    struct slice s = word, rest = word, name = file_name(word);
+    struct rfc_range r = {0};
+    uint32_t number = 0;
+    char more[64];
+
+    if (typed_take(&s, "bcp") || typed_take(&s, "std") || typed_take(&s, "fyi"))
+        snprintf(more, sizeof(more), "the number of a series: give the RFC's own number");
+    else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
+        snprintf(more, sizeof(more), "not clear: write %u-%ju or %u-%u", r.first,
+                 (uintmax_t)long_end(&r), r.last, r.first);
+    else if (is_good_alone(word))
+        snprintf(more, sizeof(more), "followed by a dash: list what you want, as in 1-4,6-9");
+    else if (name.n > 0 && take_number(&name, UINT32_MAX, &number) && peek(name) == '.')
+        snprintf(more, sizeof(more), "no RFC number: write %u", number);
+    else if (typed_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
+        snprintf(more, sizeof(more), "no RFC number or range: write 8609 or 8600-8610");
+    else
+        return false;
+    snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s",
+             (int)(word.n < WORD_SHOWN ? word.n : WORD_SHOWN), word.p, more);
+    return true;
+}

@@ -1,0 +1,106 @@
+/* Reads the title of a list of changes: "Major" "Differences" "from" "RFC 5246". Pure. */
+#include "p2pdi/rfc/compare/change_list.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+
+#define RFC_DIGITS_MIN 3 /* a shorter number is that of a version */
+
+static const char changes[] = "|changed|changelog|changes|differences|";
+static const char *const phrases[] = {"change log", "change history", "revision history",
+                                      "what's new", "what is new"};
+/* These mean a list of changes only beside the number of an RFC. */
+static const char relations[] =
+    "|change|comparison|difference|modifications|relation|relationship|revisions|updates|";
+static const char sources[] = "|against|between|compared|from|over|relative|since|versus|vs|";
+/* "Summary of Changes" has only these beside. "Unicast Routing Changes" has a subject. */
+static const char fillers[] =
+    "|a|and|appendix|by|change|detailed|document|documents|earlier|has|history|important|in|"
+    "informative"
+    "|is|list|log|made|main|major|memo|new|notable|of|overview|previous|prior|revision|rfc|rfcs|s"
+    "|significant|specification|specifications|standards|substantive|summary|technical|the|this|to"
+    "|update|version|versions|what|";
+
+struct title_words {
+    bool has_change, has_relation, has_source;
+    bool has_subject, has_subject_first; /* other words; also before "from" */
+    bool has_digit, has_rfc;
+    bool has_old, has_old_as_source;
+};
+
+/* Takes a run of letters, or of digits, as "|word|". Returns false at the end. */
+static bool take_word(const char **p, char out[RFC_TITLE_SIZE + 2])
+{
+    size_t n = 0;
+
+    while (**p != '\0' && !is_alnum(**p))
+        ++*p;
+    out[n++] = '|';
+    for (const char *first = *p;
+         is_alnum(**p) && text_is_digit(**p) == text_is_digit(*first) && n < RFC_TITLE_SIZE; ++*p)
+        out[n++] = text_lower(**p);
+    memcpy(out + n, "|", 2);
+    return n > 1;
+}
+
+static struct title_words read_title(const char *title, uint32_t old)
+{
+    struct title_words t = {0};
+    char word[RFC_TITLE_SIZE + 2];
+    bool says_rfc = false;
+
+    for (size_t i = 0; i < sizeof(phrases) / sizeof(phrases[0]); i++)
+        t.has_change |= strcasestr(title, phrases[i]) != NULL;
+    while (take_word(&title, word)) {
+        uint32_t rfc = 0;
+
+        if (text_is_digit(word[1])) {
+            const bool is_rfc = scan_number(word + 1, &rfc) >= RFC_DIGITS_MIN && says_rfc;
+            const bool is_old = is_rfc && (rfc == old || old == 0);
+
+            t.has_digit = true;
+            t.has_rfc |= is_rfc;
+            t.has_old |= is_old;
+            t.has_old_as_source |= is_old && t.has_source;
+        } else if (strstr(changes, word) != NULL) {
+            t.has_change = true;
+        } else if (strstr(sources, word) != NULL) {
+            t.has_source = true;
+        } else if (strstr(fillers, word) == NULL) {
+            t.has_subject = true;
+            t.has_subject_first |= !t.has_source && strstr(relations, word) == NULL;
+        }
+        t.has_relation |= strstr(relations, word) != NULL;
+        says_rfc |= strncmp(word, "|rfc", 4) == 0;
+    }
+    return t;
+}
+
+enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old)
+{
+    const struct title_words t = read_title(title, old);
+    const bool is_plain = t.has_change && !t.has_subject;
+
+    if (t.has_old && is_plain)
+        return t.has_old_as_source ? RFC_CHANGES_FROM_RFC : RFC_CHANGES_WITH_RFC;
+    if (t.has_old && (t.has_change || (t.has_relation && !t.has_subject_first)))
+        return RFC_CHANGES_PERHAPS;
+    if (t.has_rfc)
+        return RFC_CHANGES_NONE;
+    if (is_plain)
+        return RFC_CHANGES_FROM_ANY;
+    /* "Differences from OSPF" is about another protocol. */
+    if (t.has_change && t.has_source && !t.has_subject_first &&
+        (t.has_digit || strcasestr(title, "changes") != NULL))
+        return RFC_CHANGES_FROM_VERSION;
+    return RFC_CHANGES_NONE;
+}
+
+void rfc_change_list_try(struct rfc_change_search *best, size_t section, const char *title)
+{
+    const enum rfc_change_list grade = rfc_change_list_grade(title, best->old);
+
+    if (grade > best->grade)
+        *best = (struct rfc_change_search){best->old, grade, section};
+}

@@ -1,0 +1,513 @@
+/*
+ * Chooses what is compared with what, and puts the items of a diff in order. Pure.
+ *
+ * A *pair* has two sides. The old side is a section without its subsections. The later side has its
+ * successors, with those of their subsections to which no other section leads.
+ */
+#include "diff_impl.h"
+
+#include "moves.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/compare/change_list.h"
+#include "p2pdi/rfc/text/anchor.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WORK_MAX INT64_C(1000000000) /* pairs of words; that takes about two seconds */
+#define WORK_PER_BYTE 64             /* of the sides, which limits the result to 16 MB */
+#define KEPT_MIN                                                                                   \
+    0.4 /* of the shorter side's words. With fewer, marks are harder to read than both. */
+
+#define FAIL(d, ...) (void)snprintf((d)->out->failure, sizeof((d)->out->failure), __VA_ARGS__)
+
+static void add_note(struct diff *d, const char *sentence)
+{
+    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_NOTE, NULL);
+
+    SAY(item, "%s", sentence);
+}
+
+/* ---- the texts ------------------------------------------------------------------------------- */
+
+static void add_text(struct diff *d, struct rfc_text *text)
+{
+    struct diff_text *t = &d->texts[d->text_count++];
+
+    *t = (struct diff_text){.text = text,
+                            .takers = calloc(text->section_count + 1, sizeof(*t->takers)),
+                            .pairs = calloc(text->section_count + 1, sizeof(*t->pairs))};
+    d->err = t->takers == NULL || t->pairs == NULL ? DI_NOMEM : diff_find_paragraphs(t);
+}
+
+static void drop_last_text(struct diff *d)
+{
+    struct diff_text *t = &d->texts[--d->text_count];
+
+    if (d->text_count > 0)
+        rfc_text_free(t->text);
+    free(t->flows);
+    free(t->takers);
+    free(t->pairs);
+}
+
+/* Returns NULL if it is no later text. */
+static struct diff_text *later_text(struct diff *d, uint32_t rfc)
+{
+    for (size_t i = 1; i < d->text_count; i++)
+        if (d->texts[i].text->rfc == rfc)
+            return &d->texts[i];
+    return NULL;
+}
+
+/* Returns whether it has added the text. */
+static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *arg)
+{
+    struct rfc_text *text = NULL;
+
+    if (d->err == DI_OK && d->text_count < DIFF_TEXTS_MAX)
+        d->err = rfc_findings_read(rfc, read, arg, d->texts[0].text->cancel, &text);
+    if (text != NULL)
+        add_text(d, text);
+    return text != NULL;
+}
+
+static size_t index_of(const struct diff_text *t, const struct rfc_finding *place)
+{
+    return (size_t)(rfc_text_section(t->text, place->section) - t->text->sections);
+}
+
+/* Returns the first section behind that one and its subsections. */
+static size_t end_of(const struct rfc_text *t, size_t section)
+{
+    size_t end = section + 1;
+
+    while (end < t->section_count && t->sections[end].line < t->sections[section].end)
+        end++;
+    return end;
+}
+
+static void find_successors(struct diff *d, bool is_whole, struct rfc_notes *found)
+{
+    struct moves *m = moves_new(d->texts[0].text->rfc);
+    enum di_err err = m == NULL ? DI_NOMEM : d->err;
+
+    for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
+        err = moves_add(m, d->texts[i].text);
+    if (err == DI_OK)
+        err = moves_find(m, is_whole, found);
+    moves_free(m);
+    d->err = err == DI_LIMIT ? DI_OK : err;
+    for (size_t i = 0; i < found->finding_count; i++) {
+        struct diff_text *t = later_text(d, found->findings[i].rfc);
+
+        t->takers[index_of(t, &found->findings[i])]++;
+    }
+}
+
+/* ---- a pair ---------------------------------------------------------------------------------- */
+
+struct pair {
+    struct rfc_diff_item head; /* its places */
+    struct buf sides[2];       /* the old one, and the later one */
+};
+
+static struct pair begin_pair(struct diff *d)
+{
+    struct pair p = {.head.change = ""};
+
+    d->pair++;
+    buf_init(&p.sides[0], SIZE_MAX / 2);
+    buf_init(&p.sides[1], SIZE_MAX / 2);
+    return p;
+}
+
+/* Adds a section to its side, with the subsections up to `end` that are not taken. */
+static void add_side(struct diff *d, struct pair *p, struct diff_text *t, size_t section,
+                     size_t end)
+{
+    const struct rfc_finding place = rfc_finding_of(t->text, &t->text->sections[section], 0, 0);
+    struct buf *side = &p->sides[t != d->texts];
+    const size_t len = side->len;
+
+    if (t == d->texts)
+        p->head.old = place;
+    else
+        p->head.later[p->head.later_count++] = place;
+    for (size_t i = section; i<end; i = i> section && t->takers[i] > 0 ? end_of(t->text, i) : i + 1)
+        if (i == section || t->takers[i] == 0) {
+            diff_append_section(side, t, i, i > section);
+            t->pairs[i] = d->pair;
+        }
+    d->work -= (int64_t)(side->len - len + end - section) * WORK_PER_BYTE;
+}
+
+static void end_pair(struct diff *d, struct pair *p)
+{
+    for (size_t i = 0; i < 2; i++) {
+        d->err = buf_status(&p->sides[i]) != DI_OK ? DI_NOMEM : d->err;
+        buf_fini(&p->sides[i]);
+    }
+}
+
+static struct slice side_of(const struct pair *p, size_t i)
+{
+    return (struct slice){buf_bytes(&p->sides[i]), p->sides[i].len};
+}
+
+/* Sets the change and the summary. Returns whether the marked words are worth reading. */
+static bool judge(struct rfc_diff_item *head, struct diff_words w)
+{
+    const size_t shorter = w.before < w.after ? w.before : w.after;
+    const bool is_alike = !w.is_too_long && (double)w.kept >= KEPT_MIN * (double)shorter;
+
+    head->change = "changed";
+    if (head->later_count == 0) {
+        head->change = "unknown";
+        SAY(head, "no known successor");
+    } else if (w.is_too_long) {
+        SAY(head, "too long to compare: the limit is %d words on each side", DIFF_WORDS_MAX);
+    } else if (w.kept == w.before && w.kept == w.after) {
+        head->change = "same";
+    } else if (is_alike) {
+        SAY(head, "%zu of %zu words went, %zu came", w.before - w.kept, w.before, w.after - w.kept);
+    } else {
+        SAY(head, "written anew");
+    }
+    return is_alike && head->later_count > 0;
+}
+
+static struct rfc_diff_item *add_head(struct diff *d, enum rfc_diff_kind kind, struct pair *p,
+                                      struct buf *text)
+{
+    struct rfc_diff_item *item = diff_add(d, kind, text);
+
+    p->head.kind = kind;
+    p->head.text = item->text;
+    *item = p->head;
+    return item;
+}
+
+static void add_row(struct diff *d, struct pair *p)
+{
+    struct buf counts;
+    const size_t len = strlen(p->head.summary);
+
+    buf_init(&counts, sizeof(p->head.summary));
+    if (diff_rules(d, false, &counts))
+        (void)snprintf(p->head.summary + len, sizeof(p->head.summary) - len, "%srequirements: %.*s",
+                       len > 0 ? "; " : "", (int)counts.len, buf_bytes(&counts));
+    if (p->head.old.rfc != 0 || counts.len > 0)
+        (void)add_head(d, RFC_DIFF_ROW, p, NULL);
+    buf_fini(&counts);
+}
+
+static void add_both(struct diff *d, struct pair *p)
+{
+    if (p->sides[0].len > 0)
+        diff_add(d, RFC_DIFF_TEXT, &p->sides[0])->old = p->head.old;
+    if (p->sides[1].len > 0) {
+        struct rfc_diff_item *item = diff_add(d, RFC_DIFF_TEXT, &p->sides[1]);
+
+        memcpy(item->later, p->head.later, sizeof(item->later));
+        item->later_count = p->head.later_count;
+    }
+}
+
+static void add_requirements(struct diff *d)
+{
+    const size_t note = d->out->count;
+    struct buf counts;
+
+    add_note(d, "");
+    buf_init(&counts, sizeof(d->lost.summary));
+    (void)diff_rules(d, true, &counts);
+    if (d->err == DI_OK && counts.len > 0)
+        SAY(&d->out->items[note], "Requirements: %.*s.", (int)counts.len, buf_bytes(&counts));
+    else if (d->err == DI_OK)
+        d->out->count--;
+    buf_fini(&counts);
+}
+
+static void compare(struct diff *d, struct pair *p, bool is_row)
+{
+    struct buf marked;
+
+    buf_init(&marked, SIZE_MAX / 2);
+
+    const bool is_marked =
+        judge(&p->head, diff_words(d, side_of(p, 0), side_of(p, 1), is_row ? NULL : &marked));
+
+    if (is_row) {
+        add_row(d, p);
+    } else {
+        (void)add_head(d, RFC_DIFF_SECTION, p, is_marked ? &marked : NULL);
+        if (!is_marked)
+            add_both(d, p);
+        add_requirements(d);
+    }
+    buf_fini(&marked);
+    end_pair(d, p);
+}
+
+/* ---- the whole ------------------------------------------------------------------------------- */
+
+static bool goes_on(struct diff *d)
+{
+    if (d->err == DI_OK && rfc_text_is_cancelled(d->texts[0].text, 0))
+        d->err = DI_CANCELLED;
+    return d->err == DI_OK && d->work > 0;
+}
+
+/* "4.9" comes before "4.10". */
+static int compare_numbers(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        const size_t a_digits = strspn(a, "0123456789"), b_digits = strspn(b, "0123456789");
+
+        if (a_digits > 0 && b_digits > 0 && a_digits != b_digits)
+            return a_digits < b_digits ? -1 : 1;
+        if (*a != *b || *a == '\0')
+            return *a - *b;
+    }
+}
+
+static int compare_places(const void *x, const void *y)
+{
+    const struct rfc_finding *a = x, *b = y;
+
+    return a->rfc != b->rfc ? (a->rfc > b->rfc) - (a->rfc < b->rfc)
+                            : compare_numbers(a->section, b->section);
+}
+
+/* The parts of a split section are joined in the order of their text. */
+static void add_successors(struct diff *d, struct pair *p, const struct rfc_finding *all,
+                           size_t count)
+{
+    struct rfc_finding parts[RFC_SUCCESSORS_MAX] = {0};
+
+    for (size_t i = 0; i < count; i++)
+        parts[i] = all[i];
+    qsort(parts, count, sizeof(*parts), compare_places);
+    for (size_t i = 0; i < count; i++) {
+        struct diff_text *t = later_text(d, parts[i].rfc);
+        const size_t section = index_of(t, &parts[i]);
+        /* A bare heading leaves the text to the section that has the same successor. */
+        const bool is_left = p->sides[0].len == 0 && t->takers[section] > 1;
+
+        add_side(d, p, t, section, is_left ? section : end_of(t->text, section));
+    }
+}
+
+/* Compares a section and then its subsections. It is the same only if they all are. */
+static void compare_sections(struct diff *d, const struct rfc_notes *found, size_t first,
+                             size_t end, bool are_rows)
+{
+    const struct rfc_text *old = d->texts[0].text;
+    size_t *heads = calloc(old->section_count + 1, sizeof(*heads)), i = first; /* items, from 1 */
+
+    d->err = heads == NULL ? DI_NOMEM : d->err;
+    for (; heads != NULL && i < end && goes_on(d); i++) {
+        const struct rfc_section *s = &old->sections[i];
+        size_t count = 0;
+        const struct rfc_finding *all = rfc_notes_findings(found, i, &count);
+
+        if (are_rows && s->number[0] == '\0' && old->lines[s->line].part != RFC_PART_HEADING)
+            continue;
+
+        struct pair p = begin_pair(d);
+
+        add_side(d, &p, d->texts, i, i + 1);
+        add_successors(d, &p, all, count);
+        heads[i] = d->out->count + 1;
+        compare(d, &p, are_rows);
+    }
+    for (size_t differing = SIZE_MAX; heads != NULL && d->err == DI_OK && i-- > first;) {
+        struct rfc_diff_item *head = heads[i] != 0 ? &d->out->items[heads[i] - 1] : NULL;
+
+        if (head != NULL && strcmp(head->change, "same") != 0) {
+            differing = old->sections[i].line;
+        } else if (head != NULL && differing < old->sections[i].end) {
+            head->change = "changed";
+            SAY(head, "only in its subsections");
+        }
+    }
+    free(heads);
+}
+
+/* Adds a row for each later section that was in no pair, if requirements came with it. */
+static void add_new_sections(struct diff *d)
+{
+    const size_t note = d->out->count;
+
+    add_note(d, "No section leads to these, and they have new requirements. They may be from other "
+                "RFCs that were replaced, too.");
+    for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
+        for (size_t i = 0; i < t->text->section_count && goes_on(d); i++)
+            if (t->pairs[i] == 0) {
+                struct pair p = begin_pair(d);
+
+                p.head.change = "new";
+                add_side(d, &p, t, i, i + 1);
+                add_row(d, &p);
+                end_pair(d, &p);
+            }
+    if (d->err == DI_OK && d->out->count == note + 1)
+        d->out->count--;
+}
+
+/* Returns whether the text has a list of changes with at least that grade. */
+static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_change_list least,
+                            bool has_text)
+{
+    const struct rfc_text *later = t->text;
+    struct rfc_change_search best = {.old = d->texts[0].text->rfc};
+    struct buf text;
+
+    for (size_t i = 0; i < later->section_count; i++)
+        rfc_change_list_try(&best, i, later->sections[i].title);
+    if (best.grade < least)
+        return false;
+    buf_init(&text, SIZE_MAX / 2);
+    for (size_t i = best.section, end = end_of(later, i); i < end && has_text; i++)
+        diff_append_section(&text, t, i, i > best.section);
+
+    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_CHANGES, &text);
+
+    item->later[item->later_count++] = rfc_finding_of(later, &later->sections[best.section], 0, 0);
+    SAY(item, "the authors' own list, which is the authority");
+    return true;
+}
+
+/* An RFC that replaced the old one may be obsolete itself. Then it is read only for its list. */
+static void add_change_lists(struct diff *d, const struct rfc_relatives *replacers, bool has_text,
+                             rfc_read_fn *read, void *arg)
+{
+    bool has_any = false;
+
+    for (size_t i = 0; i < replacers->count && read != NULL; i++)
+        if (later_text(d, replacers->rfcs[i]) == NULL &&
+            read_later(d, replacers->rfcs[i], read, arg)) {
+            if (d->err == DI_OK &&
+                add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
+                struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+
+                SAY(note, "RFC %u is obsolete, too. Its own diff has the changes since then.",
+                    replacers->rfcs[i]);
+                has_any = true;
+            }
+            drop_last_text(d);
+        }
+    for (size_t i = 1; i < d->text_count && d->err == DI_OK; i++) {
+        const bool is_direct = rfc_relatives_has(replacers, d->texts[i].text->rfc);
+
+        has_any |= add_change_list(
+            d, &d->texts[i], is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, has_text);
+    }
+    if (!has_any && has_text)
+        add_note(d, "p2pdi has found no section in which the authors list their changes.");
+}
+
+static void add_legend(struct diff *d, bool is_named)
+{
+    struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+
+    SAY(note,
+        "%s are paired " RFC_COMPARED
+        ", which can be wrong. A requirement that went may live on in "
+        "other words.",
+        is_named ? "Requirements" : "Sections and requirements");
+    if (d->old_rule_count == 0 && d->rule_count > 0)
+        add_note(d, "The older text has no key words such as MUST in capitals. So each requirement "
+                    "counts as one that came, though the rule may be old.");
+}
+
+/* Returns false if the anchor is not empty and the text lacks it. */
+static bool find_section(struct diff *d, const struct rfc_text *t, const char *anchor, size_t *out)
+{
+    const struct rfc_section *s = rfc_anchor_find(t, anchor);
+
+    *out = s != NULL ? (size_t)(s - t->sections) : 0;
+    if (s == NULL && anchor[0] != '\0')
+        FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
+    return s != NULL || anchor[0] == '\0';
+}
+
+static void compare_named(struct diff *d, size_t section, const char *anchor)
+{
+    size_t other = 0;
+
+    if (!find_section(d, d->texts[1].text, anchor, &other))
+        return;
+    add_legend(d, true);
+
+    struct pair p = begin_pair(d);
+
+    add_side(d, &p, &d->texts[0], section, end_of(d->texts[0].text, section));
+    add_side(d, &p, &d->texts[1], other, end_of(d->texts[1].text, other));
+    compare(d, &p, false);
+}
+
+/* Returns false if the question needs no later text. */
+static bool check_question(struct diff *d, const struct rfc_diff_question *q,
+                           const struct rfc_text *old, const struct rfc_notes *notes)
+{
+    if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
+        FAIL(d, "name a section of %s, too", rfc_name(old->rfc).text);
+    } else if (q->against == old->rfc && q->against_anchor[0] == '\0') {
+        FAIL(d, "name another RFC than %u, or two of its sections", old->rfc);
+    } else if (q->against == 0 && notes->current.count == 0) {
+        struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+
+        SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
+            notes->has_index ? "" : "known to be ",
+            notes->updated_by.count == 0
+                ? ""
+                : " But other RFCs update it. Read the section to find them, and name two places.");
+    }
+    return d->out->failure[0] == '\0' && d->out->count == 0;
+}
+
+enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_text *old,
+                          const struct rfc_notes *notes, const struct rfc_relatives *replacers,
+                          rfc_read_fn *read, void *arg, struct rfc_diff *out)
+{
+    const struct rfc_relatives named = {{q->against}, 1};
+    const struct rfc_relatives *later = q->against != 0 ? &named : &notes->current;
+    const bool is_overview = q->anchor[0] == '\0';
+    struct rfc_text own = *old;
+    struct diff d = {.out = out, .work = WORK_MAX};
+    struct rfc_notes found = {0};
+    size_t section = 0;
+
+    if (!find_section(&d, old, q->anchor, &section) || !check_question(&d, q, old, notes))
+        return d.err;
+    add_text(&d, &own);
+    for (size_t i = 0; i < later->count; i++)
+        (void)read_later(&d, later->rfcs[i], read, arg);
+    diff_read_rules(&d);
+    out->lacks_text = d.text_count == 1;
+    if (out->lacks_text) {
+        FAIL(&d, "the text of RFC %u is not at hand", later->rfcs[0]);
+    } else if (d.err == DI_OK && q->against_anchor[0] != '\0') {
+        compare_named(&d, section, q->against_anchor);
+    } else {
+        find_successors(&d, d.text_count > later->count, &found);
+        add_change_lists(&d, replacers, is_overview, is_overview && q->against == 0 ? read : NULL,
+                         arg);
+        add_legend(&d, false);
+        compare_sections(&d, &found, section,
+                         is_overview ? old->section_count : end_of(old, section), is_overview);
+        if (is_overview)
+            add_new_sections(&d);
+    }
+    if (d.work <= 0)
+        add_note(&d, "The texts are too large: p2pdi has given up here, at its limit of 16 MB of "
+                     "sections, 8000 requirements or a thousand million pairs of words.");
+    rfc_notes_fini(&found);
+    diff_free_rules(&d);
+    while (d.text_count > 0)
+        drop_last_text(&d);
+    return d.err;
+}

@@ -1,0 +1,271 @@
+/*
+ * Pairs the requirements of two sides by the words that they share. A requirement that is not found
+ * on the other side is looked for in the whole other RFC, so that a move does not look like a loss.
+ * Pure.
+ */
+#include "diff_impl.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RULES_MAX 8000 /* of all texts; RFC 8881 has about 1,400 */
+#define SET_WORDS 8    /* of 64 bits */
+#define WORD_MIN 3     /* bytes; shorter words are left out, but for numbers */
+
+/* These are shares of the words that two sentences have in common. */
+#define ALIKE 0.5F       /* within the pair */
+#define ALIKE_MOVED 0.7F /* elsewhere */
+#define RIVAL_LEAD 0.1F  /* by so much another old sentence may be more like the new one */
+
+static const struct {
+    const char *name, *words;
+} levels[] = {{"MUST NOT", "MUST NOT|SHALL NOT"},
+              {"SHOULD NOT", "SHOULD NOT|NOT RECOMMENDED"},
+              {"MUST", "MUST|SHALL|REQUIRED"},
+              {"SHOULD", "SHOULD|RECOMMENDED"},
+              {"MAY", "MAY|OPTIONAL"}};
+
+enum change { CAME, WENT, LEVEL, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_COUNT };
+
+static const struct {
+    const char *key, *counted;
+} changes[] = {[CAME] = {"came", "came"},
+               [WENT] = {"went", "went"},
+               [LEVEL] = {"level", "changed level"},
+               [REWORDED] = {"reworded", "reworded"},
+               [MOVED] = {"moved", "moved"},
+               [SAME] = {NULL, "same"},
+               [FROM_ELSEWHERE] = {NULL, "from other sections"}};
+
+struct diff_rule {
+    const struct diff_text *in;
+    const struct rfc_section *section;
+    char *text;
+    unsigned levels;         /* a bit for each that it has */
+    uint64_t set[SET_WORDS]; /* a bit for each of its other words */
+    int set_count;
+    /* Of a new one: */
+    const struct diff_rule *origin; /* the old one that is most like it; NULL: not looked for yet */
+    unsigned paired;                /* the last pair in which an old one has led to it */
+};
+
+static void read_words(struct diff_rule *r)
+{
+    struct slice key = rfc_key_word_next(r->text, r->text);
+
+    for (const char *p = r->text; *p != '\0'; p += *p != '\0') {
+        char word[32];
+        size_t n = 0;
+
+        if (p >= key.p && key.n > 0) {
+            size_t level = 0;
+
+            while (scan_word(key.p, levels[level].words) != key.n)
+                level++;
+            r->levels |= 1U << level;
+            p = key.p + key.n;
+            key = rfc_key_word_next(r->text, p);
+        }
+        for (; is_alnum(*p) && n < sizeof(word); p++)
+            word[n++] = text_lower(*p);
+        if (n >= WORD_MIN || (n > 0 && text_is_digit(word[0]))) {
+            const uint64_t bit = rfc_changes_key((struct slice){word, n - (word[n - 1] == 's')});
+
+            r->set[bit / 64 % SET_WORDS] |= UINT64_C(1) << bit % 64;
+        }
+    }
+    for (size_t i = 0; i < SET_WORDS; i++)
+        r->set_count += __builtin_popcountll(r->set[i]);
+}
+
+struct text_reader {
+    struct diff *d;
+    const struct diff_text *in;
+};
+
+static void add_rule(void *arg, const struct rfc_requirement *found)
+{
+    const struct text_reader *reader = arg;
+    struct diff *d = reader->d;
+    struct diff_rule r = {.in = reader->in, .section = found->section};
+
+    if (d->rule_count == RULES_MAX)
+        d->work = 0;
+    if (d->rule_count == RULES_MAX || found->section == NULL)
+        return;
+    if (!ARRAY_ROOM(d->rules, d->rule_count, d->rule_cap) ||
+        (r.text = strdup(found->text)) == NULL) {
+        d->err = DI_NOMEM;
+        return;
+    }
+    read_words(&r);
+    d->rules[d->rule_count++] = r;
+}
+
+void diff_read_rules(struct diff *d)
+{
+    for (size_t i = 0; i < d->text_count && d->err == DI_OK; i++) {
+        const enum di_err err =
+            rfc_requirements_find(d->texts[i].text, NULL, &(struct rfc_notes){0}, add_rule,
+                                  &(struct text_reader){d, &d->texts[i]});
+
+        d->err = err != DI_OK ? err : d->err;
+        if (i == 0)
+            d->old_rule_count = d->rule_count;
+    }
+}
+
+void diff_free_rules(struct diff *d)
+{
+    for (size_t i = 0; i < d->rule_count; i++)
+        free(d->rules[i].text);
+    free(d->rules);
+}
+
+/* ---- pairing --------------------------------------------------------------------------------- */
+
+static bool is_in_pair(const struct diff *d, const struct diff_rule *r)
+{
+    return r->in->pairs[r->section - r->in->text->sections] == d->pair;
+}
+
+static float likeness(const struct diff_rule *a, const struct diff_rule *b)
+{
+    int shared = 0;
+
+    for (size_t i = 0; i < SET_WORDS; i++)
+        shared += __builtin_popcountll(a->set[i] & b->set[i]);
+    /* Of sentences with the same words, that with the same level is meant. */
+    return (2.0F * (float)shared + (a->levels == b->levels ? 0.1F : 0)) /
+           ((float)(a->set_count + b->set_count) + 0.1F);
+}
+
+/* Within one RFC each sentence would only find itself. */
+static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
+{
+    return a->in->text->rfc != b->in->text->rfc || (is_in_pair(d, a) && is_in_pair(d, b));
+}
+
+/* Returns how much the most similar old requirement is like a new one. */
+static float best_likeness(const struct diff *d, struct diff_rule *later)
+{
+    float best = 0;
+
+    if (later->origin != NULL)
+        return likeness(later->origin, later);
+    for (const struct diff_rule *r = d->rules; r < d->rules + d->old_rule_count; r++)
+        if (may_pair(d, r, later) && likeness(r, later) > best) {
+            best = likeness(r, later);
+            later->origin = r;
+        }
+    return best;
+}
+
+/* Returns what an old requirement has become; NULL: it went. */
+static struct diff_rule *find_later(const struct diff *d, const struct diff_rule *old)
+{
+    struct diff_rule *best = NULL;
+    float most = 0; /* above what is needed */
+
+    for (struct diff_rule *r = d->rules + d->old_rule_count; r < d->rules + d->rule_count; r++) {
+        const float like = likeness(old, r), lead = like - (is_in_pair(d, r) ? ALIKE : ALIKE_MOVED);
+
+        if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_likeness(d, r)) {
+            most = lead;
+            best = r;
+        }
+    }
+    return best;
+}
+
+static enum change change_of(const struct diff *d, const struct diff_rule *old,
+                             const struct diff_rule *later)
+{
+    if (later == NULL)
+        return WENT;
+    if (old->levels != later->levels)
+        return LEVEL;
+    if (!is_in_pair(d, later))
+        return MOVED;
+    return strcmp(old->text, later->text) == 0 ? SAME : REWORDED;
+}
+
+/* ---- items ----------------------------------------------------------------------------------- */
+
+static void name_levels(char *out, size_t size, const char *before, unsigned set)
+{
+    for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
+        if ((set & 1U << i) != 0) {
+            (void)snprintf(out + strlen(out), size - strlen(out), "%s%s", before, levels[i].name);
+            before = " and ";
+        }
+}
+
+static struct rfc_finding place_of(const struct diff_rule *r)
+{
+    struct rfc_finding place = rfc_finding_of(r->in->text, r->section, 0, 0);
+
+    if (place.section[0] != '\0')
+        place.title[0] = '\0';
+    return place;
+}
+
+static void add_item(struct diff *d, enum change change, const struct diff_rule *old,
+                     const struct diff_rule *later)
+{
+    struct buf text;
+
+    buf_init(&text, SIZE_MAX / 2);
+    (void)diff_words(d, slice_of(old != NULL ? old->text : ""),
+                     slice_of(later != NULL ? later->text : ""), &text);
+
+    struct rfc_diff_item *item = diff_add(d, RFC_DIFF_REQUIREMENT, &text);
+
+    item->change = changes[change].key;
+    if (old != NULL)
+        item->old = place_of(old);
+    if (later != NULL)
+        item->later[item->later_count++] = place_of(later);
+    if (old != NULL && later != NULL && change == LEVEL) {
+        name_levels(item->summary, sizeof(item->summary), "", old->levels);
+        name_levels(item->summary, sizeof(item->summary), " became ", later->levels);
+    }
+}
+
+bool diff_rules(struct diff *d, bool adds_items, struct buf *counts)
+{
+    size_t count[CHANGE_COUNT] = {0};
+
+    for (size_t i = 0; i < d->rule_count && d->err == DI_OK; i++) {
+        const struct diff_rule *old = i < d->old_rule_count ? &d->rules[i] : NULL;
+        struct diff_rule *later = &d->rules[i];
+        enum change change = CAME;
+
+        if (!is_in_pair(d, &d->rules[i]) || later->paired == d->pair)
+            continue;
+        d->work -= (int64_t)d->rule_count * SET_WORDS;
+        if (old != NULL) {
+            later = find_later(d, old);
+            change = change_of(d, old, later);
+        } else if (best_likeness(d, later) > ALIKE_MOVED && !is_in_pair(d, later->origin)) {
+            old = later->origin;
+            change = old->levels == later->levels ? FROM_ELSEWHERE : LEVEL;
+        }
+        if (later != NULL)
+            later->paired = d->pair;
+        count[change]++;
+        if (adds_items && changes[change].key != NULL)
+            add_item(d, change, old, later);
+    }
+    for (enum change c = 0; c < (adds_items ? CHANGE_COUNT : REWORDED); c++)
+        if (count[c] > 0)
+            buf_printf(counts, "%s%zu %s", counts->len > 0 ? ", " : "", count[c],
+                       changes[c].counted);
+    return count[CAME] + count[WENT] + count[LEVEL] > 0;
+}

@@ -1,0 +1,173 @@
+/* Writes the items of a diff as lines of text, and as JSON. Pure. */
+#include "p2pdi/rfc/compare/diff.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/cite/draft.h"
+
+#include <string.h>
+
+#define LABEL_COLUMNS 9 /* of "reworded" and a blank */
+
+struct lines {
+    struct buf *out;
+    rfc_diff_put_fn *put;
+    size_t columns;
+    enum rfc_diff_mark mark;
+};
+
+/* A mark takes two columns. */
+static size_t columns_of(const char *word, size_t n)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < n; i++)
+        if (((uint8_t)word[i] & 0xC0) != 0x80)
+            count += (uint8_t)word[i] <= RFC_DIFF_END ? 2 : 1;
+    return count;
+}
+
+static void put_piece(const struct lines *l, struct slice piece)
+{
+    if (l->put != NULL)
+        l->put(l->out, l->mark, piece);
+    else
+        buf_append(l->out, piece.p, piece.n);
+}
+
+static void put_word(struct lines *l, const char *word, const char *end)
+{
+    while (word < end) {
+        size_t n = 0;
+
+        while (word + n < end && (uint8_t)word[n] > RFC_DIFF_END)
+            n++;
+        if (n > 0) {
+            put_piece(l, (struct slice){word, n});
+        } else if (*word == RFC_DIFF_END) {
+            put_piece(l, l->mark == RFC_DIFF_WENT ? SLICE("-]") : SLICE("+}"));
+            l->mark = RFC_DIFF_PLAIN;
+        } else {
+            l->mark = (enum rfc_diff_mark) * word;
+            put_piece(l, l->mark == RFC_DIFF_WENT ? SLICE("[-") : SLICE("{+"));
+        }
+        word += n > 0 ? n : 1;
+    }
+}
+
+/* Puts one line of a text, of which `used` columns are taken. Returns the next line. */
+static const char *put_line(struct lines *l, const char *s, size_t used, size_t hanging)
+{
+    for (bool is_first = true; *s != '\0' && *s != '\n'; is_first = false) {
+        size_t blanks = strspn(s, " ");
+        const char *word = s + blanks;
+        const size_t n = strcspn(word, " \n"), columns = columns_of(word, n);
+
+        if (!is_first && used + blanks + columns > l->columns) {
+            buf_append_char(l->out, '\n');
+            used = 0;
+            blanks = hanging;
+        }
+        buf_printf(l->out, "%*s", (int)blanks, "");
+        put_word(l, word, word + n);
+        used += blanks + columns;
+        s = word + n;
+    }
+    buf_append_char(l->out, '\n');
+    return s + (*s == '\n');
+}
+
+static void put_text(struct lines *l, const char *s, size_t margin)
+{
+    while (*s != '\0') {
+        const size_t indent = strspn(s, " "), marker = strcspn(s + indent, " \n");
+        const size_t gap = strspn(s + indent + marker, " ");
+        const size_t hanging = margin + indent + (marker <= 3 && gap > 1 ? marker + gap : 0);
+
+        buf_printf(l->out, "%*s", (int)margin, "");
+        s = put_line(l, s, margin, hanging < l->columns / 2 ? hanging : l->columns / 2);
+    }
+}
+
+static void append_place(struct buf *out, const char *before, const struct rfc_finding *place,
+                         bool has_title)
+{
+    buf_printf(out, "%s%s#%s", before, rfc_label(place->rfc).text, place->section);
+    if (place->title[0] != '\0' && (has_title || place->section[0] == '\0'))
+        buf_printf(out, "%s%s", place->section[0] != '\0' ? " " : "", place->title);
+}
+
+static void append_head(struct buf *out, const struct rfc_diff_item *item)
+{
+    if (item->old.rfc != 0)
+        append_place(out, "", &item->old, true);
+    for (size_t i = 0; i < item->later_count; i++) {
+        const char *before = item->old.rfc != 0 ? " -> " : "";
+
+        append_place(out, i > 0 ? ", " : before, &item->later[i],
+                     strcmp(item->later[i].title, item->old.title) != 0);
+    }
+}
+
+void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size_t columns,
+                    rfc_diff_put_fn *put)
+{
+    const struct rfc_diff_item *it = &d->items[item];
+    const bool is_listed = it->kind == RFC_DIFF_ROW || it->kind == RFC_DIFF_REQUIREMENT;
+    struct lines l = {out, put, columns, RFC_DIFF_PLAIN};
+    struct buf head;
+
+    if (item > 0 && (it->kind != RFC_DIFF_ROW || it[-1].kind != RFC_DIFF_ROW))
+        buf_append_char(out, '\n');
+    buf_init(&head, SIZE_MAX / 2);
+    if (is_listed)
+        buf_printf(&head, "%-*s", LABEL_COLUMNS, it->change);
+    else if (it->kind != RFC_DIFF_NOTE)
+        buf_append_str(&head, it->kind == RFC_DIFF_TEXT ? "-- " : "== ");
+    append_head(&head, it);
+    if (it->kind == RFC_DIFF_SECTION)
+        buf_printf(&head, "\n   %s%s", it->change, it->summary[0] != '\0' ? ": " : "");
+    else if (it->kind != RFC_DIFF_NOTE && it->summary[0] != '\0')
+        buf_printf(&head, "\n%*s", is_listed ? LABEL_COLUMNS : 3, "");
+    buf_printf(&head, "%s%c", it->summary, '\0');
+    for (const char *s = buf_status(&head) == DI_OK ? buf_bytes(&head) : ""; *s != '\0';)
+        s = put_line(&l, s, 0, is_listed ? LABEL_COLUMNS : 3 * (size_t)(it->kind != RFC_DIFF_NOTE));
+    buf_fini(&head);
+    if (it->text == NULL)
+        return;
+    buf_append_str(out, is_listed ? "" : "\n");
+    put_text(&l, it->text, is_listed ? LABEL_COLUMNS : 0);
+}
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+void rfc_diff_json(struct buf *out, const struct rfc_diff_item *item)
+{
+#define X(name, key) key,
+    static const char *const kinds[] = {RFC_DIFF_KIND_MAP(X)};
+#undef X
+    static const char *const marks[] = {"text", "went", "came", "text"};
+
+    json_text(out, "kind", kinds[item->kind]);
+    if (item->change[0] != '\0')
+        json_text(out, "change", item->change);
+    if (item->old.rfc != 0)
+        rfc_finding_json(out, "old", &item->old);
+    json_array_begin(out, "later");
+    for (size_t i = 0; i < item->later_count; i++)
+        rfc_finding_json(out, NULL, &item->later[i]);
+    json_array_end(out);
+    json_text(out, "summary", item->summary);
+    json_array_begin(out, "pieces");
+    for (const char *s = item->text; s != NULL && *s != '\0';) {
+        const size_t mark = (uint8_t)*s <= RFC_DIFF_END ? (size_t)*s++ : 0;
+        const size_t n = strcspn(s, RFC_DIFF_MARKS);
+
+        if (n > 0) {
+            json_object_begin(out, NULL);
+            json_slice(out, marks[mark], (struct slice){s, n});
+            json_object_end(out);
+        }
+        s += n;
+    }
+    json_array_end(out);
+}

@@ -1,0 +1,221 @@
+/* Turns sections into paragraphs, and merges two texts into one whose changed words are marked. Pure. */
+#include "diff_impl.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ISLAND_MAX                                                                                 \
+    3 /* so many words that stay between longer changes are chance, and count as changed */
+
+/* ---- paragraphs ------------------------------------------------------------------------------ */
+
+static bool is_bare_bar(const struct rfc_line *l)
+{
+    return l->text[strspn(l->text, " |")] == '\0';
+}
+
+enum di_err diff_find_paragraphs(struct diff_text *t)
+{
+    const struct rfc_line *lines = t->text->lines;
+    struct rfc_block *blocks = NULL;
+    size_t count = 0;
+
+    t->flows = calloc(t->text->count + 1, sizeof(*t->flows));
+
+    const enum di_err err = t->flows == NULL ? DI_NOMEM : rfc_blocks_find(t->text, &blocks, &count);
+
+    for (size_t i = 0; i < count; i++)
+        for (size_t line = blocks[i].line + 1; line < blocks[i].end; line++)
+            t->flows[line] = blocks[i].kind != RFC_BLOCK_SHAPE && !is_bare_bar(&lines[line]) &&
+                             !is_bare_bar(&lines[line - 1]);
+    free(blocks);
+    return err;
+}
+
+void diff_append_section(struct buf *out, const struct diff_text *t, size_t section,
+                         bool has_heading)
+{
+    const struct rfc_section *s = &t->text->sections[section];
+    const struct rfc_line *lines = t->text->lines;
+    const size_t first = s->line + (has_heading || s->text_at > 0 ? 0 : s->heading_lines);
+    size_t end = section + 1 < t->text->section_count ? s[1].line : s->end;
+
+    while (end > first && lines[end - 1].len == 0)
+        end--;
+    for (size_t i = first; i < end; i++) {
+        const char *text = lines[i].text + (i == s->line && !has_heading ? s->text_at : 0);
+
+        if (i > first && t->flows[i]) {
+            buf_append_str(out, rfc_line_joins_next(&lines[i - 1]) ? "" : " ");
+            text += strspn(text, " |");
+        } else if (out->len > 0) {
+            buf_append_str(out, i == first && lines[i].len > 0 ? "\n\n" : "\n");
+        }
+        buf_append_str(out, text);
+    }
+}
+
+/* ---- words ----------------------------------------------------------------------------------- */
+
+struct side {
+    struct word {
+        struct slice lead, text; /* lead: what skip_lead skips before it */
+    } * words;
+    uint64_t *keys;
+    bool *stays;
+    size_t count, cap;
+};
+
+static bool begins_line(const struct side *s, size_t i)
+{
+    return i == 0 || i >= s->count || memchr(s->words[i].lead.p, '\n', s->words[i].lead.n) != NULL;
+}
+
+/* Skips blanks and line breaks, and the bars and bullets of a margin: older RFCs have others. */
+static const char *skip_lead(const char *p, const char *end, bool is_margin)
+{
+    for (; p < end; p++) {
+        const bool is_bullet =
+            end - p > 2 && strchr("o*-", *p) != NULL && memcmp(p + 1, "  ", 2) == 0;
+
+        if (*p != ' ' && *p != '\n' && !(is_margin && (*p == '|' || is_bullet)))
+            break;
+        is_margin |= *p == '\n';
+    }
+    return p;
+}
+
+static bool split(struct slice text, struct side *s)
+{
+    for (const char *p = text.p, *end = p + text.n, *lead = p; p < end; lead = p) {
+        const char *word = p = skip_lead(p, end, p == text.p);
+
+        while (p < end && *p != ' ' && *p != '\n')
+            p++;
+        if (!ARRAY_ROOM(s->words, s->count, s->cap))
+            return false;
+        if (p > word)
+            s->words[s->count++] =
+                (struct word){{lead, (size_t)(word - lead)}, {word, (size_t)(p - word)}};
+    }
+    s->keys = calloc(s->count + 1, sizeof(*s->keys));
+    s->stays = calloc(s->count + 1, sizeof(*s->stays));
+    for (size_t i = 0; i < s->count && s->keys != NULL; i++)
+        s->keys[i] = rfc_changes_key(s->words[i].text);
+    return s->keys != NULL && s->stays != NULL;
+}
+
+/* Counts the words from that one on that change. */
+static size_t count_changed(const struct side *s, size_t from)
+{
+    size_t end = from;
+
+    while (end < s->count && !s->stays[end])
+        end++;
+    return end - from;
+}
+
+/* Returns how many words stay. */
+static size_t drop_islands(struct side *a, struct side *b)
+{
+    size_t kept = 0, before = 0; /* the length of the last change */
+
+    for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
+        size_t n = 0;
+
+        while (a->stays[i + n] && b->stays[k + n])
+            n++;
+
+        const size_t went = count_changed(a, i + n), came = count_changed(b, k + n);
+        const size_t after = went > came ? went : came;
+        const bool is_island = n <= ISLAND_MAX && before > n && after > n;
+
+        memset(a->stays + i, !is_island, n);
+        memset(b->stays + k, !is_island, n);
+        kept += is_island ? 0 : n;
+        before = after;
+        i += n + went;
+        k += n + came;
+    }
+    return kept;
+}
+
+struct merger {
+    struct buf *out;
+    enum rfc_diff_mark mark; /* that is open */
+};
+
+static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lead,
+                     struct slice text)
+{
+    if (m->mark != RFC_DIFF_PLAIN && (mark != m->mark || memchr(lead.p, '\n', lead.n) != NULL)) {
+        buf_append_char(m->out, RFC_DIFF_END);
+        m->mark = RFC_DIFF_PLAIN;
+    }
+    buf_append(m->out, lead.p, lead.n);
+    if (mark != m->mark)
+        buf_append_char(m->out, (char)mark);
+    buf_append(m->out, text.p, text.n);
+    m->mark = mark;
+}
+
+/* The lines are those of the later text. Words that went keep their own. */
+static void merge(const struct side *a, const struct side *b, struct buf *out)
+{
+    struct merger m = {out, RFC_DIFF_PLAIN};
+
+    for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
+        const size_t went = count_changed(a, i);
+        bool has_broken = false; /* the words that went have begun a line */
+
+        for (const size_t end = i + went; i < end; i++) {
+            has_broken |= begins_line(a, i);
+            put_word(&m, RFC_DIFF_WENT, a->words[i].lead, a->words[i].text);
+        }
+        if (k == b->count)
+            break;
+
+        struct slice lead = b->words[k].lead;
+
+        if (has_broken && !begins_line(a, i))
+            lead = SLICE(" ");
+        else if (has_broken && k == 0)
+            lead = SLICE("\n\n   ");
+        put_word(&m, b->stays[k] ? RFC_DIFF_PLAIN : RFC_DIFF_CAME, lead, b->words[k].text);
+        i += b->stays[k++];
+    }
+    put_word(&m, RFC_DIFF_PLAIN, SLICE(""), SLICE(""));
+}
+
+struct diff_words diff_words(struct diff *d, struct slice before, struct slice after,
+                             struct buf *marked)
+{
+    struct side a = {0}, b = {0};
+    struct diff_words words = {0};
+    enum di_err err = split(before, &a) && split(after, &b) ? DI_OK : DI_NOMEM;
+    uint64_t pairs = (uint64_t)DIFF_WORDS_MAX * DIFF_WORDS_MAX;
+
+    if (err == DI_OK) {
+        err = rfc_changes_align((struct rfc_words){a.keys, a.stays, a.count},
+                                (struct rfc_words){b.keys, b.stays, b.count}, &pairs);
+        d->work -= (int64_t)pairs;
+        words = (struct diff_words){a.count, b.count, 0, err == DI_LIMIT};
+    }
+    if (err == DI_OK)
+        words.kept = drop_islands(&a, &b);
+    if (err == DI_OK && marked != NULL)
+        merge(&a, &b, marked);
+    if (err == DI_NOMEM)
+        d->err = err;
+    for (struct side *s = &a; s != NULL; s = s == &a ? &b : NULL) {
+        free(s->words);
+        free(s->keys);
+        free(s->stays);
+    }
+    return words;
+}

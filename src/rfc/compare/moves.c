@@ -1,0 +1,473 @@
+/*
+ * Finds the successors of sections. Each section is a vector of its words, weighted by tf-idf. The
+ * score of an old and a new section is the cosine of their vectors, and a bonus each for like titles
+ * and like parents. Pure.
+ *
+ * A new section's *origin* is the old one that is most like it. If that is another one than ours, the
+ * new section must also have the words that tell ours from that one. If it is ours, and the new
+ * section has words of ours that the best one lacks, then our section was split.
+ *
+ * Words are known only by a short hash. Two that share one add a little noise, and no work.
+ */
+#include "moves.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/compare/change_list.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define WORD_BITS 16
+#define SECTIONS_MAX 4000 /* of all texts together, as the next one */
+#define USES_MAX 2000000
+#define COMMON_SECTIONS                                                                            \
+    250 /* a word that stands in more of them is left out, which limits the work */
+
+#define SUBSECTION_SHARE 0.3F /* so much a word counts for the section above its own */
+#define TITLE_BONUS 0.12F     /* times the cosine of the titles */
+#define SAME_TITLE_BONUS 0.18F
+#define TITLE_LIMIT 2.0F /* times the cosine of the texts: "Syntax" alone proves nothing */
+#define PARENT_BONUS 0.12F
+#define SAME_TITLE 0.99F /* the cosine of such titles */
+
+/* These are shares of the weight of an old section's words. */
+#define OWN_WORDS_MIN 0.2F   /* of those that the origin lacks: so much has a successor */
+#define PART_WORDS_MIN 0.07F /* of all: so much adds a further part of a split section */
+#define PART_COSINE_MIN 0.2F
+#define PARTS_TRIED 5
+
+/* A successor may lack at most so much of our subject if it has another origin, or a weak cosine. */
+#define SISTER_LACK_MAX 0.1F
+#define WEAK_LACK_MAX 0.6F
+#define WEAK_COSINE 0.35F
+#define FAR_COSINE                                                                                 \
+    0.4F /* below it, a section with another origin needs a word of our title in its own */
+
+/* A section is named if it reaches one of these scores, and each rival stays below that share. */
+static const struct {
+    float score, rival_share;
+    bool needs_all_texts; /* the true successor might be in one that is missing */
+} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
+
+/* A word in a section. */
+struct use {
+    uint16_t word, section;
+    bool is_repeated_title; /* it is in the title, and in the text below that */
+    float weight;           /* until weigh: how often it stands there */
+};
+
+struct vectors {
+    struct use *uses; /* by section */
+    size_t count, cap;
+    uint32_t first[SECTIONS_MAX + 1]; /* by section: where its uses begin */
+    uint32_t last[1 << WORD_BITS];    /* by word: its last use, counted from 1 */
+    uint16_t spread[1 << WORD_BITS];  /* by word: in how many sections it stands */
+    struct use *by_word;              /* then by section; `last` is then of these */
+};
+
+/* The sections of a text are added from its end, so a section comes behind its subsections. */
+struct moves {
+    struct vectors texts, titles;
+    struct rfc_finding *sections;
+    size_t count, cap;
+    size_t old_count; /* these come first */
+    uint32_t old_rfc;
+    uint16_t parents[SECTIONS_MAX];   /* 0: it has none */
+    uint16_t origins[SECTIONS_MAX];   /* of the new sections */
+    bool lists_changes[SECTIONS_MAX]; /* it has no successor, and is none */
+    enum di_err err;
+};
+
+struct moves *moves_new(uint32_t old_rfc)
+{
+    struct moves *m = calloc(1, sizeof(*m));
+
+    if (m != NULL)
+        m->old_rfc = old_rfc;
+    return m;
+}
+
+void moves_free(struct moves *m)
+{
+    if (m == NULL)
+        return;
+    free(m->texts.uses);
+    free(m->texts.by_word);
+    free(m->titles.uses);
+    free(m->titles.by_word);
+    free(m->sections);
+    free(m);
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* Counts a word for the section that is being added. */
+static void add_word(struct moves *m, struct vectors *v, uint16_t word, float times)
+{
+    if (v->last[word] > v->first[m->count]) {
+        v->uses[v->last[word] - 1].weight += times;
+    } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
+        m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
+    } else {
+        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, false, times};
+        v->last[word] = (uint32_t)v->count;
+        v->spread[word]++;
+    }
+}
+
+/* Ignores the case, and a final "s" unless a title has it in quotes, as "https". */
+static void add_words(struct moves *m, struct vectors *v, const char *p)
+{
+    while (*p != '\0') {
+        uint32_t hash = 0, stem = 0;
+
+        for (; is_alnum(*p); p++) {
+            stem = hash;
+            hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
+        }
+        if (hash != 0 && (p[-1] | 0x20) == 's' && (*p != '"' || v == &m->texts))
+            hash = stem;
+        if (hash != 0)
+            add_word(m, v, (uint16_t)(hash >> (32 - WORD_BITS)), 1);
+        p += *p != '\0';
+    }
+}
+
+static void add_section(struct moves *m, const struct rfc_text *t, const struct rfc_section *s)
+{
+    const size_t index = (size_t)(s - t->sections);
+    const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
+    const enum rfc_change_list list = rfc_change_list_grade(s->title, 0);
+    struct vectors *v = &m->texts;
+
+    m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
+    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_PERHAPS;
+    /* What tells one version of a protocol from another may be copied into the next RFC. */
+    const bool has_lists_below =
+        m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
+
+    add_words(m, &m->titles, s->title);
+    for (size_t i = s->line + (s->text_at > 0 ? 0 : s->heading_lines); i < end; i++)
+        if (t->lines[i].note == RFC_NOTE_NONE)
+            add_words(m, v, line_words(&t->lines[i]));
+    for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
+                                t->sections[m->sections[sub].from].line < s->end;) {
+        m->lists_changes[sub] |= has_lists_below;
+        if (m->parents[sub] != 0)
+            continue;
+        m->parents[sub] = (uint16_t)m->count;
+        for (size_t k = v->first[sub]; k < v->first[sub + 1]; k++)
+            add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
+    }
+    for (size_t k = m->titles.first[m->count]; k < m->titles.count; k++) {
+        const struct use *u = &m->titles.uses[k];
+
+        if (v->last[u->word] > v->first[m->count])
+            v->uses[v->last[u->word] - 1].is_repeated_title = true;
+        add_word(m, v, u->word, u->weight);
+    }
+    m->count++;
+    v->first[m->count] = (uint32_t)v->count;
+    m->titles.first[m->count] = (uint32_t)m->titles.count;
+}
+
+enum di_err moves_add(struct moves *m, const struct rfc_text *t)
+{
+    const bool is_old = t->rfc == m->old_rfc;
+
+    for (size_t i = t->section_count; i-- > 0 && m->err == DI_OK;) {
+        const struct rfc_section *s = &t->sections[i];
+
+        /* Only a section with a number can be named. */
+        if (s->number[0] == '\0' && !(is_old && t->lines[s->line].part == RFC_PART_HEADING))
+            continue;
+        if (m->count == SECTIONS_MAX)
+            return DI_LIMIT;
+        if (!ARRAY_ROOM(m->sections, m->count, m->cap))
+            return DI_NOMEM;
+        add_section(m, t, s);
+    }
+    if (is_old)
+        m->old_count = m->count;
+    return m->err;
+}
+
+/* ---- comparing ------------------------------------------------------------------------------- */
+
+/* Turns the counts into vectors of length 1. */
+static void weigh(struct vectors *v, size_t sections)
+{
+    for (size_t i = 0; i < sections; i++) {
+        float squares = 0;
+
+        for (size_t k = v->first[i]; k < v->first[i + 1]; k++) {
+            struct use *u = &v->uses[k];
+            const float spread = v->spread[u->word];
+
+            u->weight = spread > COMMON_SECTIONS
+                            ? 0
+                            : logf(1 + u->weight) * logf((float)(sections + 1) / spread);
+            squares += u->weight * u->weight;
+        }
+        for (size_t k = v->first[i]; k < v->first[i + 1] && squares > 0; k++)
+            v->uses[k].weight /= sqrtf(squares);
+    }
+}
+
+/* Returns false if there is no memory. */
+static bool sort_by_word(struct vectors *v)
+{
+    uint32_t end = 0;
+
+    v->by_word = calloc(v->count + 1, sizeof(*v->by_word));
+    if (v->by_word == NULL)
+        return false;
+    for (size_t word = 0; word < 1 << WORD_BITS; end += v->spread[word++])
+        v->last[word] = end;
+    for (size_t k = 0; k < v->count; k++)
+        v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
+    return true;
+}
+
+static int compare_sections(const void *a, const void *b)
+{
+    return ((const struct use *)a)->section - ((const struct use *)b)->section;
+}
+
+static bool has_word(const struct vectors *v, size_t section, uint16_t word)
+{
+    return bsearch(&(struct use){.section = (uint16_t)section},
+                   v->by_word + v->last[word] - v->spread[word], v->spread[word],
+                   sizeof(struct use), compare_sections) != NULL;
+}
+
+/* The weight of an old section's words that some other sections lack. That of all words is 1. */
+struct rest {
+    float all, found; /* found: in the new section */
+};
+
+static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t *others,
+                              size_t count, size_t new)
+{
+    struct rest rest = {0};
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
+        size_t i = 0;
+
+        while (i < count && !has_word(v, others[i], u->word))
+            i++;
+        if (i < count)
+            continue;
+        rest.all += u->weight * u->weight;
+        rest.found += has_word(v, new, u->word) ? u->weight * u->weight : 0;
+    }
+    return rest;
+}
+
+/* Writes the cosine of an old section and each new one. */
+static void find_cosines(const struct moves *m, const struct vectors *v, size_t old, float *out)
+{
+    for (size_t i = 0; i < m->count; i++)
+        out[i] = 0;
+    for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
+        const struct use own = v->uses[k];
+
+        /* The old sections come first, and one of them has the word. */
+        for (const struct use *u = v->by_word + v->last[own.word] - 1;
+             own.weight > 0 && u->section >= m->old_count; u--)
+            out[u->section] += own.weight * u->weight;
+    }
+}
+
+static bool is_within(const struct moves *m, size_t inner, size_t outer)
+{
+    while (inner < outer && m->parents[inner] != 0)
+        inner = m->parents[inner];
+    return inner == outer;
+}
+
+/* A section above or below another one leads the reader to the same place. */
+static bool is_same_place(const struct moves *m, size_t a, size_t b)
+{
+    return is_within(m, a, b) || is_within(m, b, a);
+}
+
+/* The search for the successors of one old section. The arrays have a column for each section. */
+struct choice {
+    size_t old;
+    bool has_namesake; /* a new section has its title */
+    const float *cosines;
+    float *titles, *scores;
+    size_t found[RFC_SUCCESSORS_MAX], count;
+};
+
+/* cosines has a row for each old section. */
+static void score(const struct moves *m, const float *cosines, struct choice *c)
+{
+    const float *above = cosines + m->parents[c->old] * m->count;
+
+    find_cosines(m, &m->titles, c->old, c->titles);
+    for (size_t i = m->old_count; i < m->count; i++) {
+        const float titles =
+            TITLE_BONUS * c->titles[i] + (c->titles[i] > SAME_TITLE ? SAME_TITLE_BONUS : 0);
+
+        c->scores[i] = c->cosines[i] + fminf(titles, TITLE_LIMIT * c->cosines[i]);
+        if (m->parents[c->old] != 0 && m->parents[i] != 0)
+            c->scores[i] += PARENT_BONUS * above[m->parents[i]];
+        c->has_namesake |= c->titles[i] > SAME_TITLE;
+        if (m->lists_changes[i])
+            c->scores[i] = 0;
+    }
+}
+
+/* Returns the best new section at a place that was not found yet; 0: there is none. */
+static size_t best_other(const struct moves *m, const struct choice *c)
+{
+    size_t best = 0;
+    float most = 0;
+
+    for (size_t i = m->old_count; i < m->count; i++) {
+        bool is_other = c->scores[i] > most;
+
+        for (size_t k = 0; k < c->count && is_other; k++)
+            is_other = !is_same_place(m, i, c->found[k]);
+        if (is_other) {
+            best = i;
+            most = c->scores[i];
+        }
+    }
+    return best;
+}
+
+/* Does no new section have the word? */
+static bool is_gone(const struct moves *m, uint16_t word)
+{
+    return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
+}
+
+/*
+ * Returns which share of an old section's subject a new one lacks. The subject are the words of its
+ * title that its text repeats, or that are gone.
+ */
+static float lack_of_subject(const struct moves *m, size_t old, size_t new)
+{
+    const struct vectors *v = &m->texts;
+    float all = 0, lacking = 0;
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
+        if (u->is_repeated_title || (has_word(&m->titles, old, u->word) && is_gone(m, u->word))) {
+            all += u->weight * u->weight;
+            lacking += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
+        }
+    return lacking > 0 ? lacking / all : 0;
+}
+
+/* Is the new section only like ours because both are like its origin? */
+static bool is_of_sister(const struct moves *m, const struct choice *c, size_t new)
+{
+    const size_t origin = m->origins[new];
+
+    if (is_same_place(m, origin, c->old))
+        return false;
+
+    const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
+    const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
+    const bool has_sisters_title =
+        c->has_namesake && c->titles[new] <= SAME_TITLE &&
+        strcasecmp(m->sections[origin].title, m->sections[new].title) == 0;
+
+    return own.found < OWN_WORDS_MIN * own.all &&
+           (is_far || has_sisters_title || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
+}
+
+static bool is_further_part(const struct moves *m, const struct choice *c, size_t new)
+{
+    return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
+           weigh_rest(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
+}
+
+static bool is_certain(float score, float rival, bool is_whole)
+{
+    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
+        if (score >= certainties[i].score && rival < score * certainties[i].rival_share &&
+            (is_whole || !certainties[i].needs_all_texts))
+            return true;
+    return false;
+}
+
+/* Fills c->found, with the best first. It finds none if that one is in doubt. */
+static void choose(const struct moves *m, struct choice *c, bool is_whole)
+{
+    size_t next = best_other(m, c);
+    float rival = 0;
+
+    if (next != 0 && is_of_sister(m, c, next)) {
+        /* Only a section with our title remains. It may say that ours is withdrawn. */
+        for (size_t i = m->old_count; i < m->count; i++)
+            c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;
+        next = best_other(m, c);
+    }
+    if (next == 0 ||
+        (c->cosines[next] < WEAK_COSINE && lack_of_subject(m, c->old, next) > WEAK_LACK_MAX))
+        return;
+    c->found[c->count++] = next;
+    for (size_t i = 0; i < PARTS_TRIED && (next = best_other(m, c)) != 0; i++) {
+        if (c->count < RFC_SUCCESSORS_MAX && is_further_part(m, c, next))
+            c->found[c->count++] = next;
+        else
+            rival = fmaxf(rival, c->scores[next]);
+        c->scores[next] = 0;
+    }
+    if (!is_certain(c->scores[c->found[0]], rival, is_whole))
+        c->count = 0;
+}
+
+/* Fills a row of cosines for each old section, and finds the origins. */
+static void compare_all(struct moves *m, float *cosines)
+{
+    for (size_t old = 0; old < m->old_count; old++) {
+        float *row = cosines + old * m->count;
+
+        find_cosines(m, &m->texts, old, row);
+        for (size_t i = m->old_count; i < m->count; i++)
+            if (row[i] > cosines[m->origins[i] * m->count + i])
+                m->origins[i] = (uint16_t)old;
+    }
+}
+
+enum di_err moves_find(struct moves *m, bool is_whole, struct rfc_notes *notes)
+{
+    if (m->count == m->old_count)
+        return DI_OK;
+
+    weigh(&m->texts, m->count);
+    weigh(&m->titles, m->count);
+
+    float *cosines = calloc((m->old_count + 2) * m->count, sizeof(*cosines));
+    bool has_room = cosines != NULL && sort_by_word(&m->texts) && sort_by_word(&m->titles);
+
+    if (has_room)
+        compare_all(m, cosines);
+    for (size_t old = m->old_count; old-- > 0 && has_room;) {
+        struct choice c = {.old = old,
+                           .cosines = cosines + old * m->count,
+                           .titles = cosines + m->old_count * m->count,
+                           .scores = cosines + (m->old_count + 1) * m->count};
+
+        if (m->lists_changes[old])
+            continue;
+        score(m, cosines, &c);
+        choose(m, &c, is_whole);
+        for (size_t i = 0; i < c.count && has_room; i++) {
+            struct rfc_finding found = m->sections[c.found[i]];
+
+            found.from = m->sections[old].from;
+            found.rank = (unsigned)i;
+            has_room = rfc_notes_add_finding(notes, &found);
+        }
+    }
+    free(cosines);
+    return has_room ? DI_OK : DI_NOMEM;
+}

@@ -1,0 +1,155 @@
+/* Weighs the places where a later RFC names a section: by their headings, and the words nearby. Pure. */
+#include "p2pdi/rfc/compare/updates.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define NEAR_LINES 2 /* so far from the name, in its paragraph, a word tells of a change */
+#define CHANGE_WORDS                                                                               \
+    "replac|updat|amend|chang|modif|revis|remov|delet|deprecat|supersed|obsolet|overrid|relax"     \
+    "|append|insert|added|adds |OLD:|NEW:|old text|new text|no longer|instead"
+#define ASIDE_TITLES                                                                               \
+    "Abstract|Introduction|Background|Overview|Motivation|Terminology|Conventions"                 \
+    "|Security Considerations|Privacy Considerations|IANA Considerations"
+
+static bool has_change_word(const char *text)
+{
+    uint32_t seconds[32] = {0}; /* by first letter; most words fail at their second */
+
+    for (const char *w = "|" CHANGE_WORDS; w != NULL; w = strchr(w + 1, '|'))
+        seconds[w[1] & 31] |= 1U << (w[2] & 31);
+    for (const char *s = text; *s != '\0'; s++)
+        if ((seconds[*s & 31] >> (s[1] & 31) & 1) != 0 && (s == text || !is_alnum(s[-1])) &&
+            scan_word(s, CHANGE_WORDS) > 0 && scan_word(s, "appendi") == 0)
+            return true;
+    return false;
+}
+
+static bool is_near_change(const struct rfc_text *t, size_t line)
+{
+    size_t first = line;
+
+    while (first > 0 && line - first < NEAR_LINES && t->lines[first - 1].len > 0)
+        first--;
+    for (size_t i = first; i < t->count && i <= line + NEAR_LINES && t->lines[i].len > 0; i++)
+        if (has_change_word(t->lines[i].text))
+            return true;
+    return false;
+}
+
+static struct rfc_mention weigh(const struct rfc_text *t, size_t line)
+{
+    const struct rfc_section *s = rfc_text_section_at(t, line);
+    const bool is_change = is_near_change(t, line) || (s != NULL && has_change_word(s->title));
+
+    if (s == NULL || scan_word(s->title, ASIDE_TITLES) > 0)
+        return (struct rfc_mention){is_change ? RFC_MENTION_SUMMARY : RFC_MENTION_ASIDE, is_change,
+                                    s};
+    if (line < s->line + s->heading_lines && s->text_at == 0)
+        return (struct rfc_mention){RFC_MENTION_HEADING, true, s};
+    return (struct rfc_mention){is_change ? RFC_MENTION_CHANGE : RFC_MENTION_PLAIN, is_change, s};
+}
+
+/* Returns the RFC that a heading cites; 0: none. */
+static uint32_t cited_by_heading(const struct rfc_text *t, const struct rfc_section *s)
+{
+    for (size_t line = s->line, count = 0; line < s->line + s->heading_lines; line++) {
+        const struct rfc_link *links = rfc_text_links(t, line, &count);
+
+        for (size_t i = 0; i < count; i++)
+            if (links[i].rfc != 0)
+                return links[i].rfc;
+    }
+    return 0;
+}
+
+/*
+ * "Update to Section 4.2" has no link. It is about the RFC that it or a heading above it cites, or
+ * else about the only one that the text updates.
+ */
+static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn *each, void *arg)
+{
+    const struct rfc_section *above = NULL;
+    struct rfc_head head;
+    uint32_t above_rfc = 0;
+
+    rfc_text_head(t, &head);
+    for (size_t i = 0; i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[i];
+        const char *word = strcasestr(s->title, "Section ");
+        uint32_t meant = cited_by_heading(t, s);
+        char number[RFC_SECTION_SIZE];
+
+        if (above == NULL || s->line >= above->end) {
+            above = meant != 0 ? s : NULL;
+            above_rfc = meant;
+        }
+        if (word == NULL)
+            continue;
+        if (meant == 0)
+            meant = above_rfc;
+        if (meant == 0 && head.updates_count == 1 && has_change_word(s->title))
+            meant = head.updates[0];
+        if (meant == rfc && scan_section(word + strlen("Section "), number) > 0)
+            each(arg, number, (struct rfc_mention){RFC_MENTION_HEADING, true, s});
+    }
+}
+
+/* Weighing takes time. So unless `wanted` is "", it skips links that cannot lead to or above that section. */
+static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char *wanted,
+                          rfc_mention_fn *each, void *arg)
+{
+    for (size_t i = 0; i < later->link_count; i++) {
+        const struct rfc_link *link = &later->links[i];
+
+        if (link->rfc == rfc && link->section[0] != '\0' &&
+            later->lines[link->line].part <= RFC_PART_ABSTRACT &&
+            (*wanted == '\0' || strncasecmp(link->section, wanted, strlen(link->section)) == 0))
+            each(arg, link->section, weigh(later, link->line));
+    }
+    read_headings(later, rfc, each, arg);
+}
+
+void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_fn *each, void *arg)
+{
+    find_mentions(later, rfc, "", each, arg);
+}
+
+/* Of equal ones the last is taken, since an early one often sums up. A subsection repeats a heading. */
+void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mention)
+{
+    const bool is_change = best->is_change || mention.is_change;
+
+    if (mention.weight > best->weight ||
+        (mention.weight == best->weight && mention.weight != RFC_MENTION_HEADING))
+        *best = mention;
+    best->is_change = is_change;
+}
+
+struct wanted_section {
+    const char *number;
+    struct rfc_mention own, above;
+};
+
+static void take_wanted(void *arg, const char *number, struct rfc_mention mention)
+{
+    struct wanted_section *w = arg;
+    const size_t n = strlen(number);
+
+    if (strncasecmp(number, w->number, n) != 0)
+        return;
+    if (w->number[n] == '\0')
+        rfc_mention_keep_better(&w->own, mention);
+    else if (w->number[n] == '.' && mention.is_change)
+        rfc_mention_keep_better(&w->above, mention);
+}
+
+struct rfc_mention rfc_mention_of(const struct rfc_text *later, uint32_t rfc, const char *number)
+{
+    struct wanted_section w = {.number = number};
+
+    find_mentions(later, rfc, number, take_wanted, &w);
+    return w.own.is_change || !w.above.is_change ? w.own : w.above;
+}

@@ -1,0 +1,407 @@
+/* Reads a text once, and tries each mark of a definition on each heading and line. Pure. */
+#include "p2pdi/rfc/extract/definitions.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SUBJECT_LINES 300 /* the first pages */
+#define SUBJECT_TIMES 3   /* that they must name it, unless the title does */
+#define NEAR_LINES 10     /* of a form, or of an enum that does not collect what others define */
+#define ENUM_LINES 80
+#define NEAR_WORDS 8 /* between a cue and its number */
+#define BONUS 10
+#define HASHES 1024
+
+#define MEDIA_TYPES "application|audio|font|haptics|image|message|model|multipart|text|video"
+/* A number behind or before one of these words is no value. */
+#define COUNTERS                                                                                   \
+    "rfc|section|figure|table|page|version|length|bit|bits|byte|bytes|octet|octets|seconds"
+
+struct miner {
+    const struct rfc_text *t;
+    void (*visit)(void *arg, const struct rfc_definition *d);
+    void *arg;
+    unsigned kinds, usual;       /* that this text may define, and is usual for; a bit for each */
+    unsigned cue_starts[HASHES]; /* by the hash of a word: the kinds whose cues may begin so */
+    size_t top, paragraph;       /* the first lines of this section and paragraph */
+    size_t iana_end, enum_end;   /* of the last such section and enum */
+    bool is_aside, lists_codes, is_short_enum;
+    unsigned above; /* the kinds with a cue in the heading, or anywhere if it is for IANA */
+    struct slice media_type; /* of the form that is being read */
+    /* These count words. No cue reaches across a barrier: a number, or the end of a sentence. */
+    size_t count, barrier, cue_ends[RFC_KINDS];
+    unsigned cue_strengths[RFC_KINDS];
+    struct slice word, number; /* the word before; the barrier, if that is a number */
+};
+
+/* Takes letters and digits, and the signs between them. Returns nothing at the end. */
+static struct slice take_word(const char **rest)
+{
+    const char *p = *rest;
+    while (*p != '\0' && !is_alnum(*p))
+        p++;
+    const char *from = p;
+    while (is_alnum(*p) || (*p > ' ' && is_alnum(p[1]) && strchr("-_./+", *p) != NULL))
+        p++;
+    *rest = p;
+    return (struct slice){from, (size_t)(p - from)};
+}
+
+static size_t hash_of(const char *word)
+{
+    const unsigned char *p = (const unsigned char *)word;
+    return ((p[0] & 31U) << 5 ^ (p[1] & 31U) ^ (p[1] == 0 ? 0 : p[2] & 31U) * 19) % HASHES;
+}
+
+static bool has_phrase(const char *list, const char *text)
+{
+    for (struct slice word; list != NULL && (word = take_word(&text)).n > 0;)
+        if (rfc_kind_phrase(list, word.p) > 0)
+            return true;
+    return false;
+}
+
+static void tell(const struct miner *m, unsigned kind, struct slice name, size_t line,
+                 unsigned strength)
+{
+    strength += (m->usual >> kind & 1) * BONUS - (m->is_aside ? BONUS : 0);
+    if ((m->kinds >> kind & 1) != 0 && name.n > 0 && name.n < RFC_NAME_SIZE)
+        m->visit(m->arg, &(struct rfc_definition){kind, name, line, strength});
+}
+
+static bool is_status(struct slice word)
+{
+    uint32_t number = 0;
+    return word.n == 3 && text_parse_u32(word, rfc_kinds[RFC_KIND_STATUS].max, &number) &&
+           number >= 100;
+}
+
+/* ---- headings -------------------------------------------------------------------------------- */
+
+/* Counts the words of the noun behind the name. It may follow a remark: "iss" (Issuer) Claim. */
+static size_t noun_behind(const char *text, struct slice name, const char *nouns)
+{
+    size_t words = 0;
+    for (; words == 0 && (text = memmem(text, strlen(text), name.p, name.n)) != NULL;) {
+        text += name.n;
+        const char *next = text + strspn(text, "\"') ");
+        if (*next == '(' && strchr(next, ')') != NULL)
+            next = strchr(next, ')') + 1;
+        if (next > text)
+            words = rfc_kind_phrase(nouns, next + strspn(next, ": "));
+    }
+    return words;
+}
+
+/* The longer a heading is, the less it is about the name. `opening`: the text below one word. */
+static void read_heading(const struct miner *m, const char *title, const char *opening,
+                         unsigned most)
+{
+    const char *rest = title, *text = *opening != '\0' ? opening : title;
+    const unsigned length = (unsigned)strnlen(title, (size_t)6 * BONUS) / 6;
+    const unsigned strength = most > RFC_MARK_CLEAR ? most - length : most;
+
+    for (struct slice name; (name = take_word(&rest)).n > 0;) {
+        if (is_status(name) && (name.p == title || has_phrase("status code|response code", title)))
+            tell(m, RFC_KIND_STATUS, name, m->top, RFC_MARK_HEADING);
+        for (unsigned k = 0; k < RFC_KINDS; k++) {
+            if (rfc_kinds[k].nouns == NULL || (m->kinds >> k & 1) == 0)
+                continue;
+            const size_t words = noun_behind(text, name, rfc_kinds[k].nouns);
+            /* "TCP Header" and "UTF-8 Header" are no fields, but "Retry-After Header" is one. */
+            const bool is_field =
+                memchr(name.p, '-', name.n) != NULL && is_lower(name.p[name.n - 1]);
+            if (words > (k == RFC_KIND_FIELD && !is_field ? 1 : 0))
+                tell(m, k, name, m->top, strength);
+        }
+    }
+}
+
+static void begin_section(struct miner *m, const struct rfc_section *s)
+{
+    char opening[400] = "";
+    if (s->end > m->iana_end && has_phrase("iana", s->title))
+        m->iana_end = s->end;
+    m->top = s->line;
+    m->barrier = m->count;
+    m->is_aside = (s->is_appendix && *s->number != 'X') || /* "X.7.1" is no appendix */
+                  has_phrase("collected|example|examples", s->title);
+    m->lists_codes = has_phrase("reply codes|response codes|status codes", s->title);
+    m->above = 0;
+    const size_t first = s->line + s->heading_lines;
+    if (strchr(s->title, ' ') == NULL)
+        join_lines(m->t, first, first + NEAR_LINES < s->end ? first + NEAR_LINES : s->end, opening,
+                   sizeof opening);
+    if (m->t->lines[s->line].part == RFC_PART_HEADING)
+        read_heading(m, s->title, opening,
+                     m->top < m->iana_end ? RFC_MARK_LISTED : RFC_MARK_HEADING + 2);
+}
+
+/* ---- lines ----------------------------------------------------------------------------------- */
+
+size_t rfc_rule_begun(const struct rfc_line *line)
+{
+    const char *name = line_words(line);
+    size_t n = 0;
+    while (is_alnum(name[n]) || name[n] == '-')
+        n++;
+    const char *p = name + n + strspn(name + n, " ");
+    p += *p == ':';
+    return !text_is_digit(*name) && *p == '=' && (p[1] == ' ' || p[1] == '\0') ? n : 0;
+}
+
+/* <see [URI]> only imports a rule. One that begins with "Name:" defines a header field, too. */
+static void read_rule(const struct miner *m, size_t line)
+{
+    const struct slice name = {line_words(&m->t->lines[line]), rfc_rule_begun(&m->t->lines[line])};
+    const char *rest = name.n > 0 ? name.p + name.n + strspn(name.p + name.n, " :=") : "";
+    if (*rest == '<' && (has_phrase("see|defined|section|rfc", rest) || strchr(rest, '[') != NULL))
+        return;
+    tell(m, RFC_KIND_RULE, name, line, RFC_MARK_CLEAR);
+    const struct slice field = *rest == '"' && is_upper(rest[1]) ? take_word(&rest) : SLICE("");
+    if (scan_word(rest, ":\"|\" \":\"|\" hcolon") > 0)
+        tell(m, RFC_KIND_FIELD, field, line, RFC_MARK_HEADING);
+}
+
+/* A form often names the section that says more. */
+static size_t form_target(const struct miner *m, size_t line)
+{
+    for (size_t i = line, count = 0; i < line + NEAR_LINES && i < m->t->count; i++) {
+        const struct rfc_link *link = rfc_text_links(m->t, i, &count);
+        if (count > 0 && link->kind == RFC_LINK_SECTION && link->rfc == 0)
+            return link->target_line;
+        if (count > 0 && link->rfc == m->t->rfc && rfc_text_section(m->t, link->section) != NULL)
+            return rfc_text_section(m->t, link->section)->line;
+    }
+    return m->top;
+}
+
+/* Reads "Label: value". The value may stand in a later line. */
+static void read_form(struct miner *m, size_t line)
+{
+    const char *label = line_words(&m->t->lines[line]), *rest = strchr(label, ':');
+    char name[2 * RFC_NAME_SIZE];
+    if (rest == NULL || rest - label > (int)sizeof "o  MIME media type name")
+        return;
+    rest++;
+    if (label[1] == ' ') /* a bullet */
+        label += 1 + strspn(label + 1, " ");
+    for (size_t i = line + 1; *rest == '\0' && i < line + 3 && i < m->t->count; i++)
+        rest = m->t->lines[i].text;
+    const struct slice value = take_word(&rest);
+    if (rfc_kind_phrase(MEDIA_TYPES, value.p) > 0 && has_phrase("type", label))
+        m->media_type = value;
+    for (unsigned k = 0; k < RFC_KINDS; k++) {
+        if (rfc_kind_phrase(rfc_kinds[k].labels, label) == 0)
+            continue;
+        const struct slice type = memchr(value.p, '/', value.n) == NULL ? m->media_type : SLICE("");
+        (void)snprintf(name, sizeof name, "%.*s/%.*s", (int)type.n, type.p, (int)value.n, value.p);
+        if (k == RFC_KIND_MEDIA)
+            tell(m, k, slice_of(name), m->top, RFC_MARK_HEADING + BONUS);
+        else
+            tell(m, k, value, form_target(m, line),
+                 RFC_MARK_CLEAR + (rfc_kinds[k].max > 0 ? BONUS : 3));
+    }
+}
+
+/* Reads "X.7.1 Text", "Code: X.7.26", "535 5.7.8 Text" and "421 Text". */
+static void read_code(const struct miner *m, size_t line)
+{
+    const char *rest = line_words(&m->t->lines[line]);
+    rest += rest[1] == ')' ? 2 : 0; /* the number of an item */
+    if (strchr("XC123456 ", *rest) == NULL)
+        return;
+    const struct slice first = take_word(&rest);
+    const bool is_reply = is_status(first), is_form = slice_equal(first, SLICE("Code"));
+    const struct slice code = is_reply || is_form ? take_word(&rest) : first;
+    char name[sizeof "X.123.123"];
+    if (is_reply && m->lists_codes && code.n > 0)
+        tell(m, RFC_KIND_STATUS, first, line, RFC_MARK_CLEAR);
+    if (code.n < 5 || code.n >= sizeof name || code.p[1] != '.' ||
+        strchr(is_reply ? "245" : "X", *code.p) == NULL)
+        return;
+    const bool is_row = !is_form && ((line + 1 < m->t->count && m->t->lines[line + 1].len > 0) ||
+                                     m->paragraph != line);
+    (void)snprintf(name, sizeof name, "X%.*s", (int)code.n - 1, code.p + 1);
+    tell(m, RFC_KIND_MAIL, slice_of(name), line,
+         is_row ? RFC_MARK_HINT : RFC_MARK_HEADING - (is_reply ? BONUS : 0));
+}
+
+/* ---- numbers --------------------------------------------------------------------------------- */
+
+/* Reads "name(43)" in an enum, whose own name stands at its end. A comment may name its source. */
+static void read_member(struct miner *m, size_t line, struct slice number)
+{
+    const struct rfc_line *lines = m->t->lines;
+    if (line > m->enum_end) {
+        for (m->enum_end = line; m->enum_end + 1 < m->t->count && m->enum_end < line + ENUM_LINES &&
+                                 strchr(lines[m->enum_end].text, '}') == NULL;)
+            m->enum_end++;
+        m->is_short_enum = m->enum_end < line + NEAR_LINES;
+    }
+    unsigned strength = m->is_short_enum ? RFC_MARK_HEADING + BONUS : RFC_MARK_LISTED;
+    size_t count = 0;
+    const struct rfc_link *link = rfc_text_links(m->t, line, &count);
+    if (count > 0 && link->rfc != m->t->rfc)
+        strength = BONUS + 1;
+    for (unsigned k = 0; k < RFC_KINDS; k++)
+        if (rfc_kinds[k].closes != NULL &&
+            strstr(lines[m->enum_end].text, rfc_kinds[k].closes) != NULL) {
+            tell(m, k, number, line, strength);
+            tell(m, k, m->word, m->top, strength);
+        }
+}
+
+static void read_number(struct miner *m, size_t line, struct slice word, uint32_t number)
+{
+    const char *text = m->t->lines[line].text, *rest = word.p + word.n;
+    const bool is_for_iana = line < m->iana_end;
+    if (word.p > text && word.p[-1] == '(' && m->word.p + m->word.n + 1 == word.p)
+        read_member(m, line, word);
+    for (unsigned k = 0; k < RFC_KINDS; k++) {
+        const bool is_cued = m->cue_ends[k] > m->barrier && m->count < m->cue_ends[k] + NEAR_WORDS;
+        if ((!is_cued && (m->above >> k & 1) == 0) || number > rfc_kinds[k].max)
+            continue;
+        unsigned strength =
+            is_cued && m->count <= m->cue_ends[k] + 2 ? m->cue_strengths[k] : RFC_MARK_HINT;
+        if (is_for_iana || (is_cued ? has_phrase("iana|assigned|known|default", text)
+                                    : strstr(line_words(&m->t->lines[line]), "   ") != NULL))
+            strength += BONUS;
+        tell(m, k, word, m->paragraph, strength);
+        const char *behind = rest;
+        const struct slice name = take_word(&behind); /* in a row of a table */
+        if (rfc_kinds[k].closes != NULL && memchr(name.p, '_', name.n) != NULL)
+            tell(m, k, name, m->top, RFC_MARK_CLEAR - 1);
+    }
+}
+
+/* "Type 135" at the beginning of a paragraph describes a field. A long cue leaves no doubt either. */
+static void read_cue(struct miner *m, size_t line, struct slice word, unsigned k)
+{
+    const size_t words = rfc_kind_phrase(rfc_kinds[k].cues, word.p);
+    const size_t end = m->count + (memchr(word.p, '-', word.n) != NULL ? 1 : words);
+    if (words == 0 || end <= m->cue_ends[k])
+        return;
+    const bool opens = word.p == line_words(&m->t->lines[m->paragraph]);
+    m->cue_ends[k] = end;
+    m->cue_strengths[k] = opens || words > 2 ? RFC_MARK_HEADING : RFC_MARK_LISTED;
+    if (line == m->top || line < m->iana_end)
+        m->above |= 1U << k;
+    if (words > 1 && m->count < m->barrier + NEAR_WORDS)
+        tell(m, k, m->number, m->paragraph, RFC_MARK_HINT + (line < m->iana_end ? BONUS : 0));
+}
+
+/* Has the line a number that stands by itself? The ruler of a drawing has none. */
+static bool has_number(const struct rfc_text *t, size_t line)
+{
+    const char *text = line < t->count ? line_words(&t->lines[line]) : "";
+    for (const char *p = text; (p = strpbrk(p, "0123456789")) != NULL;) {
+        const bool begins = p == text || (!is_alnum(p[-1]) && p[-1] != '.' && p[-1] != '[');
+        while (text_is_digit(*p))
+            p++;
+        if (begins && (*p <= ' ' || (!is_alnum(*p) && !is_alnum(p[1]))))
+            return strstr(text, "0 1 2 3") == NULL;
+    }
+    return false;
+}
+
+static void read_words(struct miner *m, size_t line)
+{
+    const char *first = line_words(&m->t->lines[line]), *rest = first;
+    for (struct slice word; (word = take_word(&rest)).n > 0; m->word = word) {
+        uint32_t number = 0;
+        m->count++;
+        for (unsigned some = m->cue_starts[hash_of(word.p)]; some != 0; some &= some - 1)
+            read_cue(m, line, word, (unsigned)__builtin_ctz(some));
+        const bool is_number =
+            text_is_digit(*word.p) && *rest != ']' && text_parse_u32(word, UINT16_MAX, &number);
+        const bool is_value = is_number && line != m->top && (*rest != '.' || word.p != first) &&
+                              rfc_kind_phrase(COUNTERS, m->word.p) == 0 &&
+                              rfc_kind_phrase(COUNTERS, rest + (*rest == ' ')) == 0;
+        if (is_value)
+            read_number(m, line, word, number);
+        if (is_number || *rest == '.') {
+            m->barrier = m->count;
+            m->number = is_value && *rest != '.' ? word : SLICE("");
+        }
+    }
+}
+
+/* ---- the text -------------------------------------------------------------------------------- */
+
+static void choose_kinds(struct miner *m, const char *title)
+{
+    unsigned named[RFC_KINDS] = {0};
+    for (size_t i = 0; i < m->t->count; i++) {
+        const char *rest = m->t->lines[i].text;
+        if (strstr(rest, "BNF") != NULL)
+            m->kinds = 1U << RFC_KIND_RULE;
+        for (const char *p = rest; i < SUBJECT_LINES && *p != '\0'; p++)
+            for (unsigned k = 0;
+                 is_upper(*p) && is_upper(p[1]) && (p == rest || !is_alnum(p[-1])) && k < RFC_KINDS;
+                 k++)
+                if (rfc_kinds[k].subject != NULL)
+                    named[k] += rfc_kind_phrase(rfc_kinds[k].subject, p) > 0;
+    }
+    for (unsigned k = RFC_KIND_RULE + 1; k < RFC_KINDS; k++) {
+        const struct rfc_kind *row = &rfc_kinds[k];
+        if (!has_phrase(row->subject, title) &&
+            ((row->subject != NULL && named[k] < SUBJECT_TIMES) || has_phrase(row->foreign, title)))
+            continue;
+        m->kinds |= 1U << k;
+        m->usual |= (unsigned)has_phrase(row->usual, title) << k;
+        for (const char *cue = row->cues; cue != NULL; cue = strchr(cue, '|'))
+            m->cue_starts[hash_of(cue += *cue == '|')] |= 1U << k;
+    }
+}
+
+/* Reads "R. Fielding, Ed., J. Reschke". */
+static void read_authors(const struct miner *m)
+{
+    struct rfc_head head;
+    char name[RFC_NAME_SIZE];
+    rfc_text_head(m->t, &head);
+    for (struct slice rest = slice_of(head.authors); rest.n > 0;) {
+        const struct slice author = slice_trim(slice_split(rest, ',', &rest));
+        const char *last = text_find_last(author.p, ' ', author.n);
+        if (last == NULL)
+            continue;
+        (void)snprintf(name, sizeof name, "%c%.*s", *author.p, (int)(author.p + author.n - last),
+                       last);
+        tell(m, RFC_KIND_AUTHOR, slice_of(name), m->top, RFC_MARK_CLEAR);
+        tell(m, RFC_KIND_AUTHOR, slice_of(name + 2), m->top, RFC_MARK_CLEAR);
+    }
+}
+
+void rfc_definitions_find(const struct rfc_text *t, const char *title,
+                          void (*visit)(void *arg, const struct rfc_definition *d), void *arg)
+{
+    struct miner m = {
+        .t = t, .visit = visit, .arg = arg, .word = SLICE(""), .media_type = SLICE("")};
+    bool has_begun = false;
+    unsigned numbered = 7; /* a bit for this line and the next two; most words are near no number */
+    choose_kinds(&m, title);
+    for (size_t i = 0, section = 0; i < t->count && !rfc_text_is_cancelled(t, i); i++) {
+        numbered = numbered >> 1 | (unsigned)has_number(t, i + 2) << 2;
+        if (section < t->section_count && t->sections[section].line <= i)
+            begin_section(&m, &t->sections[section++]);
+        if (t->lines[i].len == 0 || t->lines[i].part > RFC_PART_ABSTRACT)
+            continue;
+        if (!has_begun) {
+            read_authors(&m);
+            read_heading(&m, title, "", RFC_MARK_CLEAR - 1);
+        }
+        has_begun = true;
+        if (i == 0 || t->lines[i - 1].len == 0)
+            m.paragraph = i;
+        read_code(&m, i);
+        read_rule(&m, i);
+        read_form(&m, i);
+        if (i == m.top || i < m.iana_end || (numbered & 7) != 0)
+            read_words(&m, i);
+        else
+            m.barrier = m.count += NEAR_WORDS;
+    }
+}

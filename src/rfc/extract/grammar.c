@@ -1,0 +1,446 @@
+/*
+ * Follows each name to its rule: in the same text, then among the core rules, then in an RFC that is
+ * cited nearby. All texts share the names of the result, so a name may have to change. Pure.
+ */
+#include "p2pdi/rfc/extract/grammar.h"
+
+#include "grammar_rules.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define CORE_RFC 5234
+#define CORE_SECTION "B.1"
+#define SOURCES_MAX 48
+#define ITEMS_MAX 4096
+#define IMPORTS_MAX 8      /* in a chain */
+#define NEAR_LINES 8       /* between a word and the citation that it belongs to */
+#define CITED_MAX 4        /* RFCs that are tried for a word */
+#define WORK_MAX 400000000 /* rules, items and bytes that are looked at */
+
+struct source {
+    uint32_t rfc;
+    const struct rfc_text *text; /* NULL: it cannot be had */
+    const struct rfc_notes *notes;
+    const struct rfc_section *preferred;
+    struct grammar_rules rules;
+    struct rfc_erratum_place *places;
+    struct rfc_text *own_text;
+    struct rfc_notes own_notes;
+};
+
+/* A name as one text uses it. */
+struct item {
+    struct source *source;
+    struct slice name;
+    const struct grammar_rule *rule; /* NULL: that text has none */
+    struct item *import;             /* what it stands for in another text */
+    struct item *same;               /* the item whose rule is printed for it, often itself */
+    bool is_renamed;
+};
+
+struct collection {
+    rfc_open_fn *open;
+    void *arg;
+    struct buf *out;
+    enum di_err err; /* the first; all searches fail from then on */
+    size_t work, depth, source_count, item_count;
+    const struct grammar_rule *last; /* that was printed */
+    struct source sources[SOURCES_MAX];
+    struct item items[ITEMS_MAX];
+};
+
+/* ---- texts ----------------------------------------------------------------------------------- */
+
+static bool may_work(struct collection *c, size_t steps)
+{
+    c->work += c->err == DI_OK ? steps : 0;
+    if (c->err == DI_OK && c->work > WORK_MAX)
+        c->err = DI_LIMIT;
+    return c->err == DI_OK;
+}
+
+static void prepare(struct collection *c, struct source *s)
+{
+    s->places = calloc(s->notes->errata_count + 1, sizeof *s->places);
+    c->err = s->places == NULL ? DI_NOMEM : grammar_rules_find(s->text, &s->rules);
+    if (c->err == DI_OK)
+        c->err = rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->places);
+    if (s->rfc == CORE_RFC && s->preferred == NULL) /* its other sections have examples */
+        s->preferred = rfc_text_section(s->text, CORE_SECTION);
+}
+
+static struct source *open_source(struct collection *c, uint32_t rfc)
+{
+    struct source *s = c->sources;
+    while (s < c->sources + c->source_count && s->rfc != rfc)
+        s++;
+    if (s == c->sources + SOURCES_MAX || c->err != DI_OK)
+        return NULL;
+    if (s == c->sources + c->source_count) {
+        c->source_count++;
+        c->err = c->open(c->arg, rfc, &s->own_text, &s->own_notes);
+        s->rfc = rfc;
+        s->text = s->own_text;
+        s->notes = &s->own_notes;
+        if (c->err == DI_OK && s->text != NULL)
+            prepare(c, s);
+    }
+    return s;
+}
+
+static bool is_within(const struct grammar_rule *r, const struct rfc_section *s)
+{
+    return s != NULL && r->line >= s->line && r->line < s->end;
+}
+
+/*
+ * Chooses among the rules of that name. The one in the section with the most rules decides, since
+ * the others may be examples. If an earlier one says the same, that is the place that explains it.
+ */
+static const struct grammar_rule *find_rule(struct collection *c, const struct source *s,
+                                            struct slice name)
+{
+    const struct grammar_rule *best = NULL;
+    if (s == NULL || !may_work(c, 2 * s->rules.count))
+        return NULL;
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
+        if (r->adds || !slice_equal_nocase(r->name, name))
+            continue;
+        if (is_within(r, s->preferred))
+            return r;
+        best = best == NULL || r->neighbours > best->neighbours ? r : best;
+    }
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
+        if (best != NULL && !r->adds && r->sum == best->sum && slice_equal_nocase(r->name, name))
+            return r;
+    return NULL;
+}
+
+static struct source *find_core(struct collection *c, struct slice name)
+{
+    struct source *s = open_source(c, CORE_RFC);
+    const struct grammar_rule *r = find_rule(c, s, name);
+    return r != NULL && is_within(r, s->preferred) ? s : NULL;
+}
+
+/* Returns where a text has the word, in any case; NULL: nowhere. */
+static const char *find_word(const char *text, struct slice word)
+{
+    for (struct slice at = {text, 0}; *at.p != '\0'; at.p += at.n > 0 ? at.n : 1)
+        if (slice_equal_nocase(at = grammar_name(at.p), word))
+            return at.p;
+    return NULL;
+}
+
+/* Tries the RFCs that are cited nearest to a word. "x is defined in [1]" is the usual order. */
+static struct source *find_cited(struct collection *c, const struct source *s, struct slice word,
+                                 struct slice name)
+{
+    const struct rfc_text *t = s->text;
+    struct {
+        uint32_t rfc;
+        size_t distance;
+    } near[CITED_MAX + 1] = {0};
+    for (size_t i = 0; i < t->count && may_work(c, t->lines[i].len + 1U); i++) {
+        const char *at = find_word(t->lines[i].text, word);
+        size_t count = 0, k = 0;
+        for (size_t j = i > NEAR_LINES ? i - NEAR_LINES : 0;
+             at != NULL && j <= i + NEAR_LINES && j < t->count; j++) {
+            const struct rfc_link *links = rfc_text_links(t, j, &count);
+            for (const struct rfc_link *l = links; may_work(c, 1) && count-- > 0; l++) {
+                const bool follows = j > i || (j == i && t->lines[i].text + l->from > at);
+                const size_t distance = follows ? 2 * (j - i) : 2 * (i - j) + 1;
+                for (k = 0; k < CITED_MAX && near[k].rfc != l->rfc;)
+                    k++;
+                if (l->rfc == 0 || l->rfc == s->rfc || l->rfc == CORE_RFC ||
+                    t->lines[j].part != RFC_PART_BODY ||
+                    (k < CITED_MAX && near[k].distance <= distance))
+                    continue;
+                for (; k > 0 && (near[k - 1].rfc == 0 || near[k - 1].distance > distance); k--)
+                    near[k] = near[k - 1];
+                near[k].rfc = l->rfc;
+                near[k].distance = distance;
+            }
+        }
+    }
+    for (size_t k = 0; k < CITED_MAX && near[k].rfc != 0; k++)
+        if (find_rule(c, open_source(c, near[k].rfc), name) != NULL)
+            return open_source(c, near[k].rfc);
+    return NULL;
+}
+
+/* ---- names ----------------------------------------------------------------------------------- */
+
+/* Finds the text that defines what an item's own text does not. *name: what it is called there. */
+static struct source *find_import(struct collection *c, const struct item *it, struct slice *name)
+{
+    /* These stand in sentences such as "Terminals that are not defined here are from [1]". */
+    static const char *const general[] = {"ABNF", "BNF", "terminals", "non-terminals", "syntax"};
+    const struct grammar_rule *r = it->rule;
+    struct source *s = NULL;
+    if (r == NULL) {
+        if ((s = find_core(c, *name)) == NULL)
+            s = find_cited(c, it->source, *name, *name);
+        for (size_t i = 0; s == NULL && i < sizeof general / sizeof *general; i++)
+            s = find_cited(c, it->source, slice_of(general[i]), *name);
+        return s;
+    }
+    if (r->prose.n == 0 || find_word(r->prose.p, SLICE("except")) != NULL)
+        return NULL;
+    for (size_t i = r->line, count = 0; i < r->end && s == NULL; i++) {
+        const struct rfc_link *links = rfc_text_links(it->source->text, i, &count);
+        for (size_t k = 0; k < count && s == NULL; k++)
+            s = links[k].rfc != 0 ? open_source(c, links[k].rfc) : NULL;
+    }
+    if (find_rule(c, s, grammar_name(r->prose.p)) != NULL) /* "<host, see [URI]>" */
+        *name = grammar_name(r->prose.p);
+    return find_rule(c, s, *name) != NULL ? s : NULL;
+}
+
+/* Finds or adds the item for a name. NULL: the collection has failed. */
+static struct item *resolve(struct collection *c, struct source *s, struct slice name)
+{
+    struct item *it = c->items;
+    if (!may_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
+        return NULL;
+    for (; it < c->items + c->item_count; it++)
+        if (it->source == s && slice_equal_nocase(it->name, name))
+            return it;
+    c->item_count++;
+    *it = (struct item){s, name, .rule = find_rule(c, s, name)};
+    struct source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
+    c->depth++;
+    struct item *import = from != NULL ? resolve(c, from, name) : NULL;
+    c->depth--;
+    it->import = import != NULL && import->same != NULL ? import : NULL; /* else it is a circle */
+    it->same = it->import != NULL && slice_equal_nocase(name, it->name) ? it->import->same : it;
+    it->name = it->rule != NULL ? it->rule->name : it->name;
+    return it;
+}
+
+/* Takes the next name that a rule refers to, or an empty one. *rest begins as the rule's body. */
+static struct slice next_name(const char **rest)
+{
+    const char *mark = strchr(*rest, GRAMMAR_MARK);
+    const struct slice name = grammar_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
+    *rest = name.p + name.n;
+    return name;
+}
+
+static const char *body_of(const struct source *s, const struct grammar_rule *r)
+{
+    return buf_bytes(&s->rules.bodies) + r->at;
+}
+
+/* Is it the rule of an item, or one that adds to it? */
+static bool is_of(const struct item *it, const struct grammar_rule *r)
+{
+    return r->adds ? slice_equal_nocase(r->name, it->name) : r == it->rule && it->import == NULL;
+}
+
+/* Adds all that the items refer to, and renames those whose name an earlier text has. */
+static void close_over(struct collection *c)
+{
+    for (struct item *it = c->items;
+         it < c->items + c->item_count && may_work(c, it->source->rules.count); it++) {
+        for (const struct grammar_rule *r = it->source->rules.at; r != it->source->rules.end; r++)
+            for (const char *rest = is_of(it, r) ? body_of(it->source, r) : ""; *rest != '\0';) {
+                const struct slice name = next_name(&rest);
+                if (name.n > 0)
+                    (void)resolve(c, it->source, name);
+            }
+    }
+    for (struct item *it = c->items; it < c->items + c->item_count; it++)
+        for (const struct item *other = c->items; other < c->items + c->item_count; other++)
+            it->is_renamed |= other->source < it->source && other->same == other &&
+                              slice_equal_nocase(other->name, it->name);
+}
+
+/* A formula or a sentence may parse as a rule, but has no literal and few names of rules. */
+static bool is_surely_rule(struct collection *c, const struct grammar_rule *r)
+{
+    const char *rest = body_of(c->sources, r);
+    size_t known = 0, all = 0;
+    for (struct slice name; !r->has_literal && (name = next_name(&rest)).n > 0; all++)
+        if (!slice_equal_nocase(name, r->name) &&
+            (find_rule(c, c->sources, name) != NULL || find_core(c, name) != NULL))
+            known++;
+    return r->has_literal || r->adds || 3 * known > all;
+}
+
+static bool has_word(const struct rfc_text *t, struct slice word)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (find_word(t->lines[i].text, word) != NULL)
+            return true;
+    return false;
+}
+
+static void add_roots(struct collection *c, const struct rfc_grammar *g)
+{
+    const struct rfc_text *t = c->sources->text;
+    if (g->rule != NULL && g->rule[0] != '\0') {
+        const struct item *it =
+            has_word(t, slice_of(g->rule)) ? resolve(c, c->sources, slice_of(g->rule)) : NULL;
+        bool is_found = it != NULL && (it->rule != NULL || it->import != NULL);
+        for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
+            is_found |= it != NULL && is_of(it, r);
+        c->item_count = is_found ? c->item_count : 0;
+    } else if (has_word(t, SLICE("ABNF")) || has_word(t, SLICE("BNF"))) {
+        for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
+            if ((g->within == NULL || is_within(r, g->within)) && is_surely_rule(c, r))
+                (void)resolve(c, c->sources, r->name);
+    }
+}
+
+/* ---- writing --------------------------------------------------------------------------------- */
+
+static void write_name(struct buf *out, const struct item *it)
+{
+    if (it != NULL)
+        buf_append(out, it->same->name.p, it->same->name.n);
+    if (it != NULL && it->same->is_renamed)
+        buf_printf(out, "-rfc%u", it->same->source->rfc);
+}
+
+/* Does an erratum quote the rule, here or where the text repeats it, or give it anew? */
+static bool corrects(const struct source *s, const struct rfc_erratum_place *p, struct slice name)
+{
+    for (const char *at = p->erratum->corrected; (at = find_word(at, name)) != NULL; at += name.n)
+        if (at[name.n + strspn(at + name.n, " \t")] == '=')
+            return true;
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
+        if (p->how == RFC_PLACED_BY_TEXT && r->line < p->end && p->line < r->end &&
+            slice_equal_nocase(r->name, name))
+            return true;
+    return false;
+}
+
+static void write_rule(struct collection *c, const struct item *it, const struct grammar_rule *r)
+{
+    struct source *s = it->source;
+    if (c->last == NULL || c->last->section != r->section) {
+        buf_append_str(c->out, c->out->len > 0 ? "\n; " : "; ");
+        grammar_append_ascii(c->out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
+        buf_printf(c->out, "#%s ", r->section != NULL ? r->section->number : "");
+        grammar_append_ascii(c->out, r->section != NULL ? r->section->title : "");
+        buf_append_char(c->out, '\n');
+    }
+    c->last = r;
+    for (const struct rfc_erratum_place *p = s->places; p < s->places + s->notes->errata_count; p++)
+        if (p->erratum->state == RFC_ERRATUM_VERIFIED &&
+            may_work(c, s->rules.count + strlen(p->erratum->corrected)) && corrects(s, p, r->name))
+            buf_printf(c->out, "; verified erratum %u concerns the next rule, and is not applied\n",
+                       p->erratum->id);
+    if (r->has_list)
+        buf_append_str(c->out, "; the next rule has a list with \"#\", which is written out\n");
+    write_name(c->out, it);
+    if (!r->adds && it->import != NULL) {
+        buf_append_str(c->out, " = ");
+        write_name(c->out, it->import);
+    }
+    for (const char *rest = is_of(it, r) ? body_of(s, r) : ""; *rest != '\0';) {
+        buf_append(c->out, rest, strcspn(rest, (char[]){GRAMMAR_MARK, '\0'}));
+        const struct slice name = next_name(&rest);
+        write_name(c->out, name.n > 0 ? resolve(c, s, name) : NULL);
+    }
+    buf_append_char(c->out, '\n');
+}
+
+/* Writes an item's rule, and then what any text adds to it. */
+static void write_item(struct collection *c, const struct item *it, struct buf *missing)
+{
+    if (it->rule != NULL) {
+        write_rule(c, it, it->rule);
+    } else {
+        write_name(c->out, it);
+        buf_append_str(c->out, " = <not found>\n");
+        buf_append_str(missing, missing->len > 0 ? ", " : "");
+        write_name(missing, it);
+    }
+    for (const struct item *user = c->items; user < c->items + c->item_count; user++)
+        if (user->same == it && may_work(c, user->source->rules.count))
+            for (const struct grammar_rule *r = user->source->rules.at;
+                 r != user->source->rules.end; r++)
+                if (r->adds && is_of(user, r))
+                    write_rule(c, user, r);
+}
+
+static void write_remarks(struct collection *c, const struct rfc_grammar *g)
+{
+    buf_append_str(c->out, "\n; End of the grammar\n");
+    for (const struct source *s = c->sources; s < c->sources + c->source_count; s++) {
+        const bool is_obsolete = s->notes->current.count > 0;
+        bool is_used = false;
+        for (const struct item *it = c->items; it < c->items + c->item_count; it++) {
+            is_used |= it->source == s;
+            if (it->source == s && it->rule == NULL && it->import != NULL &&
+                it->import->source->rfc != CORE_RFC)
+                buf_printf(c->out, "; %.*s is from RFC %u, judging by a citation\n",
+                           (int)it->name.n, it->name.p, it->import->source->rfc);
+        }
+        if (s->text == NULL)
+            buf_printf(c->out, "; RFC %u could not be read\n", s->rfc);
+        if (is_used && (is_obsolete || s->notes->updated_by.count > 0)) {
+            buf_printf(c->out, "; RFC %u is %s by ", s->rfc, is_obsolete ? "replaced" : "updated");
+            rfc_notes_list(c->out, is_obsolete ? &s->notes->current : &s->notes->updated_by);
+            buf_append_char(c->out, '\n');
+        }
+    }
+    if (g->missing.len > 0)
+        buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing.len, buf_bytes(&g->missing));
+}
+
+/* The rule that was asked for comes first. The others are in the order of their texts. */
+static void write_all(struct collection *c, struct rfc_grammar *g)
+{
+    const struct item *first = g->rule != NULL && g->rule[0] != '\0' ? c->items->same : NULL;
+    const struct item *end = c->items + c->item_count;
+    if (first != NULL)
+        write_item(c, first, &g->missing);
+    for (const struct source *s = c->sources; s < c->sources + c->source_count; s++)
+        for (size_t i = 0; i <= s->rules.count && may_work(c, c->item_count); i++)
+            for (const struct item *it = c->items; it < end; it++)
+                if (it->source == s && it->same == it && it != first &&
+                    it->rule == (i < s->rules.count ? &s->rules.at[i] : NULL))
+                    write_item(c, it, &g->missing);
+    write_remarks(c, g);
+}
+
+enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *notes,
+                             rfc_open_fn *open, void *arg, struct rfc_grammar *g)
+{
+    struct collection *c = calloc(1, sizeof *c);
+    if (c == NULL)
+        return DI_NOMEM;
+    buf_init(&g->abnf, SIZE_MAX / 2);
+    buf_init(&g->missing, SIZE_MAX / 2);
+    c->open = open;
+    c->arg = arg;
+    c->out = &g->abnf;
+    c->sources[c->source_count++] = (struct source){t->rfc, t, notes, .preferred = g->within};
+    prepare(c, c->sources);
+    add_roots(c, g);
+    close_over(c);
+    if (c->err == DI_OK && c->item_count > 0)
+        write_all(c, g);
+    const enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
+    for (struct source *s = c->sources; s < c->sources + c->source_count; s++) {
+        free(s->places);
+        free(s->rules.at);
+        buf_fini(&s->rules.bodies);
+        rfc_notes_fini(&s->own_notes);
+        rfc_text_free(s->own_text);
+    }
+    free(c);
+    return err != DI_OK ? err : buf_status(&g->missing);
+}
+
+void rfc_grammar_fini(struct rfc_grammar *g)
+{
+    buf_fini(&g->abnf);
+    buf_fini(&g->missing);
+}

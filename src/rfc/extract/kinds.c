@@ -1,0 +1,62 @@
+/* The kinds of names and numbers that RFCs define: how texts mark them, and how people ask. Pure. */
+#include "p2pdi/rfc/extract/definitions.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+/* search.db has the numbers of the rows: add new ones at the end. */
+// clang-format off
+const struct rfc_kind rfc_kinds[RFC_KINDS] = {
+    [RFC_KIND_RULE] = {.typed = "abnf|bnf|rule|production|grammar"},
+    [RFC_KIND_STATUS] = {"status|code|error|response|reply", "http", .usual = "http", .max = 699},
+    [RFC_KIND_MAIL] = {.typed = "status|code|error|smtp|dsn|bounce|mail|email|enhanced"},
+    [RFC_KIND_FIELD] = {"header|headers|field", "request|response|http|mail|email", .usual = "http",
+     .nouns = "header field|request header|response header|response field|http header|header",
+     .labels = "header field name|field name|header name|header field"},
+    [RFC_KIND_MEDIA] = {"media|mime|mimetype|content type", "type", .nouns = "media type|mime type",
+     .labels = "subtype name|mime subtype name|media subtype name|subtype|mime subtype"},
+    [RFC_KIND_AUTHOR] = {.typed = "author", .beside = "rfcs|written"},
+    {"method|verb", "http|request", .usual = "http", .nouns = "method", .labels = "method name"},
+    {"record|records|rr|rrtype|qtype|dns", "type|resource|number|query", "dns|rr|rrs|domain",
+     .nouns = "rr|resource record|record|rdata|rrtype|dns resource record", .max = 65535,
+     .cues = "type value|type values|type code|type number|rr type|rrtype|rr code|record type|"
+             "rr types|qtype values|dns type"},
+    {"claim|jwt", .nouns = "claim", .labels = "claim name"},
+    {"uri|url|scheme", .nouns = "uri|url|uris|urls|uniform resource", .needs_word = true,
+     .labels = "scheme name|uri scheme name|url scheme name|uri scheme"},
+    {"extension|extensiontype|ext", "tls|ssl|dtls|type|number", "tls|dtls", .max = 65535,
+     .cues = "extensiontype|extension type", .closes = "ExtensionType"},
+    {"alert", "tls|ssl|dtls|sslv3|tlsv1|fatal|code|number|error", "tls|dtls", .max = 255,
+     .cues = "tls alert|tls alerts|alert registry", .closes = "AlertDescription"},
+    {"dhcp|dhcpv4|bootp|option|opt", "code|number", "dhcp|dhcpv4|bootp", "dhcpv6|ipv6", .max = 255,
+     .cues = "code for this option is|option is|option code|code len|code length|option number|"
+             "dhcp option|dhcpv4 option|dhcp options", .labels = "tag"},
+    {"dhcpv6|dhcp6", "option|opt|code|number", "dhcpv6", .max = 65535,
+     .cues = "option code|dhcpv6 option"},
+    {"option|opt", "kind|type|number", .foreign = "dhcp|dhcpv4|dhcpv6", .max = 65535,
+     .cues = "kind|option type|option number|option numbers|option code"},
+    {"port|tcp|udp|sctp", "number|default", .labels = "port number", .max = 49151,
+     .cues = "port number|port|ports"},
+    {"protocol|proto|next", "ip|ipv4|ipv6|number|header|id", .max = 255,
+     .cues = "protocol number|protocol numbers|ip protocol|ipv4 protocol|next header|"
+             "protocol field|in its protocol|is protocol"},
+    {"icmp|icmpv4", "type|message|code", "icmp|icmpv4", "ipv6|icmpv6", .cues = "type", .max = 255},
+    {"icmpv6|icmp6", "type|message|code|icmp|ipv6", "icmpv6|icmp|mld|mldv2|neighbor",
+     .cues = "type|icmpv6", .max = 255},
+};
+// clang-format on
+
+size_t rfc_kind_phrase(const char *list, const char *text)
+{
+    for (const char *p = list; p != NULL && *p != '\0'; p += *p == '|') {
+        const char *s = text;
+        size_t words = 1;
+        for (; *p != '|' && *p != '\0' && (*p == text_lower(*s) || (*p == ' ' && *s == '-')); p++)
+            for (words += *p == ' ', s++; *p == ' ' && *s == ' ';)
+                s++;
+        if ((*p == '|' || *p == '\0') && !is_alnum(*s))
+            return words;
+        while (*p != '|' && *p != '\0')
+            p++;
+    }
+    return 0;
+}

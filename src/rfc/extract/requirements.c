@@ -1,0 +1,414 @@
+/* See requirements.h. The lines of a paragraph are joined, and then cut into sentences. */
+#include "p2pdi/rfc/extract/requirements.h"
+
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TEXT_SIZE 2048   /* of a sentence with its list; the rest is left out */
+#define LEAD_IN_SIZE 512 /* a longer one is not repeated before its items */
+#define LISTED_MIN 5     /* a sentence with so many different key words only lists them */
+#define QUOTED_MIN 20    /* letters in a row that an erratum shares with a sentence */
+#define ABBREVIATIONS "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S."
+#define GAP " [...]"
+
+/* Each comes before the word that it begins with. */
+static const struct key_word {
+    const char *word;
+    int strength;
+} key_words[] = {{"MUST NOT", 3},        {"MUST", 3},        {"SHALL NOT", 3}, {"SHALL", 3},
+                 {"REQUIRED", 3},        {"SHOULD NOT", 2},  {"SHOULD", 2},    {"MAY", 1},
+                 {"NOT RECOMMENDED", 2}, {"RECOMMENDED", 2}, {"OPTIONAL", 1}};
+
+#define KEY_WORD_COUNT (sizeof(key_words) / sizeof(key_words[0]))
+
+struct finder {
+    const struct rfc_text *t;
+    const struct rfc_block *block, *blocks_end;
+    struct rfc_erratum_place *places;
+    size_t place_count;
+    size_t line, end;           /* of the paragraph */
+    char lead_in[LEAD_IN_SIZE]; /* the sentence before the list that the paragraph is in */
+    size_t lead_in_indent;
+    rfc_requirement_fn *each;
+    void *arg;
+};
+
+/* ---- key words ------------------------------------------------------------------------------- */
+
+static bool is_in_name(char c)
+{
+    return is_alnum(c) || c == '_' || c == '-';
+}
+
+static const struct key_word *key_word_at(const char *text, const char *s)
+{
+    if (!is_upper(*s) || (s > text && (is_alnum(s[-1]) || s[-1] == '_' || s[-1] == '#')))
+        return NULL;
+    if (s - text >= 5 && strncmp(s - 5, "\"NOT ", 5) == 0)
+        return NULL;
+    for (const struct key_word *k = key_words; k < key_words + KEY_WORD_COUNT; k++) {
+        const size_t n = strlen(k->word);
+
+        if (strncmp(s, k->word, n) != 0 || (is_in_name(s[n]) && scan_word(s + n, "--|- ") == 0))
+            continue;
+        if (s > text && strchr("\"'", s[-1]) != NULL && s[n + strspn(s + n, ",.")] == s[-1])
+            return NULL;
+        /* Schemas of directories have attributes with these names, and May is a month. */
+        return scan_word(s + n, " ( | CONTAIN {| 19| 20") > 0 ? NULL : k;
+    }
+    return NULL;
+}
+
+struct slice rfc_key_word_next(const char *text, const char *from)
+{
+    for (; *(from += strcspn(from, "MNORS")) != '\0'; from++) {
+        const struct key_word *k = key_word_at(text, from);
+
+        if (k != NULL)
+            return (struct slice){from, strlen(k->word)};
+    }
+    return (struct slice){from, 0};
+}
+
+static bool explains_key_words(const char *sentence, int different)
+{
+    return different >= LISTED_MIN || (different > 1 && strstr(sentence, "2119") != NULL) ||
+           strstr(sentence, "are to be interpreted as de") != NULL;
+}
+
+/* Returns the strongest key word of a sentence; NULL: it demands nothing. */
+static const char *level_of(const char *s, bool is_shape)
+{
+    const struct key_word *best = NULL;
+    unsigned seen = 0;
+
+    for (struct slice w = {s, 0}; (w = rfc_key_word_next(s, w.p + w.n)).n > 0;) {
+        const struct key_word *k = key_word_at(s, w.p);
+
+        /* In ASN.1, OPTIONAL ends a field. */
+        if (is_shape && *w.p == 'O' && w.p[w.n] != '.' &&
+            (w.p[w.n] != ' ' || strchr("},-", w.p[w.n + 1]) != NULL))
+            continue;
+        seen |= 1U << (k - key_words);
+        if (best == NULL || k->strength > best->strength)
+            best = k;
+    }
+    if (best == NULL || explains_key_words(s, __builtin_popcount(seen)))
+        return NULL;
+    return best->word;
+}
+
+/* ---- errata ---------------------------------------------------------------------------------- */
+
+/* Copies only letters and digits, since people wrap and mark the text that they quote. */
+static size_t squeeze(const char *s, char out[TEXT_SIZE])
+{
+    size_t n = 0;
+
+    for (; *s != '\0' && n < TEXT_SIZE; s++)
+        if (is_alnum(*s))
+            out[n++] = *s;
+    return n;
+}
+
+static bool quotes(const struct rfc_erratum *e, const char *sentence)
+{
+    char old[TEXT_SIZE], ours[TEXT_SIZE];
+    const size_t old_len = squeeze(e->original, old), len = squeeze(sentence, ours);
+    const size_t shorter = old_len < len ? old_len : len;
+    const size_t run = shorter < QUOTED_MIN ? shorter : QUOTED_MIN;
+
+    for (size_t i = 0; run > 0 && i + run <= len; i++)
+        if (memmem(old, old_len, ours + i, run) != NULL)
+            return true;
+    return false;
+}
+
+/* end: the line behind the sentence's paragraph, or behind its list. */
+static void add_errata(const struct finder *f, size_t end, struct rfc_requirement *r)
+{
+    for (size_t i = 0; i < f->place_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
+        const struct rfc_erratum_place *p = &f->places[i];
+        const bool is_near = p->how == RFC_PLACED_BY_SECTION
+                                 ? r->section != NULL && r->section->line == p->line
+                                 : p->line < end && p->end > f->line;
+
+        if (is_near && p->erratum->state == RFC_ERRATUM_VERIFIED &&
+            !rfc_text_is_cancelled(f->t, 0) && quotes(p->erratum, r->text))
+            r->errata[r->erratum_count++] = p->erratum->id;
+    }
+}
+
+/* ---- sentences ------------------------------------------------------------------------------- */
+
+/* Does a sentence end with this word? A blank follows it. */
+static bool ends_sentence(struct slice word, bool is_first)
+{
+    const char *end = word.p + word.n, *stop = end - 1;
+
+    while (stop > word.p && strchr(")\"'", *stop) != NULL)
+        stop--;
+    if (stop == word.p || strchr(".?!", *stop) == NULL || stop[-1] == '.' ||
+        (is_first && strspn(word.p, "0123456789.") == word.n) ||
+        scan_word(word.p + (*word.p == '('), ABBREVIATIONS) > 0)
+        return false;
+    /* A name in lower case may begin a sentence, but only behind a plain word. */
+    return !is_lower(end[1]) || (word.n > 3 && memchr(word.p, '.', word.n) == end - 1 &&
+                                 scan_word(word.p, "etc.|resp.|approx.|max.|min.|incl.") == 0);
+}
+
+/* Returns the length of the first sentence of a paragraph. */
+static size_t sentence_length(const char *s)
+{
+    for (const char *word = s;;) {
+        const size_t n = strcspn(word, " ");
+
+        if (word[n] == '\0' || (n > 0 && ends_sentence((struct slice){word, n}, word == s)))
+            return (size_t)(word + n - s);
+        word += n + 1;
+    }
+}
+
+/* Is the block an item or an example below a paragraph with that indentation? */
+static bool is_below(const struct rfc_text *t, const struct rfc_block *b, size_t indent)
+{
+    const char *s = line_words(&t->lines[b->line]);
+    const bool is_item = b->marker > 0 || (s[0] != '\0' && !is_upper(s[0]) && s[1] == ' ');
+
+    return b->kind != RFC_BLOCK_HEADING && (b->indent > indent || (b->indent == indent && is_item));
+}
+
+static size_t indent_of_text(const struct finder *f)
+{
+    return f->t->lines[f->end - 1].indent + (f->end - f->line == 1 ? f->block->marker : 0U);
+}
+
+/* Does the last sentence of the paragraph go on in a list or an example? */
+static bool leads_on(const struct finder *f, char last)
+{
+    if (last == ':' || last == '.')
+        return last == ':';
+    return f->block->kind == RFC_BLOCK_PARAGRAPH && f->block + 1 < f->blocks_end &&
+           is_below(f->t, f->block + 1, indent_of_text(f));
+}
+
+/* Returns the line behind that list. */
+static size_t list_end(const struct finder *f)
+{
+    const size_t indent = indent_of_text(f);
+    size_t end = f->block->end;
+
+    for (const struct rfc_block *b = f->block + 1;
+         b < f->blocks_end && end - f->end < TEXT_SIZE &&
+         (is_below(f->t, b, indent) || (end == f->end && b->kind != RFC_BLOCK_HEADING));
+         b++)
+        end = b->end;
+    return end;
+}
+
+static void report(const struct finder *f, const char *sentence, bool has_lead_in, bool is_open)
+{
+    char text[TEXT_SIZE + sizeof(GAP)] = "";
+    struct rfc_requirement r = {.rfc = f->t->rfc,
+                                .section = rfc_text_section_at(f->t, f->line),
+                                .level = level_of(sentence, f->block->kind == RFC_BLOCK_SHAPE),
+                                .text = text};
+    size_t n = 0, end = f->end;
+
+    if (r.level == NULL)
+        return;
+    if (has_lead_in)
+        n = (size_t)snprintf(text, sizeof(text), "%s" GAP " ", f->lead_in);
+    n += text_clean(text + n, TEXT_SIZE - n, slice_of(sentence));
+    if (is_open && (end = list_end(f)) > f->end && n + 8 < TEXT_SIZE) {
+        text[n++] = ' ';
+        join_lines(f->t, f->end, end, text + n, TEXT_SIZE - n);
+        n += strlen(text + n);
+    }
+    if (n + 8 >= TEXT_SIZE)
+        memcpy(text + n, GAP, sizeof(GAP));
+    add_errata(f, end, &r);
+    f->each(f->arg, &r);
+}
+
+/* Changes the paragraph. */
+static void read_sentences(struct finder *f, char *s)
+{
+    /* "A proxy that gets it: * MUST close ..." */
+    bool has_lead_in = f->lead_in[0] != '\0' && (is_lower(*s) || key_word_at(s, s) != NULL) &&
+                       f->block->marker > 0 && !f->block->has_term;
+
+    for (bool is_last = false; !is_last && *s != '\0'; has_lead_in = false) {
+        const size_t n = sentence_length(s);
+
+        is_last = s[n] == '\0';
+        s[n] = '\0';
+
+        const bool is_open = is_last && leads_on(f, s[n - 1]);
+
+        /* A title such as "REQUIRED Attributes" is no sentence. */
+        if (f->block->kind != RFC_BLOCK_HEADING || !is_alnum(s[n - 1]) || f->end - f->line > 1)
+            report(f, s, has_lead_in, is_open);
+        if (is_open && f->lead_in[0] == '\0' && n < LEAD_IN_SIZE) {
+            memcpy(f->lead_in, s, n + 1);
+            f->lead_in_indent = indent_of_text(f);
+        }
+        s += n + 1;
+    }
+}
+
+/* ---- paragraphs ------------------------------------------------------------------------------ */
+
+static bool has_words(const struct rfc_line *l)
+{
+    const char *s = line_words(l);
+
+    while (*s != '\0' && !is_alnum(*s))
+        s++;
+    return *s != '\0';
+}
+
+/* A block that keeps its shape may have several paragraphs, and each row of a table is one. */
+static size_t paragraph_end(const struct finder *f)
+{
+    size_t end = f->line + 1;
+
+    for (; end < f->block->end && has_words(&f->t->lines[end]); end++) {
+        const char *s = line_words(&f->t->lines[end]);
+
+        if (*s == '|' && s[1 + strspn(s + 1, " ")] != '|' && strchr(s + 1, '|') != NULL)
+            break;
+    }
+    return end;
+}
+
+/* Joins a term or a heading with the block that goes on with its sentence. Returns the new count. */
+static size_t join_blocks(const struct rfc_text *t, struct rfc_block *blocks, size_t count)
+{
+    size_t n = 0;
+
+    for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++) {
+        const char *s = line_words(&t->lines[b->line]);
+
+        if (n > 0 && blocks[n - 1].end == b->line && b->marker == 0 &&
+            b->kind != RFC_BLOCK_HEADING && (is_lower(*s) || key_word_at(s, s) != NULL))
+            blocks[n - 1].end = b->end;
+        else
+            blocks[n++] = *b;
+    }
+    return n;
+}
+
+/* Lets the "|" before the lines of a note count as indentation. */
+static void hide_bars(const struct rfc_text *t, const struct rfc_block *b, struct rfc_line *copy)
+{
+    for (size_t i = b->line; i < b->end; i++)
+        copy[i].indent = (uint16_t)strspn(t->lines[i].text, " |");
+}
+
+static enum di_err read_block(struct finder *f)
+{
+    const struct rfc_line *lines = f->t->lines;
+
+    if (!is_below(f->t, f->block, f->lead_in_indent))
+        f->lead_in[0] = '\0';
+    for (f->line = f->block->line; f->line < f->block->end; f->line = f->end) {
+        f->end = f->line + 1;
+        if (!has_words(&lines[f->line]) || lines[f->line].part > RFC_PART_ABSTRACT)
+            continue;
+        f->end = paragraph_end(f);
+
+        size_t size = 8;
+
+        for (size_t i = f->line; i < f->end; i++)
+            size += lines[i].len + 1U;
+
+        char *paragraph = malloc(size);
+
+        if (paragraph == NULL)
+            return DI_NOMEM;
+        join_lines(f->t, f->line, f->end, paragraph, size);
+
+        char *s = paragraph + strnlen(paragraph, f->block->has_term ? 0 : f->block->marker);
+
+        read_sentences(f, s + strspn(s, " "));
+        free(paragraph);
+    }
+    return DI_OK;
+}
+
+enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_section *within,
+                                  const struct rfc_notes *notes, rfc_requirement_fn *each,
+                                  void *arg)
+{
+    struct rfc_text view = *t; /* with lines of its own */
+    struct finder f = {.t = &view,
+                       .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
+                       .place_count = notes->errata_count,
+                       .each = each,
+                       .arg = arg};
+    struct rfc_block *blocks = NULL;
+    size_t count = 0;
+
+    view.lines = calloc(t->count + 1, sizeof(*view.lines));
+
+    enum di_err err =
+        f.places == NULL || view.lines == NULL ? DI_NOMEM : rfc_blocks_find(t, &blocks, &count);
+
+    if (err == DI_OK)
+        err = rfc_errata_place(t, notes->errata, notes->errata_count, f.places);
+    if (view.lines != NULL && t->count > 0)
+        memcpy(view.lines, t->lines, t->count * sizeof(*view.lines));
+    for (size_t i = 0; i < count; i++)
+        if (blocks[i].kind == RFC_BLOCK_ASIDE)
+            hide_bars(t, &blocks[i], view.lines);
+    count = join_blocks(t, blocks, count);
+    for (size_t i = 0; i < count && err == DI_OK; i++) {
+        f.block = &blocks[i];
+        f.blocks_end = blocks + count;
+        if (within == NULL || (f.block->line >= within->line && f.block->line < within->end))
+            err = rfc_text_is_cancelled(t, i) ? DI_CANCELLED : read_block(&f);
+    }
+    free(blocks);
+    free(view.lines);
+    free(f.places);
+    return err == DI_OK && rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : err;
+}
+
+/* ---- Markdown -------------------------------------------------------------------------------- */
+
+static void append_markdown(struct buf *out, const char *text)
+{
+    for (const char *s = text; *s != '\0'; s++) {
+        /* Brackets alone make no link, and "_" within a word makes no emphasis. */
+        const bool is_harmless = *s == '_' && s > text && is_alnum(s[-1]) && is_alnum(s[1]);
+
+        if ((strchr("\\`*_<&~$", *s) != NULL && !is_harmless) ||
+            (*s == '(' && s > text && s[-1] == ']'))
+            buf_append_char(out, '\\');
+        buf_append_char(out, *s);
+    }
+}
+
+void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r)
+{
+    buf_append_str(out, "- [ ] ");
+    append_markdown(out, rfc_label(r->rfc).text);
+    if (r->section != NULL) {
+        const bool has_number = r->section->number[0] != '\0';
+
+        buf_append_char(out, has_number ? '#' : ' ');
+        append_markdown(out, has_number ? r->section->number : r->section->title);
+    }
+    buf_append_str(out, ": ");
+    append_markdown(out, r->text);
+    for (size_t i = 0; i < r->erratum_count; i++)
+        buf_printf(out, " **(verified erratum %u)**", r->errata[i]);
+    buf_append_char(out, '\n');
+}

@@ -1,0 +1,144 @@
+/*
+ * Reads what the first page says about a document. Pure. It has two columns:
+ *
+ *     Request for Comments: 9111                     R. Fielding, Ed.
+ *     Obsoletes: 7234, 2616,                                    Adobe
+ *                2068                                       June 2022
+ */
+#include "p2pdi/rfc/text/parse.h"
+
+#include "p2pdi/rfc/metadata/head.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TOP_LINES 48
+#define RIGHT_FROM 28 /* a column that begins here or later is the right one */
+
+struct reading {
+    struct rfc_head *head;
+    uint32_t *list; /* the list of numbers that may go on in the next line */
+    size_t *count;
+};
+
+/* Takes the numbers of "RFCs 882, #883 (NIC 41952)", up to those of another series. */
+static void add_numbers(struct reading *r, const char *s)
+{
+    uint32_t rfc;
+
+    while (*s != '\0' && scan_word(s, "NIC|IEN|STD|BCP|FYI|draft") == 0) {
+        size_t n = *s == '(' ? strcspn(s, ")") : strspn(s, "0123456789");
+
+        if (scan_number(s, &rfc) > 0 && *r->count < RFC_HEAD_NUMBERS_MAX)
+            r->list[(*r->count)++] = rfc;
+        s += n > 0 ? n : 1;
+    }
+}
+
+static void read_left(struct reading *r, const char *s)
+{
+    struct rfc_head *h = r->head;
+    size_t n;
+
+    if (scan_word(s, "Obsoletes|Replaces|Supersedes") > 0) {
+        r->list = h->obsoletes;
+        r->count = &h->obsoletes_count;
+    } else if (scan_word(s, "Updates") > 0) {
+        r->list = h->updates;
+        r->count = &h->updates_count;
+    } else if (!text_is_digit(*s) && (scan_word(s, "RFC") == 0 || strchr(s, ':') != NULL)) {
+        r->list = NULL;
+    }
+    if (r->list != NULL)
+        add_numbers(r, s);
+    else if ((n = scan_word(s, "Category:")) > 0)
+        text_clean(h->category, sizeof(h->category), slice_trim(slice_of(s + n)));
+}
+
+/* Reads "June 2022", "1 April 1990" or "August 13, 1982". */
+static bool read_date(struct rfc_head *h, const char *s)
+{
+    static const char *const months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+    size_t len = strlen(s);
+    uint32_t year;
+
+    if (len < 8 || len > 20 || scan_number(s + len - 4, &year) != 4 || year < 1968 || year > 2199)
+        return false;
+    s += strspn(s, "0123456789 -");
+    for (int i = 0; i < 12; i++)
+        if (scan_word(s, months[i]) > 0) {
+            h->year = (int)year;
+            h->month = i + 1;
+            return true;
+        }
+    return false;
+}
+
+/* An author has initials, which an organisation lacks: "R. Fielding", "J-M. Valin". */
+static void read_author(struct rfc_head *h, const char *s)
+{
+    size_t initials = strcspn(s, ". "), len = strlen(h->authors);
+
+    if (is_upper(*s) && initials <= 3 && s[initials] == '.' && strchr(s, ' ') != NULL &&
+        scan_word(s, "U.S.|St.|Univ") == 0 && len + strlen(s) + 2 < sizeof(h->authors))
+        snprintf(h->authors + len, sizeof(h->authors) - len, "%s%s", len > 0 ? ", " : "", s);
+}
+
+/* Returns where the right column begins: behind the last gap. The end of the line if it has none. */
+static size_t right_column(const struct rfc_line *l)
+{
+    for (size_t at = l->len; at >= RIGHT_FROM; at--)
+        if (l->text[at - 1] == ' ' && l->text[at - 2] == ' ')
+            return at;
+    return l->len;
+}
+
+void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
+{
+    struct reading r = {.head = out};
+    size_t end = t->section_count > 0 ? t->sections[0].line : t->count;
+    char left[RFC_LINE_SIZE];
+    bool first_block = true;
+
+    *out = (struct rfc_head){0};
+    for (size_t i = 0; i < end && i < TOP_LINES; i++) {
+        const struct rfc_line *l = &t->lines[i];
+        size_t right = right_column(l);
+
+        first_block &= l->len > 0;
+        text_clean(left, sizeof(left), slice_trim((struct slice){l->text, right}));
+        /* A title may begin with "Updates" too, but has no colon and is indented. */
+        if (first_block || r.list != NULL || l->indent == 0 || strchr(left, ':') != NULL)
+            read_left(&r, left);
+        if (out->year == 0 && !read_date(out, l->text + right) && !read_date(out, left) &&
+            first_block)
+            read_author(out, l->text + right);
+    }
+}
+
+static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
+{
+    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
+    memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
+}
+
+enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card)
+{
+    struct rfc_text *text = NULL;
+    struct rfc_head facts;
+    const enum di_err err = rfc_text_new(card->rfc, head, &text);
+
+    if (err != DI_OK)
+        return err;
+    rfc_text_head(text, &facts);
+    rfc_text_free(text);
+    (void)title_from_head(head, card->title);
+    (void)text_clean(card->authors, sizeof card->authors, slice_of(facts.authors));
+    card->year = (unsigned)facts.year;
+    card->month = (unsigned)facts.month;
+    card->status = rfc_status_parse(slice_of(facts.category));
+    set_relatives(&card->relatives[RFC_OBSOLETES], facts.obsoletes, facts.obsoletes_count);
+    set_relatives(&card->relatives[RFC_UPDATES], facts.updates, facts.updates_count);
+    return DI_OK;
+}

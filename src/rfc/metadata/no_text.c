@@ -1,0 +1,170 @@
+/* Files that are plainly no text of an RFC. Every published RFC passes these rules. Pure. */
+#include "p2pdi/rfc/metadata/no_text.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define ZEROS_MAX 1023 /* in a row; RFC 734 is padded with 611 */
+
+#define PACKED "it is packed: unpack it"
+#define SIGN(bytes, why)                                                                           \
+    {                                                                                              \
+        {bytes, sizeof(bytes) - 1}, why                                                            \
+    }
+
+/* How files of other kinds begin. */
+static const struct {
+    struct slice start;
+    const char *why;
+} signs[] = {
+    SIGN("\x1f\x8b\x08", "it is packed with gzip: unpack it"),
+    SIGN("\x1f\x9d\x90", "it is packed with compress: unpack it"),
+    SIGN("BZh9", "it is packed with bzip2: unpack it"),
+    SIGN("\xfd\x37zXZ", "it is packed with xz: unpack it"),
+    SIGN("\x28\xb5\x2f\xfd", "it is packed with zstd: unpack it"),
+    SIGN("PK\x03\x04", "it is packed with zip: unpack it"),
+    SIGN("7z\xbc\xaf", PACKED),
+    SIGN("Rar!\x1a", PACKED),
+    SIGN("LZIP\x01", PACKED),
+    SIGN("\x04\x22\x4d\x18", PACKED),
+    SIGN("%PDF-", "it is a PDF: name it .pdf"),
+    SIGN("%!PS", "it is PostScript"),
+    SIGN("{\\rtf", "it is rich text (RTF)"),
+    SIGN("\xd0\xcf\x11\xe0", "it is a document of Microsoft Office"),
+    SIGN("bplist00", "it is a web page, saved as an archive"),
+    SIGN("[InternetShortcut]", "it is a link to a web page"),
+    SIGN("StatusCode  ", "it is what PowerShell prints of a download: save that with -OutFile"),
+    SIGN("\x89PNG", "it is a picture"),
+    SIGN("\xff\xd8\xff", "it is a picture"),
+    SIGN("version https://git-lfs", "it is a placeholder of Git LFS: run git lfs pull"),
+    SIGN("HTTP/1.0 ", "it begins with the head of an HTTP answer"),
+    SIGN("HTTP/1.1 ", "it begins with the head of an HTTP answer"),
+    SIGN("HTTP/2 ", "it begins with the head of an HTTP answer"),
+};
+
+/* What web pages begin with. Not every "<" will do: RFC 674 begins with "<GJOURNAL>". */
+static const char *const tags[] = {
+    "<!doctype", "<!--",   "<?xml", "<html",   "<head", "<body",  "<title", "<meta",
+    "<script",   "<style", "<pre",  "<center", "<div",  "<span",  "<h1",    "<h2",
+    "<p>",       "<br",    "<a ",   "<rfc",    "<link", "<error", "<table",
+};
+
+/* What servers say in a line or two, in place of a document. */
+static const char *const refusals[] = {
+    "not found",   "forbidden", "denied",       "unauthorized", "too many requests", "rate limit",
+    "unavailable", "gateway",   "server error", "error code",   "bad request",
+};
+
+bool no_text_is_utf16(struct slice bytes)
+{
+    return bytes.n >= 2 &&
+           (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
+}
+
+static bool is_byte_order_mark(struct slice s)
+{
+    return slice_equal(s, TEXT_BOM) || no_text_is_utf16(s);
+}
+
+/* Without its zeros, ASCII that was saved as UTF-16 is ASCII again. */
+static void add_to_head(struct no_text *t, struct slice bytes)
+{
+    for (size_t i = 0; i < bytes.n && t->head_len < sizeof t->head; i++) {
+        if (bytes.p[i] != '\0' && (t->head_len > 0 || !isspace((unsigned char)bytes.p[i])))
+            t->head[t->head_len++] = bytes.p[i];
+        if (t->head_len <= 3 && is_byte_order_mark((struct slice){t->head, t->head_len}))
+            t->head_len = 0;
+    }
+}
+
+void no_text_add(struct no_text *t, struct slice bytes)
+{
+    add_to_head(t, bytes);
+    t->size_bytes += bytes.n;
+    for (size_t at = 0; at < bytes.n;) {
+        if (bytes.p[at] != '\0') {
+            const char *zero = memchr(bytes.p + at, '\0', bytes.n - at);
+            at = zero != NULL ? (size_t)(zero - bytes.p) : bytes.n;
+            t->zeros = 0;
+            continue;
+        }
+        at++;
+        if (++t->zeros > t->zeros_max)
+            t->zeros_max = t->zeros;
+    }
+}
+
+static bool has_word_at(struct slice s, size_t at, const char *word)
+{
+    const struct slice w = slice_of(word);
+    return s.n - at >= w.n && slice_equal_nocase((struct slice){s.p + at, w.n}, w);
+}
+
+static bool has_word(struct slice s, const char *word)
+{
+    for (size_t at = 0; at < s.n; at++)
+        if (has_word_at(s, at, word))
+            return true;
+    return false;
+}
+
+static bool is_refusal(struct slice s)
+{
+    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++)
+        if (has_word(s, refusals[i]))
+            return true;
+    return false;
+}
+
+/* Browsers save a page in one file as a mail (RFC 2557). Its sender is "<Saved by Blink>" or the like. */
+static bool is_mhtml(struct slice s)
+{
+    return has_word_at(s, 0, "From: <Saved by") ||
+           ((has_word_at(s, 0, "From:") || has_word_at(s, 0, "MIME-Version:") ||
+             has_word_at(s, 0, "Content-Type:")) &&
+            has_word(s, "multipart/related"));
+}
+
+static bool is_json(struct slice s)
+{
+    return s.p[0] == '{' && memmem(s.p, s.n, "\":", 2) != NULL;
+}
+
+static size_t count_lines(struct slice s)
+{
+    size_t n = 0;
+    for (s = slice_trim(s); s.p != NULL && s.n > 0; n++)
+        (void)slice_split(s, '\n', &s);
+    return n;
+}
+
+const char *no_text_why(const struct no_text *t)
+{
+    const struct slice head = {t->head, t->head_len};
+    if (t->size_bytes == 0)
+        return "it is empty";
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+        if (slice_starts_with(head, signs[i].start))
+            return signs[i].why;
+    if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
+        return "it has zeros in place of text, as after a crash or an unfinished download";
+    if (head.n == 0)
+        return "it has only white space";
+    for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
+        if (has_word_at(head, 0, tags[i]))
+            return "it is a web page";
+    if (is_mhtml(head))
+        return "it is a web page, saved as MHTML";
+    if (is_json(head))
+        return "it is JSON, such as the error message of a server";
+    if (head.n < sizeof t->head && count_lines(head) <= 2 && is_refusal(head))
+        return "it is the error message of a server";
+    return NULL;
+}
+
+const char *no_text_of(struct slice bytes)
+{
+    struct no_text seen = {0};
+    no_text_add(&seen, bytes);
+    return no_text_why(&seen);
+}

@@ -1,0 +1,425 @@
+/*
+ * Reads the RFC Editor's rfc-index.txt. An entry starts at the first column with its
+ * number, goes on in indented lines and ends at an empty one:
+ *
+ *     0001 Host Software. S. Crocker. April 1969. (Format: TXT=21088 bytes) ...
+ *     1 Host Software. S. Crocker. April 1969. (Format: TXT, HTML) (Status:
+ *          UNKNOWN) (DOI: 10.17487/RFC1)
+ *
+ * A title ends with ". ", but titles contain that, too: see title_length.
+ */
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
+
+#include "p2pdi/rfc/metadata/head.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ENTRY_MAX 4096    /* the longest real one has about 700 bytes */
+#define PREAMBLE_MAX 1024 /* the date stands in its first lines */
+#define TITLES_MAX ((size_t)64 << 20)
+
+struct title_at {
+    uint32_t rfc;
+    uint32_t offset; /* in text */
+};
+
+struct rfc_titles {
+    struct title_at *at; /* sorted by number */
+    size_t count;
+    size_t cap;
+    struct buf text; /* titles, each with its NUL */
+};
+
+static bool is_upper(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+/* Does an author's name with initials start here: "S. Crocker", "M-K. Shin", "HF. Zhu", but not
+ * "H.263"? */
+static bool starts_with_initial(struct slice s)
+{
+    size_t n = 0;
+    while (n < s.n && n < 3 && (isalpha((unsigned char)s.p[n]) || (n > 0 && s.p[n] == '-')))
+        n++;
+    bool dotted = n > 0 && is_upper(s.p[0]) && n + 1 < s.n && s.p[n] == '.';
+    bool short_name = n < 3 || memchr(s.p, '-', n) != NULL; /* not "Inc." */
+    return dotted && short_name && !isdigit((unsigned char)s.p[n + 1]);
+}
+
+/* Is the word that ends here an abbreviation of single letters, such as "U.S"? */
+static bool ends_with_abbreviation(struct slice s)
+{
+    return s.n >= 3 && is_upper(s.p[s.n - 1]) && s.p[s.n - 2] == '.' && is_upper(s.p[s.n - 3]);
+}
+
+/*
+ * The title ends at the first ". " that an author with initials follows; where there is none (the
+ * author is a body, or a body comes first) at the first ". " that does not belong to an
+ * abbreviation.
+ */
+static size_t title_length(struct slice entry)
+{
+    size_t first = entry.n;
+    for (size_t i = 0; i + 2 < entry.n; i++) {
+        if (entry.p[i] != '.' || entry.p[i + 1] != ' ')
+            continue;
+        if (entry.p[i + 2] == '(') /* ". (Format: ...": what follows are no authors */
+            return first < entry.n ? first : i;
+        if (starts_with_initial((struct slice){entry.p + i + 2, entry.n - i - 2}))
+            return i;
+        if (first == entry.n && !islower((unsigned char)entry.p[i + 2]) &&
+            !ends_with_abbreviation((struct slice){entry.p, i}))
+            first = i;
+    }
+    return first;
+}
+
+/* Returns false if the entry has no title, or its RFC was not issued. */
+static bool read_title(struct slice entry, char title[RFC_TITLE_SIZE])
+{
+    return text_clean(title, RFC_TITLE_SIZE, (struct slice){entry.p, title_length(entry)}) > 0 &&
+           strncmp(title, "Not Issued", strlen("Not Issued")) != 0;
+}
+
+static bool add_title(void *ctx, uint32_t rfc, struct slice entry)
+{
+    struct rfc_titles *t = ctx;
+    char title[RFC_TITLE_SIZE];
+    if (!read_title(entry, title))
+        return true;
+    if (!ARRAY_ROOM(t->at, t->count, t->cap)) {
+        t->text.err = DI_NOMEM;
+        return false;
+    }
+    t->at[t->count++] = (struct title_at){rfc, (uint32_t)t->text.len};
+    buf_append(&t->text, title, strlen(title) + 1);
+    return true;
+}
+
+/* Appends a line of an entry; "Connectionless-" wraps without a space, "index -" with one. */
+static size_t append_line(char *entry, size_t len, struct slice line)
+{
+    line = slice_trim(line);
+    bool hyphen = len >= 2 && entry[len - 1] == '-' && isalpha((unsigned char)entry[len - 2]);
+    if (len > 0 && !hyphen && len < ENTRY_MAX)
+        entry[len++] = ' ';
+    size_t n = line.n < ENTRY_MAX - len ? line.n : ENTRY_MAX - len;
+    memcpy(entry + len, line.p, n);
+    return len + n;
+}
+
+/* Calls each with the lines of every entry, joined, until it returns false. */
+static void walk(struct slice text, bool (*each)(void *ctx, uint32_t rfc, struct slice entry),
+                 void *ctx)
+{
+    char entry[ENTRY_MAX];
+    size_t len = 0;
+    uint32_t rfc = 0;
+    while (text.p != NULL) {
+        struct slice line = slice_split(text, '\n', &text);
+        if (line.n > 0 && line.p[line.n - 1] == '\r')
+            line.n--;
+        bool indented = line.n > 0 && (line.p[0] == ' ' || line.p[0] == '\t');
+        if (indented && rfc != 0 && slice_trim(line).n > 0) {
+            len = append_line(entry, len, line);
+            continue;
+        }
+        if (rfc != 0 && !each(ctx, rfc, (struct slice){entry, len}))
+            return;
+        struct slice rest;
+        if (text_parse_u32(slice_split(line, ' ', &rest), RFC_NUMBER_MAX, &rfc) && rest.p != NULL)
+            len = append_line(entry, 0, rest);
+        else
+            rfc = 0;
+    }
+    if (rfc != 0)
+        (void)each(ctx, rfc, (struct slice){entry, len});
+}
+
+/* Takes the prefix, if s begins with it. */
+static bool take(struct slice *s, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    if (s->n < n || memcmp(s->p, prefix, n) != 0)
+        return false;
+    *s = (struct slice){s->p + n, s->n - n};
+    return true;
+}
+
+/* Returns what follows the first such words; p is NULL if s does not have them. */
+static struct slice behind(struct slice s, const char *words)
+{
+    const char *at = s.p == NULL ? NULL : memmem(s.p, s.n, words, strlen(words));
+    if (at == NULL)
+        return (struct slice){NULL, 0};
+    at += strlen(words);
+    return (struct slice){at, s.n - (size_t)(at - s.p)};
+}
+
+static struct slice take_last_word(struct slice *s)
+{
+    size_t end = s->n;
+    while (s->n > 0 && s->p[s->n - 1] != ' ')
+        s->n--;
+    struct slice word = {s->p + s->n, end - s->n};
+    *s = slice_trim(*s);
+    return word;
+}
+
+/* Reads "D. Waitzman. 1 April 1990." */
+static void read_authors_and_date(struct slice s, struct rfc_card *e)
+{
+    struct slice rest = slice_trim(s), after;
+    uint32_t year = 0, day = 0;
+    if (text_parse_u32(slice_split(take_last_word(&rest), '.', &after), 9999, &year)) {
+        e->year = year;
+        e->month = rfc_month_parse(take_last_word(&rest));
+        s = rest;
+        if (text_parse_u32(take_last_word(&rest), 31, &day)) {
+            e->day = day;
+            s = rest;
+        }
+    }
+    if (s.n > 0 && s.p[s.n - 1] == '.')
+        s.n--;
+    (void)text_clean(e->authors, sizeof e->authors, s);
+}
+
+/* Reads "RFC0010, IEN123, RFC11". Only RFCs count. */
+static void read_relatives(struct slice list, struct rfc_relatives *r)
+{
+    while (list.p != NULL && r->count < RFC_RELATIVES_MAX) {
+        struct slice name = slice_trim(slice_split(list, ',', &list));
+        uint32_t rfc = 0;
+        if (take(&name, "RFC") && text_parse_u32(name, RFC_NUMBER_MAX, &rfc) && rfc != 0)
+            r->rfcs[r->count++] = rfc;
+    }
+}
+
+/* Reads what stands in one pair of parentheses. */
+static void read_field(struct slice field, struct rfc_card *e)
+{
+    static const char *const relations[] = {[RFC_OBSOLETES] = "Obsoletes ",
+                                            [RFC_OBSOLETED_BY] = "Obsoleted by ",
+                                            [RFC_UPDATES] = "Updates ",
+                                            [RFC_UPDATED_BY] = "Updated by "};
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        if (take(&field, relations[r]))
+            read_relatives(field, &e->relatives[r]);
+    if (take(&field, "Status:"))
+        e->status = rfc_status_parse(field);
+    if (!take(&field, "Also "))
+        return;
+    while (field.p != NULL && e->series == RFC_SERIES_NONE)
+        e->series =
+            rfc_series_parse(slice_trim(slice_split(field, ',', &field)), &e->series_number);
+}
+
+/* Reads what follows the title. */
+static void read_facts(struct slice entry, struct rfc_card *e)
+{
+    size_t at = title_length(entry);
+    struct slice rest = {entry.p + at, entry.n - at};
+    struct slice fields = behind(rest, "(Format:");
+    if (fields.p == NULL) /* an RFC that exists only on paper */
+        fields = behind(rest, ". (");
+    if (fields.p != NULL) {
+        while (fields.p[-1] != '(')
+            fields = (struct slice){fields.p - 1, fields.n + 1};
+        rest.n -= fields.n + 1;
+    }
+    (void)take(&rest, ".");
+    read_authors_and_date(rest, e);
+    for (; fields.p != NULL; fields = behind(fields, "("))
+        read_field(slice_split(fields, ')', &fields), e);
+}
+
+struct reading {
+    rfc_card_fn *each;
+    void *ctx;
+    size_t count;
+    bool has_doi;    /* editions since 2015 end every entry with it */
+    bool last_whole; /* of the latest entry */
+};
+
+static bool read_entry(void *ctx, uint32_t rfc, struct slice entry)
+{
+    struct reading *r = ctx;
+    if (slice_equal(entry, SLICE("Not Issued."))) {
+        r->last_whole = true;
+        return true;
+    }
+    struct slice doi = behind(entry, "(DOI:");
+    r->has_doi |= doi.p != NULL;
+    r->last_whole = behind(r->has_doi ? doi : behind(entry, "(Status:"), ")").p != NULL;
+    r->count += r->last_whole;
+    if (!r->last_whole || r->each == NULL)
+        return true;
+    struct rfc_card e = {.rfc = rfc};
+    if (!read_title(entry, e.title))
+        return true;
+    read_facts(entry, &e);
+    return r->each(r->ctx, &e);
+}
+
+/* Reads "(CREATED ON: 08/21/2026.)". Returns 0 if the preamble has no such date. */
+static int64_t read_date(struct slice text)
+{
+    struct slice date = behind(
+        (struct slice){text.p, text.n < PREAMBLE_MAX ? text.n : PREAMBLE_MAX}, "CREATED ON: ");
+    char stamp[TEXT_RFC3339_SIZE] = "0000-00-00T00:00:00Z";
+    int64_t date_s = 0;
+    if (date.n < 10)
+        return 0;
+    memcpy(stamp, date.p + 6, 4);
+    memcpy(stamp + 5, date.p, 2);
+    memcpy(stamp + 8, date.p + 3, 2);
+    return text_parse_rfc3339(slice_of(stamp), &date_s) ? date_s : 0;
+}
+
+struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc_card_fn *each,
+                                           void *ctx)
+{
+    struct reading r = {.each = each, .ctx = ctx};
+    struct buf plain;
+    text = titles_plain(text, &plain);
+    walk(text, read_entry, &r);
+    struct rfc_list_edition edition = {.date_s = read_date(text), .count = r.count};
+    /* The file may also break off within the number of an entry. */
+    if (edition.date_s == 0)
+        edition.verdict = RFC_LIST_OTHER;
+    else if (r.count == 0 || !r.last_whole || text_is_digit(text.p[text.n - 1]))
+        edition.verdict = RFC_LIST_CUT_OFF;
+    else if (edition.date_s > now_s + RFC_LIST_AHEAD_S)
+        edition.verdict = RFC_LIST_FUTURE;
+    buf_fini(&plain);
+    return edition;
+}
+
+/* Reads "(Format: HTML, TXT, PDF)", or "(Format: TXT=21088 bytes)". p is NULL if it is not there. */
+static struct slice formats_of(struct slice entry)
+{
+    struct slice formats = behind(entry, "(Format:"), rest = {0};
+    formats = formats.p != NULL ? slice_split(formats, ')', &rest) : formats;
+    return rest.p != NULL ? formats : (struct slice){0};
+}
+
+struct text_finder {
+    void (*each_text)(void *ctx, uint32_t rfc);
+    void (*each_absent)(void *ctx, uint32_t rfc, enum rfc_absence why);
+    void *ctx;
+};
+
+static bool find_text(void *ctx, uint32_t rfc, struct slice entry)
+{
+    const struct text_finder *f = ctx;
+    const struct slice formats = formats_of(entry);
+    const bool has_text = behind(formats, "TXT").p != NULL;
+    if (has_text && f->each_text != NULL)
+        f->each_text(f->ctx, rfc);
+    if (!has_text && f->each_absent != NULL && formats.p != NULL)
+        f->each_absent(f->ctx, rfc, RFC_WITHOUT_TEXT);
+    if (f->each_absent != NULL && slice_equal(entry, SLICE("Not Issued.")))
+        f->each_absent(f->ctx, rfc, RFC_NOT_ISSUED);
+    return true;
+}
+
+static void find_texts(struct slice text, struct text_finder finder)
+{
+    struct buf plain;
+    walk(titles_plain(text, &plain), find_text, &finder);
+    buf_fini(&plain);
+}
+
+void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx)
+{
+    find_texts(text, (struct text_finder){.each_text = each, .ctx = ctx});
+}
+
+void rfc_index_txt_absent(struct slice text,
+                          void (*each)(void *ctx, uint32_t rfc, enum rfc_absence why), void *ctx)
+{
+    find_texts(text, (struct text_finder){.each_absent = each, .ctx = ctx});
+}
+
+static int compare_at(const void *a, const void *b)
+{
+    const struct title_at *x = a;
+    const struct title_at *y = b;
+    return (x->rfc > y->rfc) - (x->rfc < y->rfc);
+}
+
+enum di_err rfc_titles_parse(struct slice text, struct rfc_titles **out)
+{
+    struct rfc_titles *t = calloc(1, sizeof *t);
+    struct buf plain;
+    if (t == NULL)
+        return DI_NOMEM;
+    buf_init(&t->text, TITLES_MAX);
+    walk(titles_plain(text, &plain), add_title, t);
+    buf_fini(&plain);
+    enum di_err err = buf_status(&t->text);
+    if (err != DI_OK) {
+        rfc_titles_free(t);
+        return err;
+    }
+    if (t->count > 0)
+        qsort(t->at, t->count, sizeof *t->at, compare_at);
+    *out = t;
+    return DI_OK;
+}
+
+void rfc_titles_free(struct rfc_titles *t)
+{
+    if (t == NULL)
+        return;
+    buf_fini(&t->text);
+    free(t->at);
+    free(t);
+}
+
+const char *rfc_titles_find(const struct rfc_titles *t, uint32_t rfc)
+{
+    if (t == NULL || t->count == 0)
+        return NULL;
+    struct title_at key = {rfc, 0};
+    const struct title_at *at = bsearch(&key, t->at, t->count, sizeof *t->at, compare_at);
+    return at == NULL ? NULL : buf_bytes(&t->text) + at->offset;
+}
+
+/* The next letter or digit, in lower case; 0 at the end. */
+static int next_sign(const char **s)
+{
+    while (**s != '\0' && !isalnum((unsigned char)**s))
+        (*s)++;
+    return **s == '\0' ? 0 : tolower((unsigned char)*(*s)++);
+}
+
+bool rfc_titles_match(const struct rfc_titles *t, uint32_t rfc, const char *title)
+{
+    const char *listed = rfc_titles_find(t, rfc);
+    int a = 0, b = 0;
+    if (listed == NULL || next_sign(&(const char *){title}) == 0)
+        return false;
+    do {
+        a = next_sign(&listed);
+        b = next_sign(&title);
+    } while (a == b && a != 0);
+    return a == b;
+}
+
+bool rfc_index_is_old(int64_t date_s, int64_t now_s, char out[RFC_INDEX_DATE_SIZE])
+{
+    const bool is_old = date_s > 0 && (now_s - date_s) / (INT64_C(24) * 3600) > RFC_INDEX_OLD_DAYS;
+    char time[TEXT_RFC3339_SIZE] = "";
+
+    if (is_old)
+        text_format_rfc3339(date_s, time);
+    (void)text_clean(out, RFC_INDEX_DATE_SIZE, slice_of(time));
+    return is_old;
+}

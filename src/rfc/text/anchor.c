@@ -1,0 +1,119 @@
+/* See anchor.h. */
+#include "p2pdi/rfc/text/anchor.h"
+
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_CUT 24 /* the RFC Editor cuts a long title off; this much of it is enough */
+
+bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
+{
+    char upper[RFC_SECTION_SIZE];
+    size_t n;
+
+    while ((n = scan_word(anchor, "rfc.|section|appendix|sec|\xc2\xa7|-|.| ")) > 0)
+        anchor += n;
+    if (anchor[0] == 's' && text_is_digit(anchor[1])) /* "s8.3" */
+        anchor++;
+    snprintf(upper, sizeof(upper), "%s", anchor);
+    for (char *s = upper; *s != '\0'; s++)
+        *s = (char)(is_lower(*s) ? *s - 'a' + 'A' : *s);
+    n = scan_section(upper, out);
+    return n > 0 && anchor[n + strspn(anchor + n, ".-0123456789")] == '\0';
+}
+
+/* Compares only letters and digits, in any case. */
+static bool is_name_of(const char *name, const char *title)
+{
+    size_t same = 0;
+
+    for (;; name++, title++, same++) {
+        while (*name != '\0' && !is_alnum(*name))
+            name++;
+        while (*title != '\0' && !is_alnum(*title))
+            title++;
+        if (*name == '\0' || text_lower(*name) != text_lower(*title))
+            return *name == '\0' && same > 0 && (*title == '\0' || same >= NAME_CUT);
+    }
+}
+
+static const struct rfc_section *find_numbered(const struct rfc_text *t, char *number)
+{
+    const struct rfc_section *s = rfc_text_section(t, number);
+
+    /* "A-1" is a section of some old RFCs, else the first paragraph of appendix A. */
+    number[strcspn(number, "-")] = '\0';
+    return s != NULL ? s : rfc_text_section(t, number);
+}
+
+/* Finds an anchor that the page of the text has. Without memory there is none. */
+static const struct rfc_anchor *find_listed(const struct rfc_text *t, const char *id,
+                                            struct rfc_anchors *all)
+{
+    struct rfc_block *blocks = NULL;
+    size_t count = 0;
+
+    if (all->at == NULL && (rfc_blocks_find(t, &blocks, &count) != DI_OK ||
+                            rfc_anchors_list(t, blocks, count, all) != DI_OK))
+        all->count = 0;
+    free(blocks);
+    for (size_t i = 0; i < all->count; i++)
+        if (strcasecmp(all->at[i].id, id) == 0)
+            return &all->at[i];
+    return NULL;
+}
+
+/* People type titles, too: "freshness", "Content Type". */
+static const struct rfc_section *find_titled(const struct rfc_text *t, const char *name)
+{
+    name += scan_word(name, "name-|section-");
+    for (size_t i = 0; i < t->section_count; i++)
+        if (is_name_of(name, t->sections[i].title))
+            return &t->sections[i];
+    return NULL;
+}
+
+bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct rfc_anchors *all,
+                            struct rfc_section *out)
+{
+    char number[RFC_SECTION_SIZE];
+    const struct rfc_anchor *listed;
+    const struct rfc_section *s =
+        rfc_anchor_number(anchor, number) ? find_numbered(t, number) : NULL;
+
+    /* A title comes before the label of a reference, but "name-..." is exact. */
+    if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
+        s = find_titled(t, anchor);
+    if (s == NULL && anchor[0] != '\0' && (listed = find_listed(t, anchor, all)) != NULL) {
+        s = rfc_text_section_at(t, listed->line);
+        *out = s != NULL ? *s : (struct rfc_section){0};
+        out->line = listed->line;
+        out->end = listed->end;
+        return true;
+    }
+    if (s == NULL && scan_word(anchor, "name-") > 0)
+        s = find_titled(t, anchor);
+    if (s != NULL)
+        *out = *s;
+    return s != NULL;
+}
+
+bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out)
+{
+    struct rfc_anchors all = {0};
+    const bool is_found = rfc_anchor_lines_among(t, anchor, &all, out);
+
+    free(all.at);
+    return is_found;
+}
+
+const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor)
+{
+    struct rfc_section found;
+
+    return rfc_anchor_lines(t, anchor, &found) ? rfc_text_section_at(t, found.line) : NULL;
+}

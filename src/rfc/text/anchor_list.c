@@ -1,0 +1,365 @@
+/*
+ * Gives a text the anchors that it has at the RFC Editor and at the datatracker. Pure.
+ *
+ * xml2rfc names sections, figures, tables and paragraphs; rfc2html names the pages and references of
+ * older texts. Both see more than the text has, so an anchor that an author chose is missing here,
+ * and the paragraphs of a section are counted by their layout.
+ */
+#include "p2pdi/rfc/text/anchor.h"
+
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <search.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ANCHORS_MAX 32768 /* paragraphs come last, so a longer text lacks only some of those */
+#define NAME_CUT 32       /* characters of a name, with "name-" */
+#define NAME_CUT_MAX 40   /* a name that is taken may grow to so many */
+#define NAME_REPEATS_MAX 99
+#define MARGIN 3 /* the indentation of xml2rfc's paragraphs */
+
+struct listing {
+    const struct rfc_text *t;
+    struct rfc_anchors all; /* has room for ANCHORS_MAX, so the tree can point into it */
+    void *taken;            /* a tree of them, by the id with which each begins */
+    uint8_t *repeats;       /* by anchor: how many numbers its id has been tried with */
+    enum di_err err;
+};
+
+static int compare_ids(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Leaves out an anchor whose id is taken, or too long. */
+__attribute__((format(printf, 4, 5))) static void add(struct listing *l, size_t line, size_t end,
+                                                      const char *format, ...)
+{
+    va_list args;
+
+    if (l->all.count == ANCHORS_MAX)
+        return;
+
+    struct rfc_anchor *a = &l->all.at[l->all.count];
+
+    *a = (struct rfc_anchor){"", (uint32_t)line, (uint32_t)end, (uint32_t)l->all.count};
+    va_start(args, format);
+    const int len = vsnprintf(a->id, sizeof(a->id), format, args);
+    va_end(args);
+    if (len >= RFC_ID_SIZE)
+        return;
+
+    char *const *found = (char *const *)tsearch(a->id, &l->taken, compare_ids);
+
+    if (found == NULL)
+        l->err = DI_NOMEM;
+    else if (*found == a->id)
+        l->all.count++;
+}
+
+/* ---- names ----------------------------------------------------------------------------------- */
+
+/* Returns what a character of a title becomes in a name; 0: it is dropped. */
+static char name_char(uint32_t c)
+{
+    static const char from_0xc0[] =
+        "aaaaaa.ceeeeiiii.nooooo..uuuuy..aaaaaa.ceeeeiiii.nooooo..uuuuy.y";
+
+    if (c >= 0xc0 && c <= 0xff)
+        c = (uint32_t)from_0xc0[c - 0xc0];
+    if (c == ' ' || c == 0xa0 || c == '/' || c == '-')
+        return '-';
+    return (char)(c < 0x80 && (is_alnum((char)c) || c == '_') ? text_lower((char)c) : 0);
+}
+
+/* Writes the name up to NAME_CUT_MAX. Blanks at the end give no hyphen. "": there is none. */
+static void write_name(const char *title, char out[RFC_ID_SIZE])
+{
+    const size_t begun = (size_t)snprintf(out, RFC_ID_SIZE, "name-");
+    size_t n = begun, kept = begun;
+
+    for (struct slice s = slice_of(title); s.n > 0 && kept <= NAME_CUT_MAX;) {
+        uint32_t typed;
+        const size_t len = text_utf8_next(s, &typed);
+        const char c = name_char(typed);
+
+        if (c != 0 && (c != '-' || out[n - 1] != '-'))
+            out[n++] = c;
+        kept = c != 0 && typed != ' ' ? n : kept;
+        s = (struct slice){s.p + len, s.n - len};
+    }
+    out[kept > begun ? kept : 0] = '\0';
+    out[NAME_CUT_MAX] = '\0';
+}
+
+void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE])
+{
+    write_name(title, out);
+    out[NAME_CUT] = '\0';
+}
+
+/* A name that is taken gets more of its title, and then a number. */
+static void add_name(struct listing *l, size_t line, size_t end, const char *title)
+{
+    const size_t before = l->all.count;
+    char name[RFC_ID_SIZE];
+    int cut = NAME_CUT;
+
+    write_name(title, name);
+    if (name[0] == '\0')
+        return;
+    do
+        add(l, line, end, "%.*s", cut, name);
+    while (l->all.count == before && cut++ < (int)strlen(name));
+    if (l->all.count != before)
+        return;
+
+    struct rfc_anchor *const *first =
+        (struct rfc_anchor *const *)tfind(name, &l->taken, compare_ids);
+    uint8_t *tried = first != NULL ? &l->repeats[*first - l->all.at] : NULL;
+
+    while (tried != NULL && l->all.count == before && *tried + 2 <= NAME_REPEATS_MAX)
+        add(l, line, end, "%s-%d", name, 2 + (*tried)++);
+}
+
+/* ---- sections, figures and tables -------------------------------------------------------------- */
+
+static const char *word_of(const struct rfc_section *s)
+{
+    return text_is_digit(s->number[0]) ? "section" : "appendix";
+}
+
+static void add_section(struct listing *l, const struct rfc_section *s)
+{
+    static const char *const fixed[][2] = {{"Abstract", "abstract"},
+                                           {"Status of This Memo", "status-of-memo"},
+                                           {"Copyright Notice", "copyright"},
+                                           {"Table of Contents", "toc"},
+                                           {"Author's Address|Authors' Addr", "authors-addresses"}};
+
+    if (s->number[0] != '\0')
+        add(l, s->line, s->end, "%s-%s", word_of(s), s->number);
+    add_name(l, s->line, s->end, s->title);
+    /* The sites have not always agreed on what an appendix is. */
+    if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
+        add(l, s->line, s->end, "%s-%s", text_is_digit(s->number[0]) ? "appendix" : "section",
+            s->number);
+    for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]) && s->number[0] == '\0'; i++)
+        if (scan_word(s->title, fixed[i][0]) > 0)
+            add(l, s->line, s->end, "%s", fixed[i][1]);
+}
+
+/* Reads "Figure 3: Title" or "Table 3". Returns what follows the number; NULL: it is no caption. */
+static const char *read_caption(const struct rfc_line *line, char number[RFC_SECTION_SIZE])
+{
+    const char *s = line_words(line);
+    const size_t word = *s == 'F' || *s == 'T' ? scan_word(s, "Figure |Table ") : 0;
+    const size_t digits = word > 0 ? scan_section(s + word, number) : 0;
+
+    s += word + digits;
+    return digits > 0 && line->part != RFC_PART_CONTENTS &&
+                   (*s == '\0' || scan_word(s, ":|.| -|  ") > 0)
+               ? s
+               : NULL;
+}
+
+/* A link to a figure leads to its top, though the caption stands below it. */
+static void add_captions(struct listing *l, const struct rfc_block *b, size_t *top)
+{
+    const struct rfc_line *lines = l->t->lines;
+    const size_t last = b->kind == RFC_BLOCK_SHAPE ? b->end : b->line + 1;
+    char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
+
+    for (size_t i = b->line; i < last; i++) {
+        const char *rest = read_caption(&lines[i], number);
+        size_t end = i + 1;
+
+        if (*top == SIZE_MAX && lines[i].len > 0)
+            *top = i;
+        if (rest == NULL)
+            continue;
+        while (end < b->end && end < i + 4 && lines[end].len > 0)
+            end++;
+        add(l, *top, end, "%s-%s", *line_words(&lines[i]) == 'F' ? "figure" : "table", number);
+        join_lines(l->t, i, end, title, sizeof(title));
+        if (*rest == ':')
+            add_name(l, *top, end, title + strcspn(title, ":"));
+        *top = SIZE_MAX;
+        i = end - 1;
+    }
+}
+
+/* Sections, figures and tables take their names in the order of the text. */
+static void add_titled(struct listing *l, const struct rfc_block *blocks, size_t count)
+{
+    size_t top = SIZE_MAX; /* the first line of the drawings that have no caption yet */
+
+    for (size_t i = 0; i < count && l->err == DI_OK; i++) {
+        if (rfc_text_is_cancelled(l->t, i))
+            l->err = DI_CANCELLED;
+        else if (blocks[i].kind == RFC_BLOCK_HEADING)
+            add_section(l, rfc_text_section_at(l->t, blocks[i].line));
+        else
+            add_captions(l, &blocks[i], &top);
+        top = blocks[i].kind == RFC_BLOCK_SHAPE ? top : SIZE_MAX;
+    }
+}
+
+/* ---- pages and references ---------------------------------------------------------------------- */
+
+static void add_pages(struct listing *l)
+{
+    const struct rfc_text *t = l->t;
+
+    for (size_t page = 0, line = 0, end = 0; page < t->page_count; page++, line = end) {
+        while (end < t->count && t->lines[end].source < t->pages[page].footer)
+            end++;
+        while (line < t->count && t->lines[line].len == 0)
+            line++;
+        end = end > line ? end : line;
+        if (line < t->count)
+            add(l, line, end, "page-%s", t->pages[page].number);
+    }
+}
+
+static void add_references(struct listing *l)
+{
+    for (size_t i = 0; i < l->t->reference_count; i++) {
+        const struct rfc_reference *r = &l->t->references[i];
+
+        if (r->label[0] != '\0')
+            add(l, r->line, r->end, "ref-%s", r->label);
+        /* xml2rfc takes the label alone. The other ids of a page begin in lower case. */
+        if (is_upper(r->label[0]))
+            add(l, r->line, r->end, "%s", r->label);
+    }
+}
+
+/* ---- paragraphs -------------------------------------------------------------------------------- */
+
+/* xml2rfc counts a whole list as one paragraph, and numbers its items below that. */
+enum list { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
+
+/* Tells of which list a block at the margin is an item. next may be NULL. */
+static enum list list_of(const struct rfc_text *t, const struct rfc_block *b,
+                         const struct rfc_block *next)
+{
+    const struct rfc_line *first = &t->lines[b->line];
+    const char *words = line_words(first);
+
+    if (b->kind != RFC_BLOCK_PARAGRAPH)
+        return LIST_NONE;
+    if (b->marker > 0 && !b->has_term)
+        return b->marker > 1 && (*words & 0x80) == 0 ? LIST_NUMBERS : LIST_BULLETS;
+
+    const bool is_explained_below = next != NULL && next->line == b->end && next->indent > MARGIN;
+    const char *gap = strstr(words, "  ");
+
+    return b->has_term || b->hanging > 0 || is_explained_below ||
+                   (b->end == b->line + 1 && gap != NULL && gap[-1] == ':')
+               ? LIST_TERMS
+               : LIST_NONE;
+}
+
+static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, size_t count)
+{
+    char section[RFC_ID_SIZE] = "", number[RFC_SECTION_SIZE];
+    enum list list = LIST_NONE;
+    unsigned paragraph = 0, item = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct rfc_block *b = &blocks[i];
+        const struct rfc_line *first = &l->t->lines[b->line];
+
+        if (b->kind == RFC_BLOCK_HEADING) {
+            const struct rfc_section *s = rfc_text_section_at(l->t, b->line);
+
+            (void)snprintf(section, sizeof(section), "%s-%s", word_of(s), s->number);
+            section[s->number[0] != '\0' ? sizeof(section) - 1 : 0] = '\0';
+            paragraph = 0;
+            list = LIST_NONE;
+            continue;
+        }
+        if (section[0] == '\0' || first->part == RFC_PART_REFERENCES ||
+            (list != LIST_NONE && b->indent > MARGIN) || read_caption(first, number) != NULL)
+            continue;
+
+        const enum list before = list;
+
+        list = b->indent > MARGIN ? LIST_NONE : list_of(l->t, b, i + 1 < count ? b + 1 : NULL);
+        if (list == LIST_NONE && first[-1].len > 0) { /* the paragraph goes on */
+            list = before;
+            continue;
+        }
+        if (list == LIST_NONE || list != before) {
+            add(l, b->line, b->end, "%s-%u", section, ++paragraph);
+            item = 0;
+        }
+        if (b->kind == RFC_BLOCK_ASIDE)
+            add(l, b->line, b->end, "%s-%u.1", section, paragraph);
+        /* A term and what it means are an item each. */
+        for (int n = list == LIST_TERMS ? 2 : 1; list != LIST_NONE && n > 0; n--)
+            add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
+        if (list != LIST_NONE)
+            add(l, b->line, b->end, "%s-%u.%u.1", section, paragraph, item);
+    }
+}
+
+/* ---- the list ---------------------------------------------------------------------------------- */
+
+static int compare_places(const void *x, const void *y)
+{
+    const struct rfc_anchor *a = x, *b = y;
+
+    if (a->line != b->line)
+        return a->line < b->line ? -1 : 1;
+    return (a->rank > b->rank) - (a->rank < b->rank);
+}
+
+static int match_any(const void *a, const void *b)
+{
+    (void)a, (void)b;
+    return 0;
+}
+
+enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
+                             struct rfc_anchors *out)
+{
+    uint8_t repeats[ANCHORS_MAX] = {0};
+    struct listing l = {
+        .t = t, .repeats = repeats, .all.at = malloc(ANCHORS_MAX * sizeof(*l.all.at))};
+
+    *out = l.all;
+    if (l.all.at == NULL)
+        return DI_NOMEM;
+    add_titled(&l, blocks, count);
+    add_pages(&l);
+    add_references(&l);
+    add_paragraphs(&l, blocks, count);
+    while (l.taken != NULL)
+        (void)tdelete("", &l.taken, match_any);
+    qsort(l.all.at, l.all.count, sizeof(*l.all.at), compare_places);
+    *out = l.all;
+    return l.err;
+}
+
+const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count)
+{
+    size_t first = 0;
+
+    for (size_t end = all->count; first < end;) {
+        const size_t middle = first + (end - first) / 2;
+
+        if (all->at[middle].line < line)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    for (*count = 0; first + *count < all->count && all->at[first + *count].line == line;)
+        ++*count;
+    return all->at + first;
+}

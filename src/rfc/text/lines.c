@@ -1,0 +1,201 @@
+/* See lines.h. */
+#include "p2pdi/rfc/text/lines.h"
+
+#include "p2pdi/common/base/text_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define TAB_STOP 8
+#define CELLS_MAX (RFC_LINE_SIZE / 4 - 1) /* a character takes up to four bytes */
+#define EMPTY_RUN_MAX 4                   /* lines; pages_fold treats all longer runs alike */
+
+struct slice lines_plain(struct slice bytes, struct buf *plain)
+{
+    struct text_decoder form = {0};
+
+    buf_init(plain, 2 * bytes.n);
+    if (bytes.n == 0)
+        return bytes;
+    if (memchr(bytes.p, '\n', bytes.n) == NULL || memchr(bytes.p, '\0', bytes.n) != NULL) {
+        (void)text_decode(&form, bytes, true, plain);
+        return (struct slice){buf_bytes(plain), plain->len};
+    }
+    size_t mark = slice_starts_with(bytes, TEXT_BOM) ? TEXT_BOM.n : 0;
+    return (struct slice){bytes.p + mark, bytes.n - mark};
+}
+
+/* ---- one line -------------------------------------------------------------------------------- */
+
+/* Takes a character at the front of s. A byte that is not UTF-8 counts as Windows-1252. */
+static size_t next_character(struct slice s, uint32_t *c)
+{
+    static const uint16_t from_0x80[32] = {
+        0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
+        0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd, 0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
+        0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
+    size_t n = text_utf8_next(s, c);
+    uint8_t byte = (uint8_t)*s.p;
+
+    if (*c != 0xfffd || slice_equal((struct slice){s.p, n}, SLICE("\xef\xbf\xbd")))
+        return n;
+    *c = byte < 0xa0 ? from_0x80[byte - 0x80] : byte;
+    return 1;
+}
+
+/*
+ * Types a line as a printer would, with tabs and backspaces; an underscore does not hide a letter.
+ * Returns how many bytes of raw fitted.
+ */
+static size_t type_line(struct slice raw, char out[RFC_LINE_SIZE])
+{
+    uint32_t cells[CELLS_MAX + TAB_STOP], c;
+    size_t at = 0, column = 0, width = 0;
+    char bytes[sizeof(cells)];
+    struct buf typed = {.data = bytes, .cap = sizeof(bytes), .max = sizeof(bytes)};
+
+    while (at < raw.n && width < CELLS_MAX) {
+        at += next_character((struct slice){raw.p + at, raw.n - at}, &c);
+        if (c == '\b')
+            column -= column > 0;
+        else if (c == '\t')
+            column += TAB_STOP - column % TAB_STOP;
+        else if (c != '\f')
+            column++;
+        while (width < column)
+            cells[width++] = ' ';
+        if (c > ' ' && (c != '_' || cells[column - 1] == ' '))
+            cells[column - 1] = c;
+    }
+    for (size_t i = 0; i < width; i++)
+        text_append_utf8(&typed, cells[i]);
+    text_clean(out, RFC_LINE_SIZE, (struct slice){bytes, typed.len});
+    return at;
+}
+
+static bool is_plain_ascii(struct slice s)
+{
+    const uint64_t ones = UINT64_MAX / 255;
+    uint64_t word, bad = 0;
+    size_t i = 0;
+
+    /* Eight bytes at a time: a top bit is set if a byte is below ' ' or above '~'. */
+    for (; i + sizeof(word) <= s.n; i += sizeof(word)) {
+        memcpy(&word, s.p + i, sizeof(word));
+        bad |= word | (word - ones * ' ') | (word + ones);
+    }
+    for (; i < s.n; i++)
+        bad |= s.p[i] < ' ' || s.p[i] > '~' ? 0x80 : 0;
+    return (bad & ones * 0x80) == 0;
+}
+
+size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
+{
+    size_t most = rest->n < RFC_LINE_SIZE ? rest->n : RFC_LINE_SIZE - 1;
+    const char *end = memchr(rest->p, '\n', most);
+    struct slice raw = {rest->p, end == NULL ? most : (size_t)(end - rest->p)};
+    size_t taken, len;
+
+    *page_ends = false;
+    if (is_plain_ascii(raw)) {
+        memcpy(out, raw.p, raw.n);
+        taken = len = raw.n;
+    } else {
+        taken = type_line(raw, out);
+        *page_ends = memchr(raw.p, '\f', taken) != NULL;
+        len = strlen(out);
+    }
+    taken += taken < rest->n && rest->p[taken] == '\n';
+    *rest = (struct slice){rest->p + taken, rest->n - taken};
+    while (len > 0 && out[len - 1] == ' ')
+        len--;
+    out[len] = '\0';
+    return len;
+}
+
+/* ---- all lines ------------------------------------------------------------------------------- */
+
+enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
+{
+    size_t more = 2 * *cap + 16 < most ? 2 * *cap + 16 : most;
+    void *old, *new;
+
+    if (more <= *cap)
+        return DI_LIMIT;
+    memcpy((void *)&old, items, sizeof(old)); /* its type is the caller's */
+    new = realloc(old, more * item_size);
+    if (new == NULL)
+        return DI_NOMEM;
+    memcpy(items, (void *)&new, sizeof(new));
+    *cap = more;
+    /* cppcheck-suppress memleak ; the caller's pointer has it */
+    return DI_OK;
+}
+
+struct reading {
+    struct rfc_text *t;
+    struct slice rest;
+    size_t cap, bytes_used, bytes_cap;
+    uint32_t source;
+    size_t empty_run;
+};
+
+static inline enum di_err add_line(struct reading *r, struct rfc_line line)
+{
+    enum di_err err = ROOM_UP_TO(LINES_MAX(r->t), r->t->lines, r->t->count, r->cap);
+
+    if (err == DI_OK) {
+        r->t->lines[r->t->count++] = line;
+        r->bytes_used += line.len + 1U;
+    }
+    return err;
+}
+
+static enum di_err read_line(struct reading *r)
+{
+    struct rfc_line line = {.source = r->source};
+    enum di_err err = DI_OK;
+    bool page_ends;
+
+    while (err == DI_OK && r->bytes_cap - r->bytes_used <= RFC_LINE_SIZE)
+        err = grow_up_to(BYTES_MAX(r->t), (void *)&r->t->bytes, &r->bytes_cap, 1);
+    if (err != DI_OK)
+        return err;
+
+    char *at = r->t->bytes + r->bytes_used;
+
+    line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
+    line.indent = (uint16_t)strspn(at, " ");
+    r->source += r->rest.p[-1] == '\n';
+    r->empty_run = line.len > 0 || page_ends ? 0 : r->empty_run + 1;
+    if (r->empty_run > EMPTY_RUN_MAX)
+        return DI_OK;
+    if (page_ends) {
+        memmove(at + 1, at, line.len + 1U);
+        *at = '\0';
+        err = add_line(r, (struct rfc_line){.source = line.source, .part = LINE_PAGE_BREAK});
+    }
+    return err == DI_OK ? add_line(r, line) : err;
+}
+
+enum di_err lines_read(struct rfc_text *t, struct slice bytes)
+{
+    struct buf plain;
+    struct reading r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
+
+    t->size_bytes = bytes.n;
+    r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */
+    t->bytes = malloc(r.bytes_cap);
+
+    enum di_err err = t->bytes != NULL && buf_status(&plain) == DI_OK ? DI_OK : DI_NOMEM;
+
+    for (size_t step = 0; err == DI_OK && r.rest.n > 0; step++)
+        err = rfc_text_is_cancelled(t, step) ? DI_CANCELLED : read_line(&r);
+    buf_fini(&plain);
+
+    const char *at = t->bytes;
+
+    for (size_t i = 0; i < t->count; at += t->lines[i++].len + 1)
+        t->lines[i].text = at;
+    return err;
+}

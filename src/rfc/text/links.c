@@ -1,0 +1,510 @@
+/*
+ * Finds the links of a text. Pure. A citation may be broken over lines, so the lines of a paragraph
+ * are read as one string: for that time a blank stands in place of the NUL between them.
+ */
+#include "p2pdi/rfc/text/anchor.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_WORDS_MAX 12 /* in "Section 3 of the IPFIX Information Model [RFC5102]" */
+#define TITLE_BYTES_MAX 100
+#define ITEM_BYTES_MAX 5
+
+/* What a citation names. */
+struct cited {
+    uint32_t rfc;
+    const struct rfc_reference *reference;
+    const char *end;
+};
+
+struct finder {
+    struct rfc_text *t;
+    const struct rfc_reference **by_label;
+    size_t cap, line, steps;
+    enum di_err err;                /* the first one sticks */
+    const char *start;              /* of the paragraph */
+    struct cited last;              /* the citation before; end is NULL if there is none */
+    const char *awaited;            /* the citation that a section has named, and */
+    char section[RFC_SECTION_SIZE]; /* that section */
+    struct rfc_anchors figures;     /* and tables, sorted by their ids */
+    const char *figure_word;        /* "figure" or "table"; NULL: the numbers are of sections */
+};
+
+static const char *skip_blanks(const char *s)
+{
+    for (;; s++) {
+        s += s[0] == '\xc2' && s[1] == '\xa0' ? 1 : 0; /* a blank that does not break */
+        if (*s != ' ' && (*s != '\xa0' || s[-1] != '\xc2'))
+            return s;
+    }
+}
+
+/* Counts a step of the work. Returns false if the work must end. */
+static bool goes_on(struct finder *f)
+{
+    if (f->err == DI_OK && rfc_text_is_cancelled(f->t, f->steps++))
+        f->err = DI_CANCELLED;
+    return f->err == DI_OK;
+}
+
+/* Adds a link. Of one that is broken over lines, the part in the last line is kept. */
+static void add(struct finder *f, const char *from, const char *to, struct rfc_link link)
+{
+    struct rfc_text *t = f->t;
+
+    while (to > t->lines[f->line].text + t->lines[f->line].len)
+        f->line++;
+
+    const struct rfc_line *l = &t->lines[f->line];
+
+    if (link.rfc == 0 && link.target_line == f->line)
+        return;
+    if (f->err == DI_OK)
+        f->err = ROOM_UP_TO(LINKS_MAX(t), t->links, t->link_count, f->cap);
+    if (f->err != DI_OK)
+        return;
+    link.line = f->line;
+    link.from = from < l->text ? l->indent : (uint16_t)(from - l->text);
+    link.to = (uint16_t)(to - l->text);
+    t->links[t->link_count++] = link;
+}
+
+/* ---- citations ------------------------------------------------------------------------------- */
+
+static int compare_labels(const void *a, const void *b)
+{
+    const struct rfc_reference *x = *(const struct rfc_reference *const *)a;
+    const struct rfc_reference *y = *(const struct rfc_reference *const *)b;
+    int order = strcasecmp(x->label, y->label);
+
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+static const struct rfc_reference *find_label(const struct finder *f, const char *s, size_t n)
+{
+    size_t low = 0, high = f->t->reference_count;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+
+        if (strncasecmp(f->by_label[middle]->label, s, n) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    if (n == 0 || low == f->t->reference_count ||
+        !slice_equal_nocase(slice_of(f->by_label[low]->label), (struct slice){s, n}))
+        return NULL;
+    return f->by_label[low];
+}
+
+/* Reads "[HTTP]" or "RFC 793", or the "[1" or ", 2" of "[1, 2]". */
+static bool read_citation(const struct finder *f, const char *s, struct cited *out)
+{
+    size_t n = 0;
+
+    *out = (struct cited){0};
+    if (*s == '[' || *s == ',') {
+        const char *label = skip_blanks(s + 1);
+
+        while (n < RFC_LABEL_SIZE && label[n] != '\0' && strchr("[],", label[n]) == NULL)
+            n++;
+        if (label[n] != ']' && label[n] != ',')
+            return false;
+        out->reference = find_label(f, label, n);
+        out->end = label + n + (label[n] == ']');
+        /* "a[1]" and "[1] IMPLICIT" are code. */
+        if (out->reference != NULL && text_is_digit(*label) &&
+            ((*s == '[' && s > f->start && is_alnum(s[-1]) && !is_upper(s[-1])) ||
+             scan_word(out->end, " IMPLICIT| EXPLICIT") > 0))
+            return false;
+        if (out->reference != NULL)
+            out->rfc = out->reference->rfc;
+        else if (n == 0 || scan_rfc(label, &out->rfc) != n)
+            return false;
+        return true;
+    }
+    n = scan_rfc(s, &out->rfc);
+    out->end = s + n;
+    if (n == 0 && strncmp(s, "RFC ", 4) == 0) {
+        s = skip_blanks(s + 3);
+        n = scan_number(s, &out->rfc);
+        out->end = s + n;
+    }
+    return n > 0;
+}
+
+static void add_citation(struct finder *f, const char *from, const struct cited *c)
+{
+    struct rfc_link link = {.rfc = c->rfc, .reference = c->reference};
+    const char *first = *from == ',' ? skip_blanks(from + 1) : from;
+
+    f->last = *c;
+    if (c->rfc != 0 && c->rfc == f->t->rfc)
+        return;
+    if (c->rfc == 0)
+        link.target_line = c->reference->line;
+    else if (from == f->awaited)
+        memcpy(link.section, f->section, sizeof(link.section));
+    add(f, first, c->end, link);
+}
+
+/* Returns what follows a separator in a list of numbers; NULL: the list ends. */
+static const char *next_in_list(const char *s)
+{
+    const char *next = skip_blanks(s + (*s == ',' || *s == '-'));
+
+    next = skip_blanks(next + scan_word(next, "and |or |to |through |& "));
+    return *s == ',' || *s == '-' || next > skip_blanks(s) ? next : NULL;
+}
+
+/* Adds each number of "RFCs 793, 879 and 1122". Returns what follows. */
+static const char *add_numbers(struct finder *f, const char *from, const char *s)
+{
+    struct cited c = {.end = s};
+
+    for (size_t n; (n = scan_number(s, &c.rfc)) > 0; from = s) {
+        c.end = s + n;
+        add_citation(f, from, &c);
+        s = next_in_list(c.end);
+        if (s == NULL)
+            break;
+    }
+    return c.end;
+}
+
+/* ---- sections -------------------------------------------------------------------------------- */
+
+/* Skips a title behind the number of a section: (Server Identity Check) or , "Framing", */
+static const char *skip_title(const char *s)
+{
+    const char *open = skip_blanks(s + (*s == ',' || *s == '.')), *close = NULL;
+
+    if (*open == '(' || *open == '"')
+        close = memchr(open + 1, *open == '(' ? ')' : '"', strnlen(open + 1, TITLE_BYTES_MAX));
+    return skip_blanks(close == NULL ? s + (s[0] == '.' && strncmp(s, ". of ", 5) == 0)
+                                     : close + 1 + (close[1] == ','));
+}
+
+/* Skips the item behind the number of a section: the rest of "4.e" or "3.2(a)". */
+static const char *skip_item(const char *s)
+{
+    while ((*s == '.' || *s == '(') && is_alnum(s[1])) {
+        size_t n = 2;
+
+        while (is_alnum(s[n]))
+            n++;
+        if (n > ITEM_BYTES_MAX)
+            break;
+        s += n + (*s == '(' && s[n] == ')');
+    }
+    return s;
+}
+
+/* Does a name begin here, as "the Trust Legal Provisions"? */
+static bool begins_name(const char *s)
+{
+    s += scan_word(s, "the ");
+
+    const char *second = skip_blanks(s + strcspn(s, " "));
+
+    return is_upper(s[0]) && is_lower(s[1]) && is_upper(second[0]) && is_lower(second[1]);
+}
+
+enum owner { OWNER_UNSAID, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
+
+/* Finds out from the words behind a section whose it is. */
+static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
+{
+    const char *words = skip_title(skip_item(s));
+    size_t n = scan_word(words, "of |in |from ");
+    bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
+
+    s = skip_blanks(n > 0 ? words + n : s);
+    if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
+        return OWNER_THIS;
+    is_of = is_of || (n > 0 && begins_name(s));
+    for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
+        s += i > 0 && *s == '(';
+        if (*s != ',' && read_citation(f, s, out)) {
+            f->awaited = s;
+            return OWNER_CITED;
+        }
+        if (!is_of || (!quoted && scan_word(s, "Section|Appendix|is |are |as ") > 0))
+            break;
+        for (; *s != '\0' && *s != ' ' && (*s != '[' || s[-1] == ' '); s++)
+            quoted ^= *s == '"';
+        if (!quoted && strchr(".;:)", s[-1]) != NULL && *skip_blanks(s) != '[')
+            break;
+        s = skip_blanks(s);
+    }
+    return is_of ? OWNER_UNKNOWN : OWNER_UNSAID;
+}
+
+/* An anchor begins with its id. */
+static int compare_anchors(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* A caption is no link to its own figure, and "Figure 3-1" is not figure 3. */
+static void add_figure(struct finder *f, const char *from, const char *to, struct rfc_link link)
+{
+    char id[RFC_ID_SIZE];
+
+    (void)snprintf(id, sizeof(id), "%s-%s", f->figure_word, link.section);
+
+    const struct rfc_anchor *a =
+        bsearch(id, f->figures.at, f->figures.count, sizeof(*a), compare_anchors);
+
+    f->awaited = NULL;
+    if (a != NULL && link.rfc == 0 && *to != '-' && (from == f->start || from[-1] != '-') &&
+        (f->line < a->line || f->line >= a->end))
+        add(f, from, to, (struct rfc_link){.kind = RFC_LINK_FIGURE, .target_line = a->line});
+}
+
+static void add_section(struct finder *f, const char *from, const char *to, struct rfc_link link)
+{
+    if (link.rfc == 0 || link.rfc == f->t->rfc) {
+        const struct rfc_section *s = rfc_text_section(f->t, link.section);
+
+        if (s == NULL)
+            return;
+        link.rfc = 0;
+        link.target_line = s->line;
+        memcpy(link.section, s->number, sizeof(link.section));
+    }
+    link.kind = RFC_LINK_SECTION;
+    add(f, from, to, link);
+}
+
+/* Returns the next number of "Sections 4, 5.1 and 6"; NULL: there is none. */
+static const char *next_section(const char *end, bool is_plural, bool is_letter)
+{
+    const char *s = next_in_list(end);
+    char number[RFC_SECTION_SIZE];
+
+    if (s == NULL || scan_section(s, number) == 0 || is_letter != is_upper(*s))
+        return NULL;
+    return is_plural || strchr(number, '.') != NULL ? s : NULL;
+}
+
+/* Adds the links of "Section 4", "Appendices A and B" or "Figure 3" at s. Returns what follows. */
+static const char *add_sections(struct finder *f, const char *s, size_t word)
+{
+    const char *first = skip_blanks(s + word), *end = NULL, *gap;
+    bool is_plural = text_lower(s[word - 1]) == 's', is_letter = is_upper(*first);
+    struct rfc_link link = {0};
+    struct cited owner = {0};
+
+    if (scan_section(first, link.section) == 0 || (first == s + word && is_alnum(first[-1])))
+        return s + word;
+    memcpy(f->section, link.section, sizeof(f->section));
+    for (const char *p = first; p != NULL; p = next_section(end, is_plural, is_letter))
+        end = p + scan_section(p, link.section);
+    /* "Section 4 and Section 5 of [HTTP]" */
+    const char *last = end;
+
+    for (int i = 0; i < 4 && (gap = next_in_list(last)) != NULL; i++) {
+        size_t n = scan_word(gap, "Section |Appendix "), digits;
+
+        if (n == 0 || (digits = scan_section(skip_blanks(gap + n), link.section)) == 0)
+            break;
+        last = skip_blanks(gap + n) + digits;
+    }
+
+    enum owner whose = read_owner(f, last, &owner);
+
+    gap = f->last.end;
+    if ((whose == OWNER_UNSAID || whose == OWNER_UNKNOWN) &&
+        gap != NULL) { /* "[HTTP], Section 4" */
+        gap = skip_blanks(gap + scan_word(gap, "],|),|,|]|'s"));
+        if (gap + scan_word(gap, "(|in ") == s) {
+            whose = OWNER_CITED;
+            owner = f->last;
+        }
+        f->last.end = NULL; /* no later section follows it directly */
+    }
+    /* The references lack the label of "[X.509], Section 4". */
+    if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
+        return end;
+    if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
+        return end;
+    link.rfc = whose == OWNER_CITED ? owner.rfc : 0;
+    link.reference = whose == OWNER_CITED ? owner.reference : NULL;
+    for (const char *p = first; p != NULL && goes_on(f);
+         s = p = next_section(end, is_plural, is_letter)) {
+        end = p + scan_section(p, link.section);
+        if (f->figure_word != NULL)
+            add_figure(f, s, end, link);
+        else
+            add_section(f, s, end, link);
+    }
+    /* "[HTTP], Section 4 and Section 5" */
+    if (whose == OWNER_CITED && last > end)
+        f->last = (struct cited){owner.rfc, owner.reference, next_in_list(end)};
+    return end;
+}
+
+/* ---- paragraphs ------------------------------------------------------------------------------ */
+
+#define BLOCK 16 /* compilers give a loop of fixed length without branches to the vector unit */
+
+static inline uint8_t has_letters(const char *s, char a, char b, char c)
+{
+    return (uint8_t)(((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) &
+                     ((char)(s[2] | 0x20) == c));
+}
+
+static inline uint8_t may_start(const char *s)
+{
+    return (uint8_t)((*s == '[') | has_letters(s, 'r', 'f', 'c') | has_letters(s, 's', 'e', 'c') |
+                     has_letters(s, 'a', 'p', 'p') | has_letters(s, 'c', 'h', 'a') |
+                     has_letters(s, 'f', 'i', 'g') | has_letters(s, 't', 'a', 'b'));
+}
+
+/* Finds the next place where a link may begin, or the end. All bytes of a text pass this loop. */
+static const char *next_start(const char *s, const char *end)
+{
+    for (; end - s > BLOCK; s += BLOCK) {
+        uint8_t any = 0;
+
+        for (size_t i = 0; i < BLOCK; i++)
+            any |= may_start(s + i);
+        if (any)
+            break;
+    }
+    while (end - s >= 2 && !may_start(s))
+        s++;
+    return end - s >= 2 ? s : end; /* no link has only one byte */
+}
+
+static void read_paragraph(struct finder *f, const char *s)
+{
+    const char *end = s + strlen(s);
+    struct cited c;
+    size_t n;
+
+    f->start = s;
+    f->last.end = NULL;
+    while ((s = next_start(s, end)) < end && goes_on(f)) {
+        if (*s != '[' && s > f->start && (is_alnum(s[-1]) || s[-1] == '/')) {
+            s++;
+        } else if (read_citation(f, s, &c)) {
+            bool in_brackets = *s == '[';
+
+            do {
+                add_citation(f, s, &c);
+                s = c.end;
+            } while (in_brackets && s[-1] != ']' && read_citation(f, s, &c));
+        } else if ((n = scan_word(s, "RFCs |RFC's ")) > 0) {
+            s = add_numbers(f, s, skip_blanks(s + n));
+        } else if (f->figures.count > 0 &&
+                   (n = scan_word(s, "Figures|Figure|Fig.|Tables|Table")) > 0) {
+            f->figure_word = text_lower(*s) == 'f' ? "figure" : "table";
+            s = add_sections(f, s, n);
+            f->figure_word = NULL;
+        } else {
+            n = scan_word(s, "Sections|Section|Sec.|Appendix|Appendices|Chapter");
+            s = n > 0 ? add_sections(f, s, n) : s + 1;
+        }
+    }
+}
+
+/* Reads a line of the head or the contents, where numbers stand alone. */
+static void read_row(struct finder *f, bool *in_list)
+{
+    const struct rfc_line *l = &f->t->lines[f->line];
+    const char *s = line_words(l);
+    struct rfc_link link = {0};
+    size_t n;
+
+    if (l->part == RFC_PART_HEAD) {
+        n = scan_word(s, "Obsoletes:|Updates:");
+        *in_list = n > 0 || (*in_list && text_is_digit(*s) && l->indent < 20);
+        s = *in_list ? add_numbers(f, skip_blanks(s + n), skip_blanks(s + n)) : s;
+    } else if ((n = scan_section(s, link.section)) > 0 && (s[n] == '.' || n > 1 || !is_upper(*s))) {
+        add_section(f, s, s + n, link);
+        s += n;
+    }
+    read_paragraph(f, s);
+}
+
+static void set_separators(struct rfc_text *t, size_t line, size_t end, char c)
+{
+    while (++line < end)
+        t->bytes[t->lines[line].text - t->bytes - 1] = c;
+}
+
+static enum di_err find_all(struct rfc_text *t, struct rfc_anchors figures)
+{
+    struct finder f = {
+        .t = t, .figures = figures, .by_label = calloc(t->reference_count + 1, sizeof(void *))};
+    bool in_list = false;
+
+    if (f.by_label == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < t->reference_count; i++)
+        f.by_label[i] = &t->references[i];
+    qsort((void *)f.by_label, t->reference_count, sizeof(void *), compare_labels);
+    for (size_t line = 0, end; line < t->count && goes_on(&f); line = end) {
+        const struct rfc_line *l = &t->lines[line];
+
+        f.line = line;
+        end = line + 1;
+        if (l->part == RFC_PART_HEAD || l->part == RFC_PART_CONTENTS) {
+            read_row(&f, &in_list);
+            continue;
+        }
+        while (l->len > 0 && end < t->count && t->lines[end].len > 0 &&
+               t->lines[end].part == l->part)
+            end++;
+        set_separators(t, line, end, ' ');
+        read_paragraph(&f, l->text);
+        set_separators(t, line, end, '\0');
+    }
+    free((void *)f.by_label);
+    return f.err;
+}
+
+enum di_err links_find(struct rfc_text *t)
+{
+    return find_all(t, (struct rfc_anchors){0});
+}
+
+enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all)
+{
+    struct rfc_anchors figures = {malloc((all->count + 1) * sizeof(*all->at)), 0};
+    enum di_err err = figures.at != NULL ? DI_OK : DI_NOMEM;
+
+    for (size_t i = 0; i < all->count && err == DI_OK; i++)
+        if (scan_word(all->at[i].id, "figure-|table-") > 0)
+            figures.at[figures.count++] = all->at[i];
+    if (figures.count > 0) {
+        qsort(figures.at, figures.count, sizeof(*figures.at), compare_anchors);
+        t->link_count = 0;
+        err = find_all(t, figures);
+    }
+    free(figures.at);
+    return err == DI_LIMIT ? DI_OK : err;
+}
+
+const struct rfc_link *rfc_text_links(const struct rfc_text *t, size_t line, size_t *count)
+{
+    size_t low = 0, high = t->link_count;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+
+        if (t->links[middle].line < line)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (*count = 0; low + *count < t->link_count && t->links[low + *count].line == line;)
+        ++*count;
+    return *count > 0 ? &t->links[low] : NULL;
+}

@@ -1,0 +1,195 @@
+/*
+ * Removes the page breaks of old RFCs. Footer, form feed and header stand in the middle of a
+ * paragraph. They go with the empty lines around them, and one empty line is put back unless the
+ * sentence goes on. Most footers and headers have the standard form. Others are known by standing
+ * on nearby pages too. Pure.
+ */
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+
+#define HEADER_LINES_MAX 4
+#define FOOTER_LINES_MAX 2
+#define PAGES_MAX 4096
+#define NEARBY 4 /* pages; left and right ones may differ */
+
+/* "Kempf   Standards Track   [Page 12]", or the same from right to left */
+static bool is_standard_footer(const struct rfc_line *l)
+{
+    const char *words = line_words(l), *at;
+
+    if (l->len == 0 || (*words != '[' && l->text[l->len - 1] != ']'))
+        return false;
+    at = strrchr(words, '[');
+    return at != NULL && scan_word(at, "[Page ") > 0 && strcspn(at, "]") < 13 &&
+           (at == words || strstr(words, "  ") != NULL || l->len >= 70);
+}
+
+/* "RFC 8609   CCNx TLV   July 2019" */
+static bool is_standard_header(const struct rfc_line *l)
+{
+    uint32_t rfc;
+
+    return scan_rfc(l->text, &rfc) > 0 &&
+           (strstr(l->text, "  ") != NULL || text_is_digit(l->text[l->len - 1]));
+}
+
+/* Is the same for lines with the same letters in any order, whatever their numbers. 0: it has neither. */
+static uint64_t letters_of(const struct rfc_line *l)
+{
+    uint64_t sum = 0;
+    unsigned numbers = 0;
+
+    for (const char *s = line_words(l); *s != '\0'; s++) {
+        uint64_t x = (uint64_t)*s * 0x9e3779b97f4a7c15U;
+
+        sum += is_upper(*s) || is_lower(*s) ? x * (x >> 32) : 0;
+        numbers += text_is_digit(*s) && !text_is_digit(s[1]);
+    }
+    /* A telephone number is no page number. */
+    return sum == 0 ? numbers : sum + (numbers > 0);
+}
+
+/* Returns the next page break in a direction, +1 or -1; count if there is none. */
+static size_t next_break(const struct rfc_text *t, size_t at, int step)
+{
+    do
+        at += (size_t)step;
+    while (at < t->count && t->lines[at].part != LINE_PAGE_BREAK);
+    return at < t->count ? at : t->count;
+}
+
+/* Returns the nth line of text from a page break on in a direction; NULL if the block is shorter. */
+static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step, int nth)
+{
+    do
+        at += (size_t)step;
+    while (at < t->count && t->lines[at].len == 0 && t->lines[at].part != LINE_PAGE_BREAK);
+    for (; at < t->count && t->lines[at].len > 0; at += (size_t)step)
+        if (nth-- == 0)
+            return &t->lines[at];
+    return NULL;
+}
+
+/*
+ * Do two nearby pages have the same line in that place? A numbered heading does not count. Below the
+ * first line of a header one page is enough: the title of a short chapter stands on no more.
+ */
+static bool repeats(const struct rfc_text *t, size_t page_break, int step, int nth)
+{
+    const struct rfc_line *line = edge_line(t, page_break, step, nth);
+    uint64_t letters = letters_of(line);
+    char number[RFC_SECTION_SIZE];
+    size_t n = scan_section(line_words(line), number);
+    int lacking = nth > 0 ? 1 : 2;
+
+    if (n > 0 && text_is_digit(*number) &&
+        (strchr(number, '.') != NULL || line_words(line)[n] == '.'))
+        return false;
+    for (int way = -1; way <= 1 && letters != 0; way += 2) {
+        size_t at = page_break;
+
+        for (int i = 0; i < NEARBY && (at = next_break(t, at, way)) < t->count; i++) {
+            const struct rfc_line *l = edge_line(t, at, step, nth);
+
+            if (l != NULL && letters_of(l) == letters && --lacking == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Until the pages are folded, this part marks a footer or header. */
+#define MARGIN RFC_PART_BOILERPLATE
+
+/* Only a few lines that stand apart from the text may be an unusual footer or header. */
+static void mark_margins(struct rfc_text *t, size_t page_break)
+{
+    struct rfc_line *l = edge_line(t, page_break, -1, 0);
+    bool is_apart = edge_line(t, page_break, -1, FOOTER_LINES_MAX) == NULL;
+
+    if (l != NULL &&
+        (is_standard_footer(l) ||
+         (is_apart && strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
+        l->part = MARGIN;
+    /* Some texts have form feeds around single words: three lines with the form feed's own. */
+    is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
+               next_break(t, page_break, 1) - page_break > 3;
+    for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {
+        if (!(i == 0 && is_standard_header(l)) && !(is_apart && repeats(t, page_break, 1, i)))
+            break;
+        l->part = MARGIN;
+    }
+}
+
+/* Does the sentence go on over the page break? */
+static bool goes_on(const struct rfc_line *before, const struct rfc_line *after)
+{
+    const char *words = line_words(after);
+    bool is_full = before->len + 1 + strcspn(words, " ") > 69 && strstr(words, "   ") == NULL;
+
+    return strchr(".:;!?", before->text[before->len - 1]) == NULL &&
+           before->indent == after->indent && is_alnum(*words) &&
+           (is_lower(*words)
+                ? after->indent > 0 || is_full
+                : after->indent > 0 && is_full && strstr(line_words(before), "   ") == NULL &&
+                      words[strspn(words, "0123456789")] != '.');
+}
+
+enum di_err pages_find(struct rfc_text *t)
+{
+    size_t cap = 0;
+
+    for (size_t i = 0; i < t->count && t->page_count < PAGES_MAX; i++) {
+        if (!is_standard_footer(&t->lines[i]))
+            continue;
+        if (ROOM_UP_TO(PAGES_MAX, t->pages, t->page_count, cap) != DI_OK)
+            return DI_NOMEM;
+
+        const char *number = strrchr(t->lines[i].text, '[') + strlen("[Page ");
+        struct rfc_page *page = &t->pages[t->page_count++];
+
+        page->footer = t->lines[i].source;
+        (void)text_clean(page->number, sizeof(page->number),
+                         slice_trim((struct slice){number, strcspn(number, "]")}));
+    }
+    return DI_OK;
+}
+
+void pages_fold(struct rfc_text *t)
+{
+    struct rfc_line *lines = t->lines;
+    size_t kept = 0, empty = 0;
+    bool after_break = false, lacks_header = false;
+    char *end = t->bytes;
+
+    for (size_t i = 0; i < t->count; i++)
+        if (lines[i].part == LINE_PAGE_BREAK)
+            mark_margins(t, i);
+    /* The lines that stay move to the front, and their bytes too. */
+    for (size_t i = 0; i < t->count; i++) {
+        struct rfc_line l = lines[i];
+        bool is_footer = is_standard_footer(&l); /* some texts have lost their form feeds */
+
+        if (l.len == 0 || (l.part == MARGIN && kept > 0) || is_footer ||
+            (lacks_header && is_standard_header(&l))) {
+            after_break |= l.len > 0 || l.part == LINE_PAGE_BREAK;
+            lacks_header = l.len > 0 ? is_footer : lacks_header;
+            empty++;
+            continue;
+        }
+        if (kept == 0 || after_break)
+            empty = kept > 0 && !goes_on(&lines[kept - 1], &l);
+        for (size_t k = 0; k < empty && k < 2; k++) {
+            lines[kept++] = (struct rfc_line){.text = end, .source = l.source - 1};
+            *end++ = '\0';
+        }
+        l.text = memmove(end, l.text, l.len + 1U);
+        l.part = RFC_PART_BODY;
+        end += l.len + 1;
+        lines[kept++] = l;
+        after_break = lacks_header = false;
+        empty = 0;
+    }
+    t->count = kept;
+}

@@ -1,0 +1,101 @@
+/* Finds typed words, or the sentence of a hit, across the ends of lines. Pure. */
+#include "p2pdi/rfc/text/phrase.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+
+#define DOTS "..."        /* stand where a context is cut */
+#define SURE_BYTES 16     /* of a context; the rest may differ, as it leaves out comments */
+#define SENTENCE_LINES 12 /* what goes on for longer is a list or code */
+
+/* Moves the end of p over blanks, line ends, and the margin of a note or an aside. */
+static void skip_gap(const struct rfc_text *t, struct rfc_phrase *p, char wanted)
+{
+    p->to += strspn(t->lines[p->last_line].text + p->to, " ");
+    while (p->to == t->lines[p->last_line].len && p->last_line + 1 < t->count)
+        p->to = strspn(t->lines[++p->last_line].text, wanted == '|' || wanted == '!' ? " " : " |!");
+}
+
+/* Returns how many bytes of the words stand at the end of p, and moves that end behind them. */
+static size_t extend(const struct rfc_text *t, struct rfc_phrase *p, struct slice words)
+{
+    size_t n = 0;
+
+    for (; n < words.n && words.p[n] != '\0'; n++, p->to++) {
+        const char here = t->lines[p->last_line].text[p->to];
+
+        if (n > 0 && words.p[n] == ' ' && (here == ' ' || here == '\0')) {
+            while (n < words.n && words.p[n] == ' ')
+                n++;
+            if (n == words.n || words.p[n] == '\0')
+                break;
+            skip_gap(t, p, words.p[n]);
+        } else if (n > 0 && here == '\0' && (words.p[n - 1] == '-' || words.p[n - 1] == '/')) {
+            skip_gap(t, p, words.p[n]);
+        }
+        if (text_lower(t->lines[p->last_line].text[p->to]) != text_lower(words.p[n]))
+            break;
+    }
+    return n;
+}
+
+bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct slice words,
+                     struct rfc_phrase *out)
+{
+    for (; words.n > 0 && from < t->lines[line].len; from++) {
+        *out = (struct rfc_phrase){line, from, line, from};
+        if (extend(t, out, words) == words.n)
+            return true;
+    }
+    return false;
+}
+
+/* Moves the end of p to that of its sentence or paragraph. "e.g. this" and "1. This" go on. */
+static void end_sentence(const struct rfc_text *t, size_t end, struct rfc_phrase *p)
+{
+    for (;;) {
+        const struct rfc_line *l = &t->lines[p->last_line];
+
+        p->to += strcspn(l->text + p->to, " ");
+
+        struct rfc_phrase next = *p;
+
+        skip_gap(t, &next, ' ');
+
+        const char letter = t->lines[next.last_line].text[next.to];
+        const bool has_stop = p->to > 2 && (p->last_line > p->line || p->to > p->from + 3) &&
+                              l->text[p->to - 1] == '.' && l->text[p->to - 3] != '.';
+
+        if (letter == '\0' || next.last_line > p->last_line + 1 || next.last_line >= end ||
+            next.last_line >= p->line + SENTENCE_LINES || (has_stop && !is_lower(letter)))
+            return;
+        *p = next;
+    }
+}
+
+bool rfc_phrase_of_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
+                       struct rfc_phrase *out)
+{
+    const size_t dots = strlen(DOTS);
+    size_t most = 0;
+
+    if (context.n > dots && memcmp(context.p, DOTS, dots) == 0)
+        context = (struct slice){context.p + dots, context.n - dots};
+    while (context.n > 0 && context.p[context.n - 1] == '.')
+        context.n--;
+    for (size_t i = first; i < end && most < context.n && !rfc_text_is_cancelled(t, i); i++) {
+        for (size_t from = 0; t->lines[i].note == RFC_NOTE_NONE && from < t->lines[i].len; from++) {
+            const size_t n = extend(t, &(struct rfc_phrase){i, from, i, from}, context);
+
+            if (n > most) {
+                most = n;
+                *out = (struct rfc_phrase){i, from, i, from};
+            }
+        }
+    }
+    if (most == 0 || (most < context.n && most < SURE_BYTES))
+        return false;
+    end_sentence(t, end, out);
+    return true;
+}

@@ -1,0 +1,184 @@
+/*
+ * Reads the lists of references. Pure. An entry looks like this:
+ *
+ *     [CDDL]  Birkholz, H., "Concise Data Definition Language", RFC 8610, June 2019.
+ */
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ENTRY_SIZE 2048
+
+/* Reads "[HTTP]", or "12." as old lists have it. Returns its length; 0: there is none. */
+static size_t scan_label(const char *s, char out[RFC_LABEL_SIZE])
+{
+    bool bracket = *s == '[';
+    size_t n = bracket ? strcspn(s + 1, "[]") : strspn(s, "0123456789");
+
+    if (n == 0 || n >= RFC_LABEL_SIZE)
+        return 0;
+    if (bracket ? s[n + 1] != ']' : n > 3 || s[n] != '.' || s[n + 1] != ' ')
+        return 0;
+    memcpy(out, s + bracket, n);
+    out[n] = '\0';
+    return n + 1 + bracket;
+}
+
+/* Returns the kind that a heading names, or `otherwise`. */
+static enum rfc_reference_kind kind_named(const char *title, enum rfc_reference_kind otherwise)
+{
+    const char *normative = strcasestr(title, "normative");
+    bool informative = strcasestr(title, "informati") != NULL;
+
+    if (strcasestr(title, "non-normative") != NULL || strcasestr(title, "non normative") != NULL)
+        return RFC_INFORMATIVE;
+    if (informative == (normative != NULL))
+        return otherwise;
+    return informative ? RFC_INFORMATIVE : RFC_NORMATIVE;
+}
+
+/* Returns the line behind an entry: an empty one, or one with a label that is not indented more. */
+static size_t entry_end(const struct rfc_text *t, size_t first)
+{
+    char label[RFC_LABEL_SIZE];
+    bool has_label = scan_label(line_words(&t->lines[first]), label) > 0;
+    size_t end = first + 1;
+
+    for (; end < t->count && t->lines[end].part == RFC_PART_REFERENCES; end++) {
+        const struct rfc_line *l = &t->lines[end];
+
+        /* An entry goes on behind an empty line if the text there is indented under the label. */
+        if (l->len == 0 &&
+            (end + 1 == t->count || l[1].len == 0 || l[1].indent <= t->lines[first].indent + 1 ||
+             !has_label || scan_label(line_words(l + 1), label) > 0))
+            break;
+        if (l->indent <= t->lines[first].indent + 1 && scan_label(line_words(l), label) > 0)
+            break;
+    }
+    return end;
+}
+
+/* Finds the next "RFC n" that is not part of a title. Returns what follows it; NULL: none. */
+static const char *next_rfc(const char *s, uint32_t *rfc)
+{
+    for (; (s = strpbrk(s, "\"R")) != NULL; s++) {
+        const char *closing = *s == '"' ? strchr(s + 1, '"') : NULL;
+        size_t n = scan_rfc(s, rfc);
+
+        if (n > 0)
+            return s + n;
+        if (closing != NULL)
+            s = closing;
+    }
+    return NULL;
+}
+
+static enum di_err add(struct rfc_text *t, size_t *cap, const struct rfc_reference *r)
+{
+    enum di_err err = ROOM_UP_TO(REFERENCES_MAX(t), t->references, t->reference_count, *cap);
+
+    if (err == DI_OK)
+        t->references[t->reference_count++] = *r;
+    return err;
+}
+
+static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_reference r)
+{
+    char text[ENTRY_SIZE];
+    uint32_t rfc;
+
+    join_lines(t, r.line, r.end, text, sizeof(text));
+
+    const char *s = text + scan_label(text, r.label);
+
+    /* An erratum is not the RFC that it names. */
+    s = strstr(s, "RFC Errata") == NULL ? next_rfc(s, &r.rfc) : NULL;
+
+    if (s == NULL && scan_rfc(r.label, &r.rfc) != strlen(r.label))
+        r.rfc = 0;
+    if (r.label[0] == '\0' && (r.rfc == 0 || strchr(text, '"') == NULL))
+        return DI_OK; /* a remark */
+
+    enum di_err err = add(t, cap, &r);
+
+    /* A standard of several parts has a title before each further number. */
+    while (err == DI_OK && s != NULL && (s = strchr(s, '"')) != NULL &&
+           (s = next_rfc(s, &rfc)) != NULL) {
+        if (rfc == r.rfc)
+            continue;
+        r.rfc = rfc;
+        err = add(t, cap, &r);
+    }
+    return err;
+}
+
+/* Beside a normative list, "References" and "Other References" are informative. */
+static void divide_the_rest(struct rfc_text *t)
+{
+    bool has_normative = false;
+
+    for (size_t i = 0; i < t->reference_count; i++)
+        has_normative |= t->references[i].kind == RFC_NORMATIVE;
+    for (size_t i = 0; i < t->reference_count; i++)
+        if (t->references[i].kind == RFC_REFERENCE_UNDIVIDED)
+            t->references[i].kind = has_normative ? RFC_INFORMATIVE : RFC_NORMATIVE;
+}
+
+enum di_err references_find(struct rfc_text *t)
+{
+    enum rfc_reference_kind kind = RFC_REFERENCE_UNDIVIDED;
+    size_t cap = 0, kind_end = 0;
+    enum di_err err = DI_OK;
+
+    for (size_t i = 0, end, step = 0; i < t->count && err == DI_OK; i = end) {
+        const struct rfc_line *l = &t->lines[i];
+
+        end = i + 1;
+        if (l->part != RFC_PART_REFERENCES || l->len == 0)
+            continue;
+        if (rfc_text_is_cancelled(t, step++))
+            return DI_CANCELLED;
+
+        const struct rfc_section *s = rfc_text_section_at(t, i);
+        /* Some lists are divided by a short line that is no section of its own. */
+        bool is_title = s->line == i || (*line_words(l) != '[' && l->len - l->indent < 32);
+        enum rfc_reference_kind named = kind_named(is_title ? l->text : "", 0);
+
+        if (i >= kind_end)
+            kind = RFC_REFERENCE_UNDIVIDED;
+        if (named != RFC_REFERENCE_UNDIVIDED) {
+            kind = named;
+            kind_end = s->end;
+            t->divides_references = true;
+        }
+        if (s->line == i) {
+            end = i + s->heading_lines;
+        } else if (named == RFC_REFERENCE_UNDIVIDED) {
+            end = entry_end(t, i);
+            err = add_entry(t, &cap, (struct rfc_reference){.kind = kind, .line = i, .end = end});
+        }
+    }
+    if (t->divides_references)
+        divide_the_rest(t);
+    return err;
+}
+
+bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[RFC_TITLE_SIZE])
+{
+    char text[ENTRY_SIZE];
+    uint32_t number = 0;
+
+    for (size_t i = 0; i < t->reference_count; i++) {
+        if (t->references[i].rfc != rfc)
+            continue;
+        join_lines(t, t->references[i].line, t->references[i].end, text, sizeof(text));
+        for (const char *from = text, *to;
+             (from = strchr(from, '"')) != NULL && (to = strchr(++from, '"')) != NULL;
+             from = to + 1)
+            if (next_rfc(to + 1, &number) == NULL || number == rfc)
+                return text_clean(out, RFC_TITLE_SIZE,
+                                  (struct slice){from, (size_t)(to - from) - (to[-1] == ',')}) > 0;
+    }
+    return false;
+}

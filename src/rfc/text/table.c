@@ -1,0 +1,175 @@
+/*
+ * Tells tables from drawings, and finds their rows and cells. Pure. A table has a head, and the same
+ * columns in every line. A packet diagram may have both, so more must speak for a table.
+ */
+#include "p2pdi/rfc/text/table.h"
+
+#include "p2pdi/rfc/text/parse.h"
+
+#include <string.h>
+
+#define COLUMNS_MAX 16
+#define FULL_WIDTH 70   /* in a narrower table no cell had to be wrapped */
+#define LIST_ROWS_MIN 3 /* a diagram has a rule between any two of its rows */
+
+static bool has_only(const struct rfc_line *l, const char *bytes)
+{
+    return line_words(l)[strspn(line_words(l), bytes)] == '\0';
+}
+
+/* Has it a "+" or a "|" wherever the top has a "+", and nowhere else? */
+static bool fits_top(const struct rfc_line *l, const struct rfc_line *top)
+{
+    const char *s = line_words(l), *rule = line_words(top), edge = has_only(l, "+-=") ? '+' : '|';
+
+    for (; *s != '\0' && *rule != '\0' && (*s == edge) == (*rule == '+'); rule++)
+        for (s++; (*s & 0xc0) == 0x80;)
+            s++;
+    return l->indent == top->indent && *s == '\0' && *rule == '\0';
+}
+
+static struct slice between_bars(const struct rfc_line *l, size_t column)
+{
+    const char *s = line_words(l) + 1;
+
+    for (; column > 0; column--)
+        s += strcspn(s, "|") + 1;
+    return (struct slice){s, strcspn(s, "|")};
+}
+
+struct slice rfc_table_cell(const struct rfc_line *l, size_t column)
+{
+    return slice_trim(between_bars(l, column));
+}
+
+bool rfc_table_wraps(const struct rfc_line *l, size_t column)
+{
+    const size_t above = rfc_table_cell(l - 1, column).n;
+    const size_t blanks = 4; /* one at each bar, and up to two between the words */
+
+    return above > 0 && above + strcspn(rfc_table_cell(l, column).p, " |") + blanks >
+                            between_bars(l - 1, column).n;
+}
+
+static bool parts_rows(const struct rfc_table *t, const struct rfc_line *l)
+{
+    return *line_words(l) != '|' || (t->rows == RFC_ROWS_SPACED && has_only(l, "| "));
+}
+
+size_t rfc_table_row(const struct rfc_table *t, const struct rfc_line *l)
+{
+    const bool is_compact = t->rows == RFC_ROWS_COMPACT && l > t->middle;
+    size_t n = 0;
+
+    while (!parts_rows(t, l + n) && (n == 0 || !is_compact || rfc_table_cell(l + n, 0).n == 0))
+        n++;
+    return n;
+}
+
+/* Do the blanks of a cell mean something? Then it has columns of its own, or is indented. */
+static bool has_layout(const struct rfc_line *l, size_t column)
+{
+    const struct slice all = between_bars(l, column), words = slice_trim(all);
+    const size_t left = (size_t)(words.p - all.p), right = all.n - words.n - left;
+
+    return words.n > 0 &&
+           (memmem(words.p, words.n, "   ", 3) != NULL ||
+            memmem(words.p, words.n, "+-", 2) != NULL || (left > 2 && right > left + 2));
+}
+
+/* Is it plain that these lines are one row, and all of it? */
+static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size_t lines)
+{
+    for (const struct rfc_line *l = first; l < first + lines; l++) {
+        size_t filled = 0, wrapped = 0, small = 0;
+
+        for (size_t c = 0; c < t->columns; c++) {
+            const struct slice cell = rfc_table_cell(l, c);
+
+            if (has_layout(l, c))
+                return false;
+            filled += cell.n > 0;
+            small += cell.n > 0 && is_lower(*cell.p);
+            wrapped += cell.n > 0 && *line_words(l - 1) == '|' && rfc_table_wraps(l, c);
+        }
+        if (l < t->middle)
+            continue;
+        /* Words side by side may be a row of their own. */
+        if (l > first && filled > 1 && !t->is_modern && (wrapped < filled || small == 0))
+            return false;
+        /* The first cell of the row before may go on here. */
+        const bool may_go_on =
+            filled < t->columns || (wrapped == filled && t->top->len >= FULL_WIDTH);
+
+        if (l == first && t->rows == RFC_ROWS_COMPACT && l > t->middle + 1 &&
+            (t->is_modern || (may_go_on && !text_is_digit(*rfc_table_cell(l, 0).p))))
+            return false;
+    }
+    return true;
+}
+
+/* Finds the rules. Do all lines up to the next empty one fit the top? */
+static bool read_grid(struct rfc_table *t, const struct rfc_line *end)
+{
+    for (const struct rfc_line *l = t->top + 1; l < end && l->len > 0; t->bottom = l++) {
+        if (!fits_top(l, t->top))
+            return false;
+        if (t->middle == NULL)
+            t->middle = *line_words(l) == '+' ? l : NULL;
+        else if (*line_words(l - 1) == '+' && l - 1 > t->middle)
+            t->rows = RFC_ROWS_RULED;
+        else if (t->rows == RFC_ROWS_COMPACT && has_only(l, "| "))
+            t->rows = RFC_ROWS_SPACED;
+    }
+    return t->middle != NULL && t->bottom > t->middle && *line_words(t->bottom) == '+';
+}
+
+bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, struct rfc_table *t)
+{
+    size_t rows = 0;
+
+    if (*line_words(top) != '+' || top->text[top->len - 1] != '+' || !has_only(top, "+-="))
+        return false;
+    *t = (struct rfc_table){.top = top};
+    for (const char *s = line_words(top) + 1; *s != '\0'; s++)
+        t->columns += *s == '+';
+    if (t->columns < 2 || t->columns > COLUMNS_MAX || !read_grid(t, end))
+        return false;
+    t->is_modern = has_only(top, "+=") && has_only(t->middle, "+=");
+    for (const struct rfc_line *l = top + 1; l < t->bottom;) {
+        const size_t lines = rfc_table_row(t, l);
+
+        if (!is_row(t, l, lines))
+            return false;
+        rows += lines > 0 && l > t->middle;
+        l += lines > 0 ? lines : 1;
+    }
+
+    const char *below = end - t->bottom > 2 ? line_words(t->bottom + 2) : "";
+
+    t->end = t->bottom + 1;
+    if (scan_word(below, "Table |Figure ") > 0)
+        for (t->end++; t->end < end && t->end->len > 0;)
+            t->end++;
+    return *below != '|' &&
+           ((t->is_modern && scan_word(below, "Fig") == 0) || scan_word(below, "Table ") > 0 ||
+            (t->rows != RFC_ROWS_RULED && rows >= LIST_ROWS_MIN));
+}
+
+bool rfc_table_has_column(const struct rfc_line *l)
+{
+    if (l[0].len == l[1].len) /* the blanks justify the lines */
+        return false;
+    for (const char *gap = line_words(l); (gap = strstr(gap, "  ")) != NULL;) {
+        const size_t at = (size_t)((gap += strspn(gap, " ")) - l->text);
+        size_t n = 0;
+
+        /* Four bytes may be a bullet with its blanks. */
+        while (n < 3 && at > l[n].indent + 4U && at < l[n].len && l[n].text[at] != ' ' &&
+               strncmp(l[n].text + at - 2, "  ", 2) == 0 && l[n].text[at - 3] != '.')
+            n++;
+        if (n == 3)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,59 @@
+/* See document.h. */
+#include "p2pdi/ui/reader/document.h"
+
+#include <stdlib.h>
+
+enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct document **out)
+{
+    struct document *d = calloc(1, sizeof(*d));
+
+    *out = NULL;
+    if (d == NULL || rfc_text_new(rfc, (struct slice){bytes, len}, &d->text) != DI_OK) {
+        free(d);
+        return DI_NOMEM;
+    }
+    d->rfc = rfc;
+    *out = d;
+    return DI_OK;
+}
+
+enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
+                                struct document **out)
+{
+    enum di_err err = buf_status(text) != DI_OK ? buf_status(text) : buf_status(styles);
+    char *bytes;
+    size_t len;
+
+    if (err == DI_OK)
+        err = document_new(rfc, buf_bytes(text), text->len, out);
+    if (err == DI_OK)
+        (*out)->styles = buf_detach(styles, &bytes, &len);
+    buf_fini(text);
+    buf_fini(styles);
+    return err;
+}
+
+enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata)
+{
+    struct rfc_head head;
+
+    d->notes = *notes;
+    if (d->notes.year == 0) {
+        rfc_text_head(d->text, &head);
+        d->notes.year = (unsigned)head.year;
+        d->notes.status = rfc_status_parse(slice_of(head.category));
+    }
+    return rfc_notes_insert(d->text, &d->notes,
+                            RFC_NOTES_SUCCESSORS | RFC_NOTES_VERIFIED |
+                                (all_errata ? RFC_NOTES_UNVERIFIED : 0));
+}
+
+void document_free(struct document *d)
+{
+    if (d == NULL)
+        return;
+    rfc_text_free(d->text);
+    rfc_notes_fini(&d->notes);
+    free(d->styles);
+    free(d);
+}

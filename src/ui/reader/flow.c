@@ -1,0 +1,395 @@
+/* See flow.h. */
+#include "p2pdi/ui/reader/flow.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/text/blocks.h"
+#include "p2pdi/ui/widget/cells.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CELLS_MIN 24  /* on a narrower screen it is easier to scroll sideways */
+#define CELLS_WIDE 80 /* has room for the lines of RFCs and errata */
+#define PAGE 72       /* the width for which RFCs are written */
+#define FILLED 64     /* a line goes on in the next one if it would be so long with the next word */
+#define MARK_LEN (sizeof(RFC_NOTE_MARK) - 1)
+
+struct writer {
+    const struct rfc_text *from;
+    struct flow *to;
+    int cells;
+    struct buf bytes; /* of the rows, each with its NUL */
+    struct buf marks; /* for these bytes, up to the last one that belongs to an erratum */
+    size_t lines_cap, spots_cap;
+    size_t start; /* of the last row in bytes */
+    int used;     /* cells of that row */
+    bool failed;
+};
+
+static size_t spot_of(size_t line, size_t byte)
+{
+    return line * RFC_LINE_SIZE + byte;
+}
+
+static void end_row(struct writer *w)
+{
+    struct rfc_text *t = &w->to->text;
+
+    if (t->count == 0 || w->failed)
+        return;
+    t->lines[t->count - 1].len = (uint16_t)(w->bytes.len - w->start);
+    buf_append_char(&w->bytes, '\0');
+}
+
+/* Begins a row with the mark of a note, if it is one and that is wanted, and with blanks. */
+static void begin_row(struct writer *w, size_t line, size_t byte, bool has_mark, int indent)
+{
+    struct rfc_text *t = &w->to->text;
+
+    end_row(w);
+    w->failed = w->failed || !ARRAY_ROOM(t->lines, t->count, w->lines_cap) ||
+                !ARRAY_ROOM(w->to->spots, t->count, w->spots_cap);
+    if (w->failed)
+        return;
+    w->to->spots[t->count] = spot_of(line, byte);
+    t->lines[t->count++] = w->from->lines[line];
+    w->start = w->bytes.len;
+    buf_printf(&w->bytes, "%s%*s", has_mark ? RFC_NOTE_MARK : "", indent, "");
+    w->used = (int)(w->bytes.len - w->start);
+}
+
+static void pad_marks(struct writer *w)
+{
+    buf_printf(&w->marks, "%*s", (int)(w->bytes.len - w->marks.len), "");
+}
+
+/* Appends bytes of a line to the last row, and moves their marks and the links that begin there. */
+static void put(struct writer *w, size_t line, size_t from, size_t to)
+{
+    struct rfc_text *t = &w->to->text;
+    size_t count = 0, at = w->bytes.len - w->start;
+    const struct rfc_link *links = rfc_text_links(w->from, line, &count);
+    const char *marks = rfc_notes_marks(w->from, line);
+
+    for (size_t i = 0; i < count && !w->failed; i++) {
+        struct rfc_link link = links[i];
+
+        if (link.from < from || link.from >= to)
+            continue;
+        link.line = t->count - 1;
+        link.to = (uint16_t)(at + (link.to < to ? link.to : to) - from);
+        link.from = (uint16_t)(at + link.from - from);
+        t->links[t->link_count++] = link;
+    }
+    if (marks != NULL && !w->failed) {
+        pad_marks(w);
+        buf_append(&w->marks, marks + from, to - from);
+    }
+    buf_append(&w->bytes, w->from->lines[line].text + from, to - from);
+}
+
+/* ---- prose ----------------------------------------------------------------------------------- */
+
+/* Returns the byte at which the words of a line begin. */
+static size_t words_at(const struct rfc_line *l)
+{
+    size_t mark = l->note != RFC_NOTE_NONE && l->len > MARK_LEN ? MARK_LEN : 0;
+
+    return mark + strspn(l->text + mark, " ");
+}
+
+/* Returns the end of a word. A link, such as "Section 5", stays in one row. */
+static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
+{
+    const char *text = t->lines[line].text;
+    size_t count = 0, to = from + strcspn(text + from, " ");
+    const struct rfc_link *links = rfc_text_links(t, line, &count);
+
+    for (size_t i = 0; i < count; i++)
+        if (links[i].from < to && links[i].to > to)
+            to = links[i].to + strcspn(text + links[i].to, " ");
+    return to;
+}
+
+/* A deep indentation would leave no room for the words. */
+static int narrowed(const struct writer *w, size_t indent)
+{
+    return indent < (size_t)w->cells / 5 ? (int)indent : w->cells / 5;
+}
+
+/* Fills rows with the words of some lines. indent: of all rows but the first. */
+static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
+{
+    const struct rfc_line *lines = w->from->lines;
+    const bool is_note = lines[first].note != RFC_NOTE_NONE;
+    const size_t mark = is_note ? MARK_LEN : 0;
+    const int room = w->cells - (int)mark - narrowed(w, indent - mark);
+    char word[RFC_LINE_SIZE];
+    int gap = 0;
+
+    begin_row(w, first, 0, is_note, narrowed(w, words_at(&lines[first]) - mark));
+    for (size_t line = first; line < end; line++) {
+        const char *text = lines[line].text;
+
+        for (size_t from = words_at(&lines[line]); from < lines[line].len;) {
+            snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->from, line, from) - from),
+                     text + from);
+            word[text_fit(word, room)] = '\0'; /* a long address takes several rows */
+
+            const size_t to = from + strlen(word), blanks = strspn(text + to, " ");
+            const bool is_first = line == first && from == words_at(&lines[first]);
+
+            /* Some characters take no cell, so the bytes have a limit, too. */
+            if (!is_first && (w->used + gap + text_cells(word) > w->cells ||
+                              w->bytes.len - w->start >= RFC_LINE_SIZE)) {
+                begin_row(w, line, from, is_note, narrowed(w, indent - mark));
+                gap = 0;
+            }
+            buf_printf(&w->bytes, "%*s", gap, "");
+            put(w, line, from, to);
+            w->used += gap + text_cells(word);
+            gap = blanks < 2 ? (int)blanks : 2;
+            from = to + blanks;
+        }
+        gap = !rfc_line_joins_next(&lines[line]);
+    }
+}
+
+/* Is it neither a part of a table or a drawing, nor code? */
+static bool is_prose(const struct rfc_line *l)
+{
+    const char *words = l->text + words_at(l);
+
+    return (l->note == RFC_NOTE_NONE || l->len > MARK_LEN) && l->len > 0 &&
+           strpbrk(words, "|={}\\") == NULL && strstr(words, "    ") == NULL &&
+           strstr(words, "---") == NULL && strstr(words, "+-") == NULL &&
+           strstr(words, ". . .") == NULL && strstr(words, "....") == NULL;
+}
+
+/* ---- shapes ---------------------------------------------------------------------------------- */
+
+static int excess_of(const struct writer *w, size_t line)
+{
+    return text_cells(w->from->lines[line].text) - w->cells;
+}
+
+/* Copies a line without some of the blanks that begin at a byte. */
+static void put_line(struct writer *w, size_t line, size_t gap_at, int excess)
+{
+    const struct rfc_line *l = &w->from->lines[line];
+    int spare = (int)strspn(l->text + gap_at, " ") - (gap_at > 0 ? 2 : 0);
+
+    spare = excess < spare ? excess : spare;
+    begin_row(w, line, 0, false, 0);
+    put(w, line, 0, gap_at);
+    put(w, line, gap_at + (size_t)(spare > 0 ? spare : 0), l->len);
+}
+
+/* The head has two columns, and a title in the middle. Both give up blanks. */
+static void put_head(struct writer *w, size_t line)
+{
+    const struct rfc_line *l = &w->from->lines[line];
+    const char *gap = strstr(l->text + l->indent, "  ");
+    const size_t gap_at = gap != NULL ? (size_t)(gap - l->text) : 0;
+    const int blanks = (int)strspn(l->text + gap_at, " "), excess = excess_of(w, line);
+    const char *right = l->text + gap_at + blanks;
+    const int spare = w->cells - text_cells(right);
+
+    if (spare < 0 || gap_at > (size_t)w->cells) {
+        put_words(w, line, line + 1, 2);
+    } else if (gap == NULL && abs(l->indent + l->len - PAGE) <= PAGE / 8 && l->indent > 0) {
+        put_line(w, line, 0, blanks - spare / 2);
+    } else if (gap == NULL || excess <= blanks - 2) {
+        put_line(w, line, gap_at, excess);
+    } else {
+        begin_row(w, line, 0, false, 0);
+        put(w, line, 0, gap_at);
+        begin_row(w, line, gap_at, false, spare);
+        put(w, line, (size_t)(right - l->text), l->len);
+    }
+}
+
+/* Returns the line behind those that were filled up to the margin, and so go on in the next one. */
+static size_t filled_end(const struct rfc_line *lines, size_t line, size_t end)
+{
+    for (const struct rfc_line *l = &lines[line]; line + 1 < end; l++, line++) {
+        const size_t next_word = strcspn(l[1].text + words_at(l + 1), " ");
+
+        if (l->len + next_word < FILLED || l->part == RFC_PART_CONTENTS || !is_prose(l + 1) ||
+            l[1].note != l->note || words_at(l + 1) != words_at(l))
+            break;
+    }
+    return line + 1;
+}
+
+/* Lines without an empty one between them are broken only if all of them are prose. */
+static void put_run(struct writer *w, size_t first, size_t end, int shift)
+{
+    const struct rfc_line *lines = w->from->lines;
+    bool are_prose = true;
+
+    for (size_t line = first; line < end; line++)
+        are_prose = are_prose && is_prose(&lines[line]);
+    for (size_t line = first, next = 0; line < end; line = next) {
+        const struct rfc_line *l = &lines[line];
+        const bool is_note = l->note != RFC_NOTE_NONE;
+
+        next = line + 1;
+        if (l->part == RFC_PART_HEAD && !is_note) {
+            put_head(w, line);
+        } else if (are_prose || (is_note && is_prose(l))) {
+            next = filled_end(lines, line, end);
+            /* The rest of a line that stands alone, as in a list, is set off from the next one. */
+            put_words(w, line, next,
+                      words_at(l) + (next == line + 1 && end - first > 1 && !is_note ? 2 : 0));
+        } else {
+            put_line(w, line, 0, shift);
+        }
+    }
+}
+
+/* A shape moves to the left as a whole, as far as that helps. */
+static void put_shape(struct writer *w, const struct rfc_block *b)
+{
+    const struct rfc_line *lines = w->from->lines;
+    int shift = 0;
+
+    for (size_t line = b->line; line < b->end; line++)
+        shift = excess_of(w, line) > shift ? excess_of(w, line) : shift;
+    for (size_t line = b->line; line < b->end; line++)
+        if (lines[line].len > 0 && lines[line].note == RFC_NOTE_NONE && lines[line].indent < shift)
+            shift = lines[line].indent;
+    for (size_t line = b->line, end = 0; line < b->end; line = end) {
+        for (end = line + 1; end < b->end && lines[line].len > 0 && lines[end].len > 0;)
+            end++;
+        put_run(w, line, end, shift);
+    }
+}
+
+/* ---- the whole ------------------------------------------------------------------------------- */
+
+static void put_block(struct writer *w, const struct rfc_block *b)
+{
+    const struct rfc_line *lines = w->from->lines, *last = &lines[b->end - 1];
+    bool has_note = false;
+
+    for (size_t line = b->line; line < b->end; line++)
+        has_note = has_note || lines[line].note != RFC_NOTE_NONE;
+    /* A heading may be underlined. */
+    if (has_note || b->kind == RFC_BLOCK_SHAPE || b->kind == RFC_BLOCK_ASIDE ||
+        (b->kind == RFC_BLOCK_HEADING && !is_prose(last)))
+        put_shape(w, b);
+    else if (b->kind == RFC_BLOCK_HEADING)
+        put_words(w, b->line, b->end, b->indent + 3U);
+    else
+        put_words(w, b->line, b->end, last->indent + (b->end - b->line == 1 ? b->marker : 0U));
+}
+
+static void finish(struct flow *f, const char *bytes)
+{
+    struct rfc_text *t = &f->text;
+
+    for (size_t i = 0; i < t->count; bytes += t->lines[i++].len + 1)
+        t->lines[i].text = bytes;
+    for (struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
+        l->target_line = flow_row_of_line(f, l->target_line);
+    for (struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
+        const size_t last = flow_row(f, spot_of(s->line + s->heading_lines, 0) - 1);
+
+        s->line = flow_row_of_line(f, s->line);
+        s->heading_lines = last + 1 - s->line;
+        s->end = flow_row(f, spot_of(s->end, 0) - 1) + 1;
+    }
+}
+
+bool flow_is_needed(int cells)
+{
+    return cells >= CELLS_MIN && cells < CELLS_WIDE;
+}
+
+enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells)
+{
+    struct writer w = {.from = original, .to = f, .cells = cells};
+    struct rfc_block *blocks = NULL;
+    size_t count = 0, len = 0;
+    char *bytes = NULL;
+
+    f->text = (struct rfc_text){.rfc = original->rfc,
+                                .sections =
+                                    calloc(original->section_count + 1, sizeof(struct rfc_section)),
+                                .section_count = original->section_count,
+                                .by_number = original->by_number,
+                                .numbered_count = original->numbered_count,
+                                .links = calloc(original->link_count + 1, sizeof(struct rfc_link))};
+    if (f->text.sections == NULL || f->text.links == NULL ||
+        rfc_blocks_find(original, &blocks, &count) != DI_OK)
+        return DI_NOMEM;
+    for (size_t i = 0; i < original->section_count; i++)
+        f->text.sections[i] = original->sections[i];
+    buf_init(&w.bytes, INT_MAX);
+    buf_init(&w.marks, INT_MAX);
+    for (size_t line = 0, i = 0; line < original->count;) {
+        if (i < count && blocks[i].line == line) {
+            put_block(&w, &blocks[i]);
+            line = blocks[i++].end;
+        } else {
+            put_line(&w, line++, 0, 0);
+        }
+    }
+    end_row(&w);
+    free(blocks);
+    w.failed = w.failed || buf_status(&w.bytes) != DI_OK;
+    if (!w.failed)
+        pad_marks(&w);
+    w.failed = w.failed || buf_status(&w.marks) != DI_OK;
+    f->text.note_marks = buf_detach(&w.marks, &bytes, &len);
+    f->text.note_bytes = buf_detach(&w.bytes, &bytes, &len);
+    if (w.failed)
+        return DI_NOMEM;
+    finish(f, bytes);
+    return DI_OK;
+}
+
+void flow_fini(struct flow *f)
+{
+    free(f->text.lines);
+    free(f->text.sections);
+    free(f->text.links);
+    free(f->text.note_bytes);
+    free(f->text.note_marks);
+    free(f->spots);
+    *f = (struct flow){0};
+}
+
+size_t flow_spot(const struct flow *f, size_t row)
+{
+    if (f->text.count == 0)
+        return spot_of(row, 0);
+    return f->spots[row < f->text.count ? row : f->text.count - 1];
+}
+
+size_t flow_row(const struct flow *f, size_t spot)
+{
+    size_t low = 0, high = f->text.count;
+
+    if (f->text.count == 0)
+        return spot / RFC_LINE_SIZE;
+    while (high - low > 1) {
+        size_t middle = (low + high) / 2;
+
+        if (f->spots[middle] <= spot)
+            low = middle;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+size_t flow_row_of_line(const struct flow *f, size_t line)
+{
+    return flow_row(f, spot_of(line, 0));
+}

@@ -1,0 +1,119 @@
+/* See key_help.h. */
+#include "p2pdi/ui/reader/key_help.h"
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/version.h"
+#include "p2pdi/ui/widget/cells.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SIGN_CELLS 10
+#define MARGIN (SIGN_CELLS + 3)
+#define WHAT_SIZE 256
+
+struct help_text {
+    struct buf text, styles; /* styles: a byte for each line */
+    const struct help_wish *wish;
+};
+
+static void add_title(struct help_text *h, const char *title)
+{
+    if (h->text.len > 0) {
+        buf_append_char(&h->text, '\n');
+        buf_append_char(&h->styles, STYLE_TEXT);
+    }
+    buf_printf(&h->text, "%s\n", title);
+    buf_append_char(&h->styles, STYLE_TITLE);
+}
+
+static void add_line(struct help_text *h, unsigned contexts, const char *sign, struct slice what)
+{
+    const int room = h->wish->cells > 2 * MARGIN ? h->wish->cells - MARGIN : WHAT_SIZE;
+    char text[WHAT_SIZE];
+
+    snprintf(text, sizeof(text), "%.*s", (int)what.n, what.p);
+    for (const char *rest = text; *rest != '\0'; sign = "") {
+        const size_t n = text_fit(rest, room);
+
+        buf_printf(&h->text, "  %s%*s %.*s\n", sign, SIGN_CELLS - text_cells(sign), "", (int)n,
+                   rest);
+        buf_append_char(&h->styles, (contexts & h->wish->context) != 0 ? STYLE_TEXT : STYLE_DIM);
+        rest += n + strspn(rest + n, " ");
+    }
+}
+
+static void add_table(struct help_text *h, const char *pane, const struct table_type *t)
+{
+    char title[64];
+
+    snprintf(title, sizeof(title), "What you see: %s", pane);
+    add_title(h, title);
+    for (const struct legend *l = t->legend; l != NULL && l->what != NULL; l++) {
+        const char *sign = l->word;
+
+        if (sign == NULL)
+            memcpy(&sign, (const char *)cells_glyphs() + l->glyph, sizeof(sign));
+        add_line(h, KEY_IN_ANY, sign, slice_of(l->what));
+    }
+    for (size_t c = 0; c < t->column_count; c++)
+        if (t->columns[c].about != NULL)
+            add_line(h, KEY_IN_ANY, t->columns[c].title, slice_of(t->columns[c].about));
+}
+
+static bool is_listed(const struct help_wish *wish, const struct key_row *key)
+{
+    return wish->has_dashboard ||
+           ((key->contexts & wish->context) != 0 && strcmp(key->section, KEYS_PEER) != 0);
+}
+
+static void add_section(struct help_text *h, const char *section)
+{
+    bool has_title = false;
+
+    for (const struct key_row *key = keys; key < keys + keys_count; key++) {
+        if (strcmp(key->section, section) != 0 || !is_listed(h->wish, key))
+            continue;
+        if (!has_title)
+            add_title(h, section);
+        has_title = true;
+        add_line(h, key->contexts, key->shown, (struct slice){key->what, strcspn(key->what, ".")});
+    }
+}
+
+static void add_keys(struct help_text *h)
+{
+    static const char *const of_reader[] = {KEYS_READER, KEYS_SEARCH, KEYS_LESS, NULL};
+    static const char *const of_library[] = {KEYS_SEARCH, KEYS_TABLE, NULL};
+    static const char *const none[] = {NULL};
+    const char *const *first = h->wish->has_dashboard ? none : of_library;
+
+    if (h->wish->context == KEY_IN_READER)
+        first = of_reader;
+    for (size_t i = 0; first[i] != NULL; i++)
+        add_section(h, first[i]);
+    for (size_t i = 0; i < keys_count; i++) {
+        bool is_new = keys_starts_section(i);
+
+        for (size_t k = 0; first[k] != NULL; k++)
+            is_new = is_new && strcmp(keys[i].section, first[k]) != 0;
+        if (is_new)
+            add_section(h, keys[i].section);
+    }
+}
+
+enum di_err help_new(const struct help_wish *wish, struct document **out)
+{
+    struct help_text h = {.wish = wish};
+    char version[8 + P2PDI_VERSION_SIZE];
+
+    buf_init(&h.text, 1 << 16);
+    buf_init(&h.styles, 1 << 12);
+    if (wish->table != NULL)
+        add_table(&h, wish->pane, wish->table);
+    add_keys(&h);
+    snprintf(version, sizeof(version), "p2pdi %s", p2pdi_version());
+    add_title(&h, version);
+
+    return document_new_styled(0, &h.text, &h.styles, out);
+}

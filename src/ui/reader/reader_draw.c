@@ -1,0 +1,263 @@
+/* Draws the reader, and finds what a click has hit. In the thread of tui_run. */
+#include "reader_impl.h"
+
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/ui/widget/hints.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WIDE 72 /* cells of a header that has room for the status in words */
+
+/* Returns the cell of the body in which a byte of a line stands. */
+static int cell_of(const struct reader *r, const char *text, size_t byte)
+{
+    char before[1024];
+
+    snprintf(before, sizeof(before), "%.*s", (int)byte, text);
+    return text_cells(before) - r->shift;
+}
+
+bool reader_click(struct reader *r, int y, int x)
+{
+    size_t row = (size_t)(y - r->body.y), line = r->at.top + row;
+
+    if (y < r->body.y || y >= r->body.y + r->body.h)
+        return false;
+    if (r->contents) {
+        if (r->contents_top + row < r->text->section_count) {
+            r->contents_at = r->contents_top + row;
+            reader_key(r, KEY_DO_FOLLOW);
+        }
+        return false;
+    }
+    if (line >= r->text->count)
+        return false;
+
+    size_t n;
+    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        int at = r->body.x + cell_of(r, r->text->lines[line].text, links[i].from);
+
+        if (x < at || x >= at + (int)(links[i].to - links[i].from))
+            continue;
+        r->at.has_link = true;
+        r->at.link_line = line;
+        r->at.link_index = i;
+        return true;
+    }
+    return false;
+}
+
+/* Draws some bytes of a line again, in another style. */
+static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
+{
+    const char *text = r->text->lines[line].text;
+    const int cell = cell_of(r, text, from), x = cell > 0 ? cell : 0;
+    char part[RFC_LINE_SIZE];
+
+    (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
+    if (reader_is_visible(r, line))
+        draw_text_from(r->body.y + (int)(line - r->at.top), r->body.x + x, r->body.w - x, style,
+                       part, x - cell, NULL);
+}
+
+static void draw_links(const struct reader *r, size_t line)
+{
+    size_t n;
+    const struct rfc_link *links = rfc_text_links(r->text, line, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        bool chosen = r->at.has_link && r->at.link_line == line && r->at.link_index == i;
+
+        draw_part(r, line, links[i].from, links[i].to, STYLE_LINK | (chosen ? STYLE_REVERSE : 0));
+    }
+}
+
+/* Sets off the words that an erratum changes. */
+static void draw_changes(const struct reader *r, size_t line, unsigned style)
+{
+    const struct rfc_line *l = &r->text->lines[line];
+    const char *marks = rfc_notes_marks(r->text, line);
+
+    style |= l->note == RFC_NOTE_EDITORIAL ? STYLE_UNDERLINE : STYLE_REVERSE;
+    for (size_t from = 0, to = 0; marks != NULL && from < l->len; from = to + 1) {
+        for (to = from; to < l->len && marks[to] == RFC_CHANGED;)
+            to++;
+        if (to > from)
+            draw_part(r, line, from, to, style);
+    }
+}
+
+static unsigned style_of(const struct reader *r, size_t line)
+{
+    static const unsigned of_note[] = {
+        [RFC_NOTE_NONE] = STYLE_TEXT,       [RFC_NOTE_VERIFIED] = STYLE_GOOD,
+        [RFC_NOTE_EDITORIAL] = STYLE_DIM,   [RFC_NOTE_UNVERIFIED] = STYLE_BUSY,
+        [RFC_NOTE_SUCCESSORS] = STYLE_BUSY, [RFC_NOTE_LIMIT] = STYLE_BUSY};
+    const struct document *d = r->document;
+    const struct rfc_section *s = rfc_text_section_at(r->text, line);
+    unsigned style =
+        d->styles != NULL ? (unsigned char)d->styles[line] : of_note[r->text->lines[line].note];
+
+    if (s != NULL && line < s->line + s->heading_lines)
+        style |= STYLE_BOLD;
+    if (r->search[0] != '\0' && r->has_found && r->found_line == line &&
+        (r->sentence.to == 0 || r->sentence.line != line))
+        style |= STYLE_BOLD | STYLE_UNDERLINE;
+    return style;
+}
+
+static void draw_phrase(const struct reader *r, const struct rfc_phrase *p, unsigned style)
+{
+    for (size_t line = p->line; line <= p->last_line && p->to > 0; line++) {
+        const struct rfc_line *l = &r->text->lines[line];
+
+        draw_part(r, line, line == p->line ? p->from : strspn(l->text, " "),
+                  line == p->last_line ? p->to : l->len,
+                  style | (style_of(r, line) & (STYLE_BOLD | STYLE_UNDERLINE)));
+    }
+}
+
+static void draw_document(const struct reader *r, struct rect body)
+{
+    const size_t top = r->at.top,
+                 end = top + r->page < r->text->count ? top + r->page : r->text->count;
+
+    for (size_t line = top; line < end; line++)
+        draw_text_from(body.y + (int)(line - top), body.x, body.w, style_of(r, line),
+                       r->text->lines[line].text, r->shift, NULL);
+    draw_phrase(r, &r->sentence, STYLE_BOLD);
+    for (size_t line = top; line < end; line++) {
+        for (struct rfc_phrase p = {.last_line = line};
+             p.last_line == line && reader_find(r, line, p.to, &p) != 0;)
+            draw_phrase(r, &p, STYLE_MATCH);
+        draw_links(r, line);
+        draw_changes(r, line, style_of(r, line));
+    }
+}
+
+static void draw_contents(struct reader *r, struct rect body)
+{
+    const struct rfc_text *t = r->text;
+    size_t page = (size_t)body.h;
+    char row[ROW_SIZE];
+
+    if (r->contents_at < r->contents_top)
+        r->contents_top = r->contents_at;
+    if (r->contents_at >= r->contents_top + page)
+        r->contents_top = r->contents_at - page + 1;
+    for (size_t i = 0; i < page && r->contents_top + i < t->section_count; i++) {
+        const struct rfc_section *s = &t->sections[r->contents_top + i];
+        bool chosen = r->contents_top + i == r->contents_at;
+        unsigned style = STYLE_TEXT | (chosen ? STYLE_REVERSE : 0);
+        int indent = 1 + 2 * s->depth;
+
+        draw_blank(body.y + (int)i, body.x, body.w, style);
+        draw_text_from(body.y + (int)i, body.x + indent, body.w - indent, style,
+                       reader_row_of(s, row), 0, r->search);
+    }
+}
+
+static void draw_header(const struct reader *r, struct rect header)
+{
+    const struct document *d = r->document;
+    unsigned style = STYLE_HEAD | STYLE_REVERSE;
+    char text[ROW_SIZE], year[16] = "";
+
+    draw_blank(header.y, header.x, header.w, style);
+    if (d->rfc == 0) {
+        draw_text(header.y, header.x, header.w, style,
+                  header.w < WIDE ? " P2P-DI: help  (q closes)"
+                                  : " P2P-DI: help        (Esc or q closes, / searches)");
+        return;
+    }
+    if (d->notes.year != 0)
+        snprintf(year, sizeof(year), "  %u", d->notes.year);
+
+    const char *status = d->notes.status == RFC_STATUS_UNKNOWN ? ""
+                         : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
+                                                               : rfc_status_text(d->notes.status);
+
+    snprintf(text, sizeof(text), " %s%s%s%s%s%s", rfc_name(d->rfc).text, year,
+             *status != '\0' ? "  " : "", status, d->is_unchecked ? "  (unchecked)" : "",
+             r->contents ? "  contents" : "");
+
+    int n = draw_text(header.y, header.x, header.w, style, text);
+    const struct rfc_section *s = reader_section(r);
+
+    if (s != NULL && !r->contents)
+        n += draw_text(header.y, header.x + n + 2, header.w - n - 9, STYLE_TEXT | STYLE_REVERSE,
+                       reader_row_of(s, text));
+    if (d->waiting)
+        return;
+    snprintf(text, sizeof(text), " %3zu%% ",
+             reader_last_top(r) > 0 ? r->at.top * 100 / reader_last_top(r) : 100);
+    if (header.w > n + 8)
+        draw_text(header.y, header.x + header.w - 6, 6, style, text);
+}
+
+/* This line stays while the text scrolls. */
+static void draw_standing(const struct document *d, struct rect line)
+{
+    const struct rfc_notes *notes = &d->notes;
+    const bool is_obsolete = notes->current.count > 0;
+    const unsigned style = (is_obsolete ? STYLE_BAD | STYLE_BOLD : STYLE_BUSY) | STYLE_REVERSE;
+    const char *words = is_obsolete ? " OBSOLETE: replaced by " : " UPDATED by ";
+    char date[48];
+    struct buf text;
+
+    snprintf(date, sizeof(date), " %sas of %s ", line.w < WIDE ? "" : "status ", d->old_index);
+    if (!is_obsolete && d->old_index[0] != '\0') {
+        line.w -= text_cells(date);
+        draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
+    }
+    if (!is_obsolete && notes->updated_by.count == 0)
+        return;
+    buf_init(&text, 4096);
+    buf_append_str(&text, words);
+    rfc_notes_list(&text, is_obsolete ? &notes->current : &notes->updated_by);
+    buf_append_char(&text, '\0');
+    draw_blank(line.y, line.x, line.w, style);
+    draw_text(line.y, line.x, line.w, style, buf_status(&text) == DI_OK ? buf_bytes(&text) : words);
+    buf_fini(&text);
+}
+
+static unsigned hints_of(const struct reader *r)
+{
+    const struct rfc_notes *notes = &r->document->notes;
+    size_t unverified = rfc_notes_unverified(notes);
+
+    if (r->contents)
+        return HINTS_CONTENTS;
+    return HINTS_READER | (unverified > 0 ? (unsigned)HINTS_UNVERIFIED : 0U) |
+           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? (unsigned)HINTS_ERRATA
+                                                                      : 0U);
+}
+
+void reader_draw(struct reader *r, struct rect all)
+{
+    const struct document *d = r->document;
+    bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
+    bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
+    bool has_notice = all.h >= 5 && (d->notes.current.count + d->notes.updated_by.count > 0 ||
+                                     d->old_index[0] != '\0');
+    int above = has_header + has_notice;
+
+    r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
+    r->page = r->body.h > 0 ? (size_t)r->body.h : 1;
+    reader_fit(r, all.w);
+    r->at.top = r->at.top < reader_last_top(r) ? r->at.top : reader_last_top(r);
+    if (has_header)
+        draw_header(r, (struct rect){all.y, all.x, 1, all.w});
+    if (has_notice)
+        draw_standing(d, (struct rect){all.y + 1, all.x, 1, all.w});
+    if (r->contents)
+        draw_contents(r, r->body);
+    else
+        draw_document(r, r->body);
+    if (has_footer)
+        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w}, hints_of(r), NULL);
+}

@@ -1,0 +1,16 @@
+/* What reader_draw.c needs of reader.c. In the thread of tui_run. */
+#ifndef P2PDI_READER_READER_IMPL_H
+#define P2PDI_READER_READER_IMPL_H
+
+#include "p2pdi/ui/reader/reader.h"
+
+#define ROW_SIZE (RFC_TITLE_SIZE + RFC_SECTION_SIZE + 16)
+
+size_t reader_last_top(const struct reader *r);
+bool reader_is_visible(const struct reader *r, size_t line);
+/* Writes the row of the contents for a section, and returns it. */
+const char *reader_row_of(const struct rfc_section *s, char out[ROW_SIZE]);
+/* Finds the next match that begins in a line. Returns its terms: all for typed words, 0 if none. */
+unsigned reader_find(const struct reader *r, size_t line, size_t from, struct rfc_phrase *out);
+
+#endif

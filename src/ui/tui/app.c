@@ -1,0 +1,160 @@
+/* See app.h. */
+#include "app.h"
+
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MESSAGE_US (4 * INT64_C(1000000))
+
+enum key_context app_context(const struct app *a)
+{
+    static const enum key_context contexts[] = {[TUI_PEER] = KEY_IN_PEER,
+                                                [TUI_RS] = KEY_IN_RS,
+                                                [TUI_DEMO] = KEY_IN_DEMO,
+                                                [TUI_LIBRARY] = KEY_IN_LIBRARY};
+
+    return a->help.document != NULL     ? KEY_IN_HELP
+           : a->reader.document != NULL ? KEY_IN_READER
+           : a->hits.is_open            ? KEY_IN_HITS
+                                        : contexts[a->cfg->kind];
+}
+
+struct reader *app_document(struct app *a)
+{
+    return a->help.document != NULL ? &a->help : a->reader.document != NULL ? &a->reader : NULL;
+}
+
+/* ---- messages -------------------------------------------------------------------------------- */
+
+void app_say(struct app *a, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(a->message, sizeof(a->message), fmt, ap);
+    va_end(ap);
+    a->message_level = SNAP_ANSWER;
+    a->message_waits = false;
+    a->message_us = MESSAGE_US;
+    a->message_drawn_us = 0;
+    a->dirty = true;
+}
+
+void app_expect(struct app *a, const char *text)
+{
+    app_say(a, "%s", text);
+    a->message_waits = true;
+}
+
+void app_show_line(struct app *a, enum snap_level level, const char *text)
+{
+    app_say(a, "%s", text);
+    a->message_level = level;
+    a->message_us = INT64_MAX;
+}
+
+void app_ask(struct app *a, const char *lines, const char *doing, const char *fmt, ...)
+{
+    char question[sizeof(a->prompt.label) - sizeof(" (y/n) ")];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(question, sizeof(question), fmt, ap);
+    va_end(ap);
+    free(a->on_yes);
+    a->on_yes = strdup(lines);
+    snprintf(a->on_yes_doing, sizeof(a->on_yes_doing), "%s", doing);
+    if (a->on_yes == NULL)
+        app_say(a, "out of memory");
+    else
+        prompt_open(&a->prompt, PROMPT_QUESTION, question);
+}
+
+static bool has_message(const struct app *a)
+{
+    return a->message[0] != '\0' &&
+           (a->message_drawn_us == 0 || a->moment.now_us - a->message_drawn_us < a->message_us);
+}
+
+/*
+ * Shows new lines of the log at the bottom while the log pane is hidden: warnings, errors and
+ * answers to commands. Others would cover the hints all the time, and the panes show what they say.
+ */
+static void tell_log(struct app *a)
+{
+    const struct rows *log = &a->moment.content->log;
+    uint64_t end = log->first + log->count, seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
+    /* Of what was logged before there was a screen, only problems are of interest. */
+    bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
+    const struct snap_line *told = NULL;
+
+    a->log_seen = end + 1;
+    if (a->dash.layout.pane[PANE_4].h > 0 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
+        return;
+    if (a->reader.document != NULL && a->reader.document->waiting)
+        return; /* that page says what is wrong */
+    for (uint64_t i = seen > log->first ? seen : log->first; i < end; i++) {
+        const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
+
+        if (line->level <= (quiet ? SNAP_WARN : SNAP_ANSWER) &&
+            (told == NULL || line->level <= told->level))
+            told = line;
+    }
+    if (told == NULL ||
+        (has_message(a) && (int)a->message_level + a->message_waits <= (int)told->level))
+        return;
+    app_expect(a, shared_text_str(told->text));
+    a->message_level = told->level;
+    if (told->level <= SNAP_WARN)
+        a->message_us = 2 * MESSAGE_US;
+}
+
+static void draw_message(struct app *a, struct rect all)
+{
+    if (a->message_drawn_us == 0)
+        a->message_drawn_us = a->moment.now_us;
+
+    unsigned style = a->message_level == SNAP_ERROR  ? STYLE_BAD
+                     : a->message_level == SNAP_WARN ? STYLE_BUSY
+                                                     : STYLE_TEXT | STYLE_BOLD;
+
+    draw_at_bottom(all.h, all.w, style, a->message);
+}
+
+/* The chosen line of a document: a section, a reference, what was found, or the first one. */
+static size_t chosen_line(const struct reader *r)
+{
+    return r->contents                                      ? r->contents_at - r->contents_top
+           : r->at.has_link && r->at.link_line >= r->at.top ? r->at.link_line - r->at.top
+           : r->has_found && r->found_line >= r->at.top     ? r->found_line - r->at.top
+                                                            : 0;
+}
+
+void app_draw(struct app *a)
+{
+    struct rect all = screen_begin();
+    struct reader *document = app_document(a);
+
+    dash_update(&a->dash, &a->moment);
+    tell_log(a);
+    if (document != NULL) {
+        reader_draw(document, all);
+        size_t line = chosen_line(document);
+        screen_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
+    } else if (a->hits.is_open)
+        hits_draw(&a->hits, all, &a->moment, &a->briefs, a->cfg->kind == TUI_PEER);
+    else if (a->cfg->kind == TUI_DEMO)
+        demo_draw(&a->demo, all, &a->dash.curves, &a->moment);
+    else
+        dash_draw(&a->dash, all, &a->moment);
+    if (a->prompt.kind != PROMPT_CLOSED)
+        prompt_draw(&a->prompt, a->hits.is_typed ? 0 : all.h - 1, all.w);
+    else if (has_message(a))
+        draw_message(a, all);
+    screen_show();
+    a->dirty = false;
+}

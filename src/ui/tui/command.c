@@ -1,0 +1,439 @@
+/* See command.h. */
+#include "command.h"
+
+#include "views.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/typed.h"
+#include "p2pdi/rfc/cite/pattern.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LINE_MAX_BYTES ((size_t)1 << 20)
+#define LINE_SHOWN 60 /* of a longer one the beginning */
+/* From here on, a download is confirmed first. */
+#define MUCH_DOCUMENTS 100
+#define MUCH_BYTES (UINT64_C(100) * 1000 * 1000)
+#define PEERS_LINES_SIZE 8192 /* for more peers than are known */
+
+/* Shows the pane that has the line's table, with its filter. false: there is none. */
+static bool show_pane(struct app *a, const struct tui_line *line)
+{
+    struct slice pattern = pattern_of_command(line->arguments);
+    char filter[sizeof(a->before)];
+
+    if (line->kind == TUI_LINE_OTHER || (a->cfg->kind == TUI_RS && line->kind != TUI_LINE_PEERS))
+        return false;
+    a->dash.focus = line->kind == TUI_LINE_PEERS   ? PANE_1
+                    : line->kind == TUI_LINE_INDEX ? PANE_2
+                                                   : PANE_3;
+    snprintf(filter, sizeof(filter), "%.*s", (int)pattern.n, pattern.p);
+    grid_set_filter(dash_table(&a->dash), filter);
+    grid_set_argument(dash_table(&a->dash), 0);
+    return true;
+}
+
+void command_send(struct app *a, const char *lines, const char *doing)
+{
+    struct slice rest = slice_of(lines);
+
+    while (rest.p != NULL) {
+        struct slice line = slice_split(rest, '\n', &rest);
+        char *copy = strndup(line.p, line.n);
+
+        if (copy != NULL)
+            a->cfg->command(a->cfg->ctx, copy);
+        free(copy);
+    }
+    app_expect(a, doing);
+}
+
+void command_run(struct app *a, const char *line)
+{
+    struct slice rest = slice_of(line);
+    char shown[LINE_SHOWN + 8];
+
+    typed_skip(&rest, TYPED_BLANKS);
+    line = rest.p;
+    if (*line == '\0')
+        return;
+    const struct tui_line typed = a->cfg->read_line(line);
+    if (typed.kind == TUI_LINE_QUIT) {
+        a->over = true;
+        return;
+    }
+    if (show_pane(a, &typed))
+        return;
+    if (a->cfg->kind != TUI_PEER) {
+        app_say(a, "here are only the commands peers [PATTERN] and quit");
+        return;
+    }
+    if (typed.prints) { /* into the log, whose end is shown: the footer has one line */
+        a->dash.focus = PANE_4;
+        grid_set_filter(dash_table(&a->dash), "");
+        grid_move_to(dash_table(&a->dash), SIZE_MAX);
+    }
+    snprintf(shown, sizeof(shown), ":%.*s%s", LINE_SHOWN, line,
+             strlen(line) > LINE_SHOWN ? " ..." : "");
+    command_send(a, line, shown);
+}
+
+const char *command_word(void *arg, const char *before, size_t i)
+{
+    static _Thread_local char number[24];
+    const struct app *a = arg;
+    const char *last = strrchr(before, ';');
+    const char *command = last == NULL ? before : last + 1;
+    bool first = command[strspn(command, " ")] == '\0';
+    const char *const *words = first ? a->cfg->commands : a->cfg->arguments;
+
+    for (; words != NULL && *words != NULL; words++, i--)
+        if (i == 0)
+            return *words;
+    if (first || a->cfg->kind != TUI_PEER)
+        return NULL;
+    for (enum pane p = PANE_1; p <= PANE_2; p++) {
+        const struct rows *rows = a->dash.table[p].rows;
+
+        if (i < rows->count) {
+            snprintf(number, sizeof(number), "%u",
+                     p == PANE_1 ? ((const struct snap_peer *)rows_at(rows, i))->peer
+                                 : ((const struct snap_rfc *)rows_at(rows, i))->rfc);
+            return number;
+        }
+        i -= rows->count;
+    }
+    return NULL;
+}
+
+/* ---- documents that a key is about ----------------------------------------------------------- */
+
+struct choice {
+    struct rfc_range *ranges; /* one for each; without memory some are left out */
+    size_t count, cap;
+    size_t here; /* so many of them are here already */
+    uint64_t bytes;
+};
+
+static void choice_add(struct choice *c, uint32_t rfc, uint64_t bytes)
+{
+    if (ARRAY_ROOM(c->ranges, c->count, c->cap))
+        c->ranges[c->count++] = (struct rfc_range){rfc, rfc};
+    c->bytes += bytes;
+}
+
+/* Returns "get 8601 8609", for free(); NULL: they are too many for a line. */
+static char *choice_line(const struct choice *c)
+{
+    struct buf line;
+
+    buf_init(&line, LINE_MAX_BYTES);
+    buf_append_str(&line, "get");
+    for (size_t i = 0; i < c->count; i++)
+        buf_printf(&line, " %u", c->ranges[i].first);
+    buf_append_char(&line, '\0');
+    char *out = buf_status(&line) == DI_OK ? strdup(buf_bytes(&line)) : NULL;
+    buf_fini(&line);
+    return out;
+}
+
+/* ---- downloading ----------------------------------------------------------------------------- */
+
+/* Marks go only when what they are for begins. */
+static void begin(struct app *a, const char *lines, const char *doing)
+{
+    for (enum pane p = PANE_1; p <= PANE_3; p++)
+        grid_marks_clear(&a->dash.table[p]);
+    command_send(a, lines, doing);
+}
+
+void command_confirmed(struct app *a)
+{
+    if (strcmp(a->on_yes, "quit") == 0)
+        a->over = true;
+    else
+        begin(a, a->on_yes, a->on_yes_doing);
+}
+
+/* Runs lines that download the choice, but asks before if it is much. Ends the choice. */
+static void get(struct app *a, struct choice *c, const char *lines)
+{
+    char size[TEXT_HUMAN_SIZE], count[24], doing[128];
+    size_t missing = c->count - c->here;
+
+    text_human_bytes(c->bytes, size);
+    if (missing < 1000)
+        snprintf(count, sizeof(count), "%zu", missing);
+    else
+        snprintf(count, sizeof(count), "%zu,%03zu", missing / 1000, missing % 1000);
+    if (missing > 0)
+        snprintf(doing, sizeof(doing), "downloading %s document%s, %s", count,
+                 missing == 1 ? "" : "s", size);
+    else
+        snprintf(doing, sizeof(doing), "%s",
+                 c->here > 0 ? "this is here already" : "looking for RFCs that are not here yet");
+    if (missing > MUCH_DOCUMENTS || c->bytes > MUCH_BYTES)
+        app_ask(a, lines, doing, "%s: download?", doing + strlen("downloading "));
+    else
+        begin(a, lines, doing);
+    free(c->ranges);
+}
+
+/* The same for single documents. */
+static void get_each(struct app *a, struct choice *c)
+{
+    char *line = choice_line(c);
+
+    if (line != NULL) {
+        get(a, c, line);
+    } else {
+        app_say(a, "these are too many for one command: filter the index");
+        free(c->ranges);
+    }
+    free(line);
+}
+
+/* Downloads the marked documents of the index or of the transfers, or the one at the cursor. */
+static void get_chosen(struct app *a, struct grid *t)
+{
+    bool is_index = a->dash.focus == PANE_2, any = false;
+    struct choice c = {0};
+    const void *row;
+
+    for (size_t at = 0; (row = grid_next_chosen(t, &at)) != NULL; any = true) {
+        const struct snap_rfc *r = row;
+        const struct snap_transfer *transfer = row;
+        bool here = is_index ? r->state == SNAP_RFC_HELD : transfer->state == SNAP_TRANSFER_DONE;
+        uint64_t bytes = is_index ? r->size_bytes : transfer->size_bytes;
+
+        if (is_index && here && t->marks.count > 0)
+            continue;
+        choice_add(&c, is_index ? r->rfc : transfer->rfc, here ? 0 : bytes);
+        c.here += here;
+    }
+    if (c.count > 0) {
+        get_each(a, &c);
+        return;
+    }
+    grid_marks_clear(t);
+    app_say(a,
+            any ? "these RFCs are here already" : "choose an RFC in pane 2, or a peer in pane 1");
+}
+
+/* Everything that the index shows and that is neither here nor on its way. */
+static void get_shown(struct app *a)
+{
+    struct grid *t = &a->dash.table[PANE_2];
+    const struct snap_rfc *r;
+    struct choice c = {0};
+
+    (void)grid_selected(t); /* the filter may have changed since the last drawing */
+    for (size_t i = 0; (r = grid_shown(t, i)) != NULL; i++)
+        if (r->state == SNAP_RFC_KNOWN)
+            choice_add(&c, r->rfc, r->size_bytes);
+    if (t->by.filter[0] == '\0' && t->by.argument == 0)
+        get(a, &c, "get all");
+    else if (c.count > 0)
+        get_each(a, &c);
+    else
+        app_say(a, "nothing that the index shows is left to download");
+}
+
+/* The chosen hit of a search of the texts, or all of them. */
+static void get_hits(struct app *a, bool all)
+{
+    const struct search_results *found = &a->hits.found.results;
+    struct choice c = {0};
+
+    for (size_t i = 0; i < found->count; i++) {
+        const struct snap_rfc *r = view_index_row(&a->moment, found->hits[i].rfc);
+
+        if ((all || i == a->hits.at) && (r == NULL || r->state != SNAP_RFC_HELD))
+            choice_add(&c, found->hits[i].rfc, r != NULL ? r->size_bytes : 0);
+    }
+    if (c.count > 0)
+        get_each(a, &c);
+    else if (found->count > 0)
+        app_say(a, all ? "these RFCs are here already" : "this is here already");
+}
+
+/* ---- peers ----------------------------------------------------------------------------------- */
+
+/* Writes a line with the command for each marked peer, or for the one at the cursor. */
+static void format_for_peers(struct app *a, const char *command, char out[PEERS_LINES_SIZE])
+{
+    const struct snap_peer *p;
+    size_t n = 0;
+
+    out[0] = '\0';
+    for (size_t at = 0; (p = grid_next_chosen(&a->dash.table[PANE_1], &at)) != NULL;)
+        if (n + 64 < PEERS_LINES_SIZE)
+            n += (size_t)snprintf(out + n, PEERS_LINES_SIZE - n, "%s%s %u", n > 0 ? "\n" : "",
+                                  command, p->peer);
+}
+
+/* May one of the chosen peers have the document? Its row names only the first of many holders. */
+static bool is_from_chosen(struct app *a, const struct snap_rfc *r)
+{
+    const struct snap_peer *p;
+    bool has = false;
+
+    for (size_t at = 0; !has && (p = grid_next_chosen(&a->dash.table[PANE_1], &at)) != NULL;)
+        has = r->holders > SNAP_HOLDERS_MAX || view_index.wanted(r, p->peer);
+    return has;
+}
+
+/* Everything that the chosen peers have and that is neither here nor on its way. */
+static void get_from_peers(struct app *a)
+{
+    const struct rows *rfcs = a->dash.table[PANE_2].rows;
+    const struct snap_peer *p;
+    char lines[PEERS_LINES_SIZE];
+    struct choice c = {0};
+    bool known = true;
+
+    format_for_peers(a, "get missing from", lines);
+    for (size_t at = 0; (p = grid_next_chosen(&a->dash.table[PANE_1], &at)) != NULL;)
+        known = known && (p->asked || p->documents > 0);
+    for (size_t i = 0; i < rfcs->count && known; i++) {
+        const struct snap_rfc *r = rows_at(rfcs, i);
+
+        if (r->state == SNAP_RFC_KNOWN && is_from_chosen(a, r))
+            choice_add(&c, r->rfc, r->size_bytes);
+    }
+    if (lines[0] == '\0')
+        app_say(a, "no peer is known yet");
+    else if (known)
+        get(a, &c, lines);
+    else
+        app_ask(a, lines, "downloading", "what is there is not known yet: download everything?");
+}
+
+/* ---- cancelling ------------------------------------------------------------------------------ */
+
+static void cancel(struct app *a, bool all)
+{
+    static const struct rfc_range everything = {1, UINT32_MAX};
+    bool is_index = all || a->dash.focus == PANE_2;
+    struct grid *t = &a->dash.table[is_index ? PANE_2 : PANE_3];
+    struct choice chosen = {0}, under_way = {0};
+    size_t at = 0;
+
+    if (!is_index && a->dash.focus != PANE_3) {
+        app_say(a, "choose a download in pane 3");
+        return;
+    }
+    for (;;) {
+        const void *row = !all                  ? grid_next_chosen(t, &at)
+                          : at < t->rows->count ? rows_at(t->rows, at++)
+                                                : NULL;
+        const struct snap_rfc *r = row;
+        const struct snap_transfer *transfer = row;
+
+        if (row == NULL)
+            break;
+        if (is_index && r->state == SNAP_RFC_WANTED)
+            choice_add(&under_way, r->rfc, 0);
+        if (is_index && r->state != SNAP_RFC_HELD)
+            choice_add(&chosen, r->rfc, 0);
+        if (!is_index && transfer->state < SNAP_TRANSFER_FAILED)
+            choice_add(&chosen, transfer->rfc, 0);
+    }
+    size_t count =
+        a->cfg->cancel(a->cfg->ctx, all ? &everything : chosen.ranges, all ? 1 : chosen.count);
+
+    if (!all)
+        grid_marks_clear(t);
+    if (count > 0)
+        a->undo = choice_line(under_way.count > 0 ? &under_way : &chosen);
+    free(chosen.ranges);
+    free(under_way.ranges);
+    if (count > 0)
+        app_say(a, "%zu download%s cancelled%s", count, count == 1 ? "" : "s",
+                a->undo != NULL ? " (d: undo)" : "");
+    else
+        app_say(a, "nothing to cancel%s",
+                all ? ": no download is under way" : " here: it is not under way");
+}
+
+/* ---- keys ------------------------------------------------------------------------------------ */
+
+static void key_get(struct app *a)
+{
+    if (a->undo != NULL) {
+        command_send(a, a->undo, "what was cancelled is downloaded after all");
+        free(a->undo);
+        a->undo = NULL;
+    } else if (a->dash.focus == PANE_4)
+        app_say(a, "choose an RFC in pane 2, or a peer in pane 1");
+    else if (a->dash.focus == PANE_1)
+        get_from_peers(a);
+    else
+        get_chosen(a, dash_table(&a->dash));
+}
+
+static void key_rfcquery(struct app *a)
+{
+    char lines[PEERS_LINES_SIZE] = "rfcquery all";
+    struct grid *peers = &a->dash.table[PANE_1];
+
+    if (peers->marks.count > 0)
+        format_for_peers(a, "rfcquery", lines);
+    grid_marks_clear(peers);
+    command_send(a, lines, "asking for indexes");
+}
+
+bool command_key(struct app *a, enum key_action action)
+{
+    const struct snap_peer_status *s = &a->moment.content->peer;
+
+    if (action < KEY_DO_REGISTER || action > KEY_DO_SYNC)
+        return false;
+    if (s->from_outside) {
+        app_say(a, "this peer can only be looked at from here; p2pdi get downloads to here");
+        return true;
+    }
+    if (a->hits.is_open) {
+        get_hits(a, action == KEY_DO_GET_ALL);
+        return true;
+    }
+    switch (action) {
+    case KEY_DO_REGISTER:
+        command_send(a, "register", "registering");
+        break;
+    case KEY_DO_LEAVE:
+        if (s->active + s->queued > 0)
+            app_ask(a, "leave", "leaving the RS", "leave the RS during downloads?");
+        else
+            command_send(a, "leave", "leaving the RS");
+        break;
+    case KEY_DO_PQUERY:
+        command_send(a, "pquery", "asking the RS for the peers");
+        break;
+    case KEY_DO_KEEPALIVE:
+        command_send(a, "keepalive", "sending a keep-alive");
+        break;
+    case KEY_DO_SYNC:
+        if (s->syncing)
+            command_send(a, "sync off", "ending the sync");
+        else
+            command_send(a, "sync", "downloading whatever appears");
+        break;
+    case KEY_DO_RFCQUERY:
+        key_rfcquery(a);
+        break;
+    case KEY_DO_GET:
+        key_get(a);
+        break;
+    case KEY_DO_GET_ALL:
+        get_shown(a);
+        break;
+    default:
+        cancel(a, action == KEY_DO_CANCEL_ALL);
+        break;
+    }
+    return true;
+}

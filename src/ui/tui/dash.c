@@ -1,0 +1,314 @@
+/* See dash.h. */
+#include "dash.h"
+
+#include "captions.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/ui/widget/hints.h"
+#include "p2pdi/ui/widget/terminal.h"
+#include "totals.h"
+#include "views.h"
+
+#include <stdio.h>
+
+/* Downloads get room when they have taken so long. */
+#define WORK_IS_LONG_US (300 * CLOCK_US_PER_MS)
+
+/* What is in each pane: a table, if it has a type. */
+static const struct {
+    const char *name;
+    const struct table_type *type;
+    size_t rows; /* where the snapshot has them */
+    enum hints_place hints;
+} panes[][PANE_FOCUS_MAX] = {
+#define ROWS(member) offsetof(struct snap_content, member)
+    [TUI_PEER] = {{"peers", &view_peers, ROWS(peers), HINTS_PEERS},
+                  {"RFC index", &view_index, ROWS(rfcs), HINTS_INDEX},
+                  {"transfers", &view_transfers, ROWS(transfers), HINTS_TRANSFERS},
+                  {"log", &view_log, ROWS(log), HINTS_LOG}},
+    [TUI_RS] = {{"peers", &view_records, ROWS(records), HINTS_RECORDS},
+                {"rates", NULL, 0, HINTS_RATES},
+                {"last requests", &view_requests, ROWS(requests), HINTS_REQUESTS},
+                {"log", &view_log, ROWS(log), HINTS_RS_LOG}},
+    [TUI_DEMO] = {{"", NULL, 0, HINTS_DEMO}},
+    /* Its log has no pane. New lines appear at the bottom. */
+    [TUI_LIBRARY] = {[PANE_2] = {"the library", &view_library, ROWS(rfcs), HINTS_LIBRARY},
+                     [PANE_4] = {"log", &view_log, ROWS(log), HINTS_LOG}},
+#undef ROWS
+};
+
+struct grid *dash_table_of(struct dash *d, enum pane p)
+{
+    return p < PANE_FOCUS_MAX && panes[d->kind][p].type != NULL ? &d->table[p] : NULL;
+}
+
+struct grid *dash_table_for(struct dash *d, const struct table_type *type)
+{
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        if (panes[d->kind][p].type == type)
+            return &d->table[p];
+    return NULL;
+}
+
+const char *dash_pane_name(const struct dash *d, enum pane p)
+{
+    return panes[d->kind][p].name;
+}
+
+struct grid *dash_table(struct dash *d)
+{
+    return dash_table_of(d, d->focus);
+}
+
+void dash_init(struct dash *d, const struct tui_config *cfg)
+{
+    const enum tui_kind kind = cfg->kind;
+
+    *d = (struct dash){.kind = kind,
+                       .cfg = cfg,
+                       .focus = kind == TUI_PEER || kind == TUI_LIBRARY ? PANE_2 : PANE_1};
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        if (dash_table_of(d, p) != NULL)
+            grid_init(&d->table[p], panes[kind][p].type);
+    if (kind == TUI_LIBRARY && cfg->read_rfc == 0) /* the newest first, but not in a series */
+        grid_sort_reverse(&d->table[PANE_2]);
+}
+
+void dash_fini(struct dash *d)
+{
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        grid_fini(&d->table[p]);
+    curves_fini(&d->curves);
+}
+
+static bool is_outside(const struct moment *m)
+{
+    return m->content->peer.from_outside || m->content->rs.from_outside;
+}
+
+void dash_update(struct dash *d, const struct moment *m)
+{
+    if (is_outside(m))
+        d->table[PANE_1].type = d->kind == TUI_RS ? &view_records_outside : &view_peers_outside;
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        if (dash_table_of(d, p) != NULL)
+            grid_update(&d->table[p],
+                        (const void *)((const char *)m->content + panes[d->kind][p].rows),
+                        m->now_us);
+    if (d->kind != TUI_RS)
+        curves_update(&d->curves, m->content, m->now_us);
+}
+
+void dash_focus_sideways(struct dash *d, int by)
+{
+    const struct rect *here = &d->layout.pane[d->focus];
+
+    if (d->layout.alone) { /* the panes are one behind the other */
+        if (by < 0 ? d->focus > PANE_1 : d->focus + 1 < PANE_FOCUS_MAX)
+            d->focus = (enum pane)((int)d->focus + by);
+        return;
+    }
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++) {
+        const struct rect *r = &d->layout.pane[p];
+        bool beside = by < 0 ? r->x + r->w <= here->x : r->x >= here->x + here->w;
+
+        if (r->h > 0 && p != d->focus && beside && r->y <= here->y && r->y + r->h > here->y) {
+            d->focus = p;
+            return;
+        }
+    }
+}
+
+enum pane dash_pane_at(const struct dash *d, int y, int x)
+{
+    for (enum pane p = PANE_1; p < PANES; p++) {
+        const struct rect *r = &d->layout.pane[p];
+
+        if (y >= r->y && y < r->y + r->h && x >= r->x && x < r->x + r->w)
+            return p;
+    }
+    return PANES;
+}
+
+/* The record of the peer whose requests are shown; NULL: all are shown, or its record is gone. */
+static const struct snap_record *chosen_record(const struct dash *d, const struct rows *records)
+{
+    const struct grid *t = &d->table[PANE_1];
+    uint64_t peer = d->table[PANE_3].by.argument;
+    const struct snap_record *r = grid_shown(t, t->cursor); /* nearly always the one */
+
+    if (peer == 0 || (r != NULL && r->peer == peer))
+        return peer == 0 ? NULL : r;
+    for (size_t i = 0; i < records->count; i++) {
+        r = rows_at(records, i);
+        if (r->peer == peer)
+            return r;
+    }
+    return NULL;
+}
+
+static void draw_table(struct dash *d, enum pane p, struct rect inside, const struct moment *m)
+{
+    struct rect r = d->layout.pane[p];
+    const struct snap_record *chosen =
+        d->kind == TUI_RS && p == PANE_3 ? chosen_record(d, &m->content->records) : NULL;
+    char position[48];
+
+    if (chosen != NULL) {
+        struct rect text = {inside.y, inside.x + 1, inside.h, inside.w - 2};
+        int used = view_draw_record(text, chosen, m);
+
+        inside.y += used;
+        inside.h -= used;
+        if (m->content->rs.from_outside) /* it tells nobody about requests */
+            return;
+    }
+    if (d->kind == TUI_PEER && p == PANE_3)
+        inside = whole_draw(inside, m);
+    grid_draw(&d->table[p], inside, p == d->focus, m);
+    grid_position_text(&d->table[p], position);
+
+    int w = text_cells(position);
+
+    if (d->layout.framed && w > 0 && w + 4 <= r.w)
+        draw_text(r.y + r.h - 1, r.x + r.w - 2 - w, w, STYLE_DIM, position);
+}
+
+/* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
+static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
+{
+    if (d->kind == TUI_LIBRARY)
+        return p == PANE_2;
+    if (!is_outside(m))
+        return true;
+    if (p == PANE_4)
+        return m->content->log.count > 0;
+    if (d->kind == TUI_PEER)
+        return p == PANE_2 || (p == PANE_1 && m->content->peers.count > 0);
+    return p == PANE_1 || (p == PANE_3 && d->table[PANE_3].by.argument != 0 && d->focus == PANE_3);
+}
+
+/* The first pane that there is, from p on in that direction. */
+static enum pane find_pane(const struct dash *d, int p, int by, const struct moment *m)
+{
+    while (!has_pane(d, (enum pane)(p % PANE_FOCUS_MAX), m))
+        p += PANE_FOCUS_MAX + by;
+    return (enum pane)(p % PANE_FOCUS_MAX);
+}
+
+void dash_settle_focus(struct dash *d, const struct moment *m)
+{
+    bool backward = (d->focus + 1) % PANE_FOCUS_MAX == d->focus_settled;
+
+    d->focus_settled = d->focus = find_pane(d, (int)d->focus, backward ? -1 : 1, m);
+}
+
+/* Names the panes that are hidden, at the right end of the edge above the one in focus. */
+static void draw_others(const struct dash *d, struct rect r, int taken, const struct moment *m)
+{
+    char text[120] = "";
+    int n = 0;
+
+    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        if (d->layout.pane[p].h <= 0 && has_pane(d, p, m))
+            n += snprintf(text + n, sizeof(text) - (size_t)n, "%s[%d]%s", n > 0 ? " " : "", p + 1,
+                          panes[d->kind][p].name);
+    if (n > 0 && taken + n + 10 <= r.w) { /* with a blank on either side */
+        draw_blank(r.y, r.x + r.w - n - 4, n + 2, STYLE_DIM);
+        draw_text(r.y, r.x + r.w - n - 3, n, STYLE_DIM, text);
+    }
+}
+
+static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
+{
+    struct rect r = d->layout.pane[p], inside = r;
+    char title[TITLE_SIZE];
+
+    if (r.h <= 0)
+        return;
+    if (d->layout.framed) {
+        title_format(d->kind, p, dash_table_of(d, p), m, r.w - 4, title);
+        draw_frame(r, title, p == d->focus);
+        if (d->layout.alone && p == d->focus)
+            draw_others(d, r, text_cells(title), m);
+        inside = (struct rect){r.y + 1, r.x + 1, r.h - 2, r.w - 2};
+    }
+    if (p == d->focus)
+        screen_cursor(r.y, r.x); /* a table puts it on its selected row */
+    if (dash_table_of(d, p) != NULL)
+        draw_table(d, p, inside, m);
+    else if (d->kind == TUI_PEER)
+        curves_draw_peer(inside, &d->curves, m);
+    else
+        curves_draw_rs(inside, m);
+}
+
+/*
+ * Do downloads need room? They keep it after their end, until the next key. A single quick one gets
+ * none: the panes would only jump to and fro, and the answer at the bottom has its time.
+ */
+static bool is_working(const struct dash *d, const struct moment *m)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    bool is_much = curves_total_us(m) >= WORK_IS_LONG_US || s->run_total > 1;
+
+    if (s->active + s->queued > 0)
+        return m->now_us - s->run_start_us >= WORK_IS_LONG_US;
+    return is_much && s->run_start_us != 0 && (s->run_end_us == 0 || s->run_end_us > d->key_us);
+}
+
+static unsigned hints_of(const struct dash *d)
+{
+    const bool finds = d->kind == TUI_LIBRARY && d->cfg->find != NULL;
+
+    return panes[d->kind][d->focus].hints | (finds ? (unsigned)HINTS_FIND : 0U);
+}
+
+/* Takes the first row of the list. */
+static void draw_search_line(struct rect *list)
+{
+    const int n = draw_text(list->y, list->x, list->w, STYLE_BOLD, "find in the texts: ");
+
+    draw_field(list->y++, list->x + n, list->w - n, STYLE_DIM | STYLE_UNDERLINE,
+               "press f, and type words or a question", false, NULL);
+    list->h--;
+}
+
+void dash_draw(struct dash *d, struct rect all, const struct moment *m)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    bool outside = is_outside(m);
+
+    dash_settle_focus(d, m);
+
+    struct layout_needs needs = {.focus = d->focus,
+                                 .alone = d->alone,
+                                 .working = d->kind == TUI_PEER && is_working(d, m),
+                                 .ended = s->run_end_us != 0 && s->active + s->queued == 0,
+                                 .peers = m->content->peers.count,
+                                 .has_log = has_pane(d, PANE_4, m)};
+    enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
+
+    if (outside || d->kind == TUI_LIBRARY)
+        layout_outside(&d->layout, all.h, all.w, &needs, d->kind != TUI_RS);
+    else if (d->kind == TUI_PEER)
+        layout_peer(&d->layout, all.h, all.w, &needs);
+    else
+        layout_rs(&d->layout, all.h, all.w, &needs);
+    if ((hints_of(d) & HINTS_FIND) != 0 && d->layout.framed)
+        draw_search_line(&d->layout.pane[PANE_2]);
+    for (enum pane p = PANE_1; p < PANES; p++)
+        draw_pane(d, p, m);
+    if (d->layout.summary.h > 0)
+        whole_draw_line(d->layout.summary, &m->content->peer);
+    if (d->layout.header.h > 0 && d->kind == TUI_PEER)
+        header_draw_peer(d->layout.header, m);
+    else if (d->layout.header.h > 0 && d->kind == TUI_LIBRARY)
+        header_draw_library(d->layout.header, d->cfg->title);
+    else if (d->layout.header.h > 0)
+        header_draw_rs(d->layout.header, m);
+    if (d->layout.footer.h > 0)
+        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : hints_of(d),
+                   next == d->focus  ? ""
+                   : d->layout.alone ? panes[d->kind][next].name
+                                     : NULL);
+}

@@ -1,0 +1,43 @@
+/* A dashboard: its panes, the one in focus, and how they are drawn. In the thread of tui_run. */
+#ifndef P2PDI_TUI_DASH_H
+#define P2PDI_TUI_DASH_H
+
+#include "curves.h"
+#include "layout.h"
+#include "p2pdi/ui/tui/tui.h"
+#include "p2pdi/ui/widget/grid.h"
+
+struct dash {
+    enum tui_kind kind;
+    const struct tui_config *cfg;
+    struct grid table[PANE_FOCUS_MAX]; /* by pane; some panes have none */
+    struct layout layout;
+    enum pane focus;
+    enum pane focus_settled; /* where dash_settle_focus left it */
+    bool alone;              /* only the pane in focus is shown */
+    int64_t key_us;          /* when the user pressed the last key, or the screen was opened */
+    struct curves curves;    /* of a peer or the demo */
+};
+
+/* For the demo, which has a screen of its own, there are only the curves. */
+void dash_init(struct dash *d, const struct tui_config *cfg);
+void dash_fini(struct dash *d);
+/* Shows this snapshot, which lives until the next call. */
+void dash_update(struct dash *d, const struct moment *m);
+/* The table of a pane; NULL: it has none. */
+struct grid *dash_table_of(struct dash *d, enum pane p);
+/* The table with the rows of that type, also if it is seen from outside; NULL: there is none. */
+struct grid *dash_table_for(struct dash *d, const struct table_type *type);
+/* The name of a pane: "transfers". */
+const char *dash_pane_name(const struct dash *d, enum pane p);
+/* The table in focus. */
+struct grid *dash_table(struct dash *d);
+/* Moves the focus to the pane on the left (by < 0) or right, if there is one. */
+void dash_focus_sideways(struct dash *d, int by);
+/* Moves the focus on if it is in a pane that is left out, as some are from outside. */
+void dash_settle_focus(struct dash *d, const struct moment *m);
+void dash_draw(struct dash *d, struct rect all, const struct moment *m);
+/* The pane at a cell of the screen; PANES: there is none. */
+enum pane dash_pane_at(const struct dash *d, int y, int x);
+
+#endif

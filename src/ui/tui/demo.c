@@ -1,0 +1,384 @@
+/* See demo.h. */
+#include "demo.h"
+
+#include "p2pdi/ui/widget/grid.h"
+#include "p2pdi/ui/widget/hints.h"
+#include "p2pdi/ui/widget/parts.h"
+
+#include <stdio.h>
+
+#define PLOT_ROWS 7  /* of the plot, where not all peers have room beside it */
+#define PLOT_LEAST 5 /* with fewer rows it shows nothing */
+/* The cells of the header after the task: "checking every file", the time, "q quit". */
+#define HEADER_REST (2 + 19 + 2 + 8 + 2 + 6)
+
+void demo_key(struct demo *d, enum key_action action)
+{
+    size_t top = (size_t)d->top;
+
+    /* Drawing corrects a place behind the end. */
+    (void)keys_move(action, (size_t)d->page, 10000, &top);
+    d->top = (int)top;
+}
+
+/* Cuts h rows off the top of r and returns them. */
+static struct rect cut_top(struct rect *r, int h)
+{
+    struct rect top = {r->y, r->x, h < r->h ? h : r->h, r->w};
+
+    r->y += top.h;
+    r->h -= top.h;
+    return top;
+}
+
+static bool has_frame(struct rect r)
+{
+    return r.h >= 3 && r.w >= 24;
+}
+
+/* Draws a frame if there is room, and returns what is inside. */
+static struct rect frame(struct rect r, const char *title)
+{
+    if (!has_frame(r))
+        return r;
+    draw_frame(r, title, false);
+    return (struct rect){r.y + 1, r.x + 2, r.h - 2, r.w - 4};
+}
+
+/*
+ * Corrects the first visible line and writes into the lower edge of the frame which lines are
+ * visible. Returns whether there are others.
+ */
+static bool settle(struct rect r, int *top, int visible, int lines)
+{
+    int last = lines > visible ? lines - visible : 0;
+    char place[48];
+
+    *top = *top > last ? last : *top < 0 ? 0 : *top;
+    if (last == 0 || !has_frame(r))
+        return last > 0;
+    snprintf(place, sizeof(place), " %d-%d/%d ", *top + 1, *top + visible, lines);
+    if (text_cells(place) + 4 <= r.w)
+        draw_text(r.y + r.h - 1, r.x + r.w - 2 - text_cells(place), text_cells(place), STYLE_DIM,
+                  place);
+    return true;
+}
+
+/* How long the run has taken so far, or took. */
+static int64_t elapsed_us(const struct moment *m)
+{
+    const struct snap_demo *d = &m->content->demo;
+    int64_t last = 0;
+
+    if (d->start_us == 0)
+        return 0;
+    if (d->running)
+        return m->now_us - d->start_us;
+    for (size_t i = 0; i < d->peers; i++)
+        last = d->peer[i].end_us > last ? d->peer[i].end_us : last;
+    return last;
+}
+
+static void draw_header(struct rect r, const struct moment *m)
+{
+    const struct snap_demo *d = &m->content->demo;
+    const char *task = experiment_task_title(d->task);
+    char run[48], duration[TEXT_HUMAN_SIZE] = "";
+    struct parts p = {0};
+
+    if (r.h < 1)
+        return;
+    parts_add(&p, 50, STYLE_TITLE, d->is_experiment ? "P2P-DI experiment" : "P2P-DI demo");
+    if (d->text != NULL) {
+        parts_add(&p, 60, STYLE_HEAD, "who was faster");
+    } else {
+        int n = snprintf(run, sizeof(run), "%zu of %zu", d->run, d->runs);
+        bool has_room = n + 2 + text_cells(task) + HEADER_REST <= r.w;
+
+        if (d->runs > 0)
+            parts_add(&p, 60, STYLE_HEAD, "%s%s%s", run, has_room ? ": " : "",
+                      has_room ? task : "");
+        if (d->start_us != 0)
+            text_human_duration_us(elapsed_us(m), duration);
+        parts_add(&p, 80, STYLE_BUSY, "%s", d->doing);
+        parts_add(&p, 70, STYLE_HEAD, "%s", duration);
+    }
+    parts_add(&p, PART_RIGHT + 90, STYLE_DIM, "q quit");
+    parts_draw(&p, r, 2);
+}
+
+/* ---- the table: the RS, then the peers ------------------------------------------------------- */
+
+struct row {
+    const struct snap_demo *demo;
+    size_t number;              /* of the peer */
+    bool is_rs;                 /* then peer is zeroed */
+    struct snap_demo_peer peer; /* as in the snapshot */
+};
+
+static bool is_done(const struct row *r)
+{
+    return r->peer.downloads && r->peer.done >= r->demo->files;
+}
+
+/* Does it send as much as it may? Then the others wait for it. */
+static bool is_full(const struct row *r)
+{
+    return !r->is_rs && r->demo->up_limit_bps > 0 &&
+           r->peer.up_bps >= r->demo->up_limit_bps / 10 * 9;
+}
+
+static void name_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct row *r = row;
+
+    (void)m;
+    if (r->is_rs)
+        snprintf(out, CELL_SIZE, "RS");
+    else
+        snprintf(out, CELL_SIZE, "P%zu", r->number);
+}
+
+static unsigned name_style(const void *row)
+{
+    (void)row;
+    return STYLE_TEXT | STYLE_BOLD;
+}
+
+static void draw_documents(const void *row, int y, int x, int w, unsigned style)
+{
+    const struct row *r = row;
+    char text[64];
+
+    (void)style;
+    if (r->is_rs) {
+        snprintf(text, sizeof(text), "knows %zu peers, no files", r->demo->registered);
+        draw_text(y, x, w, STYLE_DIM, text);
+    } else if (r->peer.downloads) {
+        draw_bar(y, x, w, is_done(r) ? STYLE_GOOD : STYLE_BUSY, r->peer.done, r->demo->files);
+    } else {
+        draw_text(y, x, w, STYLE_DIM, "holds all and serves");
+    }
+}
+
+static void files_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct row *r = row;
+
+    (void)m;
+    if (r->peer.downloads)
+        snprintf(out, CELL_SIZE, "%zu/%zu", r->peer.done, r->demo->files);
+}
+
+static void draw_uplink(const void *row, int y, int x, int w, unsigned style)
+{
+    const struct row *r = row;
+
+    (void)style;
+    if (!r->is_rs)
+        draw_bar(y, x, w, is_full(r) ? STYLE_BAD : STYLE_CURVE_2, r->peer.up_bps,
+                 r->demo->up_limit_bps);
+}
+
+static void time_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct row *r = row;
+
+    if (r->peer.downloads && r->demo->start_us != 0)
+        text_human_duration_us(r->peer.end_us != 0 ? r->peer.end_us : elapsed_us(m), out);
+}
+
+static unsigned done_style(const void *row)
+{
+    return is_done(row) ? STYLE_GOOD : STYLE_TEXT;
+}
+
+static unsigned full_style(const void *row)
+{
+    return is_full(row) ? STYLE_BAD : STYLE_TEXT;
+}
+
+/* clang-format off */
+#define NAME_COLUMN {"", 3, .rank = 9, .format = name_format, .style = name_style}
+#define PROGRESS_COLUMNS                                                                           \
+    {"documents", 10, .most = COLUMN_ALL, .rank = 8, .draw = draw_documents},                      \
+    {"", 7, .rank = 7, .right = true, .format = files_format, .style = done_style},                \
+    {"receives", 8, .rank = 4, .right = true, FIELD(RATE, row, peer.down_bps)},                    \
+    {"sends", 8, .rank = 5, .right = true, FIELD(RATE, row, peer.up_bps), .style = full_style}
+#define TIME_COLUMN {"time", 8, .rank = 6, .right = true, .format = time_format, .style = done_style}
+/* clang-format on */
+
+static const struct column columns[] = {
+    NAME_COLUMN,
+    PROGRESS_COLUMNS,
+    {"uplink", 10, .rank = 3, .draw = draw_uplink},
+    TIME_COLUMN,
+};
+
+static const struct table_type peers_type = {
+    .columns = TABLE_COLUMNS(columns),
+    .sort = COLUMN_NONE,
+    .hint = "",
+};
+
+static void computer_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct row *r = row;
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s", r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
+}
+
+/* On several computers their names take the place of the uplink's bar. */
+static const struct column spread_columns[] = {
+    NAME_COLUMN,
+    {"computer", 10, .most = 20, .rank = 6, .format = computer_format},
+    PROGRESS_COLUMNS,
+    TIME_COLUMN,
+};
+
+static const struct table_type spread_type = {
+    .columns = TABLE_COLUMNS(spread_columns),
+    .sort = COLUMN_NONE,
+    .hint = "",
+};
+
+/* Returns whether there are rows that are not visible. */
+static bool draw_peers(struct rect r, const struct moment *m, int *top)
+{
+    static const struct rows_type row_type = {.size = sizeof(struct row)};
+    const struct snap_demo *d = &m->content->demo;
+    char title[120], rate[TEXT_HUMAN_SIZE];
+    struct rows rows;
+    struct grid t;
+
+    rows_init(&rows, &row_type);
+    for (size_t i = 0; i <= d->peers; i++) {
+        struct row *row = rows_append(&rows);
+
+        if (row != NULL && i == 0)
+            *row = (struct row){.demo = d, .is_rs = true};
+        else if (row != NULL)
+            *row = (struct row){.demo = d, .number = i - 1, .peer = d->peer[i - 1]};
+    }
+    grid_init(&t, d->peer[0].computer[0] == '\0' ? &peers_type : &spread_type);
+    grid_update(&t, &rows, m->now_us);
+
+    text_human_bytes(d->up_limit_bps, rate);
+    if (d->up_limit_bps > 0)
+        snprintf(title, sizeof(title), "RS and %zu peers, each sends at most %s/s", d->peers, rate);
+    else
+        snprintf(title, sizeof(title), "RS and %zu peers", d->peers);
+
+    struct rect in = frame(r, title);
+    bool more = settle(r, top, in.h - (in.h >= 3), (int)rows.count);
+
+    t.cursor = t.top = (size_t)*top;
+    /* A table leaves its first cell to marks; here there are none. */
+    grid_draw(&t, (struct rect){in.y, in.x - 1, in.h, in.w + 1}, false, m);
+    grid_fini(&t);
+    rows_fini(&rows);
+    return more;
+}
+
+/* ---- the runs that are over ------------------------------------------------------------------ */
+
+static int count_runs(const struct snap_demo *d)
+{
+    int n = 0;
+
+    for (size_t t = 0; t < EXPERIMENT_TASKS; t++)
+        n += d->took_us[t] > 0;
+    return n;
+}
+
+static void draw_runs(struct rect r, const struct snap_demo *d)
+{
+    int64_t slowest = 0;
+
+    if (r.h < 3)
+        return;
+
+    struct rect in = frame(r, "Until the last peer had everything");
+    int names = in.w > 70 ? 36 : in.w / 2, bar = in.w - names - 9;
+
+    for (size_t t = 0; t < EXPERIMENT_TASKS; t++)
+        slowest = d->took_us[t] > slowest ? d->took_us[t] : slowest;
+    for (size_t t = 0; t < EXPERIMENT_TASKS; t++) {
+        char took[TEXT_HUMAN_SIZE];
+
+        if (d->took_us[t] == 0 || in.h < 1)
+            continue;
+        text_human_duration_us(d->took_us[t], took);
+        draw_text(in.y, in.x, names - 1, STYLE_TEXT,
+                  experiment_task_title((enum experiment_task)t));
+        if (bar > 3)
+            draw_bar(in.y, in.x + names, bar, d->took_us[t] == slowest ? STYLE_BUSY : STYLE_GOOD,
+                     (uint64_t)d->took_us[t], (uint64_t)slowest);
+        draw_field(in.y, in.x + in.w - 8, 8, STYLE_TEXT | STYLE_BOLD, took, true, NULL);
+        in.y++;
+        in.h--;
+    }
+}
+
+/* ---- the whole screen ------------------------------------------------------------------------ */
+
+static bool draw_comparison(struct rect all, const struct snap_demo *d, int *top)
+{
+    const char *text = shared_text_str(d->text);
+    int runs = count_runs(d);
+
+    if (all.h >= runs + 2 + 7)
+        draw_runs(cut_top(&all, runs + 2), d);
+
+    struct rect in = frame(all, "The comparison");
+    int lines = draw_wrapped((struct rect){in.y, in.x, 0, in.w}, STYLE_TEXT, text, 0);
+    bool more = settle(all, top, in.h, lines);
+
+    draw_wrapped(in, STYLE_TEXT, text, *top);
+    return more;
+}
+
+static bool draw_progress(struct rect all, int page, const struct curves *c, const struct moment *m,
+                          int *top)
+{
+    const struct snap_demo *d = &m->content->demo;
+    int runs = count_runs(d), whole = (int)d->peers + 4;
+
+    if (all.h >= (int)d->peers + 6) {
+        struct rect line = cut_top(&all, 1);
+
+        draw_text(line.y, line.x, line.w, STYLE_DIM, experiment_task_line(d->task));
+    }
+
+    /* The table leaves room for the plot, but shows a page, or a page down would skip peers. */
+    int most = all.h - PLOT_ROWS > page + 3 ? all.h - PLOT_ROWS : page + 3;
+    bool more = draw_peers(cut_top(&all, whole < most ? whole : most), m, top);
+    int left = all.h - (runs + 2);
+
+    if (runs > 0 && left >= 0 && (left >= PLOT_LEAST || all.h < PLOT_LEAST))
+        draw_runs(cut_top(&all, runs + 2), d);
+    if (all.h >= PLOT_LEAST)
+        plot_draw(frame(all, "Cumulative time of each peer"), c->curves, c->count, 0);
+    return more;
+}
+
+void demo_draw(struct demo *d, struct rect all, const struct curves *c, const struct moment *m)
+{
+    const struct snap_demo *demo = &m->content->demo;
+    bool over = demo->text != NULL, more;
+    struct rect footer = {0};
+
+    if (over != d->over) /* the comparison begins with its first line */
+        d->top = 0;
+    d->over = over;
+    d->page = all.h / 2;
+    draw_header(cut_top(&all, 1), m);
+    if (!over && demo->runs == 0)
+        return;
+    if (all.h >= 4)
+        footer = (struct rect){all.y + --all.h, all.x, 1, all.w};
+    more = over ? draw_comparison(all, demo, &d->top) : draw_progress(all, d->page, c, m, &d->top);
+    if (footer.h > 0)
+        hints_draw(footer, more ? HINTS_DEMO | HINTS_DEMO_SCROLLS : HINTS_DEMO, NULL);
+}

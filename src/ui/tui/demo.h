@@ -1,0 +1,19 @@
+/* The demo's screen: who gets how much, the runs side by side, and the comparison at the end. */
+#ifndef P2PDI_TUI_DEMO_H
+#define P2PDI_TUI_DEMO_H
+
+#include "curves.h"
+#include "p2pdi/ui/widget/keys.h"
+
+/* Zeroed at the start. */
+struct demo {
+    int top;  /* the first visible line of the table or, at the end, of the comparison */
+    int page; /* lines that a page key moves */
+    bool over;
+};
+
+/* Scrolls by a key. */
+void demo_key(struct demo *d, enum key_action action);
+void demo_draw(struct demo *d, struct rect all, const struct curves *c, const struct moment *m);
+
+#endif

@@ -1,0 +1,273 @@
+/*
+ * See hits.h. A hit has a row for the RFC, one for its best section, up to two of context, one for
+ * the updates of that section, one for each further section, and an empty one.
+ */
+#include "hits.h"
+
+#include "p2pdi/ui/widget/hints.h"
+#include "p2pdi/ui/widget/parts.h"
+#include "p2pdi/ui/widget/terminal.h"
+#include "views.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MARGIN 8    /* before the title, and the rows below it */
+#define LEAD_MAX 20 /* bytes before the first word, if the line is too long */
+
+void hits_close(struct hits *h)
+{
+    free(h->found.results.hits);
+    *h = (struct hits){0};
+}
+
+const struct search_hit *hits_chosen(const struct hits *h)
+{
+    return h->at < h->found.results.count ? &h->found.results.hits[h->at] : NULL;
+}
+
+/* Leaves out the first words of a context, so that a word of the query is in its first `cells`. */
+static const char *visible_part(const struct hits *h, const char *text, int cells)
+{
+    struct slice rest = slice_of(text), found;
+    const char *blank = NULL;
+
+    if (query_find(&h->found.results.query, &rest, &found) != 0 && rest.p - text > cells)
+        while (found.p - text > LEAD_MAX && (blank = strchr(text, ' ')) != NULL && blank < found.p)
+            text = blank + 1;
+    return text;
+}
+
+static const char *context_of(const struct hits *h, const struct search_hit *hit)
+{
+    return visible_part(h, hit->sections[0].text, 2 * (h->body.w - MARGIN) - LEAD_MAX);
+}
+
+/* Returns the row of a hit, from its first on, in which its further sections begin. */
+static int further_row(const struct hits *h, const struct search_hit *hit)
+{
+    const int row = text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+
+    return hit->sections[0].update_count > 0 ? row + 1 : row;
+}
+
+/* Without the empty row. */
+static int rows_of(const struct hits *h, size_t i)
+{
+    const struct search_hit *hit = &h->found.results.hits[i];
+
+    return further_row(h, hit) + (hit->section_count > 1 ? (int)hit->section_count - 1 : 0);
+}
+
+/* Counts the hits from that one on that fit on the screen. One is always shown. */
+static size_t count_fitting(const struct hits *h, size_t first)
+{
+    size_t end = first;
+
+    for (int y = 0; end < h->found.results.count && y + rows_of(h, end) <= h->body.h; end++)
+        y += rows_of(h, end) + 1;
+    return end > first ? end - first : 1;
+}
+
+bool hits_key(struct hits *h, enum key_action action)
+{
+    const struct search_hit *hit = hits_chosen(h);
+    const size_t count = h->found.results.count, before = h->at;
+
+    if (action == KEY_DO_LEFT || action == KEY_DO_RIGHT) {
+        const size_t sections = hit != NULL && hit->section_count > 0 ? hit->section_count : 1;
+
+        h->section = (h->section + (action == KEY_DO_RIGHT ? 1 : sections - 1)) % sections;
+        return true;
+    }
+
+    const bool is_move = keys_move(action, h->page, count > 0 ? count - 1 : 0, &h->at);
+
+    if (h->at != before)
+        h->section = 0;
+    return is_move;
+}
+
+bool hits_click(struct hits *h, int y)
+{
+    int row = y - h->body.y;
+
+    for (size_t i = h->top; row >= 0 && i < h->top + h->page && i < h->found.results.count; i++) {
+        const int rows = rows_of(h, i), further = further_row(h, &h->found.results.hits[i]);
+
+        if (row <= rows) {
+            h->at = i;
+            h->section = row >= further && row < rows ? (size_t)(row - further) + 1 : 0;
+            return true;
+        }
+        row -= rows + 1;
+    }
+    return false;
+}
+
+/* Draws the text from x on, with the words of the query marked. */
+static void draw_marked(const struct hits *h, int y, int x, unsigned style, const char *text)
+{
+    struct slice rest = slice_of(text), found;
+    int w = h->body.x + h->body.w - x;
+    char part[CELL_SIZE];
+
+    if (y >= h->body.y + h->body.h || w <= 0)
+        return;
+    draw_text(y, x, w, style, text);
+    while (query_find(&h->found.results.query, &rest, &found) != 0) {
+        snprintf(part, sizeof(part), "%.*s", (int)(found.p - text), text);
+
+        int before = text_cells(part);
+
+        snprintf(part, sizeof(part), "%.*s", (int)found.n, found.p);
+        if (before + text_cells(part) < w)
+            draw_text(y, x + before, w - before, STYLE_BUSY | STYLE_BOLD, part);
+    }
+}
+
+/* Draws the number and the title. Returns how many cells they take. */
+static int draw_section(const struct hits *h, int y, int x, const struct search_hit *hit, size_t i)
+{
+    const struct hit_section *s = &hit->sections[i];
+    const bool is_chosen = hit == hits_chosen(h) && i == h->section && hit->section_count > 1;
+    char text[CELL_SIZE];
+
+    snprintf(text, sizeof(text), "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
+    draw_marked(h, y, x, STYLE_TEXT, text);
+    if (is_chosen && y < h->body.y + h->body.h)
+        draw_text(y, h->body.x + MARGIN - 2, 1, STYLE_TEXT | STYLE_BOLD, ">");
+    return text_cells(text);
+}
+
+/* Returns how many cells it takes, with a gap. */
+static int draw_updates(const struct hits *h, int y, int x, const struct hit_section *s)
+{
+    const int w = h->body.x + h->body.w - x;
+    char text[HIT_UPDATES_SIZE];
+
+    if (s->update_count == 0 || y >= h->body.y + h->body.h || w <= 0)
+        return 0;
+    hit_updates_describe(s, text);
+    return draw_text(y, x, w, STYLE_BAD, text) + 2;
+}
+
+static void draw_contexts(const struct hits *h, int y, const struct search_hit *hit)
+{
+    const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = further_row(h, hit);
+    const char *text = context_of(h, hit);
+    const size_t len = text_fit(text, w);
+    char line[CELL_SIZE];
+
+    snprintf(line, sizeof(line), "%.*s", (int)slice_trim((struct slice){text, len}).n, text);
+    draw_marked(h, y + 2, x, STYLE_TEXT, line);
+    draw_marked(h, y + 3, x, STYLE_TEXT, text + len + (text[len] == ' '));
+    (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
+    for (size_t i = 1; i < hit->section_count; i++) {
+        const int row = y + further + (int)i - 1;
+        int taken = draw_section(h, row, x, hit, i) + 2;
+
+        taken += draw_updates(h, row, x + taken, &hit->sections[i]);
+        draw_marked(h, row, x + taken, STYLE_DIM,
+                    visible_part(h, hit->sections[i].text, w - taken));
+    }
+}
+
+static void draw_facts(const struct hits *h, int y, const struct search_hit *hit,
+                       const struct briefs *b)
+{
+    enum rfc_status status = briefs_better_status(hit->status, briefs_get(b, hit->rfc).status);
+    int x = h->body.x + MARGIN, end = h->body.x + h->body.w;
+    char text[CELL_SIZE];
+
+    if (hit->is_unchecked)
+        x += draw_text(y, x, end - x, STYLE_BUSY, "unchecked") + 2;
+    if (hit->is_obsolete) {
+        int n = snprintf(text, sizeof(text), "OBSOLETE");
+
+        for (size_t i = 0; i < hit->current_count; i++)
+            n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see " : ", ",
+                          hit->current[i]);
+        x += draw_text(y, x, end - x, STYLE_BAD, text) + 2;
+    }
+    if (status != RFC_STATUS_UNKNOWN)
+        x += draw_text(y, x, end - x, STYLE_DIM, rfc_status_text(status)) + 2;
+    snprintf(text, sizeof(text), "%u", hit->year);
+    if (hit->year != 0)
+        x += draw_text(y, x, end - x, STYLE_DIM, text) + 2;
+    draw_section(h, y, x, hit, 0);
+}
+
+static void draw_hit(const struct hits *h, int y, size_t i, const struct moment *m,
+                     const struct briefs *b)
+{
+    const struct search_hit *hit = &h->found.results.hits[i];
+    const struct snap_rfc *row = view_index_row(m, hit->rfc);
+    const struct column *state = &view_index.columns[0];
+    int x = h->body.x;
+    unsigned chosen = i == h->at && !h->is_typed ? STYLE_REVERSE : 0;
+    char text[CELL_SIZE];
+
+    snprintf(text, sizeof(text), "%*u  %s", MARGIN - 2, hit->rfc, hit->title);
+    draw_field(y, x, h->body.w, STYLE_TEXT | STYLE_BOLD | chosen, text, false, NULL);
+    if (row != NULL) {
+        column_format(state, m, row, text);
+        draw_text(y, x, 1, state->style(row) | chosen, text);
+    }
+    if (i == h->at)
+        screen_cursor(y, x);
+    if (h->body.h < 2)
+        return;
+    draw_facts(h, y + 1, hit, b);
+    draw_contexts(h, y, hit);
+}
+
+static void draw_header(const struct hits *h, struct rect r)
+{
+    const struct search_results *results = &h->found.results;
+    struct parts p = {0};
+
+    parts_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s", (int)text_fit(h->query.typed, r.w / 2),
+              h->query.typed);
+    if (results->count > 0 && h->found.note[0] != '\0')
+        parts_add(&p, 6, STYLE_BUSY, "%s", h->found.note);
+    if (results->count > 0)
+        parts_add(&p, PART_RIGHT + 8, STYLE_TEXT, "%zu/%zu", h->at + 1, results->count);
+    parts_draw(&p, r, 2);
+}
+
+void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
+               bool has_peer)
+{
+    const struct tui_found *f = &h->found;
+    int y = all.y + 2;
+
+    h->body = (struct rect){y, all.x, all.h - 3, all.w};
+    if (h->at < h->top)
+        h->top = h->at;
+    while (h->at >= h->top + count_fitting(h, h->top))
+        h->top++;
+    h->page = count_fitting(h, h->top);
+    draw_header(h, (struct rect){all.y, all.x, 1, all.w});
+    draw_text(all.y + 1, all.x, all.w, STYLE_BUSY, f->results.remark);
+    for (size_t i = h->top; i < f->results.count && i < h->top + h->page; i++) {
+        draw_hit(h, y, i, m, b);
+        y += rows_of(h, i) + 1;
+    }
+    if (query_is_empty(&h->query)) {
+        draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_DIM,
+                  "Type words, a question, a \"phrase\", a name like Retry-After, or 9110#8.3.");
+    } else if (f->results.count == 0) {
+        draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
+                  f->is_over ? "Nothing was found." : "Searching ...");
+        draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
+    }
+    if (h->is_typed)
+        draw_text(all.y + all.h - 1, all.x, all.w, STYLE_TEXT,
+                  has_peer ? "[Enter]ask the peers, too [Esc]back"
+                           : "[Enter]choose a result [Esc]back");
+    else
+        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
+                   HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
+}

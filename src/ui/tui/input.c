@@ -1,0 +1,451 @@
+/* See input.h. */
+#include "input.h"
+
+#include "command.h"
+#include "mouse.h"
+#include "open.h"
+#include "p2pdi/ui/widget/clipboard.h"
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <ncurses.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- search: in the document on top, or in the table in focus -------------------------------- */
+
+/* The word that is searched for; NULL: there is nothing to search in. */
+static char *search_word(struct app *a)
+{
+    struct reader *document = app_document(a);
+    struct grid *t = dash_table(&a->dash);
+
+    return document != NULL ? document->search : t != NULL ? t->search : NULL;
+}
+
+static bool search(struct app *a, bool forward, bool from_here)
+{
+    struct reader *document = app_document(a);
+
+    return document != NULL ? reader_search(document, forward, from_here)
+                            : grid_search(dash_table(&a->dash), forward, from_here);
+}
+
+#define MATCH_SIZE 200
+/* Writes which of the matches it is. */
+static void format_match(struct app *a, bool found, char out[MATCH_SIZE])
+{
+    struct reader *document = app_document(a);
+    size_t at = 0, of = 0;
+
+    if (found && document != NULL)
+        reader_matches(document, &at, &of);
+    else if (found)
+        grid_matches(dash_table(&a->dash), &at, &of);
+    if (found)
+        snprintf(out, MATCH_SIZE, "/%s: %zu of %zu", search_word(a), at, of);
+    else
+        snprintf(out, MATCH_SIZE, "not found: %s", search_word(a));
+}
+
+static void tell_search(struct app *a, bool found)
+{
+    char text[MATCH_SIZE];
+
+    format_match(a, found, text);
+    app_say(a, "%s", text);
+}
+
+static void search_again(struct app *a, bool forward)
+{
+    const char *word = search_word(a);
+
+    if (word == NULL || word[0] == '\0')
+        app_say(a, "search for something first: /");
+    else
+        tell_search(a, search(a, forward, false));
+}
+
+/* ---- prompts --------------------------------------------------------------------------------- */
+
+static void open_prompt(struct app *a, enum prompt_kind kind)
+{
+    struct reader *document = app_document(a);
+    struct grid *t = dash_table(&a->dash);
+
+    if (kind != PROMPT_COMMAND && document == NULL && t == NULL) {
+        app_say(a, "this pane has no rows: 1 goes to the peers");
+        return;
+    }
+    a->place_before = document != NULL ? *reader_position(document) : t != NULL ? t->cursor : 0;
+    if (document != NULL) {
+        a->term_before = document->term;
+        document->term = 0;
+    }
+    if (kind == PROMPT_FILTER && t != NULL)
+        snprintf(a->before, sizeof(a->before), "%s", t->by.filter);
+    else if (kind == PROMPT_SEARCH)
+        snprintf(a->before, sizeof(a->before), "%s", search_word(a));
+    prompt_open(&a->prompt, kind,
+                kind == PROMPT_COMMAND  ? ":"
+                : kind == PROMPT_SEARCH ? "/"
+                                        : "\\");
+}
+
+/* Searches and filters work as they are typed. */
+static void set_word(struct app *a, enum prompt_kind kind, const char *word)
+{
+    if (kind == PROMPT_SEARCH) {
+        snprintf(search_word(a), sizeof(a->before), "%s", word);
+        bool found = search(a, true, true);
+
+        if (word[0] != '\0' && a->prompt.kind != PROMPT_CLOSED)
+            format_match(a, found, a->prompt.hint);
+    } else if (kind == PROMPT_FILTER) {
+        grid_set_filter(dash_table(&a->dash), word);
+    }
+}
+
+/* Escape: the word and the place are as they were. */
+static void give_up(struct app *a, enum prompt_kind kind)
+{
+    struct reader *document = app_document(a);
+
+    if (document != NULL)
+        document->term = a->term_before;
+    set_word(a, kind, a->before);
+    if (kind == PROMPT_SEARCH && document != NULL)
+        *reader_position(document) = a->place_before;
+    else if (kind == PROMPT_SEARCH)
+        grid_move_to(dash_table(&a->dash), a->place_before);
+}
+
+static void prompt_input(struct app *a, int key, uint32_t ch)
+{
+    enum prompt_kind kind = a->prompt.kind;
+    /* Asked whether to quit, a second ^C or F10 means yes. */
+    bool insists = kind == PROMPT_QUESTION && strcmp(a->on_yes, "quit") == 0 &&
+                   keys_find(key, KEY_IN_READER) == KEY_DO_QUIT_TOO;
+    enum prompt_outcome outcome = prompt_key(&a->prompt, insists ? 'y' : key, ch);
+    const char *text = a->prompt.text;
+
+    if (kind == PROMPT_FIND && outcome != PROMPT_MORE)
+        open_hits(a, outcome);
+    else if (outcome == PROMPT_DROPPED && kind != PROMPT_QUESTION)
+        give_up(a, kind);
+    else if (outcome == PROMPT_CHANGED || (outcome == PROMPT_DONE && kind != PROMPT_QUESTION))
+        set_word(a, kind, text);
+    if (outcome != PROMPT_DONE)
+        return;
+    if (kind == PROMPT_QUESTION)
+        command_confirmed(a);
+    else if (kind == PROMPT_COMMAND)
+        command_run(a, text);
+    else if (kind == PROMPT_SEARCH && text[0] != '\0')
+        tell_search(a, search(a, true, true));
+}
+
+/* Pasted text is only text, in one line. It answers no question. */
+static void paste(struct app *a, int key, uint32_t ch)
+{
+    a->pasting = key != KEY_PASTE_END;
+    if (a->prompt.kind == PROMPT_CLOSED || a->prompt.kind == PROMPT_QUESTION)
+        return;
+    if (ch >= '\t' && ch <= '\r')
+        prompt_input(a, ' ', ' ');
+    else if (ch >= ' ')
+        prompt_input(a, KEY_CHARACTER, ch);
+}
+
+/* ---- keys of a document ---------------------------------------------------------------------- */
+
+/* The citation stays until the next key, so that the mouse can take it if no clipboard did. */
+static void cite(struct app *a)
+{
+    char citation[READER_CITATION_SIZE], line[READER_CITATION_SIZE + 32];
+
+    reader_cite(&a->reader, citation);
+    clipboard_copy(citation);
+    snprintf(line, sizeof(line), "sent to the clipboard:\n%s", citation);
+    app_show_line(a, SNAP_ANSWER, line);
+}
+
+static void document_key(struct app *a, struct reader *r, enum key_action action)
+{
+    if (open_key(a, action) || reader_key(r, action))
+        return;
+    switch (action) {
+    case KEY_DO_FOLLOW:
+        if (!open_link(a))
+            app_say(a, "Tab chooses a link first");
+        break;
+    case KEY_DO_ERRATA:
+        open_errata(a);
+        break;
+    case KEY_DO_ERRATUM_NEXT:
+        if (!reader_next_erratum(r))
+            app_say(a, "no errata are shown");
+        break;
+    case KEY_DO_RETURN:
+        if (!open_last(a))
+            reader_close(r);
+        break;
+    case KEY_DO_CITE:
+        cite(a);
+        break;
+    case KEY_DO_PAGER:
+        open_pager(a);
+        break;
+    case KEY_DO_BACK:
+        if (r == &a->reader && r->search[0] != '\0' && r->term == 0)
+            r->search[0] = '\0';
+        else
+            reader_close(r);
+        break;
+    case KEY_DO_CLOSE:
+        reader_close(r);
+        break;
+    default:
+        break;
+    }
+}
+
+/* ---- keys of the hits of a search ------------------------------------------------------------ */
+
+static void hit_key(struct app *a, enum key_action action)
+{
+    if (action == KEY_DO_OPEN)
+        open_hit(a);
+    else if (action == KEY_DO_BACK || action == KEY_DO_CLOSE)
+        hits_close(&a->hits);
+    else if (a->cfg->kind != TUI_PEER || !command_key(a, action))
+        (void)hits_key(&a->hits, action);
+}
+
+/* ---- keys of a dashboard --------------------------------------------------------------------- */
+
+/* Clears one thing at a time: what was typed, marks, the large pane, the chosen peer. */
+static void back(struct app *a)
+{
+    struct grid *t = dash_table(&a->dash);
+    bool is_detail = a->cfg->kind == TUI_RS && a->dash.focus == PANE_3;
+
+    if (t != NULL && grid_range_drop(t)) {
+        return;
+    } else if (t != NULL && t->search[0] != '\0') {
+        t->search[0] = '\0';
+    } else if (t != NULL && t->by.filter[0] != '\0') {
+        grid_set_filter(t, "");
+    } else if (t != NULL && t->marks.count > 0) {
+        grid_marks_clear(t);
+    } else if (a->dash.alone) {
+        a->dash.alone = false;
+    } else if (t != NULL && (t->by.argument != 0 || is_detail)) {
+        grid_set_argument(t, 0);
+        a->dash.focus = PANE_1;
+    }
+}
+
+static void table_key(struct grid *t, enum key_action action)
+{
+    (void)grid_selected(t); /* the cursor may have to follow its row to a new place first */
+    size_t at = t->cursor;
+
+    if (keys_move(action, (size_t)t->page, SIZE_MAX, &at)) {
+        grid_move_to(t, at);
+    } else if (action == KEY_DO_SORT_LEFT || action == KEY_DO_SORT_RIGHT) {
+        grid_sort_by(t, action == KEY_DO_SORT_LEFT ? -1 : 1);
+    } else if (action == KEY_DO_SORT_REVERSE) {
+        grid_sort_reverse(t);
+    } else if (action == KEY_DO_MARK) {
+        grid_mark(t);
+        grid_move(t, 1);
+    } else if (action == KEY_DO_MARK_RANGE) {
+        grid_range(t);
+    } else if (action == KEY_DO_MARK_UP || action == KEY_DO_MARK_DOWN) {
+        grid_range_move(t, action == KEY_DO_MARK_UP ? -1 : 1);
+    } else if (action == KEY_DO_MARK_SHOWN) {
+        grid_mark_shown(t);
+    }
+}
+
+static void dash_key(struct app *a, enum key_action action)
+{
+    struct dash *d = &a->dash;
+    struct grid *t = dash_table(d);
+    int by = action == KEY_DO_LEFT ? -1 : 1;
+
+    switch (action) {
+    case KEY_DO_LEFT:
+    case KEY_DO_RIGHT:
+        if (t == NULL || !grid_shift(t, by))
+            dash_focus_sideways(d, by);
+        break;
+    case KEY_DO_PANE_NEXT:
+        d->focus = (enum pane)((d->focus + 1) % PANE_FOCUS_MAX);
+        break;
+    case KEY_DO_PANE_PREV:
+        d->focus = (enum pane)((d->focus + PANE_FOCUS_MAX - 1) % PANE_FOCUS_MAX);
+        break;
+    case KEY_DO_PANE_1:
+    case KEY_DO_PANE_2:
+    case KEY_DO_PANE_3:
+    case KEY_DO_PANE_4:
+        d->focus = (enum pane)(action - KEY_DO_PANE_1);
+        break;
+    case KEY_DO_ZOOM:
+        d->alone = !d->alone;
+        break;
+    case KEY_DO_FILTER:
+        open_prompt(a, PROMPT_FILTER);
+        break;
+    case KEY_DO_COMMAND:
+        open_prompt(a, PROMPT_COMMAND);
+        break;
+    case KEY_DO_OPEN:
+        open_row(a);
+        break;
+    case KEY_DO_BACK:
+        back(a);
+        break;
+    default:
+        if (!(a->cfg->kind == TUI_PEER && command_key(a, action)) && t != NULL)
+            table_key(t, action);
+        break;
+    }
+}
+
+/* ---- keys that work everywhere --------------------------------------------------------------- */
+
+/* Asks first if downloads would stop, here or elsewhere, or if peers need this server. */
+static void quit(struct app *a)
+{
+    const struct snap_peer_status *s = &a->moment.content->peer;
+    const char *are = s->active + s->queued == 1 ? " is" : "s are";
+    size_t peers = a->cfg->kind == TUI_RS ? a->moment.content->rs.active : 0;
+    bool is_needed = a->cfg->kind == TUI_PEER && (s->active + s->queued > 0 || s->sending);
+
+    if (a->cfg->elsewhere || (peers == 0 && !is_needed))
+        a->over = true;
+    else if (peers > 0)
+        app_ask(a, "quit", "", "%zu peer%s registered here. Quit?", peers,
+                peers == 1 ? " is" : "s are");
+    else if (s->active + s->queued == 0)
+        app_ask(a, "quit", "", "others are downloading from here. Quit?");
+    else if (s->active == 0)
+        app_ask(a, "quit", "", "%zu download%s waiting. Quit?", s->queued, are);
+    else if (s->queued == 0)
+        app_ask(a, "quit", "", "%zu download%s under way. Quit?", s->active, are);
+    else
+        app_ask(a, "quit", "", "%zu download%s under way, %zu waiting. Quit?", s->active,
+                s->active == 1 ? " is" : "s are", s->queued);
+}
+
+static void change_theme(struct app *a)
+{
+    static const char *const what[] = {
+        [THEME_DARK] = "colours for a dark background",
+        [THEME_LIGHT] = "colours for a light background",
+        [THEME_PLAIN] = "no colours",
+    };
+    enum theme next = (enum theme)((cells_theme() + 1) % THEMES);
+
+    app_say(a, "%s", cells_set_theme(next) ? what[next] : "this terminal shows no colours");
+}
+
+void input_suspend(struct app *a)
+{
+    screen_leave();
+    /* Stops the whole foreground group, as a terminal does it, so that the shell notices. */
+    kill(0, SIGSTOP);
+    screen_return();
+    a->dirty = true;
+}
+
+void input_key(struct app *a, int key, uint32_t ch)
+{
+    struct reader *document = app_document(a);
+
+    a->dirty = true;
+    if (key == KEY_RESIZE)
+        return;
+    if (a->pasting || key == KEY_PASTE_BEGIN) {
+        paste(a, key, ch);
+        return;
+    }
+    /* Only the next key undoes a cancellation. */
+    if (keys_find(key, app_context(a)) != KEY_DO_GET) {
+        free(a->undo);
+        a->undo = NULL;
+    }
+    if (key == KEY_MOUSE) {
+        mouse_event(a);
+        return;
+    }
+    a->dash.key_us = a->moment.now_us; /* not for the mouse: rows would move between two clicks */
+    if (a->prompt.kind != PROMPT_CLOSED) {
+        a->interrupted = a->interrupted || key == KEY_CTRL('c');
+        prompt_input(a, key, ch);
+        return;
+    }
+    a->interrupted = key == KEY_CTRL('c');
+    a->message[0] = '\0';
+
+    enum key_action action = keys_find(key, app_context(a));
+
+    switch (action) {
+    case KEY_NONE:
+        break;
+    case KEY_DO_NUMBER:
+        open_prompt(a, PROMPT_SEARCH);
+        prompt_input(a, key, ch);
+        break;
+    case KEY_DO_HELP:
+        if (document == &a->help)
+            reader_close(document);
+        else
+            open_help(a);
+        break;
+    case KEY_DO_SEARCH:
+        open_prompt(a, PROMPT_SEARCH);
+        break;
+    case KEY_DO_FIND:
+        if (a->cfg->find != NULL)
+            open_find(a);
+        else
+            app_say(a, "the texts cannot be searched from here; p2pdi search does that");
+        break;
+    case KEY_DO_SEARCH_NEXT:
+    case KEY_DO_SEARCH_PREV:
+        search_again(a, action == KEY_DO_SEARCH_NEXT);
+        break;
+    case KEY_DO_MOUSE:
+        mouse_switch(a);
+        break;
+    case KEY_DO_THEME:
+        change_theme(a);
+        break;
+    case KEY_DO_REPAINT:
+        screen_repaint();
+        break;
+    case KEY_DO_SUSPEND:
+        input_suspend(a);
+        break;
+    case KEY_DO_QUIT:
+    case KEY_DO_QUIT_TOO:
+        quit(a);
+        break;
+    default:
+        if (document != NULL)
+            document_key(a, document, action);
+        else if (a->hits.is_open)
+            hit_key(a, action);
+        else if (a->cfg->kind == TUI_DEMO)
+            demo_key(&a->demo, action);
+        else
+            dash_key(a, action);
+        dash_settle_focus(&a->dash, &a->moment); /* the next key may come before a drawing */
+        break;
+    }
+}

@@ -1,0 +1,159 @@
+/* See kept.h. Names and values are words, so that a later version with other columns can read them. */
+#include "kept.h"
+
+#include "p2pdi/common/base/text.h"
+#include "p2pdi/ui/widget/terminal.h"
+#include "views.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define REVERSED " reversed"
+
+static const char *const pane_names[][PANE_FOCUS_MAX] = {
+    [TUI_PEER] = {"peers", "index", "transfers", "log"},
+    [TUI_RS] = {"records", "rates", "requests", "log"},
+};
+
+/* An empty value means the default. table: only a dashboard that has it has the setting. */
+static const struct {
+    const char *name;
+    const struct table_type *table;
+    enum { ORDER, FILTER, ALONE, THEME, MOUSE } what;
+} settings[] = {
+    {"peer.alone", &view_peers, ALONE},
+    {"peers.order", &view_peers, ORDER},
+    {"index.order", &view_index, ORDER},
+    {"index.filter", &view_index, FILTER},
+    {"transfers.order", &view_transfers, ORDER},
+    {"rs.alone", &view_records, ALONE},
+    {"records.order", &view_records, ORDER},
+    {"records.filter", &view_records, FILTER},
+    {"requests.order", &view_requests, ORDER},
+    {"theme", &view_log, THEME},
+    {"mouse", &view_log, MOUSE},
+};
+_Static_assert(sizeof(settings) / sizeof(settings[0]) == KEPT_SETTINGS, "app.h has their number");
+
+static const char *column_name(const struct table_type *type, size_t column)
+{
+    return column >= type->column_count             ? "none"
+           : type->columns[column].title[0] == '\0' ? "state"
+                                                    : type->columns[column].title;
+}
+
+static void format(const struct app *a, const struct grid *t, size_t setting,
+                   char value[TUI_KEPT_SIZE])
+{
+    const char *text = "", *end = "";
+
+    switch (settings[setting].what) {
+    case ORDER:
+        if (t->by.sort != t->type->sort || t->by.reverse)
+            text = column_name(t->type, t->by.sort);
+        end = t->by.reverse ? REVERSED : "";
+        break;
+    case FILTER:
+        text = t->by.filter;
+        break;
+    case ALONE:
+        text = a->dash.alone ? pane_names[a->cfg->kind][a->dash.focus] : "";
+        break;
+    case THEME:
+        text = cells_theme() != THEME_DARK ? cells_theme_name(cells_theme()) : "";
+        break;
+    case MOUSE:
+        text = a->mouse ? "on" : "";
+        break;
+    }
+    snprintf(value, TUI_KEPT_SIZE, "%s%s", text, end);
+}
+
+static void set_order(struct grid *t, const char *value)
+{
+    size_t n = strlen(value), end = sizeof(REVERSED) - 1;
+    bool reverse = n > end && strcmp(value + n - end, REVERSED) == 0;
+
+    n -= reverse ? end : 0;
+    for (size_t i = 0; i <= t->type->column_count; i++) {
+        const char *name = column_name(t->type, i);
+
+        if (strlen(name) != n || strncmp(name, value, n) != 0)
+            continue;
+        t->by.sort = i < t->type->column_count ? i : COLUMN_NONE;
+        t->by.reverse = reverse;
+        t->stale = true;
+        return;
+    }
+}
+
+static void set_filter(struct app *a, struct grid *t, const char *value)
+{
+    char clean[sizeof(t->by.filter)];
+
+    text_clean(clean, sizeof(clean), slice_of(value));
+    grid_set_filter(t, clean);
+    if (clean[0] != '\0' && t == dash_table(&a->dash))
+        app_say(a, "as last time, only rows with \"%s\" are shown: Esc shows all", clean);
+}
+
+/* Values that mean nothing here are ignored. */
+static void set(struct app *a, struct grid *t, size_t setting, const char *value)
+{
+    switch (settings[setting].what) {
+    case ORDER:
+        set_order(t, value);
+        break;
+    case FILTER:
+        set_filter(a, t, value);
+        break;
+    case ALONE:
+        for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+            if (strcmp(pane_names[a->cfg->kind][p], value) == 0) {
+                a->dash.focus = p;
+                a->dash.alone = true;
+            }
+        break;
+    case THEME:
+        for (enum theme theme = THEME_DARK; theme < THEMES; theme++)
+            if (strcmp(cells_theme_name(theme), value) == 0)
+                cells_set_theme(theme);
+        break;
+    case MOUSE:
+        a->mouse = strcmp(value, "on") == 0 && screen_set_mouse(true);
+        break;
+    }
+}
+
+void kept_load(struct app *a)
+{
+    for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->kept != NULL; i++) {
+        struct grid *t = dash_table_for(&a->dash, settings[i].table);
+        char *value = a->kept[i];
+
+        if (t == NULL)
+            continue;
+        a->cfg->kept(a->cfg->keeper, settings[i].name, value);
+        if (value[0] != '\0')
+            set(a, t, i, value);
+        format(a, t, i, value); /* a value that was ignored stays stored for other dashboards */
+    }
+}
+
+void kept_save(struct app *a)
+{
+    if (a->prompt.kind != PROMPT_CLOSED)
+        return; /* a filter that is being typed */
+    for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->keep != NULL; i++) {
+        struct grid *t = dash_table_for(&a->dash, settings[i].table);
+        char value[TUI_KEPT_SIZE];
+
+        if (t == NULL)
+            continue;
+        format(a, t, i, value);
+        if (strcmp(value, a->kept[i]) == 0)
+            continue;
+        snprintf(a->kept[i], sizeof(a->kept[i]), "%s", value);
+        a->cfg->keep(a->cfg->keeper, settings[i].name, value);
+    }
+}

@@ -1,0 +1,39 @@
+/*
+ * Where the panes are at each size of the screen. Panes stand in the order of their numbers, from
+ * top to bottom and from left to right. A small screen shows one at a time. Pure.
+ */
+#ifndef P2PDI_TUI_LAYOUT_H
+#define P2PDI_TUI_LAYOUT_H
+
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum pane { PANE_1, PANE_2, PANE_3, PANE_4, PANE_PLOT, PANES };
+#define PANE_FOCUS_MAX 4 /* the plot cannot have the focus */
+
+struct layout {
+    struct rect header, footer;
+    struct rect summary;     /* a line about the downloads, while their pane is hidden; h == 0 */
+    struct rect pane[PANES]; /* with their frames; h == 0: hidden */
+    bool framed;             /* is there room for frames and titles? */
+    bool alone;              /* the panes are one behind the other */
+};
+
+/* What a layout depends on besides the size. */
+struct layout_needs {
+    enum pane focus;
+    bool alone;   /* the user wants to see only that pane */
+    bool working; /* downloads are under way: they get room */
+    bool ended;   /* they are over, and keep their room until the next key */
+    size_t peers; /* rows */
+    bool has_log; /* from outside: the log has lines */
+};
+
+void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);
+void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n);
+/* Of a library, or of a peer or RS that is seen from outside. index: pane 2 has documents. */
+void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index);
+
+#endif

@@ -1,0 +1,20 @@
+/*
+ * What stands around the table of downloads: a line about all of them together, and who takes
+ * documents from this peer. In the thread of tui_run.
+ */
+#ifndef P2PDI_TUI_TOTALS_H
+#define P2PDI_TUI_TOTALS_H
+
+#include "p2pdi/ui/widget/column.h"
+
+/* Draws both at the ends of r, as far as there is room. Returns what is left for the table. */
+struct rect whole_draw(struct rect r, const struct moment *m);
+
+/* Draws only the line about all downloads. */
+void whole_draw_line(struct rect line, const struct snap_peer_status *s);
+
+#define WHOLE_SIZE 64
+/* "45 s", "3 min", "1 h 20 min": no more exactly than one can know it. */
+void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE]);
+
+#endif

@@ -1,0 +1,258 @@
+/*
+ * The loop of the screen: waits for keys, news and signals, takes snapshots and draws. It draws the
+ * effect of a key at once, news at most ten times a second, and clocks once a second.
+ */
+#include "p2pdi/ui/tui/tui.h"
+
+#include "command.h"
+#include "input.h"
+#include "kept.h"
+#include "open.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/system.h"
+#include "p2pdi/ui/widget/terminal.h"
+#include "views.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FRAME_US (100 * CLOCK_US_PER_MS)
+#define FIRST_US (3 * CLOCK_US_PER_S) /* waits this long for the first snapshot */
+#define PASTE_PAUSE_US CLOCK_US_PER_S /* ends a paste whose end mark does not come */
+
+static int64_t now_us(const struct app *a)
+{
+    return a->cfg->mono_us != NULL ? a->cfg->mono_us(a->cfg->ctx) : clock_mono_us();
+}
+
+/* Did a long download end between two snapshots? */
+static bool has_ended(const struct snap_peer_status *before, const struct snap_peer_status *now)
+{
+    return before->run_start_us != 0 && before->run_end_us == 0 && now->run_end_us != 0 &&
+           now->run_end_us - now->run_start_us >= TUI_BELL_US;
+}
+
+/* Takes the newest snapshot. Returns whether anything has changed. */
+static bool fetch(struct app *a)
+{
+    struct snapshot *s = a->cfg->snapshot(a->cfg->ctx);
+
+    a->moment.now_us = now_us(a);
+    if (s == NULL)
+        return false;
+    if (a->snapshot != NULL && s->version == a->snapshot->version) {
+        snapshot_unref(s);
+        return false;
+    }
+
+    struct snapshot *old = a->snapshot;
+
+    a->snapshot = s;
+    a->moment.content = &s->content;
+    dash_update(&a->dash, &a->moment);
+    if (old == NULL) /* the first snapshot decides which columns there are */
+        kept_load(a);
+    if (a->cfg->bell && old != NULL && has_ended(&old->content.peer, &s->content.peer))
+        screen_ring();
+    snapshot_unref(old); /* the tables look at the new one */
+    return true;
+}
+
+/* Takes what was looked up in the background. Returns whether there was anything. */
+static bool take_answers(struct app *a)
+{
+    const struct tui_config *cfg = a->cfg;
+    const struct snap_content *c = a->moment.content;
+
+    if (cfg->briefs == NULL || c == NULL)
+        return false;
+
+    bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
+
+    a->dash.table[PANE_2].stale |= has_briefs; /* it may be sorted by them */
+    if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
+        return has_briefs;
+    if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
+        a->hits.at = a->hits.section = 0;
+    return true;
+}
+
+/* Other threads block these signals, so their handler runs in this one. */
+static const int caught[] = {SIGTSTP, SIGCONT, SIGWINCH};
+#define CAUGHT (sizeof(caught) / sizeof(caught[0]))
+static atomic_bool has_come[CAUGHT];
+static struct bell signals;
+
+static void note_signal(int sig)
+{
+    for (size_t i = 0; i < CAUGHT; i++)
+        if (caught[i] == sig)
+            has_come[i] = true;
+        else if (caught[i] == SIGTSTP && sig == SIGCONT) /* as with a signal that is pending */
+            has_come[i] = false;
+    bell_ring(signals);
+}
+
+static void on_signals(struct app *a)
+{
+    bell_clear(signals);
+    for (size_t i = 0; i < CAUGHT; i++) {
+        if (!atomic_exchange(&has_come[i], false))
+            continue;
+        if (caught[i] == SIGTSTP) {
+            input_suspend(a);
+        } else if (caught[i] == SIGCONT) {
+            /* The shell had the terminal. */
+            screen_leave();
+            screen_return();
+        }
+        screen_fit();
+        a->dirty = true;
+    }
+}
+
+static bool is_over(const struct app *a)
+{
+    return a->over ||
+           (a->cfg->read_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
+}
+
+/* Carries out all keys that wait. false: the terminal is gone. */
+static bool on_keys(struct app *a)
+{
+    uint32_t ch;
+    int key;
+
+    a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
+    while (!is_over(a) && (key = screen_key(&ch)) != -1) {
+        if (key == -2)
+            return false;
+        input_key(a, key, ch);
+    }
+    a->keys_us = now_us(a);
+    return true;
+}
+
+enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
+
+static enum di_err loop(struct app *a)
+{
+    int64_t began_us = clock_mono_us();
+    int64_t drawn_us = 0, looked_us = 0; /* last frame; last look at the snapshot */
+    bool news = true;                    /* something to fetch */
+
+    while (!is_over(a)) {
+        int64_t now = clock_mono_us();
+        bool running =
+            a->moment.content != NULL && (a->moment.content->peer.active > 0 ||
+                                          a->moment.content->demo.running || open_is_waiting(a));
+        /* Draws clocks: TTLs each second, the timers of running transfers ten times a second. */
+        int64_t period_us = running ? FRAME_US : CLOCK_US_PER_S;
+        bool due = now - drawn_us >= period_us;
+
+        if ((news && now - looked_us >= FRAME_US) || (due && now - looked_us >= period_us)) {
+            a->dirty = fetch(a) || a->dirty;
+            a->dirty = take_answers(a) || a->dirty;
+            looked_us = now;
+            news = false;
+        }
+        if ((a->dirty || due) && a->snapshot != NULL) {
+            a->moment.now_us = now_us(a);
+            if (open_update(a))
+                app_draw(a);
+            kept_save(a);
+            drawn_us = clock_mono_us();
+        }
+
+        int64_t next = drawn_us + period_us;
+
+        if (a->snapshot == NULL || (news && looked_us + FRAME_US < next))
+            next = looked_us + FRAME_US;
+
+        int64_t wait_us = next - clock_mono_us();
+        struct pollfd fds[SOURCES] = {
+            [FROM_KEYS] = {.fd = a->snapshot == NULL ? -1 : a->cfg->in_fd, .events = POLLIN},
+            [FROM_SIGNALS] = {.fd = signals.fd, .events = POLLIN},
+            /* News that wait to be drawn need no second wake-up. */
+            [FROM_WAKE] = {.fd = news ? -1 : a->cfg->wake_fd, .events = POLLIN},
+        };
+
+        if (system_poll(fds, SOURCES, wait_us <= 0 ? 0 : wait_us) < 0 && errno != EINTR)
+            return DI_IO;
+        if (fds[FROM_WAKE].revents != 0) {
+            bell_clear((struct bell){.fd = a->cfg->wake_fd});
+            news = true;
+        }
+        if (a->cfg->stopping(a->cfg->ctx))
+            return DI_OK;
+        on_signals(a);
+        if (a->snapshot == NULL) {
+            if (clock_mono_us() - began_us >= FIRST_US)
+                return DI_NOMEM;
+            news = true;
+        } else if (fds[FROM_KEYS].revents != 0) {
+            a->moment.now_us = now_us(a);
+            if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* it was hung up */
+                return DI_CLOSED;
+        }
+    }
+    return a->interrupted ? DI_CANCELLED : DI_OK;
+}
+
+enum di_err tui_run(const struct tui_config *cfg, char why[256])
+{
+    struct app *a = calloc(1, sizeof(*a));
+    struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, before[CAUGHT];
+    enum di_err err = DI_NOMEM;
+
+    snprintf(why, 256, "out of memory");
+    if (a == NULL || bell_open(&signals) != 0) {
+        free(a);
+        return err;
+    }
+    a->cfg = cfg;
+    sigemptyset(&note.sa_mask);
+    for (size_t i = 0; i < CAUGHT; i++)
+        sigaction(caught[i], &note, &before[i]);
+    err = screen_start(cfg->in_fd, cfg->out_fd, why);
+    if (err != DI_OK)
+        goto out;
+    dash_init(&a->dash, cfg);
+    view_index_use(&a->briefs);
+    reader_init(&a->reader);
+    reader_init(&a->help);
+    prompt_init(&a->prompt, command_word, a);
+    a->dash.key_us = a->moment.now_us = now_us(a);
+    screen_fit();
+    if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
+        app_say(a, "%s has several RFCs: q lists them", cfg->title);
+    if (cfg->read_rfc != 0)
+        open_rfc(a, cfg->read_rfc, cfg->read_section);
+    err = loop(a);
+    kept_save(a);
+    snprintf(why, 256, "%s", di_err_text(err));
+    screen_end();
+    prompt_fini(&a->prompt);
+    reader_close(&a->reader);
+    reader_close(&a->help);
+    hits_close(&a->hits);
+    hits_close(&a->hits_before);
+    dash_fini(&a->dash);
+    view_index_use(NULL);
+    briefs_fini(&a->briefs);
+    snapshot_unref(a->snapshot);
+    free(a->on_yes);
+    free(a->undo);
+out:
+    for (size_t i = 0; i < CAUGHT; i++)
+        sigaction(caught[i], &before[i], NULL);
+    bell_close(signals);
+    free(a);
+    return err;
+}

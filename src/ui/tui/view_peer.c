@@ -1,0 +1,298 @@
+/* The peers that a peer knows, its index of documents, and the list of a library. */
+#include "views.h"
+
+#include "p2pdi/lookup/answer/briefs.h"
+#include "p2pdi/rfc/cite/pattern.h"
+
+#include <stdio.h>
+
+/* ---- peers ----------------------------------------------------------------------------------- */
+
+static void documents_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_peer *p = row;
+
+    (void)m;
+    if (p->failed)
+        snprintf(out, CELL_SIZE, "fails");
+    else if (p->asked || p->documents > 0)
+        snprintf(out, CELL_SIZE, "%u", p->documents);
+    else
+        snprintf(out, CELL_SIZE, "-");
+}
+
+/* The most documents first, then peers that do not answer, then those that were not asked. */
+static uint64_t documents_key(const void *row)
+{
+    const struct snap_peer *p = row;
+
+    return p->failed ? 1 : p->asked || p->documents > 0 ? p->documents + UINT64_C(2) : 0;
+}
+
+static unsigned peer_style(const void *row)
+{
+    const struct snap_peer *p = row;
+
+    return p->reachable == SNAP_REACHABLE_NO || p->failed ? STYLE_DIM : STYLE_TEXT;
+}
+
+static void describe_peer(const void *row, char out[ROW_TEXT_SIZE])
+{
+    const struct snap_peer *p = row;
+    char addr[ADDR_TEXT_SIZE];
+
+    addr_format(&p->addr, addr);
+    snprintf(out, ROW_TEXT_SIZE, "%u %s %s", p->peer, addr, shared_text_str(p->name));
+}
+
+static const struct column peer_columns[] = {
+    {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer),
+     .about = "its number at the RS"},
+    {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_peer, addr)},
+    {"name", 10, .most = 40, .rank = 7, FIELD(TEXT, snap_peer, name)},
+    {"ttl", 7, .rank = 3, .right = true, FIELD(LEFT, snap_peer, expires_us),
+     .about = "how long its registration is valid unless it renews it"},
+    {"reach", 6, .rank = 1, FIELD(WORD, snap_peer, reachable), .words = reachable_words,
+     .about = "can the RS connect to it? ?: not known"},
+    {"rfcs", 5, .rank = 6, .right = true, .falling = true, .format = documents_format,
+     .key = documents_key,
+     .about = "RFCs that it holds; -: it was not asked; fails: it does not answer"},
+    {"in/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, down_bps),
+     .about = "bytes a second that come from it"},
+    {"sent", 6, .rank = 5, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
+     .about = "bytes of RFCs that it got from here"},
+};
+
+const struct table_type view_peers = {
+    .columns = TABLE_COLUMNS(peer_columns),
+    .sort = 0,
+    .identity = &peer_columns[0],
+    .hint = "no other peer is active yet",
+    .needs_rs = true,
+    .describe = describe_peer,
+    .style = peer_style,
+};
+
+static const struct column outside_columns[] = {
+    {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer)},
+    {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_peer, addr)},
+    {"rfcs", 5, .rank = 6, .right = true, .falling = true, FIELD(NUMBER, snap_peer, documents),
+     .about = "RFCs that it holds"},
+};
+
+const struct table_type view_peers_outside = {.columns = TABLE_COLUMNS(outside_columns),
+                                              .identity = &outside_columns[0],
+                                              .hint = "",
+                                              .describe = describe_peer};
+
+/* ---- index: which documents are here, which are known, and who holds them -------------------- */
+
+static const struct briefs no_briefs;
+static const struct briefs *briefs = &no_briefs;
+
+void view_index_use(const struct briefs *b)
+{
+    briefs = b != NULL ? b : &no_briefs;
+}
+
+const struct snap_rfc *view_index_row(const struct moment *m, uint32_t rfc)
+{
+    for (size_t i = 0; i < m->content->rfcs.count; i++) {
+        const struct snap_rfc *r = rows_at(&m->content->rfcs, i);
+
+        if (r->rfc == rfc)
+            return r;
+    }
+    return NULL;
+}
+
+static bool knows_nothing(void)
+{
+    return briefs->count == 0;
+}
+
+static bool is_obsolete(const void *row)
+{
+    return lineage_is_obsolete(&briefs->lineage, ((const struct snap_rfc *)row)->rfc);
+}
+
+static uint64_t year_key(const void *row)
+{
+    return briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).year;
+}
+
+static void year_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    snprintf(out, CELL_SIZE, "%.0u", (unsigned)year_key(row));
+}
+
+/* Standards first; then what has no status; then what is obsolete. */
+static uint64_t status_key(const void *row)
+{
+    enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
+
+    if (is_obsolete(row))
+        return RFC_STATUS_COUNT + 1;
+    return status == RFC_STATUS_UNKNOWN ? RFC_STATUS_COUNT : status;
+}
+
+static void status_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
+    const char *text = is_obsolete(row) ? "obsol." : rfc_status_brief(status);
+
+    (void)m;
+    if (briefs->is_unchecked && *text != '\0')
+        snprintf(out, CELL_SIZE, "%.5s?", text);
+    else
+        snprintf(out, CELL_SIZE, "%s", text);
+}
+
+static unsigned status_style(const void *row)
+{
+    return is_obsolete(row) ? STYLE_BAD : STYLE_TEXT;
+}
+
+static void state_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct glyphs *g = cells_glyphs();
+    const char *const signs[] = {g->known, g->wanted, g->held};
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s", signs[((const struct snap_rfc *)row)->state]);
+}
+
+static unsigned state_style(const void *row)
+{
+    static const unsigned styles[] = {STYLE_TEXT, STYLE_BUSY, STYLE_GOOD};
+
+    return styles[((const struct snap_rfc *)row)->state];
+}
+
+static void title_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_rfc *r = row;
+
+    (void)m;
+    if (r->format != NULL)
+        snprintf(out, CELL_SIZE, "%s (%s)", shared_text_str(r->title), r->format);
+    else if (briefs->doubts_peers && r->state != SNAP_RFC_HELD) /* a peer has sent that title */
+        snprintf(out, CELL_SIZE, "? %s", shared_text_str(r->title));
+    else
+        snprintf(out, CELL_SIZE, "%s", shared_text_str(r->title));
+}
+
+static bool is_held_by(const void *row, uint64_t peer)
+{
+    const struct snap_rfc *r = row;
+
+    for (size_t i = 0; peer != 0 && i < SNAP_HOLDERS_MAX; i++)
+        if (r->holder[i] == peer)
+            return true;
+    return peer == 0;
+}
+
+#define HOLDER_CELLS 60
+
+/* "held by ash 192.168.1.47:40007, 192.168.1.49:40009, and 3 more". */
+static void who_holds(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_rfc *r = row;
+    const struct rows *peers = &m->content->peers;
+    size_t n = 0, named = 0;
+
+    for (size_t i = 0; i < peers->count && n < CELL_SIZE / 2; i++) {
+        const struct snap_peer *p = rows_at(peers, i);
+        char host[CELL_SIZE];
+
+        if (p->peer == 0 || !is_held_by(row, p->peer))
+            continue;
+        host_format(p->name, &p->addr, HOLDER_CELLS, host);
+        n +=
+            (size_t)snprintf(out + n, CELL_SIZE - n, "%s%s", named++ > 0 ? ", " : "held by ", host);
+    }
+    if (named > 0 && named < r->holders)
+        snprintf(out + n, CELL_SIZE - n, ", and %zu more", r->holders - named);
+}
+
+static void describe_rfc(const void *row, char out[ROW_TEXT_SIZE])
+{
+    static const char *const states[] = {"known", "wanted", "here"};
+    const struct snap_rfc *r = row;
+
+    snprintf(out, ROW_TEXT_SIZE, "%u %s %s %s", r->rfc, shared_text_str(r->title), states[r->state],
+             r->format != NULL ? r->format : "");
+}
+
+/* "8600-8602, rfc8609", "missing", or several words in any order. */
+static bool fits(const void *row, struct slice filter)
+{
+    const struct snap_rfc *r = row;
+
+    if (pattern_is_missing(filter))
+        return r->state != SNAP_RFC_HELD;
+    return pattern_fits(filter, r->rfc, shared_text_str(r->title));
+}
+
+/* What an index and a library have in common. */
+#define RFC_COLUMNS                                                                                \
+    {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_rfc, rfc), .about = "its number"},     \
+        {"title",                                                                                  \
+         COLUMN_FLEX_MIN,                                                                          \
+         .most = COLUMN_TITLE,                                                                     \
+         .rank = 7,                                                                                \
+         .whole = true,                                                                            \
+         FIELD(TEXT, snap_rfc, title),                                                             \
+         .format = title_format},                                                                  \
+        {"year",          5,                                                                       \
+         .rank = 3,       .right = true,                                                           \
+         .falling = true, .format = year_format,                                                   \
+         .key = year_key, .is_unused = knows_nothing},                                             \
+    {                                                                                              \
+        "status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style, \
+                     .is_unused = knows_nothing,                                                   \
+                     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"  \
+    }
+
+static const struct column rfc_columns[] = {
+    {"", 1, .rank = 8, .falling = true, FIELD(NUMBER, snap_rfc, state), .format = state_format,
+     .style = state_style},
+    RFC_COLUMNS,
+    {"size", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
+     .about = "1 kB is 1,000 bytes"},
+    {"peers", 6, .rank = 1, .right = true, .falling = true, FIELD(NUMBER, snap_rfc, holders),
+     .about = "how many others hold it; the selected row names them"},
+};
+
+static const struct legend rfc_states[] = {
+    {NULL, offsetof(struct glyphs, held), "it is here: Enter reads it"},
+    {NULL, offsetof(struct glyphs, wanted), "it is wanted: being downloaded, or waiting"},
+    {NULL, offsetof(struct glyphs, known), "other peers have it"},
+    {0}};
+
+const struct table_type view_index = {
+    .columns = TABLE_COLUMNS(rfc_columns),
+    .sort = 1,
+    .identity = &rfc_columns[1],
+    .of_rfcs = true,
+    .hint = "no other peer has told yet what it holds; its RFCs appear here",
+    .needs_rs = true,
+    .describe = describe_rfc,
+    .fits = fits,
+    .wanted = is_held_by,
+    .detail = who_holds,
+    .legend = rfc_states,
+};
+
+static const struct column library_columns[] = {RFC_COLUMNS};
+
+const struct table_type view_library = {
+    .columns = TABLE_COLUMNS(library_columns),
+    .sort = 0,
+    .identity = &library_columns[0],
+    .of_rfcs = true,
+    .hint = "",
+    .describe = describe_rfc,
+    .fits = fits,
+};

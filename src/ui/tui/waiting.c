@@ -1,0 +1,130 @@
+/* See waiting.h. */
+#include "waiting.h"
+
+#include "p2pdi/ui/widget/cells.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define MARGIN 3
+#define BAR_CELLS 40
+
+struct page {
+    struct buf text, styles; /* styles: a byte for each line */
+    int w;
+    const struct rows *peers;
+};
+
+/* Adds a text, in as many lines as it needs. The rest of a line stands under its first word. */
+static void add(struct page *p, enum style style, const char *text)
+{
+    int room = p->w > 2 * MARGIN + 10 ? p->w - 2 * MARGIN : 10;
+    int indent = 0;
+
+    do {
+        size_t n = text_fit(text, room - indent);
+
+        buf_printf(&p->text, "%*s%.*s\n", MARGIN + indent, "", (int)n, text);
+        buf_append_char(&p->styles, (char)style);
+        if (text[n] == '\n')
+            indent = 0;
+        else if (indent == 0)
+            indent = (int)strspn(text, " ") % (room / 2);
+        text += n;
+        text += *text == '\n';
+    } while (*text != '\0');
+}
+
+/* "thinkpad 192.168.1.47:40007" */
+static void format_peer(const struct page *p, const struct addr *a, char out[SNAP_HOST_SIZE])
+{
+    const struct shared_text *name = NULL;
+
+    for (size_t i = 0; i < p->peers->count && name == NULL; i++) {
+        const struct snap_peer *row = rows_at(p->peers, i);
+
+        if (addr_equal(&row->addr, a))
+            name = row->name;
+    }
+    snap_format_host(name, a, out);
+}
+
+static void add_asked(struct page *p, const struct tui_fetch *f)
+{
+    char host[SNAP_HOST_SIZE], line[SNAP_HOST_SIZE + sizeof(f->asked[0].why) + 8];
+
+    if (f->asked_count > 0) {
+        add(p, STYLE_TEXT, "");
+        add(p, STYLE_TEXT, "These peers were asked for it:");
+    }
+    for (size_t i = 0; i < f->asked_count && i < TUI_ASKED_MAX; i++) {
+        format_peer(p, &f->asked[i].addr, host);
+        snprintf(line, sizeof(line), "  %s: %.*s", host, (int)sizeof(f->asked[i].why) - 1,
+                 f->asked[i].why);
+        add(p, STYLE_TEXT, line);
+    }
+}
+
+static void add_progress(struct page *p, const struct tui_fetch *f)
+{
+    const struct glyphs *g = cells_glyphs();
+    int cells = p->w - 2 * MARGIN - 6 < BAR_CELLS ? p->w - 2 * MARGIN - 6 : BAR_CELLS;
+    uint64_t size = f->size_bytes > 0 ? f->size_bytes : 1;
+    uint64_t eighths = cells > 0 ? (uint64_t)cells * 8 * f->have_bytes / size : 0;
+    char have[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE], from[SNAP_HOST_SIZE], line[256];
+
+    buf_printf(&p->text, "%*s", MARGIN, "");
+    for (int i = 0; i < cells; i++, eighths -= eighths < 8 ? eighths : 8)
+        buf_append_str(&p->text, g->bar[eighths < 8 ? eighths : 8]);
+    buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->have_bytes / size));
+    buf_append_char(&p->styles, STYLE_GOOD);
+    text_human_bytes(f->have_bytes, have);
+    text_human_bytes(f->size_bytes, all);
+    format_peer(p, &f->from, from);
+    snprintf(line, sizeof(line), "%s of %s from %s", have, all, from);
+    add(p, STYLE_TEXT, line);
+}
+
+static void add_search(struct page *p, int64_t s)
+{
+    char line[80] = "Looking for a peer that has it ...";
+
+    if (s > 1)
+        snprintf(line, sizeof(line), "Looking for a peer that has it for %lld s ...", (long long)s);
+    add(p, STYLE_TEXT, line);
+}
+
+enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us,
+                        const struct rows *peers, int w, struct document **out)
+{
+    struct page p = {.w = w, .peers = peers};
+
+    buf_init(&p.text, 1 << 16);
+    buf_init(&p.styles, 1 << 12);
+    add(&p, STYLE_TITLE, title[0] != '\0' ? title : "(its title is not known here)");
+    add(&p, STYLE_TEXT, "");
+    if (f->over) {
+        add(&p, STYLE_TEXT, f->why);
+        add(&p, STYLE_TEXT, "");
+        add(&p, STYLE_DIM, "Enter tries again. Esc goes back."); /* the list may be long */
+        add_asked(&p, f);
+    } else if (f->comes) {
+        add_progress(&p, f);
+    } else {
+        add_search(&p, us / CLOCK_US_PER_S);
+    }
+    if (!f->over) {
+        add(&p, STYLE_TEXT, "");
+        add(&p, STYLE_DIM,
+            "It opens when it is here. Esc goes back, and the download goes on. x cancels it.");
+    }
+
+    enum di_err err = document_new_styled(f->rfc, &p.text, &p.styles, out);
+
+    if (err == DI_OK)
+        (*out)->waiting = true;
+    return err;
+}

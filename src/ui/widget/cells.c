@@ -1,0 +1,389 @@
+/*
+ * Puts text into cells. Strings come from outside. They were cleaned at their entry, but they may
+ * be wide, empty, or full of combining accents. Each character gets exactly the cells that wcwidth
+ * says, or another sign takes its place, so that no column moves. In the thread of tui_run.
+ */
+#include "p2pdi/ui/widget/cells.h"
+
+#include "p2pdi/common/base/text.h"
+
+#include <ncurses.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <wchar.h>
+
+/* A character and those that combine with it. curses takes no more of them. */
+#define STACK_MAX (CCHARW_MAX - 1)
+
+/* How each style looks without colours and with them. -1: the terminal's own colour. */
+static const struct {
+    attr_t mono, coloured;
+    short colour, on_light;
+} looks[STYLES] = {
+    [STYLE_TEXT] = {A_NORMAL, A_NORMAL, -1, -1},
+    [STYLE_DIM] = {A_DIM, A_DIM, -1, -1},
+    [STYLE_HEAD] = {A_BOLD, A_BOLD, -1, -1},
+    [STYLE_TITLE] = {A_BOLD, A_BOLD, COLOR_CYAN, COLOR_BLUE},
+    [STYLE_FRAME] = {A_NORMAL, A_DIM, -1, -1},
+    [STYLE_GOOD] = {A_NORMAL, A_NORMAL, COLOR_GREEN, COLOR_GREEN},
+    [STYLE_BUSY] = {A_BOLD, A_BOLD, COLOR_YELLOW, COLOR_MAGENTA},
+    [STYLE_BAD] = {A_BOLD | A_UNDERLINE, A_BOLD, COLOR_RED, COLOR_RED},
+    [STYLE_LINK] = {A_UNDERLINE, A_UNDERLINE, COLOR_CYAN, COLOR_BLUE},
+    [STYLE_MATCH] = {A_REVERSE, A_REVERSE, COLOR_YELLOW, COLOR_MAGENTA},
+    [STYLE_CURVE_1] = {A_NORMAL, A_NORMAL, COLOR_GREEN, COLOR_GREEN},
+    [STYLE_CURVE_2] = {A_NORMAL, A_NORMAL, COLOR_CYAN, COLOR_BLUE},
+    [STYLE_CURVE_3] = {A_NORMAL, A_NORMAL, COLOR_YELLOW, COLOR_MAGENTA},
+    [STYLE_CURVE_4] = {A_NORMAL, A_NORMAL, COLOR_MAGENTA, COLOR_RED},
+};
+
+#define ASCII_LINES                                                                                \
+    .horizontal = "-", .vertical = "|", .top_left = "+", .top_right = "+", .bottom_left = "+",     \
+    .bottom_right = "+", .up = "^", .down = "v"
+#define UTF8_LINES                                                                                 \
+    .utf8 = true, .horizontal = "─", .vertical = "│", .top_left = "┌", .top_right = "┐",           \
+    .bottom_left = "└", .bottom_right = "┘", .up = "↑", .down = "↓"
+#define ASCII_BLOCKS                                                                               \
+    .ellipsis = "~", .held = "H", .wanted = "W", .known = "K", .mark = "*",                        \
+    .bar = {".", ".", ".", ".", "-", "-", "-", "-", "#"},                                          \
+    .spark = {"_", ".", ",", "-", "=", "+", "*", "#"}
+#define FINE_BLOCKS                                                                                \
+    .fine = true, .ellipsis = "…", .held = "●", .wanted = "◐", .known = "○", .mark = "▸",          \
+    .bar = {" ", "▏", "▎", "▍", "▌", "▋", "▊", "▉", "█"},                                          \
+    .spark = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"}
+
+/* Without UTF-8; with it, but a small font; with all signs. */
+static const struct glyphs sets[] = {
+    {ASCII_LINES, ASCII_BLOCKS}, {UTF8_LINES, ASCII_BLOCKS}, {UTF8_LINES, FINE_BLOCKS}};
+
+static const struct glyphs *glyphs = &sets[0];
+static bool has_colours;
+static enum theme theme;
+
+void cells_start(bool colours, bool utf8, bool fine)
+{
+    glyphs = &sets[utf8 ? 1 + fine : 0];
+    has_colours = colours;
+    if (colours) {
+        start_color();
+        use_default_colors();
+    }
+    (void)cells_set_theme(THEME_DARK);
+}
+
+bool cells_set_theme(enum theme t)
+{
+    theme = t;
+    for (short s = 0; has_colours && t != THEME_PLAIN && s < STYLES && s < COLOR_PAIRS; s++) {
+        short colour = looks[s].colour;
+
+        if (t == THEME_LIGHT)
+            colour = looks[s].on_light;
+        if (colour >= 0)
+            init_pair(s, colour, -1);
+    }
+    return has_colours;
+}
+
+enum theme cells_theme(void)
+{
+    return theme;
+}
+
+const char *cells_theme_name(enum theme t)
+{
+    static const char *const names[] = {"dark", "light", "plain"};
+
+    return names[t];
+}
+
+const struct glyphs *cells_glyphs(void)
+{
+    return glyphs;
+}
+
+/* ---- characters ------------------------------------------------------------------------------ */
+
+/*
+ * Returns the width of a character and sets *out to what is drawn for it. -1: it is left out. That
+ * goes for joiners, selectors and tags, because each terminal draws their neighbours in its own
+ * way.
+ */
+static int shown(uint32_t cp, wchar_t *out)
+{
+    *out = (wchar_t)cp;
+    if (cp >= 0x20 && cp < 0x7f)
+        return 1;
+    if (cp == 0xad) {
+        *out = L'-';
+        return 1;
+    }
+    if ((cp >= 0x200b && cp <= 0x200f) || (cp >= 0x2060 && cp <= 0x206f) ||
+        (cp >= 0xfe00 && cp <= 0xfe0f) || cp == 0xfeff || cp >= 0xe0000)
+        return -1;
+
+    int w = glyphs->utf8 ? wcwidth((wchar_t)cp) : -1;
+
+    /* The console gives a combining accent a cell of its own. */
+    if (w == 0 && !glyphs->fine)
+        return -1;
+    if (w >= 0)
+        return w;
+    *out = glyphs->utf8 && wcwidth(0xfffd) == 1 ? 0xfffd : L'?';
+    return 1;
+}
+
+static int next_shown(struct slice *s, wchar_t *out)
+{
+    uint32_t cp;
+    size_t n = text_utf8_next(*s, &cp);
+
+    s->p += n;
+    s->n -= n;
+    return shown(cp, out);
+}
+
+size_t text_put(char *out, uint32_t character)
+{
+    static const unsigned marks[] = {0, 0xc0, 0xe0, 0xf0};
+    size_t more = (size_t)(character >= 0x80) + (character >= 0x800) + (character >= 0x10000);
+
+    out[0] = (char)(marks[more] | character >> 6 * more);
+    for (size_t i = 1; i <= more; i++)
+        out[i] = (char)(0x80 | (character >> 6 * (more - i) & 0x3f));
+    return more + 1;
+}
+
+int text_cells(const char *utf8)
+{
+    struct slice s = slice_of(utf8);
+    int cells = 0;
+    wchar_t c;
+
+    while (s.n > 0) {
+        int w = next_shown(&s, &c);
+
+        cells += w > 0 ? w : 0;
+    }
+    return cells;
+}
+
+/* ---- cells ----------------------------------------------------------------------------------- */
+
+static void put(int y, int x, unsigned style, const wchar_t *stack)
+{
+    unsigned base = style & 0xff;
+    bool coloured = has_colours && theme != THEME_PLAIN;
+    attr_t attr = coloured ? looks[base].coloured : looks[base].mono;
+    short pair = 0;
+    cchar_t cell;
+
+    /* Many terminals make dim text in reverse unreadable, and the selected row must be seen. */
+    if ((style & STYLE_REVERSE) != 0)
+        attr = (attr & ~A_DIM) ^ A_REVERSE;
+    if ((style & STYLE_BOLD) != 0)
+        attr = (attr & ~A_DIM) | A_BOLD;
+    if ((style & STYLE_UNDERLINE) != 0)
+        attr |= A_UNDERLINE;
+    if (coloured && looks[base].colour >= 0 && (int)base < COLOR_PAIRS)
+        pair = (short)base;
+    /* mvadd_wch draws the last cell of the screen, although it returns ERR there. */
+    if (setcchar(&cell, stack, attr, pair, NULL) == OK)
+        mvadd_wch(y, x, &cell);
+}
+
+static void put_glyph(int y, int x, unsigned style, const char *utf8)
+{
+    struct slice s = slice_of(utf8);
+    wchar_t stack[2] = {L' ', L'\0'};
+
+    if (s.n > 0)
+        next_shown(&s, &stack[0]);
+    put(y, x, style, stack);
+}
+
+int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int skip,
+                   const char *needle)
+{
+    struct slice s = slice_of(utf8);
+    const char *found = needle != NULL && needle[0] != '\0' ? strcasestr(utf8, needle) : NULL;
+    size_t needle_len = found != NULL ? strlen(needle) : 0;
+    int at = 0; /* the cell of the string, counting skipped ones */
+    int drawn = 0;
+
+    if (y < 0 || y >= LINES || x < 0 || x >= COLS)
+        return 0;
+    if (w > COLS - x)
+        w = COLS - x;
+    if (w <= 0)
+        return 0;
+
+    bool cut = text_cells(utf8) - skip > w;
+    int room = cut ? w - 1 : w;
+
+    while (s.n > 0) {
+        wchar_t stack[STACK_MAX + 1];
+        const char *from = s.p;
+        int width = next_shown(&s, &stack[0]);
+        size_t used = 1;
+
+        if (width <= 0)
+            continue; /* nothing before it to combine with */
+        while (s.n > 0) {
+            struct slice after = s;
+            wchar_t c;
+            int more = next_shown(&after, &c);
+
+            if (more > 0)
+                break;
+            s = after;
+            if (more == 0 && used < STACK_MAX)
+                stack[used++] = c;
+        }
+        stack[used] = L'\0';
+        if (at < skip) {
+            at += width;
+            /* Half of a wide character is still to be seen: draw a blank. */
+            for (; drawn < at - skip && drawn < room; drawn++)
+                put(y, x + drawn, style, L" ");
+            continue;
+        }
+        if (drawn + width > room)
+            break;
+        while (found != NULL && from >= found + needle_len)
+            found = strcasestr(found + needle_len, needle);
+
+        bool hit = found != NULL && from >= found;
+        unsigned as = style;
+
+        if (hit)
+            as = (style & STYLE_REVERSE) != 0
+                     ? style | STYLE_UNDERLINE | STYLE_BOLD
+                     : STYLE_MATCH | (style & (STYLE_BOLD | STYLE_UNDERLINE));
+        put(y, x + drawn, as, stack);
+        drawn += width;
+        at += width;
+    }
+    if (cut) {
+        while (drawn < room)
+            put(y, x + drawn++, style, L" ");
+        put_glyph(y, x + drawn++, style, glyphs->ellipsis);
+    }
+    return drawn;
+}
+
+int draw_text(int y, int x, int w, unsigned style, const char *utf8)
+{
+    return draw_text_from(y, x, w, style, utf8, 0, NULL);
+}
+
+size_t text_fit(const char *utf8, int w)
+{
+    struct slice s = slice_of(utf8);
+    size_t blank = 0; /* the end of the last blank after a word */
+    bool word = false;
+    int cells = 0;
+
+    while (s.n > 0 && *s.p != '\n') {
+        const char *from = s.p;
+        wchar_t c;
+        int width = next_shown(&s, &c);
+
+        if (*from == ' ' && word)
+            blank = (size_t)(s.p - utf8);
+        word = word || *from != ' ';
+        cells += width > 0 ? width : 0;
+        if (cells > w)
+            return blank > 0 ? blank : from != utf8 ? (size_t)(from - utf8) : (size_t)(s.p - utf8);
+    }
+    return (size_t)(s.p - utf8);
+}
+
+int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip)
+{
+    char line[1024];
+    int lines = 0, indent = 0;
+
+    for (; *utf8 != '\0'; lines++) {
+        size_t n = text_fit(utf8, r.w - indent), shown = n;
+
+        while (shown > 0 && utf8[shown - 1] == ' ')
+            shown--;
+        snprintf(line, sizeof(line), "%.*s", (int)shown, utf8);
+        if (lines >= skip && lines - skip < r.h)
+            draw_text(r.y + lines - skip, r.x + indent, r.w - indent, style, line);
+        /* The rest of a broken line stands under its first word. */
+        if (utf8[n] == '\n')
+            indent = 0;
+        else if (indent == 0)
+            indent = (int)strspn(utf8, " ") < r.w / 2 ? (int)strspn(utf8, " ") : 0;
+        utf8 += n;
+        utf8 += *utf8 == '\n';
+    }
+    return lines;
+}
+
+void draw_at_bottom(int rows, int w, unsigned style, const char *utf8)
+{
+    int lines = draw_wrapped((struct rect){0, 0, 0, w}, style, utf8, 0);
+    int h = lines <= rows / 2 ? lines : rows > 1 ? rows / 2 : 1;
+
+    for (int y = rows - h; y < rows; y++)
+        draw_blank(y, 0, w, style);
+    draw_wrapped((struct rect){rows - h, 0, h, w}, style, utf8, 0);
+}
+
+void draw_blank(int y, int x, int w, unsigned style)
+{
+    if (y < 0 || y >= LINES)
+        return;
+    for (int i = 0; i < w && x + i < COLS; i++)
+        if (x + i >= 0)
+            put(y, x + i, style, L" ");
+}
+
+void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool right,
+                const char *needle)
+{
+    int cells = right ? text_cells(utf8) : 0;
+    int lead = right && cells < w ? w - cells : 0;
+
+    draw_blank(y, x, lead, style);
+
+    int drawn = draw_text_from(y, x + lead, w - lead, style, utf8, 0, needle);
+
+    draw_blank(y, x + lead + drawn, w - lead - drawn, style);
+}
+
+void draw_frame(struct rect r, const char *title, bool focused)
+{
+    const struct glyphs *g = glyphs;
+    unsigned style = focused ? STYLE_TITLE : STYLE_FRAME;
+    int bottom = r.y + r.h - 1, right = r.x + r.w - 1;
+
+    if (r.h < 1 || r.w < 2)
+        return;
+    for (int x = r.x + 1; x < right; x++) {
+        draw_text(r.y, x, 1, style, g->horizontal);
+        if (r.h > 1)
+            draw_text(bottom, x, 1, style, g->horizontal);
+    }
+    for (int y = r.y + 1; y < bottom; y++) {
+        draw_text(y, r.x, 1, style, g->vertical);
+        draw_text(y, right, 1, style, g->vertical);
+    }
+    draw_text(r.y, r.x, 1, style, g->top_left);
+    draw_text(r.y, right, 1, style, g->top_right);
+    if (r.h > 1) {
+        draw_text(bottom, r.x, 1, style, g->bottom_left);
+        draw_text(bottom, right, 1, style, g->bottom_right);
+    }
+    if (r.w > 6 && title != NULL && title[0] != '\0') {
+        draw_blank(r.y, r.x + 1, 1, style);
+
+        int n = draw_text(r.y, r.x + 2, r.w - 4,
+                          focused ? (unsigned)STYLE_TITLE : STYLE_TEXT | STYLE_BOLD, title);
+
+        draw_blank(r.y, r.x + 2 + n, 1, style);
+    }
+}

@@ -1,0 +1,47 @@
+/*
+ * Copies a text in two ways. xterm's sequence OSC 52 also works through ssh, but some terminals ignore
+ * it, as tmux does by default. So the usual programs get the text, too. In the thread of tui_run.
+ */
+#include "p2pdi/ui/widget/clipboard.h"
+
+#include "p2pdi/common/base/program.h"
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/wait.h>
+
+/* It goes on in the background, since a display may not answer. */
+static const char script[] =
+    "text=$1; to() { printf %s \"$text\" | \"$@\"; }; exec >/dev/null 2>&1; {"
+    " [ -z \"$TMUX\" ] || to tmux load-buffer -w - || to tmux load-buffer -;"
+    " to pbcopy || to wl-copy || to xclip -selection clipboard || to xsel -ib; } &";
+
+static void send_base64(const char *text)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+    for (size_t n = 0; (n = strnlen(text, 3)) > 0; text += n) {
+        char group[] = "====";
+        uint32_t bits = 0;
+
+        for (size_t i = 0; i < n; i++)
+            bits |= (uint32_t)(unsigned char)text[i] << (16 - 8 * i);
+        for (size_t i = 0; i <= n; i++)
+            group[i] = digits[bits >> (18 - 6 * i) & 63];
+        screen_send(group);
+    }
+}
+
+void clipboard_copy(const char *text)
+{
+    const char *argv[] = {"/bin/sh", "-c", script, "sh", text, NULL};
+    pid_t pid = 0;
+
+    screen_send("\033]52;c;");
+    send_base64(text);
+    screen_send("\033\\");
+    if (program_start(argv, &(struct program_setup){.own_session = true}, &pid) == 0)
+        while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+            ;
+}

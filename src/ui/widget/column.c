@@ -1,0 +1,209 @@
+/* See column.h. */
+#include "p2pdi/ui/widget/column.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+const char *const reachable_words[] = {
+    [SNAP_REACHABLE_UNKNOWN] = "?", [SNAP_REACHABLE_YES] = "yes", [SNAP_REACHABLE_NO] = "no"};
+
+void format_left(char out[FORMAT_SIZE], int64_t left_us)
+{
+    long long s = left_us <= 0 ? 0 : (left_us + 999999) / 1000000;
+
+    snprintf(out, FORMAT_SIZE, "%lld:%02d:%02d", s / 3600, (int)(s / 60 % 60), (int)(s % 60));
+}
+
+void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)
+{
+    char rate[TEXT_HUMAN_SIZE];
+
+    text_human_bytes(bytes_per_s, rate);
+    snprintf(out, FORMAT_SIZE, "%s%s", bytes_per_s > 0 ? rate : "", bytes_per_s > 0 ? "/s" : "");
+}
+
+void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date)
+{
+    time_t t = (time_t)wall_s;
+    struct tm tm;
+
+    out[0] = '\0';
+    if (wall_s > 0 && localtime_r(&t, &tm) != NULL)
+        strftime(out, FORMAT_SIZE, date ? "%Y-%m-%d %H:%M:%S" : "%H:%M:%S", &tm);
+}
+
+void host_format(const struct shared_text *name, const struct addr *a, int w, char out[CELL_SIZE])
+{
+    char host[ADDR_HOST_SIZE];
+
+    _Static_assert(CELL_SIZE >= SNAP_HOST_SIZE, "a cell has room for the longest form");
+    snap_format_host(name, a, out);
+    if (text_cells(out) <= w)
+        return;
+    addr_format_host(a, host);
+    if (name == NULL) {
+        snprintf(out, CELL_SIZE, "%s", host);
+        return;
+    }
+    snprintf(out, CELL_SIZE, "%s %s", name->str, host);
+    if (text_cells(out) > w)
+        snprintf(out, CELL_SIZE, "%s", name->str);
+}
+
+/* Reads an unsigned number of any size. */
+static uint64_t read_number(const struct column *c, const void *row)
+{
+    const void *field = (const char *)row + c->offset;
+
+    switch (c->size) {
+    case 1:
+        return *(const uint8_t *)field;
+    case 2:
+        return *(const uint16_t *)field;
+    case 4:
+        return *(const uint32_t *)field;
+    default:
+        return *(const uint64_t *)field;
+    }
+}
+
+/* Address and port in the order of their bytes, as many as fit into a number. */
+static uint64_t addr_key(const struct addr *a)
+{
+    size_t from = addr_is_ipv4(a) ? 10 : 2;
+    uint64_t key = 0;
+
+    for (size_t i = from; i < from + 6; i++)
+        key = key << 8 | a->ip[i];
+    return key << 16 | a->port;
+}
+
+uint64_t column_key(const struct column *c, const void *row)
+{
+    if (c->key != NULL)
+        return c->key(row);
+    if (c->kind == KIND_ADDR)
+        return addr_key((const void *)((const char *)row + c->offset));
+    return c->kind == KIND_TEXT ? 0 : read_number(c, row);
+}
+
+const char *column_text(const struct column *c, const void *row)
+{
+    const struct shared_text *text;
+
+    if (c->key != NULL || c->kind != KIND_TEXT)
+        return NULL;
+    memcpy(&text, (const char *)row + c->offset, sizeof(text));
+    return shared_text_str(text);
+}
+
+void column_format(const struct column *c, const struct moment *m, const void *row,
+                   char out[CELL_SIZE])
+{
+    out[0] = '\0';
+    if (c->format != NULL) {
+        c->format(m, row, out);
+        return;
+    }
+    switch (c->kind) {
+    case KIND_NUMBER:
+    case KIND_PEER:
+        if (c->kind == KIND_NUMBER || read_number(c, row) != 0)
+            snprintf(out, CELL_SIZE, "%llu", (unsigned long long)read_number(c, row));
+        else
+            snprintf(out, CELL_SIZE, "-");
+        break;
+    case KIND_BYTES:
+        if (read_number(c, row) > 0)
+            text_human_bytes(read_number(c, row), out);
+        break;
+    case KIND_RATE:
+        format_rate(out, read_number(c, row));
+        break;
+    case KIND_TEXT:
+        snprintf(out, CELL_SIZE, "%s", column_text(c, row));
+        break;
+    case KIND_ADDR:
+        addr_format((const void *)((const char *)row + c->offset), out);
+        break;
+    case KIND_TIME:
+    case KIND_DATE:
+        format_clock(out, (int64_t)read_number(c, row), c->kind == KIND_DATE);
+        break;
+    case KIND_LEFT:
+        if (read_number(c, row) != 0)
+            format_left(out, (int64_t)read_number(c, row) - m->now_us);
+        break;
+    case KIND_WORD:
+        snprintf(out, CELL_SIZE, "%s", c->words[read_number(c, row)]);
+        break;
+    }
+}
+
+#define WHOLE_FIRST 30 /* cells of a title, before other columns grow */
+
+/* Gives what is left over to the columns that can use it: first to the title, then in equal shares. */
+static void share_rest(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
+{
+    for (size_t c = 0; c < type->column_count; c++) {
+        int wish = type->columns[c].whole && widths[c] > 0 ? WHOLE_FIRST - widths[c] : 0;
+
+        wish = wish < rest ? wish : rest;
+        widths[c] += wish > 0 ? wish : 0;
+        rest -= wish > 0 ? wish : 0;
+    }
+    while (rest > 0) {
+        int takers = 0;
+
+        for (size_t c = 0; c < type->column_count; c++)
+            takers += widths[c] > 0 && widths[c] < type->columns[c].most;
+        if (takers == 0)
+            return;
+
+        int share = rest < takers ? 1 : rest / takers;
+
+        for (size_t c = 0; c < type->column_count && rest > 0; c++) {
+            int room = widths[c] > 0 ? type->columns[c].most - widths[c] : 0;
+            int taken = room <= 0 ? 0 : room < share ? room : share;
+
+            widths[c] += taken;
+            rest -= taken;
+        }
+    }
+}
+
+bool column_is_unused(const struct column *c)
+{
+    return c->is_unused != NULL && c->is_unused();
+}
+
+bool columns_fit(const struct table_type *type, int shift, int w, int widths[COLUMNS_MAX])
+{
+    const struct column *columns = type->columns;
+    int needed = -1; /* there is a gap between two columns, not after the last one */
+    size_t left = 0;
+    bool narrow = false;
+
+    for (size_t c = 0; c < type->column_count; c++) {
+        widths[c] =
+            (c > 0 && (int)c <= shift) || column_is_unused(&columns[c]) ? 0 : columns[c].width;
+        needed += widths[c] > 0 ? widths[c] + 1 : 0;
+        left += widths[c] > 0;
+    }
+    for (; needed > w && left > 1; left--) {
+        size_t worst = 0;
+
+        for (size_t c = 1; c < type->column_count; c++)
+            if (widths[c] > 0 && (widths[worst] == 0 || columns[c].rank < columns[worst].rank))
+                worst = c;
+        needed -= widths[worst] + 1;
+        widths[worst] = 0;
+        narrow = true;
+    }
+    share_rest(type, w - needed, widths);
+    for (size_t c = 0; c < type->column_count; c++)
+        if (widths[c] > w)
+            widths[c] = w;
+    return narrow;
+}

@@ -1,0 +1,92 @@
+/* See hints.h. Which key it is comes from the table of keys. */
+#include "p2pdi/ui/widget/hints.h"
+
+#include "p2pdi/ui/widget/keys.h"
+#include "p2pdi/ui/widget/parts.h"
+
+#include <string.h>
+
+#define PEER_TABLES (HINTS_PEERS | HINTS_INDEX | HINTS_TRANSFERS)
+#define PEER_PANES (PEER_TABLES | HINTS_LOG)
+#define RS_TABLES (HINTS_RECORDS | HINTS_REQUESTS | HINTS_RS_LOG | HINTS_OUTSIDE)
+#define RS_PANES (RS_TABLES | HINTS_RATES)
+#define TEXTS (HINTS_READER | HINTS_CONTENTS)
+
+/* The rank of the key to the next pane where that is hidden. */
+#define RANK_PANE_HIDDEN 95
+
+static const struct hint {
+    enum key_action action, also; /* also: a second key in the same brackets; 0: none */
+    unsigned places;
+    int rank; /* where it is narrow, the lowest goes first */
+    const char *word;
+} hints[] = {
+    {KEY_DO_PANE_NEXT, 0, PEER_PANES | RS_PANES, 55, "next pane"},
+    {KEY_DO_OPEN, 0, HINTS_INDEX | HINTS_TRANSFERS | HINTS_HITS | HINTS_LIBRARY, 88, "read"},
+    {KEY_DO_OPEN, 0, HINTS_PEERS, 88, "its index"},
+    {KEY_DO_OPEN, 0, HINTS_LOG | HINTS_RS_LOG, 88, "whole line"},
+    {KEY_DO_OPEN, 0, HINTS_RECORDS, 88, "details"},
+    {KEY_DO_OPEN, 0, HINTS_OUTSIDE, 88, "open"},
+    {KEY_DO_BACK, 0, HINTS_REQUESTS, 88, "all peers"},
+    {KEY_DO_GET, 0, PEER_TABLES | HINTS_DOWNLOAD, 86, "download"},
+    {KEY_DO_CANCEL, 0, HINTS_TRANSFERS, 84, "cancel"},
+    {KEY_DO_CANCEL_ALL, 0, HINTS_TRANSFERS, 70, "cancel all"},
+    {KEY_DO_GET_ALL, 0, HINTS_INDEX | HINTS_DOWNLOAD, 76, "Download all"},
+    {KEY_DO_FIND, 0, HINTS_INDEX | HINTS_HITS, 80, "find"},
+    {KEY_DO_FIND, 0, HINTS_FIND, 87, "find in the texts"},
+    {KEY_DO_FILTER, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 78, "filter"},
+    {KEY_DO_SEARCH, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 74, "search"},
+    {KEY_DO_MARK, 0, HINTS_INDEX, 60, "mark"},
+    {KEY_DO_SORT_LEFT, KEY_DO_SORT_RIGHT, PEER_TABLES | RS_TABLES | HINTS_LIBRARY, 50, "sort"},
+    {KEY_DO_ZOOM, 0, PEER_PANES | RS_PANES, 40, "zoom"},
+    {KEY_DO_COMMAND, 0, PEER_PANES, 30, "command"},
+    {KEY_DO_CLOSE, 0, HINTS_READER | HINTS_HITS, 85, "close"},
+    {KEY_DO_RIGHT, 0, HINTS_HITS, 78, "next section"},
+    {KEY_DO_FOLLOW, 0, HINTS_CONTENTS, 80, "go there"},
+    {KEY_DO_CONTENTS, 0, HINTS_READER, 70, "contents"},
+    {KEY_DO_CONTENTS, 0, HINTS_CONTENTS, 70, "back to the text"},
+    {KEY_DO_SEARCH, 0, TEXTS, 75, "search"},
+    {KEY_DO_LINK_NEXT, 0, HINTS_READER, 65, "link"},
+    {KEY_DO_FOLLOW, 0, HINTS_READER, 60, "follow"},
+    {KEY_DO_RETURN, 0, HINTS_READER, 50, "back"},
+    {KEY_DO_ERRATUM_NEXT, 0, HINTS_ERRATA, 45, "Erratum"},
+    {KEY_DO_ERRATA, 0, HINTS_UNVERIFIED, 55, "errata"},
+    {KEY_DO_CITE, 0, HINTS_READER, 62, "Cite"},
+    {KEY_DO_PAGER, 0, HINTS_READER, 40, "Pager"},
+    {KEY_DO_UP, KEY_DO_DOWN, HINTS_DEMO_SCROLLS, 80, "scroll"},
+    {KEY_DO_PAGE_UP, KEY_DO_PAGE_DOWN, HINTS_DEMO_SCROLLS, 70, "page"},
+    {KEY_DO_TOP, KEY_DO_BOTTOM, HINTS_DEMO_SCROLLS, 60, "ends"},
+    {KEY_DO_REPAINT, 0, HINTS_DEMO, 30, "repaint"},
+    {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "shell"},
+    {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
+    {KEY_DO_HELP, 0, PEER_PANES | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
+    {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
+};
+#define HINT_COUNT (sizeof(hints) / sizeof(hints[0]))
+
+/* The first key of an action: "?" of "? F1". Returns its length. */
+static int key_of(enum key_action action, const char **key)
+{
+    *key = action == KEY_NONE ? "" : keys[action - 1].shown;
+    return (int)strcspn(*key, " ");
+}
+
+void hints_draw(struct rect r, unsigned place, const char *next)
+{
+    struct parts p = {0};
+
+    for (size_t i = 0; i < HINT_COUNT; i++) {
+        const struct hint *h = &hints[i];
+        bool to_next = next != NULL && h->action == KEY_DO_PANE_NEXT;
+        const char *key, *also, *word = to_next ? next : h->word;
+        int key_len = key_of(h->action, &key), also_len = key_of(h->also, &also);
+        /* "[d]ownload": the key stands for the first letter where it can. */
+        bool is_letter = key_len == 1 && also_len == 0 && key[0] == word[0];
+
+        if ((h->places & place) != 0 && word[0] != '\0')
+            parts_add(&p, to_next ? RANK_PANE_HIDDEN : h->rank, STYLE_TEXT, "[%.*s%s%.*s]%s",
+                      key_len, key, key_len > 1 && also_len > 0 ? " " : "", also_len, also,
+                      word + is_letter);
+    }
+    parts_draw(&p, r, 1);
+}

@@ -1,0 +1,68 @@
+/* See keys.h. */
+#include "p2pdi/ui/widget/keys.h"
+
+#include <ncurses.h>
+#include <string.h>
+
+const struct key_row keys[] = {
+#define X(action, section, contexts, a, b, c, shown, what)                                         \
+    {KEY_DO_##action, KEYS_##section, KEY_IN_##contexts, {(a), (b), (c)}, shown, what},
+    KEYS_MAP(X)
+#undef X
+};
+const size_t keys_count = sizeof(keys) / sizeof(keys[0]);
+
+bool keys_starts_section(size_t i)
+{
+    return i == 0 || strcmp(keys[i].section, keys[i - 1].section) != 0;
+}
+
+enum key_action keys_find(int code, enum key_context context)
+{
+    if (context == KEY_IN_LIBRARY && code >= '0' && code <= '9') /* more than a row has room for */
+        return KEY_DO_NUMBER;
+    for (size_t i = 0; i < keys_count; i++)
+        for (size_t c = 0; c < 3 && (keys[i].contexts & context) != 0; c++)
+            if (code != 0 && keys[i].code[c] == code)
+                return keys[i].action;
+    return KEY_NONE;
+}
+
+bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
+{
+    size_t up = *at, down = last > *at ? last - *at : 0;
+
+    if (action == KEY_DO_HALF_UP || action == KEY_DO_HALF_DOWN)
+        page = (page + 1) / 2;
+
+    switch (action) {
+    case KEY_DO_UP:
+    case KEY_DO_LINE_UP:
+        *at -= up > 0;
+        return true;
+    case KEY_DO_DOWN:
+    case KEY_DO_LINE_DOWN:
+        *at += down > 0;
+        return true;
+    case KEY_DO_PAGE_UP:
+    case KEY_DO_PAGE_BACK:
+    case KEY_DO_HALF_UP:
+        *at -= up < page ? up : page;
+        return true;
+    case KEY_DO_PAGE_DOWN:
+    case KEY_DO_PAGE_SPACE:
+    case KEY_DO_HALF_DOWN:
+        *at += down < page ? down : page;
+        return true;
+    case KEY_DO_TOP:
+    case KEY_DO_FIRST:
+        *at = 0;
+        return true;
+    case KEY_DO_BOTTOM:
+    case KEY_DO_LAST:
+        *at = last;
+        return true;
+    default:
+        return false;
+    }
+}

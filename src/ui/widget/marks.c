@@ -1,0 +1,79 @@
+/* See marks.h. */
+#include "p2pdi/ui/widget/marks.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void marks_fini(struct marks *m)
+{
+    free(m->id);
+    *m = (struct marks){0};
+}
+
+static int compare(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+
+    return (*x > *y) - (*x < *y);
+}
+
+static uint64_t *find(const struct marks *m, uint64_t id)
+{
+    return m->count == 0 ? NULL : bsearch(&id, m->id, m->count, sizeof(id), compare);
+}
+
+bool marks_has(const struct marks *m, uint64_t id)
+{
+    return find(m, id) != NULL;
+}
+
+void marks_put(struct marks *m, uint64_t id)
+{
+    if (ARRAY_ROOM(m->id, m->count, m->cap))
+        m->id[m->count++] = id;
+}
+
+void marks_settle(struct marks *m)
+{
+    size_t kept = 0;
+
+    if (m->count == 0)
+        return;
+    qsort(m->id, m->count, sizeof(*m->id), compare);
+    for (size_t i = 0; i < m->count; i++)
+        if (kept == 0 || m->id[kept - 1] != m->id[i])
+            m->id[kept++] = m->id[i];
+    m->count = kept;
+}
+
+void marks_drop(struct marks *m, const struct marks *others)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < m->count; i++)
+        if (!marks_has(others, m->id[i]))
+            m->id[kept++] = m->id[i];
+    m->count = kept;
+}
+
+void marks_toggle(struct marks *m, uint64_t id)
+{
+    uint64_t *at = find(m, id);
+
+    if (at != NULL) {
+        m->count--;
+        memmove(at, at + 1, (size_t)(m->id + m->count - at) * sizeof(*at));
+        return;
+    }
+    marks_put(m, id);
+    marks_settle(m);
+}
+
+void marks_copy(struct marks *to, const struct marks *from)
+{
+    to->count = 0;
+    for (size_t i = 0; i < from->count; i++)
+        marks_put(to, from->id[i]);
+}

@@ -1,0 +1,81 @@
+/* See order.h. */
+#include "p2pdi/ui/widget/order.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct item {
+    uint64_t key;
+    const char *text; /* NULL: sorted by key alone */
+    uint32_t row;
+    bool falling; /* the same in all: qsort passes no argument on */
+};
+
+/* Equal rows stay in the order in which they came. */
+static int compare(const void *pa, const void *pb)
+{
+    const struct item *a = pa, *b = pb;
+    int by = a->key != b->key  ? (a->key < b->key ? -1 : 1)
+             : a->text != NULL ? strcasecmp(a->text, b->text)
+                               : 0;
+
+    if (by == 0)
+        return a->row < b->row ? -1 : 1;
+    return a->falling ? -by : by;
+}
+
+static bool is_shown(const struct order *o, const struct table_type *type, const void *row)
+{
+    char text[ROW_TEXT_SIZE];
+
+    if (type->wanted != NULL && !type->wanted(row, o->argument))
+        return false;
+    if (o->filter[0] == '\0')
+        return true;
+    type->describe(row, text);
+    return strcasestr(text, o->filter) != NULL ||
+           (type->fits != NULL && type->fits(row, slice_of(o->filter)));
+}
+
+enum di_err order_rows(const struct order *o, const struct table_type *type,
+                       const struct rows *from, uint32_t **rows, size_t *count)
+{
+    const struct column *column = o->sort < type->column_count ? &type->columns[o->sort] : NULL;
+    size_t n = 0;
+
+    if (column == NULL && o->filter[0] == '\0' && type->wanted == NULL && !o->reverse) {
+        *rows = NULL;
+        *count = from->count;
+        return DI_OK;
+    }
+
+    struct item *items = malloc((from->count + 1) * sizeof(*items));
+    uint32_t *order = malloc((from->count + 1) * sizeof(*order));
+
+    if (items == NULL || order == NULL) {
+        free(items);
+        free(order);
+        return DI_NOMEM;
+    }
+    for (size_t i = 0; i < from->count; i++) {
+        const void *row = rows_at(from, i);
+
+        if (!is_shown(o, type, row))
+            continue;
+        items[n] = (struct item){.row = (uint32_t)i};
+        if (column != NULL) {
+            items[n].key = column_key(column, row);
+            items[n].text = column_text(column, row);
+            items[n].falling = column->falling != o->reverse;
+        }
+        n++;
+    }
+    if (column != NULL)
+        qsort(items, n, sizeof(*items), compare);
+    for (size_t i = 0; i < n; i++)
+        order[i] = items[column == NULL && o->reverse ? n - 1 - i : i].row;
+    free(items);
+    *rows = order;
+    *count = n;
+    return DI_OK;
+}

@@ -1,0 +1,209 @@
+/*
+ * See plot.h. A cell of braille has 2 by 4 dots, which makes curves smooth. Without braille each
+ * curve is drawn with a letter of its own.
+ */
+#include "p2pdi/ui/widget/plot.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PLOT_W_MAX 240
+#define PLOT_H_MAX 60
+#define PLOT_LABELS 64
+
+struct canvas {
+    int w, h; /* in cells */
+    uint8_t dots[PLOT_H_MAX][PLOT_W_MAX];
+    uint8_t curve[PLOT_H_MAX][PLOT_W_MAX]; /* the last one that was drawn there */
+};
+
+/* The bits of the dots by column and row, as Unicode has them. */
+static const uint8_t braille[2][4] = {{0x01, 0x02, 0x04, 0x40}, {0x08, 0x10, 0x20, 0x80}};
+
+static void set_dot(struct canvas *c, int x, int y, size_t curve)
+{
+    int row = c->h - 1 - y / 4, column = x / 2;
+
+    if (x < 0 || y < 0 || row < 0 || column >= c->w)
+        return;
+    c->dots[row][column] |= braille[x % 2][3 - y % 4];
+    c->curve[row][column] = (uint8_t)curve;
+}
+
+static void draw_curve(struct canvas *c, const struct plot_curve *curve, size_t number,
+                       size_t x_max, int64_t y_max)
+{
+    int columns = 2 * c->w, rows = 4 * c->h;
+    int before = 0;
+
+    for (int x = 0; x < columns; x++) {
+        /* Which document belongs to this column? The curve starts at (0, 0). */
+        double place = (double)x * (double)x_max / (double)(columns > 1 ? columns - 1 : 1);
+        size_t below = (size_t)place;
+
+        if (below > curve->count || (below == curve->count && place > (double)below))
+            break;
+
+        double low = below == 0 ? 0 : (double)curve->values_us[below - 1];
+        double high = below < curve->count ? (double)curve->values_us[below] : low;
+        double value = low + (high - low) * (place - (double)below);
+        int y = (int)(value / (double)y_max * (rows - 1) + 0.5);
+
+        /* Fills the gaps where it is steep. */
+        for (int step = x == 0 ? y : before; step <= y; step++)
+            set_dot(c, x, step, number);
+        before = y;
+    }
+}
+
+static void put_canvas(struct rect r, const struct canvas *c)
+{
+    bool fine = cells_glyphs()->fine;
+
+    for (int row = 0; row < c->h; row++)
+        for (int column = 0; column < c->w; column++) {
+            uint8_t dots = c->dots[row][column], curve = c->curve[row][column];
+            char cell[5] = {(char)('a' + curve % 26)};
+
+            if (dots == 0)
+                continue;
+            if (fine)
+                text_put(cell, 0x2800U + dots);
+            draw_text(r.y + row, r.x + column, 1, STYLE_CURVE_1 + curve % STYLE_CURVES, cell);
+        }
+}
+
+/* Moves the label down until it covers none of the earlier ones. false: there is no room. */
+static bool find_room(struct rect *label, const struct rect *others, size_t count, int end_y)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct rect *o = &others[i];
+
+        if (label->y != o->y || label->x >= o->x + o->w || o->x >= label->x + label->w)
+            continue;
+        label->y++;
+        i = SIZE_MAX; /* from the first one again */
+    }
+    return label->y < end_y;
+}
+
+/* Writes the label at the end of each curve, if there is room. */
+static void put_labels(struct rect r, const struct canvas *c, const struct plot_curve *curves,
+                       size_t count, size_t x_max, int64_t y_max)
+{
+    struct rect placed[PLOT_LABELS];
+    size_t n = 0;
+
+    for (size_t i = 0; i < count && n < PLOT_LABELS; i++) {
+        char label[PLOT_LABEL_SIZE + 2] = "";
+        const struct plot_curve *curve = &curves[i];
+
+        if (curve->count == 0)
+            continue;
+
+        int x = (int)((double)curve->count / (double)x_max * (c->w - 1)) + 1;
+        int y =
+            (int)((double)curve->values_us[curve->count - 1] / (double)y_max * (c->h - 1) + 0.5);
+
+        /* Without fine signs, the letter says which curve it is. */
+        snprintf(label, sizeof(label), "%s%s", cells_glyphs()->fine ? "" : "?:", curve->label);
+        if (!cells_glyphs()->fine)
+            label[0] = (char)('a' + i % 26);
+
+        struct rect at = {r.y + c->h - 1 - y, r.x + x, 1, text_cells(label)};
+
+        if (x + at.w > r.w)
+            at.x = r.x + r.w - at.w;
+        if (at.x < r.x || !find_room(&at, placed, n, r.y + c->h))
+            continue;
+        draw_text(at.y, at.x, at.w, (STYLE_CURVE_1 + (unsigned)(i % STYLE_CURVES)) | STYLE_BOLD,
+                  label);
+        placed[n++] = at;
+    }
+}
+
+/* Draws the axes at the left and lower edges. Returns what is left for the curves. */
+static struct rect draw_axes(struct rect r, size_t x_max, int64_t y_max)
+{
+    const struct glyphs *g = cells_glyphs();
+    char top[TEXT_HUMAN_SIZE], right[40];
+    int left, last = r.y + r.h - 1;
+
+    text_human_duration_us(y_max, top);
+    snprintf(right, sizeof(right), " %zu document%s", x_max, x_max == 1 ? "" : "s");
+    left = text_cells(top);
+    for (int y = r.y; y <= last; y++) {
+        const char *value = y == r.y ? top : y == last ? "0" : "";
+
+        draw_field(y, r.x, left, STYLE_DIM, value, true, NULL);
+        draw_text(y, r.x + left, 1, STYLE_DIM, y == last ? g->bottom_left : g->vertical);
+    }
+    r.x += left + 1;
+    r.w -= left + 1;
+    for (int x = r.x; x < r.x + r.w - text_cells(right); x++)
+        draw_text(last, x, 1, STYLE_DIM, g->horizontal);
+    draw_field(last, r.x + r.w - text_cells(right), text_cells(right), STYLE_DIM, right, true,
+               NULL);
+    r.h--;
+    return r;
+}
+
+#define AXES_H 4 /* a smaller plot has only curves */
+#define AXES_W 30
+
+void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us)
+{
+    struct canvas c = {0};
+    size_t x_max = 0;
+    int64_t y_max = least_us;
+
+    for (size_t i = 0; i < count; i++)
+        if (curves[i].count > 0) {
+            int64_t last = curves[i].values_us[curves[i].count - 1];
+
+            x_max = curves[i].count > x_max ? curves[i].count : x_max;
+            y_max = last > y_max ? last : y_max;
+        }
+    if (x_max == 0 || y_max <= 0 || r.h < 2 || r.w < 8)
+        return;
+    if (r.h >= AXES_H && r.w >= AXES_W)
+        r = draw_axes(r, x_max, y_max);
+    c.w = r.w < PLOT_W_MAX ? r.w : PLOT_W_MAX;
+    c.h = r.h < PLOT_H_MAX ? r.h : PLOT_H_MAX;
+    for (size_t i = 0; i < count; i++)
+        draw_curve(&c, &curves[i], i, x_max, y_max);
+    put_canvas(r, &c);
+    put_labels(r, &c, curves, count, x_max, y_max);
+}
+
+void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_history *h)
+{
+    const struct glyphs *g = cells_glyphs();
+    size_t n = w > 0 ? (size_t)w : 0, from;
+    int64_t max = 0;
+
+    n = n < h->count ? n : h->count;
+    from = h->count - n;
+    for (size_t i = from; i < h->count; i++)
+        max = h->sample[i] > max ? h->sample[i] : max;
+    for (size_t i = 0; i < n; i++) {
+        int64_t v = h->sample[from + i];
+        int level = max > 0 && v > 0 ? (int)((double)v / (double)max * 7 + 0.5) : 0;
+
+        draw_text(y, x + w - (int)n + (int)i, 1, v > 0 ? style : STYLE_DIM, g->spark[level]);
+    }
+}
+
+void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole)
+{
+    const struct glyphs *g = cells_glyphs();
+    double share = whole > 0 ? (double)(part < whole ? part : whole) / (double)whole : 0;
+    int eighths = (int)(share * w * 8);
+
+    for (int i = 0; i < w; i++) {
+        int level = eighths - 8 * i;
+
+        level = level < 0 ? 0 : level > 8 ? 8 : level;
+        draw_text(y, x + i, 1, style, g->bar[level]);
+    }
+}

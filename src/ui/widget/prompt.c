@@ -1,0 +1,282 @@
+/* See prompt.h. */
+#include "p2pdi/ui/widget/prompt.h"
+
+#include "p2pdi/ui/widget/cells.h"
+#include "p2pdi/ui/widget/keys.h"
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <ncurses.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg)
+{
+    *p = (struct prompt){.words = words, .words_arg = arg};
+}
+
+void prompt_fini(struct prompt *p)
+{
+    for (size_t k = 0; k < PROMPT_KINDS; k++)
+        for (size_t i = 0; i < p->history_count[k]; i++)
+            free(p->history[k][i]);
+}
+
+void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label)
+{
+    p->kind = kind;
+    snprintf(p->label, sizeof(p->label), "%s%s", label, kind == PROMPT_QUESTION ? " (y/n) " : "");
+    p->text[0] = '\0';
+    p->at = 0;
+    p->hint[0] = '\0';
+    p->history_at = p->history_count[kind];
+}
+
+/* ---- text ------------------------------------------------------------------------------------ */
+
+static void insert(struct prompt *p, const char *bytes, size_t n)
+{
+    size_t rest = strlen(p->text + p->at) + 1;
+
+    if (p->at + n + rest > sizeof(p->text))
+        return;
+    memmove(p->text + p->at + n, p->text + p->at, rest);
+    memcpy(p->text + p->at, bytes, n);
+    p->at += n;
+}
+
+static void erase_range(struct prompt *p, size_t from, size_t to)
+{
+    memmove(p->text + from, p->text + to, strlen(p->text + to) + 1);
+    p->at = from;
+}
+
+/* Does this byte continue a character of UTF-8? */
+static bool continues(char c)
+{
+    return (c & 0xc0) == 0x80;
+}
+
+/* Where the character before the cursor begins, or the one after it ends. */
+static size_t before(const struct prompt *p)
+{
+    size_t i = p->at;
+
+    while (i > 0 && continues(p->text[--i]))
+        continue;
+    return i;
+}
+
+static size_t after(const struct prompt *p)
+{
+    size_t i = p->at;
+
+    while (p->text[i] != '\0' && continues(p->text[++i]))
+        continue;
+    return i;
+}
+
+/* ---- history --------------------------------------------------------------------------------- */
+
+static void history_add(struct prompt *p)
+{
+    size_t n = p->history_count[p->kind];
+    char **history = p->history[p->kind];
+
+    if (p->text[0] == '\0' || (n > 0 && strcmp(history[n - 1], p->text) == 0))
+        return;
+
+    char *copy = strdup(p->text);
+
+    if (copy == NULL)
+        return;
+    if (n == PROMPT_HISTORY) {
+        free(history[0]);
+        memmove(history, history + 1, (PROMPT_HISTORY - 1) * sizeof(char *));
+        n--;
+    }
+    history[n] = copy;
+    p->history_count[p->kind] = n + 1;
+}
+
+static enum prompt_outcome history_go(struct prompt *p, bool back)
+{
+    size_t count = p->history_count[p->kind];
+
+    if (back ? p->history_at == 0 : p->history_at >= count)
+        return PROMPT_MORE;
+    p->history_at += back ? (size_t)-1 : 1;
+    snprintf(p->text, sizeof(p->text), "%s",
+             p->history_at < count ? p->history[p->kind][p->history_at] : "");
+    p->at = strlen(p->text);
+    return PROMPT_CHANGED;
+}
+
+/* ---- completion ------------------------------------------------------------------------------ */
+
+static enum prompt_outcome complete(struct prompt *p)
+{
+    size_t start = p->at, fits = 0;
+    char line[PROMPT_SIZE], common[128] = "";
+    const char *candidate;
+
+    if (p->kind != PROMPT_COMMAND || p->words == NULL)
+        return PROMPT_MORE;
+    while (start > 0 && p->text[start - 1] != ' ' && p->text[start - 1] != ';')
+        start--;
+    snprintf(line, sizeof(line), "%.*s", (int)start, p->text);
+    p->hint[0] = '\0';
+
+    size_t typed = p->at - start; /* bytes of the word */
+
+    for (size_t i = 0; (candidate = p->words(p->words_arg, line, i)) != NULL; i++) {
+        size_t used = strlen(p->hint);
+
+        if (strncmp(candidate, p->text + start, typed) != 0)
+            continue;
+        if (fits++ == 0)
+            snprintf(common, sizeof(common), "%s", candidate);
+        for (size_t k = 0; common[k] != '\0'; k++)
+            if (common[k] != candidate[k])
+                common[k] = '\0';
+        if (used + strlen(candidate) + 3 < sizeof(p->hint))
+            snprintf(p->hint + used, sizeof(p->hint) - used, "%s%s", used > 0 ? "  " : "",
+                     candidate);
+    }
+    if (fits == 0)
+        return PROMPT_MORE;
+    insert(p, common + typed, strlen(common + typed));
+    if (fits == 1) {
+        insert(p, " ", 1);
+        p->hint[0] = '\0';
+    }
+    return PROMPT_CHANGED;
+}
+
+/* ---- keys ------------------------------------------------------------------------------------ */
+
+static enum prompt_outcome close_prompt(struct prompt *p, enum prompt_outcome outcome)
+{
+    if (outcome == PROMPT_DONE && p->kind != PROMPT_QUESTION)
+        history_add(p);
+    p->kind = PROMPT_CLOSED;
+    return outcome;
+}
+
+static enum prompt_outcome edit(struct prompt *p, int key)
+{
+    size_t len = strlen(p->text), from = p->at;
+
+    switch (key) {
+    case KEY_LEFT:
+    case KEY_CTRL('b'):
+        p->at = before(p);
+        break;
+    case KEY_RIGHT:
+    case KEY_CTRL('f'):
+        p->at = after(p);
+        break;
+    case KEY_HOME:
+    case KEY_CTRL('a'):
+        p->at = 0;
+        break;
+    case KEY_END:
+    case KEY_CTRL('e'):
+        p->at = len;
+        break;
+    case KEY_BACKSPACE:
+    case 127:
+    case 8:
+        erase_range(p, before(p), p->at);
+        break;
+    case KEY_DC:
+    case KEY_CTRL('d'):
+        erase_range(p, p->at, after(p));
+        break;
+    case KEY_CTRL('u'):
+        erase_range(p, 0, p->at);
+        break;
+    case KEY_CTRL('k'):
+        p->text[p->at] = '\0';
+        break;
+    case KEY_CTRL('w'):
+        while (from > 0 && p->text[from - 1] == ' ')
+            from--;
+        while (from > 0 && p->text[from - 1] != ' ')
+            from--;
+        erase_range(p, from, p->at);
+        break;
+    default:
+        break;
+    }
+    return strlen(p->text) != len ? PROMPT_CHANGED : PROMPT_MORE;
+}
+
+enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
+{
+    if (key == KEY_ESC || key == KEY_CTRL('c') || key == KEY_CTRL('g'))
+        return close_prompt(p, PROMPT_DROPPED);
+    if (p->kind == PROMPT_QUESTION) {
+        if (key == 'y' || key == 'Y')
+            return close_prompt(p, PROMPT_DONE);
+        return key == 'n' || key == 'N' || key == 'q' ? close_prompt(p, PROMPT_DROPPED)
+                                                      : PROMPT_MORE;
+    }
+    if (key == '\t')
+        return complete(p);
+    p->hint[0] = '\0';
+    switch (key) {
+    case '\r':
+    case '\n':
+    case KEY_ENTER:
+        /* The caller can still read the text. */
+        return close_prompt(p, PROMPT_DONE);
+    case KEY_UP:
+    case KEY_CTRL('p'):
+        return history_go(p, true);
+    case KEY_DOWN:
+    case KEY_CTRL('n'):
+        if (p->kind == PROMPT_FIND && p->text[0] != '\0' &&
+            p->history_at == p->history_count[p->kind])
+            return close_prompt(p, PROMPT_DONE); /* the hits are below it */
+        return history_go(p, false);
+    default:
+        break;
+    }
+    if (ch >= 0x20 && ch != 0x7f && !(ch >= 0x80 && ch < 0xa0)) {
+        char bytes[4];
+        size_t n = text_put(bytes, ch);
+
+        insert(p, bytes, n);
+        return PROMPT_CHANGED;
+    }
+    /* Backspace in an empty line closes it, as in vi. */
+    if (p->text[0] == '\0' && (key == KEY_BACKSPACE || key == 127 || key == 8))
+        return close_prompt(p, PROMPT_DROPPED);
+    return edit(p, key);
+}
+
+void prompt_draw(const struct prompt *p, int y, int w)
+{
+    char start[PROMPT_SIZE]; /* up to the cursor */
+
+    if (p->kind == PROMPT_QUESTION) { /* whole, in as many lines as it needs */
+        draw_at_bottom(y + 1, w, STYLE_TEXT | STYLE_BOLD, p->label);
+        screen_cursor(y, text_cells(p->label) < w ? text_cells(p->label) : 0);
+        return;
+    }
+
+    int label = draw_text(y, 0, w, STYLE_TEXT | STYLE_BOLD, p->label);
+    int room = w - label;
+
+    draw_blank(y, label, room, STYLE_TEXT);
+    snprintf(start, sizeof(start), "%.*s", (int)p->at, p->text);
+
+    int at = text_cells(start);
+    int skip = room > 1 && at > room - 1 ? at - (room - 1) : 0;
+
+    draw_text_from(y, label, room, STYLE_TEXT, p->text, skip, NULL);
+    if (p->hint[0] != '\0')
+        draw_field(y - 1, 0, w, STYLE_TEXT | STYLE_REVERSE, p->hint, false, NULL);
+    screen_cursor(y, label + at - skip);
+}
