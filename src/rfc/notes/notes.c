@@ -69,6 +69,32 @@ void rfc_notes_list(struct buf *out, const struct rfc_relatives *list)
         buf_printf(out, "%sRFC %u", i > 0 ? ", " : "", list->rfcs[i]);
 }
 
+/* The notes of a draft have no year: no index tells of it. */
+enum rfc_standing rfc_notes_standing(const struct rfc_notes *n)
+{
+    return rfc_standing_of(n->current.count > 0, n->updated_by.count > 0,
+                           n->has_index && n->year != 0);
+}
+
+void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_notes *n)
+{
+    const bool is_obsolete = rfc_notes_standing(n) == RFC_STANDING_OBSOLETE;
+
+    if (rfc_notes_standing(n) < RFC_STANDING_UPDATED)
+        return;
+    buf_printf(out, "RFC %u is %s ", rfc,
+               is_obsolete ? "obsolete. In force in its place:" : "updated by");
+    rfc_notes_list(out, is_obsolete ? &n->current : &n->updated_by);
+    buf_append_char(out, '\n');
+}
+
+void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n)
+{
+    json_text(out, "standing", rfc_standing_word(rfc_notes_standing(n)));
+    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+}
+
 /* ---- findings -------------------------------------------------------------------------------- */
 
 struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,

@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/card.h"
 #include "p2pdi/rfc/metadata/errata_json.h"
+#include "p2pdi/rfc/metadata/standing.h"
 #include "p2pdi/rfc/text/text.h"
 
 /* Stands beside each successor that is shown. */
@@ -47,6 +48,12 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e);
 size_t rfc_notes_unverified(const struct rfc_notes *n);
 /* Appends "RFC 9110, RFC 9111". */
 void rfc_notes_list(struct buf *out, const struct rfc_relatives *list);
+
+enum rfc_standing rfc_notes_standing(const struct rfc_notes *n);
+/* Appends a line that names the later RFCs, if this one is obsolete or updated. */
+void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_notes *n);
+/* Appends the members "standing", "current" and "updated_by" of a JSON object. */
+void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n);
 
 /* Makes a finding that leads to a section of a later text, or with NULL to its top. */
 struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
