@@ -269,7 +269,6 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
             err = query_one(&p->queries, from, RFC_SCOPE_ALL, &patience, NULL, &changed);
         } while (err == DI_IN_USE && clock_mono_us() < patience.deadline_us &&
                  stop_sleep(&p->env.stop, clock_mono_us() + IN_USE_US) == DI_OK);
-        seeker_pause_polls(p->seeker, false);
     } else {
         err = ask_everyone(p, RFC_SCOPE_ALL, &patience);
     }
@@ -282,6 +281,8 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     } else if (err != DI_CANCELLED) {
         report_no_index(p, from, err);
     }
+    if (from != NULL) /* only here, so that the event counts what this answer brought */
+        seeker_pause_polls(p->seeker, false);
     return err;
 }
 
@@ -332,27 +333,4 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len)
     enum di_err err = read_held(lib, doc, bytes);
     library_doc_unref(doc);
     return err;
-}
-
-size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
-{
-    struct numbers wanted = {0}, each = {0}; /* two calls may want the same document */
-    bool all = false;
-    for (size_t i = 0; i < range_count; i++) {
-        downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
-        all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
-    }
-    enum di_err err = numbers_sorted(&wanted, &each);
-    err = wanted.err != DI_OK ? wanted.err : err;
-    size_t count = each.count;
-    downloads_cancel(p->downloads, &each);
-    for (size_t i = 0; i < count; i++)
-        emit(&p->env,
-             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = each.n[i], .count = count});
-    waits_cancel(p->waits, &each, all);
-    numbers_fini(&each);
-    numbers_fini(&wanted);
-    if (err != DI_OK)
-        emit_trouble(&p->env, "not all downloads could be cancelled", err);
-    return count;
 }

@@ -172,8 +172,10 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
                              bool last)
 {
     struct numbers order = {0}, sorted = {0};
+    lock_acquire(&p->wishes);
     if (waits_cancels(p->waits) != get->cancels) {
         get->result.cancelled = true;
+        lock_release(&p->wishes);
         return DI_OK;
     }
     enum di_err err = select_wanted(p->catalog, what, !last, &order);
@@ -182,9 +184,31 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
         err = numbers_sorted(&order, &sorted);
     if (err == DI_OK && sorted.count > 0)
         err = download(p, get, &order, &sorted, what);
+    lock_release(&p->wishes);
     numbers_fini(&sorted);
     numbers_fini(&order);
     return err;
+}
+
+/* Plans what needs no question to anybody. A failure comes again later, and is reported then. */
+static void plan_at_once(struct peer *p, const struct peer_get *what, struct get_wait *get)
+{
+    struct peer_status status;
+    peer_status(p, &status);
+    if (status.scanned && status.peers > 0 && (!trust_is_on() || p->list_serial > 0))
+        (void)get_known(p, what, get, !trust_is_on() && select_is_final(p->catalog, what));
+    what->on_planned(what->arg);
+}
+
+/* A second call does nothing. */
+static void end_waiting(struct peer *p, const struct peer_get *what, struct get_wait *get)
+{
+    waits_remove(p->waits, get);
+    if (get->pool != NULL)
+        seeker_need(p->seeker, false);
+    if (what->serial && get->pool != NULL)
+        downloads_serial_pool_end(p->downloads, get->pool);
+    get->pool = NULL;
 }
 
 #define SLOW_INDEX_US (300 * CLOCK_US_PER_MS)
@@ -214,7 +238,6 @@ static enum di_err on_news(void *arg, bool grows)
 static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct get_wait *get)
 {
     struct call call = {.peer = p, .what = what, .get = get, .start_us = clock_mono_us()};
-    waits_add(p->waits, get);
     enum di_err err = holder_search_for_get(&p->queries, what, on_news, &call);
     if (call.needs_seeker)
         seeker_need(p->seeker, false);
@@ -225,11 +248,7 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
         err = DI_CANCELLED;
     if (err == DI_OK)
         err = waits_await(p->waits, get);
-    waits_remove(p->waits, get);
-    if (get->pool != NULL)
-        seeker_need(p->seeker, false);
-    if (what->serial && get->pool != NULL)
-        downloads_serial_pool_end(p->downloads, get->pool);
+    end_waiting(p, what, get);
     if (err != DI_OK && err != DI_CANCELLED)
         emit_trouble(&p->env, "the downloads were not planned", err);
     return err;
@@ -318,15 +337,19 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     int64_t start_us = clock_mono_us();
     struct get_wait get = {.cancels = waits_cancels(p->waits)};
     bool joining = false;
-    enum di_err err = catalog_wait_scanned(p->catalog);
-    if (err == DI_OK && what->has_from)
+    waits_add(p->waits, &get);
+    if (what->has_from)
         neighbours_add_named(p->neighbours, &what->from);
+    if (what->on_planned != NULL)
+        plan_at_once(p, what, &get);
+    enum di_err err = catalog_wait_scanned(p->catalog);
     const bool asks_rs = neighbours_active(p->neighbours) == 0;
     const int64_t asked_us = clock_mono_us();
     if (err == DI_OK)
         err = begin_joining(p, what->has_from, &joining);
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
         err = get_and_check(p, what, &get, asks_rs ? clock_mono_us() - asked_us : 0);
+    end_waiting(p, what, &get);
     if (err == DI_OK && what->all && !get.result.cancelled)
         get.result.companions = travel_get(p->travel);
     get.result.too_large = find_too_large(p, what);

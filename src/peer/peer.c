@@ -22,7 +22,6 @@
 #define LOOK_PEERS 48
 #define LOOK_FIRST_US (800 * CLOCK_US_PER_MS)
 #define LOOK_US (3 * CLOCK_US_PER_S)
-#define LINK_RATE_MIN 4000 /* bytes/s of one connection: a holder may close a slower one */
 
 /* ---- events of the library ------------------------------------------------------------------- */
 
@@ -317,12 +316,13 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     if (p == NULL)
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
+    lock_init(&p->wishes);
     enum di_err err = env_init(&p->env, cfg);
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
     own->downloads = cfg->downloads != 0 ? cfg->downloads : DOWNLOADS_DEFAULT;
-    if (cfg->down_rate != 0 && own->downloads > 1 + cfg->down_rate / LINK_RATE_MIN)
-        own->downloads = (unsigned)(1 + cfg->down_rate / LINK_RATE_MIN);
+    p->up_rate = cfg->up_rate;
+    p->down_rate = cfg->down_rate;
 
     if (err == DI_OK)
         err = make_parts(p);
@@ -393,6 +393,7 @@ void peer_stop(struct peer *p)
     seeker_free(p->seeker);
     travel_free(p->travel);
     lock_fini(&p->queries.decoding);
+    lock_fini(&p->wishes);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

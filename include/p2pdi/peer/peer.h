@@ -173,6 +173,17 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
  * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted.
  */
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
+/* Moves a wanted document to the front of its queue. false: it is not wanted. */
+bool peer_hurry(struct peer *p, uint32_t rfc);
+/*
+ * Pauses or resumes the downloads of RFCs. A pause ends their connections, and keeps the stored
+ * bytes and all wishes. Nothing is given up meanwhile, so calls of peer_get go on waiting.
+ */
+void peer_pause(struct peer *p, bool on);
+bool peer_paused(struct peer *p);
+/* Limits what it sends (up) or receives, in bytes a second; 0: no limit. */
+void peer_limit(struct peer *p, bool up, uint64_t rate);
+uint64_t peer_rate_limit(struct peer *p, bool up);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */
 

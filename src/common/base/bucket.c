@@ -20,7 +20,7 @@ static void refill(struct bucket *b, int64_t now_us)
     int64_t rate = (int64_t)b->rate;
     int64_t passed_us = now_us - b->at_us;
 
-    if (passed_us <= 0)
+    if (passed_us <= 0 || rate == 0)
         return;
     b->at_us = now_us;
     if (passed_us > (b->full - b->level) / rate)

@@ -18,27 +18,32 @@
 #define OWED_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
-    uint64_t portion; /* constant */
+    _Atomic(uint64_t) portion; /* UINT64_MAX: no limit; written under lock */
     struct lock lock;
     /* Below: under lock. */
     struct bucket bucket;
     unsigned joined; /* streams that have something to receive */
 };
 
+void net_limit_set(struct net_limit *l, uint64_t rate)
+{
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&l->lock);
+    bucket_init(&l->bucket, rate, now_us);
+    if (l->joined > 0)
+        bucket_hold(&l->bucket, LATE_US, now_us);
+    l->portion = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
+    lock_release(&l->lock);
+}
+
 enum di_err net_limit_new(uint64_t rate, struct net_limit **out)
 {
-    struct net_limit *l = NULL;
-
-    *out = NULL;
-    if (rate == 0)
-        return DI_OK;
-    l = calloc(1, sizeof(*l));
-    if (l == NULL)
+    *out = calloc(1, sizeof(**out));
+    if (*out == NULL)
         return DI_NOMEM;
-    lock_init(&l->lock);
-    bucket_init(&l->bucket, rate, clock_mono_us());
-    l->portion = bucket_portion(&l->bucket);
-    *out = l;
+    lock_init(&(*out)->lock);
+    net_limit_set(*out, rate);
     return DI_OK;
 }
 
@@ -57,13 +62,17 @@ uint64_t net_limit_portion(const struct net_limit *l)
 
 int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
 {
+    if (l->portion == UINT64_MAX)
+        return 0;
+
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&l->lock);
     if (!*joined && l->joined++ == 0)
         bucket_hold(&l->bucket, LATE_US, now_us);
     *joined = true;
-    bucket_spend(&l->bucket, n, now_us);
+    /* More than a portion came under an earlier limit. */
+    bucket_spend(&l->bucket, n < l->portion ? n : l->portion, now_us);
     int64_t at_us = bucket_when(&l->bucket, 0);
     lock_release(&l->lock);
     return at_us;

@@ -220,3 +220,9 @@ void net_server_wake(struct net_server *s)
     if (!atomic_exchange(&s->tick, true))
         net_waker_wake(s->waker);
 }
+
+void net_server_limit(struct net_server *s, uint64_t rate)
+{
+    net_throttle_set(&s->throttle, rate);
+    net_waker_wake(s->waker);
+}

@@ -172,7 +172,8 @@ struct net_token net_conn_token(const struct net_conn *c);
  * it meanwhile, so no deadline runs and no thread waits.
  */
 struct net_throttle {
-    uint64_t portion; /* constant; 0: no limit */
+    _Atomic(uint64_t) portion; /* 0: no limit; written under lock */
+    atomic_bool was_limited;   /* ever, so a connection may be waiting */
     struct lock lock;
     /* Below: under lock. */
     struct bucket bucket;
@@ -181,6 +182,8 @@ struct net_throttle {
 };
 void net_throttle_init(struct net_throttle *t, uint64_t rate);
 void net_throttle_fini(struct net_throttle *t);
+/* Any thread. Wake the listener afterwards. */
+void net_throttle_set(struct net_throttle *t, uint64_t rate);
 
 /* Owner. A portion for c at once; false: it has to wait. */
 bool net_throttle_take(struct net_throttle *t, struct net_conn *c);

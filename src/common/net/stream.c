@@ -190,8 +190,10 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
                             int64_t deadline_us)
 {
     *got = 0;
-    if (s->limit != NULL && cap > net_limit_portion(s->limit))
-        cap = (size_t)net_limit_portion(s->limit);
+    const uint64_t portion = s->limit != NULL ? net_limit_portion(s->limit) : cap;
+
+    if (cap > portion)
+        cap = (size_t)portion;
     for (;;) {
         enum di_err err = wait_for_limit(s, &deadline_us);
 

@@ -9,13 +9,25 @@
  */
 #define LATE_US (500 * CLOCK_US_PER_MS)
 
+void net_throttle_set(struct net_throttle *t, uint64_t rate)
+{
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&t->lock);
+    bucket_init(&t->bucket, rate, now_us);
+    if (t->sharing > 0)
+        bucket_hold(&t->bucket, LATE_US, now_us);
+    t->was_limited = t->was_limited || rate != 0;
+    t->portion = rate == 0 ? 0 : bucket_portion(&t->bucket);
+    lock_release(&t->lock);
+}
+
 void net_throttle_init(struct net_throttle *t, uint64_t rate)
 {
+    *t = (struct net_throttle){0};
     lock_init(&t->lock);
-    bucket_init(&t->bucket, rate, clock_mono_us());
-    t->portion = rate == 0 ? 0 : bucket_portion(&t->bucket);
     net_queue_init(&t->waiting);
-    t->sharing = 0;
+    net_throttle_set(t, rate);
 }
 
 void net_throttle_fini(struct net_throttle *t)
@@ -39,9 +51,9 @@ bool net_throttle_take(struct net_throttle *t, struct net_conn *c)
      */
     bool taken = t->waiting.first == NULL && (is_new || t->sharing == 1) &&
                  bucket_take(&t->bucket, t->portion, now_us);
-    lock_release(&t->lock);
     if (taken)
         c->allowance = t->portion;
+    lock_release(&t->lock);
     return taken;
 }
 
@@ -82,7 +94,7 @@ bool net_throttle_wait(struct net_throttle *t, struct net_conn *c)
 
 void net_throttle_grant(struct net_throttle *t, int64_t now_us, struct net_queue *jobs)
 {
-    if (t->portion == 0)
+    if (!t->was_limited)
         return;
     lock_acquire(&t->lock);
     while (t->waiting.first != NULL && bucket_take(&t->bucket, t->portion, now_us)) {
@@ -98,7 +110,7 @@ int64_t net_throttle_when(struct net_throttle *t)
 {
     int64_t at_us = INT64_MAX;
 
-    if (t->portion == 0)
+    if (!t->was_limited)
         return at_us;
     lock_acquire(&t->lock);
     if (t->waiting.first != NULL)

@@ -79,8 +79,8 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
     w->bytes -= n;
     if (t->portion > 0 && c->refused)
         net_throttle_spend(t, n);
-    else if (t->portion > 0)
-        c->allowance -= n;
+    else /* the limit may be newer than these bytes */
+        c->allowance -= n < c->allowance ? n : c->allowance;
 }
 
 static enum step send_output(struct net_conn *c, struct work *w)

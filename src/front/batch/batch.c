@@ -284,6 +284,20 @@ static enum di_err parse_sync(struct parse *p)
     return parse_end(p);
 }
 
+static enum di_err parse_limit(struct parse *p)
+{
+    struct slice way = typed_word(&p->rest), rate = typed_trim(p->rest);
+
+    p->out->up = typed_is(way, "up");
+    if ((!p->out->up && !typed_is(way, "down")) || rate.n == 0)
+        return wrong(p, "'limit' needs 'up' or 'down', and a rate or 'off': limit down 500k");
+    if (!typed_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
+        return wrong(
+            p, "'%.*s' is not a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, or off",
+            shown(rate), rate.p);
+    return DI_OK;
+}
+
 static enum di_err parse_arguments(struct parse *p)
 {
     struct batch_command *c = p->out;
@@ -305,6 +319,8 @@ static enum di_err parse_arguments(struct parse *p)
         break;
     case BATCH_SYNC:
         return parse_sync(p);
+    case BATCH_LIMIT:
+        return parse_limit(p);
     case BATCH_INDEX:
         c->pattern = pattern_of_command(p->rest);
         return DI_OK;

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define TIMEOUT_US (10 * CLOCK_US_PER_S) /* of a question to the server or to peers */
@@ -73,6 +74,12 @@ static bool has_reached_goal(void *arg, const struct peer_get *get, const struct
     return batch_end(&s, batch_check_goal(&s, &c, get, r)) == CLI_EXIT_OK;
 }
 
+static void on_planned(void *arg)
+{
+    const struct running_get *running = arg;
+    running->session->on_planned(running->session->arg);
+}
+
 static enum cli_exit run_get(struct batch_session *s, const struct batch_command *c)
 {
     struct peer_get get = {.ranges = c->ranges,
@@ -81,14 +88,41 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
                            .serial = c->serial,
                            .has_from = c->from.n > 0,
                            .has_reached_goal = has_reached_goal,
+                           .on_planned = s->on_planned != NULL ? on_planned : NULL,
                            .arg = &(struct running_get){s, c}};
     struct peer_result result = {0};
 
+    if (!s->at_prompt && peer_paused(s->peer))
+        return events_fail(s->events, CLI_EXIT_INCOMPLETE, "resume", "the downloads are paused",
+                           "get cannot go on");
     enum cli_exit code = get.has_from ? find_peer(s, c->from, &get.from) : CLI_EXIT_OK;
     if (code != CLI_EXIT_OK)
         return code;
     enum di_err err = peer_get(s->peer, &get, &result);
-    return err != DI_OK ? code_of(err) : batch_check_goal(s, c, &get, &result);
+    code = err != DI_OK ? code_of(err) : batch_check_goal(s, c, &get, &result);
+    /* The rest of a typed line must not begin when the user cancels. */
+    return s->at_prompt && result.cancelled ? CLI_EXIT_INCOMPLETE : code;
+}
+
+/* An RFC that waits already moves to the front, and keeps its `from` and its `serial`. */
+static enum cli_exit run_typed_get(struct batch_session *s, const struct batch_command *c)
+{
+    struct rfc_range *room = calloc(c->count, sizeof(*room));
+    struct batch_command rest = *c;
+    size_t moved = c->count;
+
+    if (room == NULL)
+        return run_get(s, c);
+    for (size_t i = c->count; i-- > 0;)
+        if (c->ranges[i].first != c->ranges[i].last || !peer_hurry(s->peer, c->ranges[i].first))
+            room[--moved] = c->ranges[i];
+    rest.ranges = room + moved;
+    rest.count -= moved;
+    if (moved > 0)
+        events_say(s->events, "%zu download%s moved to the front", moved, moved == 1 ? "" : "s");
+    enum cli_exit code = rest.count > 0 ? run_get(s, &rest) : CLI_EXIT_OK;
+    free(room);
+    return code;
 }
 
 static void run_cancel(struct batch_session *s, const struct batch_command *c)
@@ -168,7 +202,15 @@ static enum cli_exit run_verb(struct batch_session *s, const struct batch_comman
     case BATCH_RFCQUERY:
         return run_rfcquery(s, c);
     case BATCH_GET:
-        return run_get(s, c);
+        return s->at_prompt && c->count > 0 && c->from.n == 0 && !c->serial ? run_typed_get(s, c)
+                                                                            : run_get(s, c);
+    case BATCH_PAUSE:
+    case BATCH_RESUME:
+        peer_pause(s->peer, c->verb == BATCH_PAUSE);
+        break;
+    case BATCH_LIMIT:
+        peer_limit(s->peer, c->up, c->number);
+        break;
     case BATCH_CANCEL:
         run_cancel(s, c);
         break;
@@ -215,6 +257,10 @@ static void say_done(struct batch_session *s, enum batch_verb verb, bool was_reg
                                   : "sync is off; its last downloads still finish (X cancels)");
     else if (verb == BATCH_LEAVE && !was_registered)
         events_say(s->events, "not registered: nothing to leave");
+    else if (verb == BATCH_PAUSE || verb == BATCH_RESUME)
+        events_say(s->events, "downloads %s", verb == BATCH_PAUSE ? "are paused" : "go on");
+    else if (verb == BATCH_LIMIT)
+        events_say(s->events, "the limit is changed");
     else if (verb == BATCH_HELP)
         events_say(s->events, "the commands are listed in the log: 4 shows it");
 }

@@ -173,8 +173,8 @@ static const char *const peer_commands[] = {
     BATCH_MAP(X)
 #undef X
         NULL};
-static const char *const arguments[] = {"all",   "missing", "from",    "serial",
-                                        "peers", "rfcs",    "timeout", NULL};
+static const char *const arguments[] = {"all",     "missing", "from", "serial", "peers", "rfcs",
+                                        "timeout", "up",      "down", "off",    NULL};
 static const char *const rs_commands[] = {"peers", "quit", NULL};
 
 static const struct tui_config rs_config = {

@@ -3,23 +3,28 @@
 
 #include "p2pdi/front/batch/script.h"
 
-#include <stdio.h>
+#include "p2pdi/common/base/clock.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
-#define WORKERS 4 /* the first one is for quick lines */
-#define LINES_MAX 256
+#define LINES_MAX 1000                    /* that wait; a line that only steers is always taken */
+#define HAND_OVER_US (2 * CLOCK_US_PER_S) /* the name behind `from` may take long to resolve */
+
+enum trait { STEERS = 1, LASTS = 2, FOR_SCRIPTS = 4 };
+static const unsigned traits[BATCH_VERBS] = {
+    [BATCH_GET] = STEERS | LASTS, [BATCH_CANCEL] = STEERS,    [BATCH_PAUSE] = STEERS,
+    [BATCH_RESUME] = STEERS,      [BATCH_LIMIT] = STEERS,     [BATCH_WAIT] = LASTS,
+    [BATCH_SYNC] = LASTS,         [BATCH_HOLD] = FOR_SCRIPTS, [BATCH_SLEEP] = FOR_SCRIPTS};
 
 struct line {
     struct line *prev, *next;
-    bool typed;
-    char text[];
-};
-
-struct worker {
     struct screen_commands *all;
-    struct thread thread;
+    struct thread thread; /* of a wish */
+    bool typed;
+    bool is_planned, is_over; /* guarded by the lock */
+    char text[];
 };
 
 struct screen_commands {
@@ -27,11 +32,11 @@ struct screen_commands {
     struct peer *peer;
     void (*on_quit)(void *arg);
     void *arg;
-    struct worker workers[WORKERS];
+    struct thread thread;
 
     struct lock lock; /* guards what follows */
-    struct cond work;
-    struct line *quick, *slow;
+    struct cond changed;
+    struct line *queue, *wishes;
     size_t lines; /* that wait or are being run */
     bool stop;
 };
@@ -50,44 +55,74 @@ enum snap_level screen_commands_level(enum log_level level)
 
 /* ---- running them ---------------------------------------------------------------------------- */
 
-/* Takes lines from one of the lists until the end. */
-static void work(void *arg)
+static void on_planned(void *arg)
 {
-    struct worker *w = arg;
-    struct screen_commands *all = w->all;
-    struct line **list = w == &all->workers[0] ? &all->quick : &all->slow;
+    struct line *l = arg;
+
+    lock_acquire(&l->all->lock);
+    l->is_planned = true;
+    cond_broadcast(&l->all->changed);
+    lock_release(&l->all->lock);
+}
+
+static void run_line(struct line *l, struct batch_session *s)
+{
+    struct screen_commands *all = l->all;
+
+    answering = l->typed;
+    (void)!script_run_text(s, "", 1, slice_of(l->text)); /* a failure has been reported */
+    answering = false;
+    if (s->quit)
+        all->on_quit(all->arg);
+    s->quit = false;
+    lock_acquire(&all->lock);
+    all->lines--;
+    l->is_planned = l->is_over = true;
+    cond_broadcast(&all->changed);
+    lock_release(&all->lock);
+}
+
+static void run_wish(void *arg)
+{
+    struct line *l = arg;
+
+    run_line(l, &(struct batch_session){.peer = l->all->peer,
+                                        .events = l->all->events,
+                                        .on_planned = on_planned,
+                                        .arg = l,
+                                        .at_prompt = true});
+}
+
+static void run_queue(void *arg)
+{
+    struct screen_commands *all = arg;
     struct batch_session s = {.peer = all->peer, .events = all->events, .at_prompt = true};
 
     lock_acquire(&all->lock);
     while (!all->stop) {
-        struct line *l = *list;
+        struct line *l = all->queue;
 
         if (l == NULL) {
-            cond_wait(&all->work, &all->lock);
+            cond_wait(&all->changed, &all->lock);
             continue;
         }
-        DL_DELETE(*list, l);
+        DL_DELETE(all->queue, l);
         lock_release(&all->lock);
-        answering = l->typed;
-        (void)!script_run_text(&s, "", 1, slice_of(l->text)); /* a failure has been reported */
-        answering = false;
+        run_line(l, &s);
         free(l);
-        if (s.quit)
-            all->on_quit(all->arg);
-        s.quit = false;
         lock_acquire(&all->lock);
-        all->lines--;
     }
     lock_release(&all->lock);
 }
 
 /* ---- taking them ----------------------------------------------------------------------------- */
 
-/* May a line take long? false with why: it makes no sense on a screen. */
-static bool classify(struct slice text, bool *slow, const char **why)
+/* Returns the traits of all commands of a line, but STEERS only if each has it. */
+static unsigned classify(struct slice text)
 {
     struct batch_text t = {.rest = text};
     struct slice one;
+    unsigned any = 0, each = STEERS;
 
     while (batch_text_next(&t, &one)) {
         struct batch_command c;
@@ -97,14 +132,28 @@ static bool classify(struct slice text, bool *slow, const char **why)
 
         batch_command_fini(&c);
         if (err != DI_OK)
-            return true; /* script_run_text reports it */
-        if (c.verb == BATCH_GET || c.verb == BATCH_WAIT || (c.verb == BATCH_SYNC && !c.off))
-            *slow = true;
-        if (c.verb == BATCH_HOLD || c.verb == BATCH_SLEEP) {
-            *why = "hold and sleep are for scripts: the screen stays until q";
-            return false;
+            break; /* script_run_text reports it */
+        any |= c.off ? 0 : traits[c.verb];
+        each &= traits[c.verb];
+    }
+    return any & (each | LASTS | FOR_SCRIPTS);
+}
+
+/* Joins the wishes that are over, and starts this one. false: there is no thread for it. */
+static bool start_wish_locked(struct screen_commands *all, struct line *wish)
+{
+    struct line *l = NULL, *next = NULL;
+
+    DL_FOREACH_SAFE (all->wishes, l, next) {
+        if (l->is_over) {
+            thread_join(&l->thread);
+            DL_DELETE(all->wishes, l);
+            free(l);
         }
     }
+    if (thread_start(&wish->thread, "wish", run_wish, wish) != DI_OK)
+        return false;
+    DL_APPEND(all->wishes, wish);
     return true;
 }
 
@@ -117,31 +166,33 @@ static void refuse(struct screen_commands *all, const char *why)
 
 void screen_commands_put(struct screen_commands *all, const char *text, bool typed)
 {
-    const char *why = NULL;
-    bool slow = false;
+    const unsigned kind = classify(slice_of(text));
+    const int64_t until_us = clock_mono_us() + HAND_OVER_US;
     size_t len = strlen(text);
 
-    if (!classify(slice_of(text), &slow, &why)) {
-        refuse(all, why);
+    if (kind & FOR_SCRIPTS) {
+        refuse(all, "hold and sleep are for scripts: the screen stays until q");
         return;
     }
-    struct line *l = malloc(sizeof(*l) + len + 1);
+    struct line *l = calloc(1, sizeof(*l) + len + 1);
     if (l == NULL)
         return;
     memcpy(l->text, text, len + 1);
+    l->all = all;
     l->typed = typed;
     lock_acquire(&all->lock);
-    bool full = all->lines >= LINES_MAX;
-    if (!full) {
-        all->lines++;
-        if (slow)
-            DL_APPEND(all->slow, l);
-        else
-            DL_APPEND(all->quick, l);
-        cond_broadcast(&all->work);
-    }
+    bool taken = all->lines < LINES_MAX || kind == STEERS;
+    if (taken && kind != 0)
+        taken = start_wish_locked(all, l);
+    else if (taken)
+        DL_APPEND(all->queue, l);
+    all->lines += taken;
+    cond_broadcast(&all->changed);
+    while (taken && (kind & STEERS) && !l->is_planned &&
+           cond_wait_until(&all->changed, &all->lock, until_us))
+        continue;
     lock_release(&all->lock);
-    if (full) {
+    if (!taken) {
         free(l);
         refuse(all, "too many commands are waiting");
     }
@@ -153,7 +204,6 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
                                   void *arg, struct screen_commands **out)
 {
     struct screen_commands *all = calloc(1, sizeof(*all));
-    enum di_err err = DI_OK;
 
     if (all == NULL)
         return DI_NOMEM;
@@ -162,14 +212,8 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
     all->on_quit = on_quit;
     all->arg = arg;
     lock_init(&all->lock);
-    cond_init(&all->work);
-    for (size_t i = 0; i < WORKERS && err == DI_OK; i++) {
-        char name[16];
-
-        all->workers[i].all = all;
-        snprintf(name, sizeof(name), i == 0 ? "command" : "command %zu", i + 1);
-        err = thread_start(&all->workers[i].thread, name, work, &all->workers[i]);
-    }
+    cond_init(&all->changed);
+    enum di_err err = thread_start(&all->thread, "command", run_queue, all);
     if (err == DI_OK)
         *out = all;
     else
@@ -177,18 +221,19 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
     return err;
 }
 
-/* The workers end once their lines are over. */
+/* The threads end once their lines are over. */
 static void finish(struct screen_commands *all)
 {
     struct line *l = NULL, *next = NULL;
 
-    for (size_t i = 0; i < WORKERS; i++)
-        thread_join(&all->workers[i].thread);
-    DL_FOREACH_SAFE (all->quick, l, next)
+    thread_join(&all->thread);
+    DL_FOREACH_SAFE (all->queue, l, next)
         free(l);
-    DL_FOREACH_SAFE (all->slow, l, next)
+    DL_FOREACH_SAFE (all->wishes, l, next) {
+        thread_join(&l->thread);
         free(l);
-    cond_fini(&all->work);
+    }
+    cond_fini(&all->changed);
     lock_fini(&all->lock);
     free(all);
 }
@@ -197,7 +242,7 @@ static void stop_locked(struct screen_commands *all)
 {
     lock_assert_held(&all->lock);
     all->stop = true;
-    cond_broadcast(&all->work);
+    cond_broadcast(&all->changed);
 }
 
 bool screen_commands_end(struct screen_commands *all)

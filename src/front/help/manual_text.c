@@ -23,8 +23,7 @@ const char *const manual_options[OPTION_COUNT] = {
                   "this option it is `$XDG_STATE_HOME/p2pdi`, or `~/.local/state/p2pdi`.",
     [OPT_WORKERS] = "Sets how many threads answer requests. Without this option there are two for "
                     "each core, and at least 4.",
-    [OPT_DOWNLOADS] = "Sets how many threads download. Without this option there are two for each "
-                      "core, at least 4 and at most 16.",
+    [OPT_DOWNLOADS] = "Sets how many threads download at most, each from one holder at a time.",
     [OPT_COMPRESS] =
         "Says whether documents travel compressed between peers: `always`, `never` or "
         "`auto`. With `auto`, the default, they do if the link is slower than the compressor.",

@@ -193,10 +193,9 @@ static bool is_number(const char *text, uint64_t least, uint64_t most)
 }
 
 /* A peer that gets less than 1,000 bytes a second takes the other side for dead. */
-static bool is_rate(const char *text)
+bool options_parse_rate(struct slice text, uint64_t *out)
 {
-    uint64_t n = 0;
-    return text_parse_size(slice_of(text), &n) && (n == 0 || n >= 1000);
+    return text_parse_size(text, out) && (*out == 0 || *out >= 1000);
 }
 
 static bool are_servers(const char *text)
@@ -270,7 +269,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     case KIND_SEED:
         return is_number(text, 0, UINT64_MAX);
     case KIND_RATE:
-        return is_rate(text);
+        return options_parse_rate(slice_of(text), &(uint64_t){0});
     case KIND_SERVERS:
         return are_servers(text);
     case KIND_LISTEN:

@@ -365,8 +365,8 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
         value = default_key(user_file, text);
     } else if (id == OPT_STATE) {
         value = state_default_root(text) == DI_OK ? text : NULL;
-    } else if (id == OPT_WORKERS || id == OPT_DOWNLOADS) {
-        long threads = 2 * sysconf(_SC_NPROCESSORS_ONLN), most = id == OPT_WORKERS ? 256 : 16;
+    } else if (id == OPT_WORKERS) {
+        long threads = 2 * sysconf(_SC_NPROCESSORS_ONLN), most = 256;
         snprintf(text, sizeof(text), "%ld", threads < 4 ? 4 : threads > most ? most : threads);
         value = text;
     }

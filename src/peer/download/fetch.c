@@ -61,7 +61,8 @@ static enum di_err run(struct session *s)
             break;
         if (err == DI_OK)
             err = answers_receive(s);
-        if (err == DI_CLOSED && s->may_reconnect && s->count > 0 && is_holder_usable(s)) {
+        if (err == DI_CLOSED && s->may_reconnect && s->count > 0 && !session_is_called_off(s) &&
+            is_holder_usable(s)) {
             err = connect_anew(s);
             if (err == DI_OK)
                 err = requests_repeat(s);
@@ -81,7 +82,7 @@ void fetch_run(struct session *s, struct client **kept)
         dictionary_end(s);
     }
     enum sched_why why = session_why(s, err);
-    if (s->count > 0)
+    if (s->count > 0 && (s->ring[s->first]->is_range || !session_is_called_off(s)))
         session_fail(s, session_pop(s), why, 0);
     while (s->count > 0)
         session_abandon(s, session_pop(s));

@@ -23,7 +23,9 @@ static size_t count_idle_locked(struct downloads *d, const struct addr *peer)
     lock_assert_held(&d->lock);
     DL_FOREACH (d->pools, pool) {
         pending += sched_pending(pool->sched);
-        threads += has_use_locked(pool, peer) ? pool->thread_count - pool->working : 0;
+        const size_t room = pool_room_locked(pool);
+        if (room > pool->working && has_use_locked(pool, peer))
+            threads += room - pool->working;
     }
     return pending > 0 ? threads : SIZE_MAX;
 }

@@ -46,7 +46,7 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
         size_t count = 0;
         lock_acquire(&d->lock);
         bool has_new_plan = d->planned.count != since.count;
-        if (!has_new_plan)
+        if (!has_new_plan && !d->is_paused) /* by the end of a pause a holder may be back */
             DL_FOREACH (d->pools, pool)
                 if (pool->plans == 0 &&
                     sched_pop_exhausted(pool->sched, &rfc, tried, TRIED_MAX, &count))

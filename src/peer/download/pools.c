@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#define LINK_RATE_MIN 4000 /* bytes/s of one connection: a holder may close a slower one */
+
 enum di_err downloads_new(struct peer_env *env, const struct download_parts *parts,
                           const struct download_events *events, struct downloads **out)
 {
@@ -22,6 +24,7 @@ enum di_err downloads_new(struct peer_env *env, const struct download_parts *par
     d->with = *parts;
     d->events = *events;
     d->seed = env->cfg.seed;
+    d->rate = env->cfg.down_rate;
     lock_init(&d->lock);
     cond_init(&d->published);
     cond_init(&d->needs);
@@ -60,7 +63,8 @@ void downloads_free(struct downloads *d)
 bool pool_is_stuck_locked(struct pool *pool)
 {
     lock_assert_held(&pool->owner->lock);
-    return pool->plans == 0 && sched_pending(pool->sched) > 0 && !sched_is_busy(pool->sched);
+    return !pool->owner->is_paused && pool->plans == 0 && sched_pending(pool->sched) > 0 &&
+           !sched_is_busy(pool->sched);
 }
 
 void pool_free(struct pool *pool)
@@ -70,6 +74,51 @@ void pool_free(struct pool *pool)
     cond_fini(&pool->work);
     free(pool->threads);
     free(pool);
+}
+
+/* ---- pause and limit ------------------------------------------------------------------------- */
+
+size_t pool_room_locked(const struct pool *pool)
+{
+    struct downloads *d = pool->owner;
+    lock_assert_held(&d->lock);
+    if (d->is_paused)
+        return 0;
+    const uint64_t links = 1 + d->rate / LINK_RATE_MIN;
+    return d->rate != 0 && links < pool->thread_count ? (size_t)links : pool->thread_count;
+}
+
+static void on_room_locked(struct downloads *d)
+{
+    struct pool *pool = NULL;
+    DL_FOREACH (d->pools, pool) {
+        if (pool->working > pool_room_locked(pool))
+            d->epoch++;
+        pool_wake_locked(pool);
+    }
+    cond_broadcast(&d->needs);
+}
+
+void downloads_pause(struct downloads *d, bool on)
+{
+    lock_acquire(&d->lock);
+    d->is_paused = on;
+    on_room_locked(d);
+    lock_release(&d->lock);
+}
+
+bool downloads_are_paused(const struct downloads *d)
+{
+    return d->is_paused;
+}
+
+void downloads_limit(struct downloads *d, uint64_t rate)
+{
+    net_limit_set(d->env->down, rate);
+    lock_acquire(&d->lock);
+    d->rate = rate;
+    on_room_locked(d);
+    lock_release(&d->lock);
 }
 
 /* ---- connections ----------------------------------------------------------------------------- */
@@ -181,6 +230,17 @@ void downloads_set_neighbours(struct downloads *d, const struct sched_neighbours
 }
 
 /* ---- what is wanted -------------------------------------------------------------------------- */
+
+bool downloads_hurry(struct downloads *d, uint32_t rfc)
+{
+    bool is_wanted = false;
+    struct pool *pool = NULL;
+    lock_acquire(&d->lock);
+    DL_FOREACH (d->pools, pool)
+        is_wanted = sched_hurry(pool->sched, rfc) || is_wanted;
+    lock_release(&d->lock);
+    return is_wanted;
+}
 
 static void drop_locked(struct downloads *d, uint32_t rfc, struct transfer **unused)
 {

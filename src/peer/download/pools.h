@@ -46,7 +46,8 @@ struct pool {
     bool stop;
     unsigned plans; /* being made: see pool_plan_begin */
     enum pool_search search;
-    size_t thread_count;
+    size_t thread_count; /* at most: each is started when all others have a holder */
+    size_t started;
     size_t working; /* of them: those that have a holder */
     struct thread *threads;
     struct transfer *transfers; /* under way */
@@ -69,12 +70,15 @@ struct downloads {
     struct download_events events;
     _Atomic(bool) wants_all;     /* sync */
     _Atomic(uint32_t) sync_last; /* the highest number that sync wants; 0: any */
+    _Atomic(bool) is_paused;     /* written under lock, as epoch */
+    _Atomic(unsigned) epoch; /* sessions of an earlier one end at once, and nobody is to blame */
 
     struct lock lock;    /* not held during I/O */
     struct pool *pools;  /* guarded by lock, as all below and everything in pools */
     struct pool *common; /* of pools; NULL before the first use */
     struct spares spares;
     uint64_t seed;
+    uint64_t rate; /* the limit, in bytes a second; 0: none */
     struct sched_neighbours neighbours;
     struct peer_transfer *finished; /* ring of TRANSFERS_KEPT */
     size_t finished_count;          /* ever */
@@ -103,6 +107,8 @@ static inline void pool_wake_locked(struct pool *pool)
     cond_signal(&pool->work);
 }
 
+/* How many of its threads may have a holder at present? */
+size_t pool_room_locked(const struct pool *pool);
 /* Is something wanted, but nothing under way and nothing to try? */
 bool pool_is_stuck_locked(struct pool *pool);
 void pool_free(struct pool *pool); /* its threads have ended */

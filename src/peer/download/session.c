@@ -29,7 +29,8 @@ void session_closed(struct session *s, enum sched_why why)
 bool session_next(struct session *s, struct sched_request *out)
 {
     lock_acquire(&s->owner->lock);
-    bool some = !s->pool->stop && sched_next(s->pool->sched, s->link, clock_mono_us(), out);
+    bool some = !s->pool->stop && !session_is_called_off(s) &&
+                sched_next(s->pool->sched, s->link, clock_mono_us(), out);
     s->pending = sched_pending(s->pool->sched);
     lock_release(&s->owner->lock);
     return some;
@@ -53,7 +54,7 @@ bool session_next_range(struct session *s, struct sched_request *out,
     int64_t now_us = clock_mono_us();
     *ranges = NULL;
     lock_acquire(&s->owner->lock);
-    if (!pool->stop && sched_help(pool->sched, s->link, now_us, out)) {
+    if (!pool->stop && !session_is_called_off(s) && sched_help(pool->sched, s->link, now_us, out)) {
         *ranges = ranges_locked(pool, out);
         if (*ranges == NULL)
             sched_help_ended(pool->sched, s->link, out->id, false, now_us);
@@ -124,7 +125,7 @@ static void update_state_locked(struct session *s, struct transfer *t)
 {
     const struct sched *sched = s->pool->sched;
     lock_assert_held(&s->owner->lock);
-    if (!sched_is_wanted(sched, t->request.rfc))
+    if (!sched_is_wanted(sched, t->request.rfc) || session_is_called_off(s))
         t->state = TRANSFER_UNWANTED;
     else if (t->ranges != NULL && t->have < t->request.size_bytes &&
              t->have >= sched_rest_from(sched, s->link, t->request.id))
@@ -141,6 +142,8 @@ void session_check(struct session *s, struct transfer *t)
         s->late = sched_is_late(s->pool->sched, s->link, now_us, &s->check_us);
     if (!t->is_range)
         update_state_locked(s, t);
+    else if (session_is_called_off(s))
+        s->late = true; /* a late range is held against nobody */
     lock_release(&s->owner->lock);
 }
 

@@ -18,7 +18,8 @@ struct session {
     struct pool *pool;
     struct downloads *owner;
     struct addr holder;
-    uint32_t link; /* the scheduler's number for it */
+    uint32_t link;  /* the scheduler's number for it */
+    unsigned epoch; /* of the downloads, when it began */
 
     struct client *client;
     struct body *body; /* the thread's */
@@ -38,6 +39,12 @@ struct session {
     bool late;        /* other holders would be quicker: the session ends */
     int64_t check_us; /* when to ask the scheduler for that again */
 };
+
+/* Has a pause or a lower limit ended it? */
+static inline bool session_is_called_off(const struct session *s)
+{
+    return s->epoch != s->owner->epoch;
+}
 
 static inline void session_push(struct session *s, struct transfer *t)
 {

@@ -12,7 +12,7 @@
 enum transfer_state {
     TRANSFER_RUNS,
     TRANSFER_REST_IS_HERE, /* other holders have brought the rest: the answer is not needed */
-    TRANSFER_UNWANTED,     /* the document was cancelled, or came by other means */
+    TRANSFER_UNWANTED,     /* the document was cancelled or paused, or came by other means */
 };
 
 /*

@@ -220,9 +220,10 @@ void waits_remove(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);
     struct get_wait **at = &s->list;
-    while (*at != w)
+    while (*at != NULL && *at != w)
         at = &(*at)->next;
-    *at = w->next;
+    if (*at != NULL)
+        *at = w->next;
     lock_release(&s->lock);
 }
 

@@ -49,6 +49,19 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     }
 }
 
+static void run(void *arg);
+
+/* The thread waits for the lock. */
+static enum di_err start_thread_locked(struct pool *pool)
+{
+    char name[16];
+    lock_assert_held(&pool->owner->lock);
+    snprintf(name, sizeof(name), "fetch %u", (unsigned)pool->started % 1000);
+    enum di_err err = thread_start(&pool->threads[pool->started], name, run, pool);
+    pool->started += err == DI_OK;
+    return err;
+}
+
 /* Releases the lock meanwhile. */
 static void work_locked(struct session *s)
 {
@@ -70,10 +83,12 @@ static void run(void *arg)
 
     lock_acquire(&d->lock);
     while (!pool->stop) {
-        struct session s = {.pool = pool, .owner = d, .body = &body};
+        struct session s = {.pool = pool, .owner = d, .body = &body, .epoch = d->epoch};
         int64_t retry_us = INT64_MAX;
-        if (sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
-            pool->working++;
+        if (pool->working < pool_room_locked(pool) &&
+            sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
+            if (++pool->working == pool->started && pool->started < pool->thread_count)
+                (void)start_thread_locked(pool); /* the others can do its work */
             work_locked(&s);
             pool->working--;
             /* The pollers get the lock only when this thread works or rests again. */
@@ -96,7 +111,7 @@ static void pool_stop(struct pool *pool)
         thread_join(&pool->threads[i]);
 }
 
-/* Makes a pool, adds it to the list, and starts its threads, which wait for the lock. */
+/* Makes a pool, adds it to the list, and starts its first thread. */
 static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool serial,
                                    struct pool **out)
 {
@@ -113,16 +128,12 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
     cond_init(&pool->work);
     pool->threads = calloc(threads, sizeof(*pool->threads));
     enum di_err err = pool->threads == NULL ? DI_NOMEM : sched_new(&cfg, d->seed, &pool->sched);
-    for (size_t i = 0; i < threads && err == DI_OK; i++) {
-        char name[16];
-        snprintf(name, sizeof(name), "fetch %u", (unsigned)i % 1000);
-        err = thread_start(&pool->threads[i], name, run, pool);
-    }
-    if (err != DI_OK && (pool->threads == NULL || !pool->threads[0].started)) {
+    if (err == DI_OK)
+        err = start_thread_locked(pool);
+    if (err != DI_OK) {
         pool_free(pool);
         return err;
     }
-    /* One thread is enough. */
     sched_set_neighbours(pool->sched, &d->neighbours);
     DL_APPEND(d->pools, pool);
     *out = pool;

@@ -105,6 +105,22 @@ static void choose_serial(struct sched *s, int64_t now_us, struct choice *c)
             consider(s, o->holder, d, now_us, c);
 }
 
+/* A holder of the document at the front, if none of its holders has a link. */
+static struct holder *holder_for_front(const struct sched *s, int64_t now_us)
+{
+    const struct wanted_doc *d = s->cfg.serial ? NULL : plan_front(s, NULL);
+    struct holder *found = NULL;
+
+    for (const struct offer *o = d != NULL ? d->offers : NULL; o != NULL; o = o->doc_next) {
+        if (!ready_has(&o->ready) || o->failures > 0 || o->holder->not_before_us > now_us)
+            continue;
+        if (o->holder->links > 0)
+            return NULL;
+        found = o->holder;
+    }
+    return found;
+}
+
 /* Counts as a failed connection, so that a document is given up if there is never enough memory. */
 static enum di_err no_memory(struct sched *s, struct holder *h, int64_t now_us, int64_t *retry_us)
 {
@@ -116,11 +132,11 @@ static enum di_err no_memory(struct sched *s, struct holder *h, int64_t now_us, 
 enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder, uint32_t *link,
                             int64_t *retry_us)
 {
-    struct choice c = {.retry_us = INT64_MAX};
+    struct choice c = {.holder = holder_for_front(s, now_us), .retry_us = INT64_MAX};
 
     if (s->cfg.serial)
         choose_serial(s, now_us, &c);
-    else
+    else if (c.holder == NULL)
         for (struct holder *h = s->holders; h != NULL; h = h->hh.next)
             if (ready_count(&h->ready) > 0)
                 consider(s, h, NULL, now_us, &c);
@@ -193,6 +209,10 @@ static struct offer *choose_offer(struct sched *s, struct holder *h)
 
         return o != NULL && ready_has(&o->ready) ? o : NULL;
     }
+    const struct wanted_doc *front = plan_front(s, h);
+
+    if (front != NULL)
+        return plan_find_offer(front, h);
     for (unsigned b = 0; b < READY_BUCKETS; from = r->end[b++])
         if (r->end[b] > from)
             return offer_of(r->at[from + prng_below(&s->prng, r->end[b] - from)]);
@@ -227,6 +247,8 @@ bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
     if (l == NULL || !l->is_up || l->help.piece >= 0 || is_window_full(s, l) ||
         l->holder->busy_until_us > now_us)
         return false;
+    if (holder_for_front(s, now_us) != NULL)
+        return false; /* the link ends, so that its thread can go there */
 
     struct holder *h = l->holder;
     struct offer *o = choose_offer(s, h);

@@ -238,10 +238,23 @@ struct wanted_doc *plan_doc(const struct sched *s, uint32_t rfc)
     return d;
 }
 
+struct wanted_doc *plan_front(const struct sched *s, const struct holder *h)
+{
+    for (struct wanted_doc *d = s->front; d != NULL; d = d->front_next) {
+        const struct offer *o = plan_find_offer(d, h);
+
+        if (h == NULL ? d->is_listed : o != NULL && ready_has(&o->ready) && o->failures == 0)
+            return d;
+    }
+    return NULL;
+}
+
 struct wanted_doc *plan_first(struct sched *s)
 {
-    struct wanted_doc *d = s->docs; /* uthash keeps them as they were added */
+    struct wanted_doc *d = plan_front(s, NULL);
 
+    if (d == NULL)
+        d = s->docs; /* uthash keeps them as they were added */
     while (d != NULL && !d->is_listed)
         d = d->hh.next;
     return d;
@@ -289,6 +302,8 @@ void plan_forget(struct sched *s, struct wanted_doc *d)
     unlist(s, d);
     if (d->is_exhausted)
         DL_DELETE(s->exhausted, d);
+    if (d->front_prev != NULL)
+        DL_DELETE2(s->front, d, front_prev, front_next);
     while (d->offers != NULL)
         offer_free(s, d->offers);
     while (d->editions != NULL) {

@@ -96,6 +96,7 @@ struct wanted_doc {
     unsigned rank;                  /* so many neighbours should take it first; at most RANK_MAX */
     int64_t claimed_until_us;       /* a link is being opened for it */
     struct wanted_doc *prev, *next; /* among the exhausted */
+    struct wanted_doc *front_prev, *front_next; /* at the front; front_prev NULL: it is not */
 };
 
 enum holder_state { HOLDER_GOOD, HOLDER_GONE, HOLDER_SHUNNED };
@@ -128,8 +129,9 @@ struct sched {
     struct holder *holders;
     struct link *links;
     struct wanted_doc *exhausted;
-    size_t pending; /* docs that are not dropped */
-    size_t listed;  /* docs that are listed */
+    struct wanted_doc *front; /* those that go before all others: see sched_hurry */
+    size_t pending;           /* docs that are not dropped */
+    size_t listed;            /* docs that are listed */
     size_t links_up, requests;
     uint64_t usual_bytes, usual_us; /* what a link brought lately, and how long it took */
     uint32_t last_link, last_request, last_epoch;
@@ -158,7 +160,9 @@ void plan_fail_holder(struct sched *s, struct holder *h, enum sched_why why);
 void plan_settle(struct sched *s, struct wanted_doc *d);
 /* The neighbours changed: ranks all documents anew. */
 void plan_rank(struct sched *s);
-/* The listed document that was asked for first; NULL if there is none. */
+/* The first listed document at the front that h offers (NULL: any holder); NULL if there is none. */
+struct wanted_doc *plan_front(const struct sched *s, const struct holder *h);
+/* The listed document that is at the front, or else was asked for first; NULL if there is none. */
 struct wanted_doc *plan_first(struct sched *s);
 
 struct holder *plan_holder(const struct sched *s, const struct addr *addr);

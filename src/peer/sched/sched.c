@@ -75,6 +75,18 @@ enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only)
     return DI_OK;
 }
 
+bool sched_hurry(struct sched *s, uint32_t rfc)
+{
+    struct wanted_doc *d = plan_doc(s, rfc);
+
+    if (d == NULL || d->is_dropped)
+        return false;
+    if (d->front_prev != NULL)
+        DL_DELETE2(s->front, d, front_prev, front_next);
+    DL_PREPEND2(s->front, d, front_prev, front_next);
+    return true;
+}
+
 void sched_drop(struct sched *s, uint32_t rfc)
 {
     struct wanted_doc *d = plan_doc(s, rfc);
@@ -194,8 +206,11 @@ size_t sched_pending(const struct sched *s)
 
 void sched_wanted(const struct sched *s, uint32_t *out)
 {
-    for (const struct wanted_doc *d = s->docs; d != NULL; d = d->hh.next)
+    for (const struct wanted_doc *d = s->front; d != NULL; d = d->front_next)
         if (!d->is_dropped)
+            *out++ = d->rfc;
+    for (const struct wanted_doc *d = s->docs; d != NULL; d = d->hh.next)
+        if (!d->is_dropped && d->front_prev == NULL)
             *out++ = d->rfc;
 }
 

@@ -100,6 +100,11 @@ enum di_err serve_start(struct serve *s, char why[256])
     return err;
 }
 
+void serve_limit(struct serve *s, uint64_t rate)
+{
+    net_server_limit(s->service.server, rate);
+}
+
 void serve_stop(struct serve *s, int64_t grace_us)
 {
     s->listening = false;

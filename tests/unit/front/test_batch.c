@@ -21,8 +21,10 @@ static struct batch_command good(const char *text)
 
 TEST(every_verb_of_the_table_is_known)
 {
-    static const char *const arguments[BATCH_VERBS] = {
-        [BATCH_GET] = " 1", [BATCH_WAIT] = " peers 1", [BATCH_SLEEP] = " 1"};
+    static const char *const arguments[BATCH_VERBS] = {[BATCH_GET] = " 1",
+                                                       [BATCH_WAIT] = " peers 1",
+                                                       [BATCH_SLEEP] = " 1",
+                                                       [BATCH_LIMIT] = " up 1m"};
 
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         char text[64];

@@ -113,6 +113,8 @@ enum di_err net_server_start(const struct net_server_config *cfg, const struct n
                              char why[160]) DI_MUST_CHECK;
 /* Where it listens (the port that was given for 0). */
 const struct addr *net_server_addr(const struct net_server *s);
+/* Changes send_rate_max, also for the answers that are being sent. Any thread. */
+void net_server_limit(struct net_server *s, uint64_t rate);
 /*
  * Stops accepting and closes idle connections. Requests under way may end and their answers be
  * sent, for at most grace_us; parked requests are not waited for. Then closes all and joins the

@@ -51,8 +51,9 @@ void net_connect_from(const struct addr *own);
  * slows the senders down.
  */
 struct net_limit;
-/* Bytes a second; 0: *out is NULL, which is no limit. */
+/* Bytes a second; 0: no limit. */
 enum di_err net_limit_new(uint64_t rate, struct net_limit **out) DI_MUST_CHECK;
+void net_limit_set(struct net_limit *l, uint64_t rate);
 /* After all streams that share it. NULL is fine. */
 void net_limit_free(struct net_limit *l);
 /*

@@ -34,6 +34,12 @@
       "peer did not answer, the commands go on, but the program ends with 1")                      \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
       "cancel downloads, also those that wait. Without numbers all are cancelled")                 \
+    X(PAUSE, "pause", "",                                                                          \
+      "pause all downloads. They keep their bytes and their places in the queue. Meanwhile a "     \
+      "`get` in a script fails at once")                                                           \
+    X(RESUME, "resume", "", "go on with the downloads")                                            \
+    X(LIMIT, "limit", "up | down RATE | off",                                                      \
+      "limit what is sent or received. RATE is as for `--up` and `--down`")                        \
     X(SYNC, "sync", "[off]",                                                                       \
       "keep downloading whatever others have. The next command runs meanwhile. `sync off` stops "  \
       "that, but the downloads that were begun or queued still finish")                            \
@@ -78,7 +84,8 @@ struct batch_command {
     struct slice from;    /* get ... from PEER, rfcquery PEER; n 0: any peer */
     struct slice pattern; /* index; n 0: everything */
     bool rfcs;            /* wait rfcs; otherwise wait peers */
-    uint64_t number;      /* wait */
+    bool up;              /* limit up; otherwise limit down */
+    uint64_t number;      /* wait; limit: bytes a second, 0 for off */
     int64_t time_us;      /* sleep; timeout of wait, -1: none */
 };
 

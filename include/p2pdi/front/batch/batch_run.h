@@ -14,6 +14,8 @@ struct batch_session {
     struct input *input; /* its end ends `hold`; NULL: only a signal does */
     /* Why the peer does without a server (peer_do_without_server). NULL: it does not. */
     const struct problem *no_server;
+    void (*on_planned)(void *arg); /* see struct peer_get; may be NULL */
+    void *arg;
     bool at_prompt;     /* a user types the commands, and is told that they have worked */
     bool manual;        /* `hold` does not register; `leave` sets it, too */
     bool incomplete;    /* a get fell short of its goal: see batch_end */

@@ -161,8 +161,8 @@ enum option_kind {
       "for search index and logs (~/.local/state/p2pdi)")                                          \
     X(WORKERS, 0, "workers", THREADS, "N", NULL, ANYWHERE, ON_RUN,                                 \
       "threads that serve (2 a core, at least 4)")                                                 \
-    X(DOWNLOADS, 0, "downloads", THREADS, "N", NULL, ANYWHERE, ON(PEER) | ON(GET),                 \
-      "threads that download (2 a core, 4 to 16)")                                                 \
+    X(DOWNLOADS, 0, "downloads", THREADS, "N", "16", ANYWHERE, ON(PEER) | ON(GET),                 \
+      "threads that download")                                                                     \
     X(COMPRESS, 0, "compress", COMPRESS, "WHEN", "auto", ANYWHERE,                                 \
       ON(PEER) | ON(GET) | ON(VERIFY), "always, never, or on slow links")                          \
     X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER),                        \
@@ -370,6 +370,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
 bool options_parse_flag(const char *text, bool *out);
 /* The same for a word as it was typed, such as "Yes". */
 bool options_parse_typed_flag(struct slice word, bool *out);
+/* Parses a value of KIND_RATE. */
+bool options_parse_rate(struct slice text, uint64_t *out);
 /* "auto", "always" or "never". */
 bool options_parse_compress(const char *text, enum peer_compress *out);
 enum references { REFERENCES_NONE, REFERENCES_NORMATIVE, REFERENCES_ALL };

@@ -31,6 +31,8 @@ struct peer_get {
     bool serial;
     /* Decides whether the event `complete` tells a success. NULL: it does if no download has failed. */
     bool (*has_reached_goal)(void *arg, const struct peer_get *get, const struct peer_result *r);
+    /* If set, the get first plans what is known, and calls this before it waits for anything. */
+    void (*on_planned)(void *arg);
     void *arg;
 };
 

@@ -58,6 +58,11 @@ void downloads_stop(struct downloads *d);
 void downloads_free(struct downloads *d);
 /* Wakes all idle threads. */
 void downloads_wake(struct downloads *d);
+/* See peer_pause, peer_limit and peer_hurry. */
+void downloads_pause(struct downloads *d, bool on);
+bool downloads_are_paused(const struct downloads *d);
+void downloads_limit(struct downloads *d, uint64_t rate);
+bool downloads_hurry(struct downloads *d, uint32_t rfc);
 
 /* ---- pools and connections ------------------------------------------------------------------- */
 

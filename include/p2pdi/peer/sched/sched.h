@@ -77,6 +77,8 @@ void sched_free(struct sched *s);
  * replaces `only`. Tell the offers afterwards: offers of unwanted documents are not kept. DI_NOMEM.
  */
 enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only) DI_MUST_CHECK;
+/* Moves a wanted document to the front: it is asked for next. false: it is not wanted. */
+bool sched_hurry(struct sched *s, uint32_t rfc);
 /*
  * Nobody wants it: it was cancelled, or appeared here by other means. Tell the end of a request in
  * flight all the same.
@@ -266,7 +268,7 @@ bool sched_has_work_at(const struct sched *s, const struct addr *holder);
 size_t sched_exhausted(const struct sched *s, uint32_t *out, size_t max);
 /* How many are wanted, and neither done nor taken out? */
 size_t sched_pending(const struct sched *s);
-/* Their numbers, in no order; out has room for all of them. */
+/* Their numbers: the front, then the others as they were wanted. out has room for all of them. */
 void sched_wanted(const struct sched *s, uint32_t *out);
 bool sched_is_wanted(const struct sched *s, uint32_t rfc);
 /* Is any link open? */

@@ -38,6 +38,8 @@ enum di_err serve_start(struct serve *s, char why[256]) DI_MUST_CHECK;
 /* Accepts no more connections. Answers that are being sent have so long to end. */
 void serve_stop(struct serve *s, int64_t grace_us);
 void serve_free(struct serve *s);
+/* Limits what it sends, in bytes a second; 0: no limit. */
+void serve_limit(struct serve *s, uint64_t rate);
 /* The catalog changed, or relayed bytes came: requests that wait may have an answer. */
 void serve_on_change(struct serve *s);
 

@@ -1,0 +1,58 @@
+/* How the user steers the transfers: cancel, move to the front, pause, limit. Any thread. */
+#include "parts.h"
+
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
+{
+    struct numbers wanted = {0}, each = {0}; /* two calls may want the same document */
+    bool all = false;
+    lock_acquire(&p->wishes);
+    for (size_t i = 0; i < range_count; i++) {
+        downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
+        all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
+    }
+    enum di_err err = numbers_sorted(&wanted, &each);
+    err = wanted.err != DI_OK ? wanted.err : err;
+    size_t count = each.count;
+    downloads_cancel(p->downloads, &each);
+    for (size_t i = 0; i < count; i++)
+        emit(&p->env,
+             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = each.n[i], .count = count});
+    waits_cancel(p->waits, &each, all);
+    lock_release(&p->wishes);
+    numbers_fini(&each);
+    numbers_fini(&wanted);
+    if (err != DI_OK)
+        emit_trouble(&p->env, "not all downloads could be cancelled", err);
+    return count;
+}
+
+bool peer_hurry(struct peer *p, uint32_t rfc)
+{
+    return downloads_hurry(p->downloads, rfc);
+}
+
+void peer_pause(struct peer *p, bool on)
+{
+    downloads_pause(p->downloads, on);
+}
+
+bool peer_paused(struct peer *p)
+{
+    return downloads_are_paused(p->downloads);
+}
+
+void peer_limit(struct peer *p, bool up, uint64_t rate)
+{
+    if (up) {
+        p->up_rate = rate;
+        serve_limit(p->serve, rate);
+    } else {
+        p->down_rate = rate;
+        downloads_limit(p->downloads, rate);
+    }
+}
+
+uint64_t peer_rate_limit(struct peer *p, bool up)
+{
+    return up ? p->up_rate : p->down_rate;
+}
