@@ -116,9 +116,27 @@ static void on_sent(void *arg, const struct addr *to, uint64_t bytes)
     neighbours_on_sent(p->neighbours, to, bytes);
 }
 
+static void update_gauges(struct peer *p)
+{
+    struct library *library = p->env.library;
+    struct companion_file index;
+    bool is_registered = false, is_silent = false;
+    int64_t age_s = -1;
+    for (size_t i = 0; i < rs_client_count(p->rs) && !is_registered; i++) {
+        (void)rs_client_address(p->rs, i, &is_silent);
+        is_registered = !is_silent && registrar_look_at(p->registrar, i).registered;
+    }
+    if (library != NULL && companions_newest(library_companions(library), COMPANION_INDEX, &index))
+        age_s = clock_wall_s() > index.edition.date_s ? clock_wall_s() - index.edition.date_s : 0;
+    STATS_SET(&p->env.stats, registered, is_registered);
+    STATS_SET(&p->env.stats, index_age_seconds, age_s);
+}
+
 static bool on_page(void *arg, struct service_request *q)
 {
     struct peer *p = arg;
+    if (slice_equal(q->wire->target, SLICE("/metrics")))
+        update_gauges(p);
     return web_serve(p->web, q);
 }
 

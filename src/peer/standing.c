@@ -1,4 +1,4 @@
-/* Compares the library of a mirror with its goal. The caller's thread. */
+/* Compares the library of a mirror with its goal, and sets the gauge of /metrics. The caller's thread. */
 #include "p2pdi/peer/standing.h"
 
 #include "parts.h"
@@ -44,11 +44,14 @@ void peer_standing(struct peer *p, struct peer_standing *out)
     out->pending = status.pending;
     out->is_busy =
         !status.scanned || status.pending > 0 || is_fetching || p->list_serial < out->serial;
+    if (out->pending > 0)
+        STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->pending);
     if (out->is_busy)
         return;
     find_lacking(p, &lacking);
     out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;
     out->lacking = sorted.count;
+    STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->lacking);
     out->range_count = numbers_ranges(&sorted, out->ranges, STANDING_RANGES_MAX);
     numbers_fini(&sorted);
     numbers_fini(&lacking);

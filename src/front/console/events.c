@@ -90,6 +90,22 @@ static void draw_locked(struct events *e, const char *prefix, struct slice text,
     buf_fini(&whole);
 }
 
+/* The journal reads the priority from the start of each line: see sd-daemon(3). */
+static void put_journal_locked(struct events *e, enum log_level level, const char *prefix,
+                               struct slice rest)
+{
+    struct buf lines;
+
+    buf_init(&lines, STDERR_MAX);
+    for (; rest.n > 0; prefix = "") {
+        const struct slice line = slice_split(rest, '\n', &rest);
+        buf_printf(&lines, "%s%s%.*s\n", level == LOG_ERROR ? "<3>" : "<4>", prefix, (int)line.n,
+                   line.p);
+    }
+    event_writer_put(&e->writer, STDERR_FILENO, buf_bytes(&lines), lines.len, true);
+    buf_fini(&lines);
+}
+
 /* A dashboard does without the prefix. */
 static void put_err_locked(struct events *e, enum log_level level, const char *prefix,
                            const struct buf *text)
@@ -98,6 +114,8 @@ static void put_err_locked(struct events *e, enum log_level level, const char *p
 
     if (e->line != NULL)
         redirect_locked(e, level, all);
+    else if (level <= LOG_WARN && output_is_journal())
+        put_journal_locked(e, level, prefix, all);
     else
         draw_locked(e, prefix, all, (struct slice){buf_bytes(&e->bar), e->bar.len});
 }
@@ -213,10 +231,10 @@ int64_t events_since_start_us(const struct events *e)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-/* Is a number of peers or RFCs printed? If it has changed, or with -v. */
+/* Is a number of peers or RFCs printed? If it has changed, or with -v. A mirror prints only the first. */
 static bool is_number_printed_locked(const struct events *e, size_t *last, size_t now)
 {
-    bool changed = *last != now;
+    bool changed = e->is_mirror ? *last == SIZE_MAX : *last != now;
 
     *last = now;
     return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && changed);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define LINE_SIZE 2048
@@ -28,6 +29,19 @@ size_t output_columns(void)
 size_t output_rows(void)
 {
     return size_of_terminal(STDOUT_FILENO).ws_row;
+}
+
+/* A terminal's shell may have inherited the variable, so it must name this stream: systemd.exec(5). */
+bool output_is_journal(void)
+{
+    const char *journal = getenv("JOURNAL_STREAM");
+    char stream[48];
+    struct stat st;
+
+    if (journal == NULL || fstat(STDERR_FILENO, &st) != 0)
+        return false;
+    snprintf(stream, sizeof(stream), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
+    return strcmp(journal, stream) == 0;
 }
 
 void output_styled(struct buf *out, enum output_style style, struct slice text)

@@ -4,6 +4,8 @@
  */
 #include "pools.h"
 
+#include "p2pdi/common/base/clock.h"
+
 #include <stdlib.h>
 
 static struct missing *find_locked(struct downloads *d, uint32_t rfc)
@@ -35,6 +37,7 @@ bool missing_is_first_failure(struct downloads *d, uint32_t rfc)
     bool first = m == NULL || !m->failed;
     if (m != NULL) {
         m->failed = true;
+        m->failed_us = clock_mono_us();
         m->start_us = 0;
         m->wire_bytes = 0;
     }
@@ -101,9 +104,11 @@ void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs)
 
 void downloads_failed(struct downloads *d, struct numbers *out)
 {
+    /* A failure counts for as long as an offer would: the document may have been deleted everywhere. */
+    const int64_t since_us = clock_mono_us() - RFC_TTL_S * CLOCK_US_PER_S;
     lock_acquire(&d->lock);
     for (const struct missing *m = d->missing; m != NULL; m = m->hh.next)
-        if (m->failed)
+        if (m->failed && m->failed_us > since_us)
             numbers_add(out, m->rfc);
     lock_release(&d->lock);
 }

@@ -59,6 +59,7 @@ struct pool {
 struct missing {
     uint32_t rfc;        /* key */
     bool failed;         /* nobody delivered it, and that was reported */
+    int64_t failed_us;   /* when it last failed */
     int64_t start_us;    /* of the first request; 0: the next one is the first */
     uint64_t wire_bytes; /* that the failed requests since then have brought */
     UT_hash_handle hh;

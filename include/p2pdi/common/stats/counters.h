@@ -39,6 +39,10 @@
     X(peers_known, gauge, "Peer records kept")                                                     \
     X(tethers_held, gauge, "Connections that peers hold to notice the end of this server")         \
     X(tethers_possible, gauge, "How many of them the limit of descriptors allows")                 \
+    X(registered, gauge, "1 if this peer is registered with a server that answers")                \
+    X(mirror_lacking, gauge, "RFCs that this mirror knows of and does not have")                   \
+    X(index_age_seconds, gauge,                                                                    \
+      "Age of this peer's rfc-index.txt by its own date; -1 without one")                          \
     X(documents_held, gauge, "RFCs in the library")                                                \
     X(downloads_done_total, counter, "Documents downloaded, verified and published")               \
     X(downloads_failed_total, counter, "Documents that no holder could deliver")                   \

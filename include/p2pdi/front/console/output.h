@@ -8,6 +8,8 @@
 /* The size of the terminal; 0 if there is none. */
 size_t output_columns(void);
 size_t output_rows(void);
+/* Does standard error lead to systemd's journal? */
+bool output_is_journal(void);
 
 enum output_style { OUTPUT_PLAIN, OUTPUT_BOLD, OUTPUT_DIM, OUTPUT_BAD, OUTPUT_MATCH };
 

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #define UNUSED_SHOWN 3
+#define SERVICE_STATE "/var/lib/p2pdi-peer" /* of contrib/systemd/p2pdi-peer.service */
 
 struct sheet {
     const struct where *where;
@@ -181,7 +182,10 @@ static void add_peer(struct sheet *s, const char *state)
         json_text(&s->json, "key", names[0]);
     }
     if (state == NULL || !state_running_find(state, &peer)) {
-        row(s, "peer", "none is running");
+        row(s, "peer", "none is running%s",
+            state_running_find(SERVICE_STATE, &peer)
+                ? " but the system's service; `p2pdi top` shows it"
+                : "");
         return;
     }
     const bool is_of_library = strcmp(peer.library, s->library) == 0;
