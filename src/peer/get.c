@@ -355,6 +355,8 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     get.result.too_large = find_too_large(p, what);
     get.result.is_sample =
         neighbours_is_sample(p->neighbours) && !neighbours_is_partial(p->neighbours);
+    if (!what->has_from)
+        get.result.dead = registrar_dead(p->registrar, &get.result.one_dead);
     wait_tell_missing(&get);
     wait_fini(&get);
     if (joining)
@@ -370,6 +372,7 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     emit(&p->env, (struct peer_event){.kind = PEER_EV_COMPLETE,
                                       .ok = ok,
                                       .files = get.result.done,
+                                      .dead = get.result.dead,
                                       .what = p->env.cfg.library,
                                       .bytes = get.result.bytes,
                                       .us = get.result.us,

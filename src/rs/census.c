@@ -43,7 +43,7 @@ struct round {
 static bool add_peer(void *arg, const struct peer_record *r)
 {
     struct census_answers *a = arg;
-    if (r->reachable)
+    if (r->reachable && !r->dead)
         a->at[a->count++] =
             (struct census_answer){.addr = r->addr, .on_each_card = r->on_each_card};
     return a->count < CENSUS_MAX;

@@ -9,6 +9,7 @@
  *   page.c      the page for browsers, and the link to the library
  *   census.c    asks the peers what that page shows of them
  *   probes.c    finds out whether others can connect to a peer
+ *   liveness.c  finds out whether a peer has ended without leaving
  *   copies.c    finds out whether two peers have the same cookie
  *   registry.c  the records, in memory and on disk
  *   tethers.c   the connections by which peers notice that the RS has ended
@@ -27,6 +28,7 @@
 #include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"
+#include "p2pdi/common/system/sockets.h"
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/rs/records/records.h"
@@ -48,10 +50,12 @@ void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
 
-/* Under the registry's lock. All zero: empty. */
+/* Under the registry's lock. Zero it, and set poller. */
 struct tethers {
     struct tether *by_cookie;
-    int64_t tidy_us; /* not before then */
+    struct tether *to_check; /* closed ones, the earliest check first */
+    struct poller *poller;   /* watches the open ones; one thread may wait on it without the lock */
+    size_t open;
 };
 void tethers_free(struct tethers *t);
 /* Sets the gauges of /metrics. */
@@ -77,6 +81,12 @@ bool tethers_has(struct tethers *t, const struct sha256 *cookie);
 void tethers_cut(struct tethers *t, const struct sha256 *cookie);
 /* The same for all that are listed at that address, or would be. */
 void tethers_cut_at(struct tethers *t, const struct addr *at);
+/* Handles an event of the poller. If the tether has closed, frees its descriptor and plans a check. */
+void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
+/* Moves the check of a closed tether behind all others. check_us 0: cancels it. */
+void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
+/* Tells when the earliest check is due, and of which peer. INT64_MAX: none is planned. */
+int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie);
 
 /* ---- registry.c ------------------------------------------------------------------------------ */
 
@@ -137,6 +147,8 @@ enum di_err registry_leave_locked(struct registry *g, struct peer_record *r) DI_
 /* Keeps in the record whether others can connect to the peer at that address. */
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable);
+/* Marks the peer as dead, unless it has sent something since that copy of its record was made. */
+bool registry_mark_dead(struct registry *g, const struct peer_record *seen);
 /*
  * Queues the change. The store's writer calls durable when it is on disk, or has failed; not if
  * this fails.
@@ -174,6 +186,16 @@ bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t r
  * machines is a copy of the other. Waits for a second at most, so only workers call it.
  */
 bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t run);
+
+/* ---- liveness.c ------------------------------------------------------------------------------ */
+
+struct liveness;
+/* interval_us 0: the default. */
+enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out) DI_MUST_CHECK;
+/* Worker. Starts the thread, unless it runs. */
+void liveness_start(struct liveness *l);
+/* Call it after the server has stopped. NULL is fine. */
+void liveness_free(struct liveness *l);
 
 /* ---- census.c -------------------------------------------------------------------------------- */
 
@@ -252,6 +274,7 @@ struct rs {
     struct quota registrations; /* for each address */
     struct probes *probes;
     struct census *census;
+    struct liveness *liveness;
     struct stats_counters stats;
     int64_t started_us;
     struct service_tracer tracer;

@@ -283,8 +283,10 @@ void rs_on_keep_alive(struct service_request *q)
             if (r.reachable) /* its router may forward the port since it registered */
                 wire_head_field(&answer, "Reachable", wire_reachable_word(WIRE_REACHABLE_YES));
             if (q->wire->nonce.n > 0 && !q->wire->close &&
-                registry_tether(rs_of(q)->registry, &r, run_of(q), q->conn))
+                registry_tether(rs_of(q)->registry, &r, run_of(q), q->conn)) {
                 add_nonce(&answer, q->wire->nonce);
+                liveness_start(rs_of(q)->liveness);
+            }
             answer_end(&answer, q->wire->close);
         }
         STATS_ADD(q->service->stats, keepalive_total, 1);

@@ -43,25 +43,26 @@ void rs_page_place(struct peer_record *r, const struct addr *local)
 static void put_peer(struct buf *out, const struct peer_record *r, const struct census_answer *a,
                      const struct addr *local)
 {
+    const bool lives = r->active && !r->dead;
     struct peer_record placed = *r;
     char at[ADDR_TEXT_SIZE], when[TEXT_RFC3339_SIZE];
     rs_page_place(&placed, local);
     addr_format(&placed.addr, at);
     text_format_rfc3339(r->last_registered_s, when);
     html_put(out, "<tr><td>%u</td><td>%s</td><td>", r->peer, r->name);
-    if (r->active && (a == NULL || a->web == GATE_WEB_ALL ||
-                      (a->web == GATE_WEB_LOCAL && addr_is_loopback(&placed.addr))))
+    if (lives && (a == NULL || a->web == GATE_WEB_ALL ||
+                  (a->web == GATE_WEB_LOCAL && addr_is_loopback(&placed.addr))))
         html_put(out, "<a href=\"http://%s/\">%s</a></td><td>", at, at);
     else
         html_put(out, "%s</td><td>", at);
     if (r->active && a != NULL)
         site_count(out, a->documents, "RFC");
     html_put(out,
-             "</td><td><span class=\"tag%s\">%s</span></td><td>%s</td><td>%u</td><td>%u</td>"
+             "</td><td><span class=\"tag%s\">%s%s</span></td><td>%s</td><td>%u</td><td>%u</td>"
              "<td>%.*s %.*s</td></tr>\n",
-             r->active ? " standard" : "", r->active ? "active" : "inactive",
-             placed.reachable ? "yes" : "unknown", r->ttl_s, r->registrations, 10, when, 5,
-             when + 11);
+             lives ? " standard" : "", r->active ? "active" : "inactive",
+             r->dead ? ", but dead" : "", placed.reachable ? "yes" : "unknown", r->ttl_s,
+             r->registrations, 10, when, 5, when + 11);
 }
 
 static void put_joining(struct buf *out, const struct rs *rs, const struct addr *local)

@@ -63,6 +63,7 @@ static void write_row(struct buf *b, const struct peer_record *r)
         .addr = r->addr,
         .peer = r->peer,
         .active = r->active,
+        .dead = r->dead,
         .ttl_s = r->ttl_s,
         .registrations = r->registrations,
         .last_registered_s = r->last_registered_s,
@@ -110,6 +111,7 @@ static void write_json(const struct records *all, struct buf *b)
         json_text(b, "name", r->name);
         json_text(b, "os", r->os);
         json_text(b, "version", r->version);
+        json_bool(b, "dead", r->dead);
         json_object_end(b);
     }
     json_array_end(b);

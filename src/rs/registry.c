@@ -78,7 +78,9 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
     g->stats = stats;
     g->clock_ahead_s = clock_wall_s() - clock_mono_us() / CLOCK_US_PER_S;
     lock_init(&g->lock);
-    enum di_err err = peer_index_new(run, records_max, &g->index);
+    g->tethers.poller = poller_new();
+    enum di_err err =
+        g->tethers.poller != NULL ? peer_index_new(run, records_max, &g->index) : DI_NOMEM;
     if (err == DI_OK)
         err = open_store(g, dir, records_max, why);
     if (err != DI_OK) {
@@ -289,6 +291,22 @@ void registry_on_probed(struct registry *g, const struct sha256 *cookie, const s
         peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK)
         g->changed(g->changed_arg, &r);
     lock_release(&g->lock);
+}
+
+bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
+{
+    struct peer_record r;
+    lock_acquire(&g->lock);
+    const bool is_dead =
+        peer_index_find(g->index, &seen->cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK &&
+        r.expires_us == seen->expires_us && r.registrations == seen->registrations;
+    if (is_dead) {
+        peer_index_set_dead(g->index, &r.cookie);
+        tethers_cut(&g->tethers, &r.cookie);
+        uncover_locked(g, &r.addr);
+    }
+    lock_release(&g->lock);
+    return is_dead;
 }
 
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)

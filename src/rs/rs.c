@@ -88,6 +88,8 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256]
         err = probes_new(&rs->probes);
     if (err == DI_OK)
         err = census_new(rs, &rs->census);
+    if (err == DI_OK)
+        err = liveness_new(rs, cfg->dead_after_us, &rs->liveness);
     rs->service =
         (struct service){.role = &role, .owner = rs, .stats = &rs->stats, .tracer = &rs->tracer};
     if (err == DI_OK)
@@ -113,6 +115,7 @@ void rs_stop(struct rs *rs)
         return;
     /* The store owes answers until it is closed. The stopped server ignores them. */
     service_stop(&rs->service, STOP_GRACE_US);
+    liveness_free(rs->liveness);
     census_free(rs->census);
     probes_free(rs->probes); /* they write their answers into the registry */
     registry_close(rs->registry);

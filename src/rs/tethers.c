@@ -1,6 +1,6 @@
 /*
  * The connections by which peers notice that the RS has ended (PROTOCOL.md "KEEP-ALIVE"): at most
- * one for each record. Under the registry's lock.
+ * one for each record. An entry outlasts its connection. Under the registry's lock.
  */
 #include "internal.h"
 
@@ -8,14 +8,16 @@
 #include "p2pdi/common/net/tether.h"
 
 #include <stdlib.h>
-
-#define TIDY_US (60 * CLOCK_US_PER_S)
+#include <string.h>
+#include <utlist.h>
 
 struct tether {
-    struct sha256 cookie;
+    struct sha256 cookie; /* its first 8 bytes are the key, and the id in the poller */
     uint32_t run;
     struct addr at, before; /* where that process is listed, and where it was before */
-    int fd;
+    int fd;                 /* -1: the connection has closed */
+    int64_t check_us;       /* 0: it is not in to_check */
+    struct tether *prev, *next;
     UT_hash_handle hh;
 };
 
@@ -29,12 +31,33 @@ void tethers_free(struct tethers *t)
         free(e);
         e = next;
     }
+    poller_free(t->poller);
 }
 
 void tethers_count(const struct tethers *t, struct stats_counters *stats)
 {
-    STATS_SET(stats, tethers_held, HASH_COUNT(t->by_cookie));
+    STATS_SET(stats, tethers_held, (int64_t)t->open);
     STATS_SET(stats, tethers_possible, (int64_t)net_tethers_max());
+}
+
+static void plan_check(struct tethers *t, struct tether *e, int64_t check_us)
+{
+    if (e->check_us != 0)
+        DL_DELETE(t->to_check, e);
+    e->check_us = check_us;
+    if (check_us != 0)
+        DL_APPEND(t->to_check, e);
+}
+
+static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
+{
+    plan_check(t, e, check_us);
+    if (e->fd < 0)
+        return;
+    poller_forget(t->poller, e->fd);
+    net_tether_cut(e->fd);
+    e->fd = -1;
+    t->open--;
 }
 
 static void drop(struct tethers *t, struct tether *e)
@@ -42,32 +65,28 @@ static void drop(struct tethers *t, struct tether *e)
     /* The analyzer does not see that uthash takes e out, and warns of its next use. */
     // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
     HASH_DELETE(hh, t->by_cookie, e);
-    net_tether_cut(e->fd);
+    disconnect(t, e, 0);
     free(e);
 }
 
-/* Is there room for another one? Drops those whose peers have gone without a word. */
+/* Is there room for another entry? Drops the closed ones once they are as many as may be open. */
 static bool has_room(struct tethers *t)
 {
-    size_t max = net_tethers_max(), count = HASH_COUNT(t->by_cookie);
+    const size_t max = net_tethers_max();
     struct tether *e = NULL, *next = NULL;
-    int64_t now_us = clock_mono_us();
-    if (count < max || now_us < t->tidy_us)
-        return count < max;
-    t->tidy_us = now_us + TIDY_US;
-    HASH_ITER (hh, t->by_cookie, e, next) {
-        if (net_tether_holds(e->fd))
-            continue;
-        drop(t, e);
-        count--;
+    if (HASH_COUNT(t->by_cookie) - t->open >= max) {
+        HASH_ITER (hh, t->by_cookie, e, next)
+            if (e->fd < 0)
+                drop(t, e);
     }
-    return count < max;
+    return t->open < max;
 }
 
-static struct tether *find(struct tethers *t, const struct sha256 *cookie)
+/* key: a cookie's digest, or an id of the poller. */
+static struct tether *find(struct tethers *t, const void *key)
 {
     struct tether *e = NULL;
-    HASH_FIND(hh, t->by_cookie, cookie, sizeof(*cookie), e);
+    HASH_FIND(hh, t->by_cookie, key, sizeof(uint64_t), e);
     return e;
 }
 
@@ -77,8 +96,9 @@ static struct tether *add(struct tethers *t, const struct sha256 *cookie)
     if (e == NULL)
         return NULL;
     e->cookie = *cookie;
+    e->fd = -1;
     // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): as in drop()
-    HASH_ADD(hh, t->by_cookie, cookie, sizeof(e->cookie), e);
+    HASH_ADD(hh, t->by_cookie, cookie, sizeof(uint64_t), e);
     if (hash_was_added(e))
         return e;
     free(e);
@@ -108,18 +128,48 @@ bool tethers_tie(struct tethers *t, const struct sha256 *cookie, uint32_t run,
 {
     struct tether *e = find(t, cookie);
     if (e != NULL)
-        net_tether_cut(e->fd);
+        disconnect(t, e, 0);
     else
         e = add(t, cookie);
     if (e == NULL)
         return false;
-    e->fd = net_tether_new(c);
+    e->fd = t->open < net_tethers_max() ? net_tether_new(c) : -1;
+    if (e->fd < 0) {
+        drop(t, e);
+        return false;
+    }
+    t->open++;
     move(e, run, at);
-    if (e->fd >= 0)
-        return true;
-    HASH_DELETE(hh, t->by_cookie, e);
-    free(e);
-    return false;
+
+    uint64_t id = 0;
+    uint32_t memo = 0;
+    memcpy(&id, cookie, sizeof(id));
+    /* If this fails, the peer is never found dead. */
+    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &memo);
+    return true;
+}
+
+/* The event may be of an earlier connection of that peer. */
+void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
+{
+    struct tether *e = find(t, &id);
+    if (e != NULL && e->fd >= 0 && !net_tether_holds(e->fd))
+        disconnect(t, e, check_us);
+}
+
+void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
+{
+    struct tether *e = find(t, cookie);
+    if (e != NULL)
+        plan_check(t, e, check_us);
+}
+
+int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie)
+{
+    if (t->to_check == NULL)
+        return INT64_MAX;
+    *cookie = t->to_check->cookie;
+    return t->to_check->check_us;
 }
 
 bool tethers_has(struct tethers *t, const struct sha256 *cookie)
@@ -158,5 +208,5 @@ int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t 
                        const struct addr *at)
 {
     const struct tether *e = find(t, cookie);
-    return e != NULL && is_other(e, run, at) && net_tether_holds(e->fd) ? e->fd : -1;
+    return e != NULL && e->fd >= 0 && is_other(e, run, at) && net_tether_holds(e->fd) ? e->fd : -1;
 }

@@ -82,10 +82,10 @@ void fds_free(void)
 
 void fd_edge(void *watch)
 {
-    struct watch *a = watch;
-
-    a->is_pending = true;
-    task_wake(a->epoll);
+    for (struct watch *a = watch; a != NULL; a = a->other) {
+        a->is_pending = true;
+        task_wake(a->epoll);
+    }
 }
 
 static unsigned level_of(const struct fd *f)
@@ -112,7 +112,11 @@ static void unwatch(struct watch *a)
 
 static void **mark_of(struct fd *f)
 {
-    return f->kind == FD_SOCK ? sock_watch(f->sock) : (void **)&f->watch;
+    void **mark = f->kind == FD_SOCK ? sock_watch(f->sock) : (void **)&f->watch;
+
+    for (struct watch *a = *mark; a != NULL && &fds[a->fd - FD_FIRST] != f; a = *mark)
+        mark = &a->other;
+    return mark;
 }
 
 /* The linker calls these in place of the system's functions. */
@@ -517,10 +521,10 @@ void fd_free(int fd)
     }
     switch (f->kind) {
     case FD_SOCK:
-        watched = *sock_watch(f->sock);
-        if (watched != NULL && watched->fd == fd) {
+        watched = *mark_of(f);
+        if (watched != NULL) {
+            *mark_of(f) = watched->other;
             unwatch(watched);
-            *sock_watch(f->sock) = NULL;
         }
         if (!is_held_by_another(f))
             sock_close(f->sock);
@@ -531,7 +535,7 @@ void fd_free(int fd)
         break;
     case FD_EPOLL:
         while (f->epoll->watches != NULL) {
-            *mark_of(&fds[f->epoll->watches->fd - FD_FIRST]) = NULL;
+            *mark_of(&fds[f->epoll->watches->fd - FD_FIRST]) = f->epoll->watches->other;
             unwatch(f->epoll->watches);
         }
         free(f->epoll);

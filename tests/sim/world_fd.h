@@ -16,6 +16,7 @@ struct watch {
     uint64_t data;
     bool is_pending; /* edge-triggered: something happened since it was last told */
     struct watch *next;
+    void *other; /* the watch of another descriptor of the same socket */
 };
 
 struct epoll {

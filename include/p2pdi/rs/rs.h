@@ -21,11 +21,12 @@ typedef void rs_trace_fn(void *arg, bool received, const struct addr *remote, co
                          size_t len);
 
 struct rs_config {
-    struct addr listen; /* default port 65423 */
-    const char *state;  /* directory, exists and is locked by the caller */
-    unsigned workers;   /* 0: default */
-    size_t records_max; /* 0: default 1,000,000 */
-    rs_trace_fn *trace; /* NULL: none */
+    struct addr listen;    /* default port 65423 */
+    const char *state;     /* directory, exists and is locked by the caller */
+    unsigned workers;      /* 0: default */
+    size_t records_max;    /* 0: default 1,000,000 */
+    int64_t dead_after_us; /* from the end of a standing connection; 0: default 40 s */
+    rs_trace_fn *trace;    /* NULL: none */
     void *trace_arg;
     /*
      * Called when a snapshot would show something new, at most once between two snapshots. Any

@@ -134,6 +134,8 @@ enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct ask
         return err;
     struct slice body = {buf_bytes(&reply.body), reply.body.len};
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
+        if (row.dead)
+            continue;
         asker_note_peer(a, &row);
         if (!visit(arg, &row))
             break;

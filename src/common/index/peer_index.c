@@ -295,6 +295,19 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
     changes_touch(&ix->changes, &r->change);
 }
 
+static void set_dead(struct peer_index *ix, struct record *r, bool is_dead)
+{
+    if (r == NULL || r->active_at == INACTIVE || r->is_dead == is_dead)
+        return;
+    r->is_dead = is_dead;
+    changes_touch(&ix->changes, &r->change);
+}
+
+void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie)
+{
+    set_dead(ix, table_find(&ix->by_cookie, cookie), true);
+}
+
 /* ---- what peers ask for ---------------------------------------------------------------------- */
 
 /* A new record, to be entered by the caller. DI_LIMIT if the registry is full. */
@@ -337,6 +350,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
         table_remove(&ix->by_addr, r);
     }
     r->is_reachable = r->is_reachable && addr_equal(&r->addr, addr);
+    r->is_dead = false;
     r->addr = *addr;
     if (r->active_at == INACTIVE) {
         activate(ix, r, PEER_TTL_S, now_us);
@@ -375,8 +389,10 @@ enum di_err peer_index_renew(struct peer_index *ix, const struct sha256 *cookie,
     struct record *r = table_find(&ix->by_cookie, cookie);
     bool active = r != NULL && peer_record_is_active(r, now_us);
 
-    if (active)
+    if (active) {
         expiry_set(&ix->expiry, &r->expiry, PEER_TTL_S, now_us);
+        set_dead(ix, r, false);
+    }
 
     enum di_err err = peer_record_copy(ix, r, now_us, wall_s, out);
 

@@ -25,6 +25,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .cookie = r->cookie,
         .addr = r->addr,
         .active = active,
+        .dead = active && r->is_dead,
         .reachable = active && r->is_reachable,
         .on_each_card = r->is_reachable && r->is_on_each_card,
         .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
@@ -130,10 +131,16 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
         ix->active[j]->active_at = (uint32_t)j;
         ix->active[i] = r;
         r->active_at = (uint32_t)i;
-        if (r->peer == but || !peer_record_is_active(r, now_us))
+        if (r->peer == but || r->is_dead || !peer_record_is_active(r, now_us))
             continue;
         if (!show(ix, r, now_us, wall_s, visit, arg))
             return;
         n--;
+    }
+    for (size_t i = 0; i < ix->active_count && n > 0; i++) {
+        const struct record *r = ix->active[i];
+
+        if (r->peer != but && r->is_dead && peer_record_is_active(r, now_us))
+            n = show(ix, r, now_us, wall_s, visit, arg) ? n - 1 : 0;
     }
 }

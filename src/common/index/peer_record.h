@@ -21,6 +21,7 @@ struct record {
     uint8_t version; /* in ix->versions */
     bool is_reachable : 1;
     bool is_on_each_card : 1;
+    bool is_dead : 1;
     uint32_t peer;
     uint32_t active_at; /* in ix->active; INACTIVE */
     uint32_t all_at;    /* in ix->all */

@@ -121,7 +121,7 @@ static bool append_peer(struct buf *out, struct wire_rows *cursor, struct slice 
     if (!wire_peer_rows_next(cursor, rows, &peer))
         return false;
     /* The original's peers crash at a peer that they cannot connect to. They know only IPv4. */
-    if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO)
+    if (!addr_is_ipv4(&peer.addr) || peer.reachable == WIRE_REACHABLE_NO || peer.dead)
         return true;
 
     char host[ADDR_HOST_SIZE], when[32] = "";

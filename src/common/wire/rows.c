@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* These came later: a row, and the header row, may end before them. Name is left out if unknown. */
+/* These came later: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
-#define PEER_HEADER_MORE "\tVersion\tName"
+#define PEER_HEADER_MORE "\tVersion\tName\tDead"
 #define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_FACTS_HEADER
 #define PEER_COLUMNS 8
 #define INDEX_COLUMNS 5 /* before the facts */
@@ -69,11 +69,11 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     buf_append_str(out, wire_reachable_word(row->reachable));
     buf_append_char(out, '\t');
     buf_append_str(out, row->version[0] != '\0' ? row->version : unknown_version);
-    if (row->name[0] != '\0') {
+    if (row->name[0] != '\0' || row->dead) {
         buf_append_char(out, '\t');
         buf_append_str(out, row->name);
     }
-    buf_append_char(out, '\n');
+    buf_append_str(out, row->dead ? "\t1\n" : "\n");
 }
 
 void wire_index_row_format(struct buf *out, const struct wire_index_row *row)
@@ -189,7 +189,7 @@ static bool parse_reachable(struct slice s, enum wire_reachable *out)
 
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row)
 {
-    struct slice col[PEER_COLUMNS], more, others = {0};
+    struct slice col[PEER_COLUMNS], more, others = {0}, last = {0};
     uint32_t active;
 
     if (!take_row(c, body, PEER_HEADER, col, PEER_COLUMNS, &more))
@@ -213,7 +213,8 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
     if (more.p != NULL)
         (void)text_clean(row->version, sizeof(row->version), slice_split(more, '\t', &others));
     if (others.p != NULL)
-        (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &more));
+        (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &last));
+    row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &more), SLICE("1"));
     if (strcmp(row->version, unknown_version) == 0)
         row->version[0] = '\0';
     return true;

@@ -282,6 +282,26 @@ static enum cli_exit check_unheard(const struct goal *g)
     return code;
 }
 
+/* Dead peers count as having left. But if only they had anything, an empty result is no success. */
+static enum cli_exit check_dead(const struct goal *g)
+{
+    const size_t count = g->result->dead;
+    char name[ADDR_TEXT_SIZE], line[ADDR_TEXT_SIZE + 100];
+
+    if (count == 0 || select_is_final(g->catalog, g->get))
+        return CLI_EXIT_OK;
+    addr_format(&g->result->one_dead, name);
+    snprintf(line, sizeof(line), "%zu dead %s left out (%s%s)", count,
+             count == 1 ? "peer is" : "peers are", name, count == 1 ? "" : " and more");
+    if (g->result->done == 0 && !has_whole_list(g) &&
+        !batch_knows(g->session, (struct batch_search){.others = true}))
+        return events_fail(g->events, CLI_EXIT_INCOMPLETE, LATER, "no living peer offers anything",
+                           "%s", line);
+    if (!g->events->is_mute)
+        events_gap(g->events, line);
+    return CLI_EXIT_OK;
+}
+
 /* Peers that have come since the server last answered may have more. */
 static enum cli_exit check_server(const struct goal *g)
 {
@@ -302,6 +322,7 @@ static const struct {
     {check_unlisted, FAILURE}, {check_differing, FAILURE},    {check_downloads, FAILURE},
     {check_listed, SHORTFALL}, {check_companions, SHORTFALL}, {check_size, SHORTFALL},
     {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},    {check_server, SHORTFALL},
+    {check_dead, SHORTFALL},
 };
 
 /* Without this "0 files" looks as if something had gone wrong. */

@@ -78,6 +78,21 @@ static enum di_err change_row(struct rows *rows, const struct wire_peer_row *row
     return DI_OK;
 }
 
+/* Takes the dead out of l->active. A sample that has a dead peer has all living ones. */
+static void discount_dead_locked(struct roster *l, bool is_delta)
+{
+    uint64_t dead = 0;
+    for (size_t i = 0; i < l->rows.count; i++)
+        if (l->rows.list[i].dead)
+            dead++;
+    const bool lacks_dead = is_delta ? l->dead_unsent > 0 : l->is_sample && dead > 0;
+    l->dead_unsent = lacks_dead && l->active > l->rows.count ? l->active - l->rows.count : 0;
+    if (dead > 0 || lacks_dead) {
+        l->active = l->rows.count - dead;
+        l->is_sample = false;
+    }
+}
+
 /* Changes the list as the answer says. since and limit are those of the request. */
 static enum di_err take_rows_locked(struct roster *l, const struct wire_response *head,
                                     struct rows *rows, const char *since, uint64_t limit)
@@ -96,6 +111,7 @@ static enum di_err take_rows_locked(struct roster *l, const struct wire_response
     }
     l->active = head->has_active_peers ? head->active_peers : l->rows.count;
     l->is_sample = since[0] == '\0' && limit > 0 && l->active > limit;
+    discount_dead_locked(l, head->delta);
     /* A long list is asked for anew, since the next one may be a sample. */
     bool is_kept = err == DI_OK && l->active <= limit;
     changes_copy_version(l->version, is_kept ? head->index_version : SLICE(""));
@@ -221,7 +237,7 @@ static struct progress look_locked(struct registrar *r, bool all)
             p.prompt_us = l->prompt_us > p.prompt_us ? l->prompt_us : p.prompt_us;
         } else if (l->err == DI_OK) {
             p.good++;
-            has_peers = has_peers || l->rows.count > 0;
+            has_peers = has_peers || l->active > 0;
         } else if (p.first == DI_OK) {
             p.first = l->err;
         }
@@ -304,6 +320,8 @@ static int by_place(const void *a, const void *b)
     int order = addr_compare(&x->place, &y->place);
     if (order != 0)
         return order;
+    if (x->row.dead != y->row.dead) /* it may have returned to one server only */
+        return x->row.dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
     return (x->number > y->number) - (x->number < y->number);
@@ -381,6 +399,34 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
     return DI_OK;
 }
 
+static void leave_out_dead(struct registrar *r, struct merged_list *list)
+{
+    size_t kept = 0;
+    uint64_t unsent = 0;
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->rows[i].dead)
+            r->one_dead = list->rows[i].addr;
+        else
+            list->rows[kept++] = list->rows[i];
+    }
+    for (size_t i = 0; i < r->count; i++)
+        if (r->with[i].roster.dead_unsent > unsent)
+            unsent = r->with[i].roster.dead_unsent;
+    r->dead = list->count - kept + (size_t)unsent;
+    lock_release(&r->lock);
+    list->count = kept;
+}
+
+size_t registrar_dead(struct registrar *r, struct addr *one)
+{
+    lock_acquire(&r->lock);
+    const size_t count = r->dead;
+    *one = r->one_dead;
+    lock_release(&r->lock);
+    return count;
+}
+
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct patience *patience, struct merged_list *out)
 {
@@ -399,6 +445,8 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
     lock_release(&r->lock);
     if (err == DI_OK && r->count > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
+    if (err == DI_OK)
+        leave_out_dead(r, out);
     return err;
 }
 
@@ -418,7 +466,7 @@ bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
-            names = addr_equal(&l->rows.list[k].addr, peer);
+            names = !l->rows.list[k].dead && addr_equal(&l->rows.list[k].addr, peer);
     }
     lock_release(&r->lock);
     return names;

@@ -28,7 +28,8 @@ struct roster {
     int64_t aged_us;                    /* the rows say what is left of TTLs at that time */
     int64_t heard_us;                   /* when the last answer came */
     bool is_sample;                     /* the rows are some of the active peers */
-    uint64_t active;                    /* active peers */
+    uint64_t active;                    /* active peers, without the dead */
+    uint64_t dead_unsent;               /* dead peers for which a sample had no room */
     char version[CHANGES_VERSION_SIZE]; /* empty: the next answer is a whole list */
 
     /* Of one of several servers. */
@@ -120,6 +121,8 @@ struct registrar {
     bool stop;      /* the threads end */
     bool wants_all; /* the next call for the lists waits for all servers */
     uint64_t lists; /* merged so far (peer_lists.c) */
+    size_t dead;    /* see registrar_dead */
+    struct addr one_dead;
     struct prng prng;
     size_t count;
     struct membership with[]; /* one for each server */

@@ -39,6 +39,7 @@ struct peer_record {
     struct sha256 cookie; /* digest of the cookie's decimal text; never shown */
     struct addr addr;     /* host the registration came from; port announced */
     bool active;
+    bool dead;                 /* active, but it has ended without leaving. Not stored */
     bool reachable;            /* the RS could connect to that address. Not stored */
     bool on_each_card;         /* it listens on all addresses of the RS's machine. Not stored */
     uint32_t ttl_s;            /* left, 1 to 7200; 0 if inactive */
@@ -95,6 +96,8 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
  */
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
                               const struct addr *addr, bool reachable, bool on_each_card);
+/* Marks that peer as dead, until it registers or renews. Both count as a change. */
+void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
 /* The cookie of the last record that was dropped to make room, told once. false: none since. */
 bool peer_index_dropped(struct peer_index *ix, struct sha256 *cookie);
 /* LEAVE: inactive now. DI_NOT_FOUND (no such cookie); leaving twice is fine. */
@@ -133,7 +136,7 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
                            void *arg);
 /*
  * Visits a fair random sample, chosen by seed, of at most n active records other than `but` (a peer
- * id; 0: none).
+ * id; 0: none). Dead ones only fill the places that the living leave.
  */
 void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t seed, int64_t now_us,
                        int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),

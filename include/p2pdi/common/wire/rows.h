@@ -21,6 +21,7 @@ struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
     bool active;
+    bool dead; /* active, but it has ended without leaving */
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */

@@ -33,6 +33,8 @@ struct peer_result {
     size_t missing_count;                       /* ranges of documents that failed */
     struct rfc_range missing[PEER_MISSING_MAX]; /* the first of them */
     bool cancelled;                             /* peer_drop cancelled some of its documents */
+    size_t dead; /* peers that have ended without leaving, and were not asked */
+    struct addr one_dead;
     uint64_t bytes;
     int64_t us;
 };

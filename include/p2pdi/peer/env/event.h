@@ -54,7 +54,7 @@ struct peer_event {
     size_t count;
     enum flaw flaw;
     bool ok;
-    size_t voted, differing, replaced;
+    size_t voted, differing, replaced, dead;
     size_t documents, entries, files;
     const char *what, *why, *hint;
 };

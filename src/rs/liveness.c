@@ -1,0 +1,124 @@
+/*
+ * Finds the peers that have ended without a LEAVE (PROTOCOL.md "Dead peers"). The thread "liveness"
+ * sleeps until a tether closes. Later it connects to that peer's port, and again at each interval
+ * until the port refuses, the peer returns or its record expires.
+ */
+#include "internal.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/net/stream.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define INTERVAL_US (40 * CLOCK_US_PER_S) /* a peer that only restarts is back by then */
+#define CONNECT_US (3 * CLOCK_US_PER_S)
+#define SUSPECTS_MAX 64 /* that are tried at the same time */
+
+struct liveness {
+    struct rs *rs;
+    int64_t interval_us;
+    struct thread thread;    /* is started under the registry's lock */
+    struct net_waker *waker; /* ends the attempts to connect */
+    _Atomic(bool) stop;
+    struct bell bell; /* wakes the thread, so that it sees stop */
+    struct peer_record suspects[SUSPECTS_MAX];
+};
+
+static void check_suspect(void *arg, size_t i)
+{
+    const struct liveness *l = arg;
+    const struct peer_record *r = &l->suspects[i];
+    char at[ADDR_TEXT_SIZE];
+    if (net_knock(&r->addr, clock_mono_us() + CONNECT_US, l->waker) != DI_REFUSED ||
+        !registry_mark_dead(l->rs->registry, r))
+        return;
+    addr_format(&r->addr, at);
+    log_write(LOG_INFO, "peer %" PRIu32 " at %s is dead: it ended without leaving", r->peer, at);
+}
+
+/* Fills l->suspects with peers whose check is due, and returns how many they are. */
+static size_t take_suspects_locked(struct liveness *l, struct registry_time t)
+{
+    struct registry *g = l->rs->registry;
+    struct sha256 cookie;
+    size_t count = 0;
+    while (count < SUSPECTS_MAX && tethers_next_check(&g->tethers, &cookie) <= t.mono_us) {
+        struct peer_record *r = &l->suspects[count];
+        const bool was_reached =
+            peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->reachable;
+        tethers_plan_check(&g->tethers, &cookie, was_reached ? t.mono_us + l->interval_us : 0);
+        if (was_reached)
+            count++;
+    }
+    return count;
+}
+
+static void run(void *arg)
+{
+    struct liveness *l = arg;
+    struct registry *g = l->rs->registry;
+    struct poller_event events[POLLER_EVENTS];
+    struct sha256 cookie;
+    int timeout_ms = -1;
+    while (!l->stop) {
+        const int ready = poller_wait(g->tethers.poller, events, timeout_ms);
+        lock_acquire(&g->lock);
+        const struct registry_time t = registry_tick_locked(g);
+        for (int i = 0; i < ready; i++)
+            tethers_on_event(&g->tethers, events[i].id, t.mono_us + l->interval_us);
+        const size_t count = take_suspects_locked(l, t);
+        const int64_t next_us = tethers_next_check(&g->tethers, &cookie);
+        lock_release(&g->lock);
+        if (count > 0) {
+            at_once_run(&(struct at_once){.count = count, .ask = check_suspect, .arg = l});
+            net_server_wake(l->rs->service.server);
+            timeout_ms = 0;
+        } else {
+            timeout_ms =
+                next_us == INT64_MAX ? -1 : (int)((next_us - t.mono_us) / CLOCK_US_PER_MS) + 1;
+        }
+    }
+}
+
+enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out)
+{
+    struct liveness *l = calloc(1, sizeof(*l));
+    uint32_t memo = 0;
+    if (l == NULL)
+        return DI_NOMEM;
+    l->rs = rs;
+    l->interval_us = interval_us > 0 ? interval_us : INTERVAL_US;
+    if (bell_open(&l->bell) != 0 || net_waker_new(&l->waker) != DI_OK ||
+        poller_watch(rs->registry->tethers.poller, l->bell.fd, 0, POLLER_INPUT | POLLER_STEADY,
+                     &memo) != 0) {
+        liveness_free(l);
+        return DI_NOMEM;
+    }
+    *out = l;
+    return DI_OK;
+}
+
+void liveness_start(struct liveness *l)
+{
+    lock_acquire(&l->rs->registry->lock);
+    if (!l->thread.started)
+        (void)!thread_start(&l->thread, "liveness", run, l); /* the next tether tries again */
+    lock_release(&l->rs->registry->lock);
+}
+
+void liveness_free(struct liveness *l)
+{
+    if (l == NULL)
+        return;
+    if (l->thread.started) {
+        l->stop = true;
+        net_waker_wake(l->waker);
+        bell_ring(l->bell);
+        thread_join(&l->thread);
+    }
+    bell_close(l->bell);
+    net_waker_free(l->waker);
+    free(l);
+}
