@@ -33,7 +33,7 @@ text 8620 'Pigeon Post' '1.  Rings' 'A numbered ring goes around the left leg.' 
     '2.  Diet' "${food/barley/$hostile}  Keepers SHOULD wash the bowl." \
     '3.  Cargo' 'A capsule has a weight limit of nine grams, and a ribbon.' '4.  Changes from RFC 8610' 'Hawks are extinct.'
 text 8630 Colours '1.  Paint' 'Birds are grey.' '2.  Red' 'Section 1 of RFC 8620 is replaced: it is red.'
-text 8631 'Lighter Loads' '1.  Introduction' 'No bird carries a ribbon.'
+text 8631 'Lighter Loads' '1.  Introduction' 'Nine grams are too much for a bird with a ribbon.'
 text 8632 'Capsule Weight Limit' '1.  Capsule Weight Limit' 'The capsule weight limit is two grams.'
 text 8640 Lofts '1.  Birds' 'The capsule weight limit [RFC8620] holds.  So the capsule weight limit [RFC8620] is known.'
 index 01/02/2020 >full.rfcs/rfc-index.txt
@@ -43,10 +43,15 @@ export P2PDI_RS=$rs
 
 asks() { # ARGUMENT...: where the answers come from
     expect 0 named search -n 1 numbered ring "$@"
-    has named.log 'RFC 8620' '!! May be updated by RFC 8630#2 (found by p2pdi)'
+    has named.log 'RFC 8620' '!! This section may be updated by RFC 8630#2 (found by p2pdi)'
     has named.err "$old"
     expect 0 found search -n 1 --json nine grams ribbon "$@"
     has found.log '"rfc":8620' '"updated_by":[{"rfc":8631}'
+    expect 0 plain search -n 1 nine grams ribbon "$@"
+    has plain.log '    See also RFC 8631'
+    has_not plain.log '!!'
+    expect 0 topic search ribbon "$@"
+    has_not topic.log 'See also'
     expect 0 lifted search -n 1 capsule weight limit "$@"
     has lifted.log 'RFC 8632'
     for words in 'what changed between RFC 8610 and RFC 8620' 'changes from RFC 8610' '8620 vs 8610'; do
@@ -83,7 +88,7 @@ for call in '"diff","arguments":{"rfc":8610,"section":"1"}' '"search","arguments
     echo "$line" >>answers.log
 done
 ended mcp 0
-has answers.log 'MUST became SHOULD' 'May be updated by RFC 8630#2' 'Not obsolete as of 2020-01-02' \
+has answers.log 'MUST became SHOULD' 'This section may be updated by RFC 8630#2' 'Not obsolete as of 2020-01-02' \
     'Changes are listed in: 8620#4'
 
 # Of an old index, status and doctor warn, and answers give the date. No status changes.
@@ -108,7 +113,8 @@ signer librarian
 sign full.rfcs
 start_peer full
 offer full 6
-shows "http://$at/search?q=numbered+ring" 'May be updated by <a href="read/8630#section-2">'
+shows "http://$at/search?q=numbered+ring" 'This section may be updated by <a href="read/8630#section-2">'
+shows "http://$at/search?q=nine+grams+ribbon" 'See also <a href="read/8631">'
 shows "http://$at/read/8620" '<a class="tag updated"'
 shows "http://$at/read/8610" 'href="8610-diff?section=1"'
 shows "http://$at/read/8610-diff?section=1" '<del>barley</del> <ins>&lt;script&gt;'

@@ -202,7 +202,7 @@ static bool child_found(void *library, struct tui_found *out)
          .title = "Pigeon Post",
          .status = RFC_STATUS_HISTORIC,
          .year = 2020,
-         .sections = {{"1", "Birds", "a needle", {{8641, "3", true}}, 1},
+         .sections = {{"1", "Birds", "a needle", .updates = {{8641, "3", true}}, .update_count = 1},
                       {.number = "2", .title = "Nests", .text = "another needle"}},
          .section_count = 2},
         {.rfc = 8645,

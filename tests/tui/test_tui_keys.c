@@ -273,7 +273,7 @@ static const struct vt_step hits_of_a_search_are_read_and_downloaded[] = {
     {0, "fneedle" ENTER, SELECTS, "8600  Pigeon Post"},
     {0, NULL, SHOWS, "Historic  2020  1 Birds"},
     {0, NULL, SHOWS, "OBSOLETE, see 8600"},
-    {0, NULL, SHOWS, "May be updated by RFC 8641#3"},
+    {0, NULL, SHOWS, "may be updated by RFC 8641#3"},
     {0, "l", SHOWS, "> 2 Nests  another needle"},
     {0, "h", SHOWS, "> Historic"},
     {0, ENTER, SHOWS, "RFC 8600"},

@@ -355,9 +355,10 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
             write_name(a, h->number, h->title);
         if (is_best || h == hit->sections)
             buf_printf(a->out, "> %s\n", h->text);
-        hit_updates_describe(h, updates);
-        if (updates[0] != '\0')
+        if (hit_updates_describe(h, true, updates))
             buf_printf(a->out, "%s. Read that before you rely on this.\n", updates);
+        if (hit_updates_describe(h, false, updates))
+            buf_printf(a->out, "%s.\n", updates);
     }
     return DI_OK;
 }

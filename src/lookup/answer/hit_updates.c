@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 #define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
-#define TITLE_TERMS_MIN 2 /* one may be only the name of the protocol */
-#define NEAR_SHARE 0.8 /* of a hit's text score: with that an updater is named though not shown */
+#define TITLE_TERMS_MIN 2  /* one may be only the name of the protocol */
+#define NEAR_SHARE 0.8     /* of a hit's text score: with that an updater is named */
 #define CHANGE_LEAD (-1.0) /* by so much its text must beat the hit's if it changes that section */
 #define TITLE_LEAD 0.5     /* and by so much if only its title is about the query */
 
@@ -47,8 +47,7 @@ static void name_found(struct search_results *r, const struct ranking *ranking, 
     for (const struct ranked *u = ranking->best; u < ranking->best + ranking->count; u++) {
         const bool is_near =
             r->query.count >= RULE_TERMS_MIN && u->text >= NEAR_SHARE * ranking->best[of].text;
-        if ((u >= ranking->best + r->count && !is_near) ||
-            !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
+        if (!is_near || !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
             continue;
         if (best == NULL || u->text > best->text)
             best = u;
@@ -118,15 +117,19 @@ void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
         lift(r, ranking->best);
 }
 
-void hit_updates_describe(const struct hit_section *s, char out[HIT_UPDATES_SIZE])
+bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])
 {
-    int n = 0;
+    const char *lead = is_change ? "This section may be updated by RFC " : "See also RFC ";
+    int n = 0, count = 0;
     out[0] = '\0';
-    for (size_t i = 0; i < s->update_count; i++) {
-        const struct hit_update *u = &s->updates[i];
-        n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s%s",
-                      i == 0 ? "May be updated by RFC " : ", ", u->rfc,
-                      u->section[0] != '\0' ? "#" : "", u->section,
-                      i + 1 == s->update_count ? " (found by p2pdi)" : "");
-    }
+    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++)
+        if (u->is_change == is_change)
+            n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s",
+                          count++ == 0 ? lead : ", ", u->rfc, u->section[0] != '\0' ? "#" : "",
+                          u->section);
+    const char *why = count == 1 ? ", which updates this RFC" : ", which update this RFC";
+    if (count > 0)
+        (void)text_clean(out + n, HIT_UPDATES_SIZE - (size_t)n,
+                         slice_of(is_change ? " (found by p2pdi)" : why));
+    return count > 0;
 }

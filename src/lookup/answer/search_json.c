@@ -282,6 +282,9 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
         json_text(out, "text", s->text);
         if (s->update_count > 0)
             write_updates(out, s);
+        const uint32_t best[] = {s->best.from, s->best.len, (uint32_t)fmax(1000 * s->score, 0)};
+        if (s->score > 0)
+            json_numbers(out, "best", best, 3);
         json_object_end(out);
     }
     json_array_end(out);
@@ -323,6 +326,13 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         READ_TEXT(told, list == NULL ? "section_title" : "title", s->title);
         READ_TEXT(told, "text", s->text);
         read_updates(json_object_get(told, "updated_by"), s);
+        const json_t *best = json_object_get(told, "best");
+        const uint32_t bytes = (uint32_t)strlen(s->text),
+                       at = number_of(json_array_get(best, 0), bytes);
+        if (at == 0 || s->text[at - 1] == ' ') /* else it may be inside a character */
+            s->best = (struct query_span){(uint16_t)at,
+                                          (uint16_t)number_of(json_array_get(best, 1), bytes - at)};
+        s->score = number_of(json_array_get(best, 2), SCORE_TEXT_MAX) / 1000.0;
     }
 }
 

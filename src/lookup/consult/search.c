@@ -181,6 +181,8 @@ static void make_hits(const struct searching *s, struct search_results *out)
         cards_hold(s->from->cards, false);
     for (size_t i = 0; i < s->own_count; i++)
         locate(s, i, out);
+    for (size_t i = 0; i < out->count; i++)
+        out->hits[i].fame = r->best[i].score - r->best[i].text;
     hit_updates_weigh(out, r);
 }
 
@@ -295,6 +297,7 @@ enum di_err search_find(const struct search *from, const struct search_request *
     if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
         lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
     /* Not in query_parse: a released peer must find the same terms in the same words. */
+    (void)query_drop_ok(s.query);
     out->is_corrected = query_unjoin(s.query);
     out->is_corrected |= understand(&s) == RESPELT_LETTERS;
     s.ranking = (struct ranking){.query = s.query,

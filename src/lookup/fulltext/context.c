@@ -1,12 +1,16 @@
-/* See context.h. */
+/* Scores the sentences of a passage, and quotes the best. Pure. */
 #include "context.h"
 
 #include "fulltext_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/lookup/query/forms.h"
 #include "p2pdi/rfc/extract/definitions.h"
+#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/rfc/text/phrase.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define PASSAGE_BYTES_MAX 65536 /* that are looked at */
@@ -18,6 +22,18 @@
 #define BREAK '\f'        /* ends a context; no line has one */
 #define FIRST_WORTH                                                                                \
     0.15 /* for the first sentence, under a heading with all terms: it tends to define */
+
+/* These count only for a question. */
+#define ASKED_AMOUNT_WORTH 0.4 /* in place of AMOUNT_WORTH */
+#define RULE_WORTH 0.2         /* for a sentence with a term and a key word of BCP 14 */
+#define FOLLOWING_WORTH 0.4    /* for the sentence behind one that is quoted */
+#define SENTENCE_WEIGHT 6.0    /* of the best sentence, in the score of its section */
+#define QUOTED_BYTES (HIT_TEXT_SIZE - sizeof "...")
+#define NUMBER_WORDS                                                                               \
+    "two|three|four|five|six|seven|eight|nine|ten|eleven|twelve|thirteen|fourteen|fifteen|"        \
+    "sixteen|seventeen|eighteen|nineteen|twenty|thirty|forty|fifty|sixty|seventy|eighty|ninety|"   \
+    "hundred|thousand|million"
+#define UNITS "bit|byte|octet|character|millisecond|second|minute|hour|day|week|month|year"
 
 /* Returns the first line behind the heading. The text may go on in the heading's own line. */
 static size_t skip_heading(const struct rfc_text *t, struct slice title)
@@ -37,6 +53,14 @@ static bool is_drawn(const char *line)
            (bar != NULL && (*line == '|' || strstr(line, "  |") != NULL));
 }
 
+/* Is it the line with the tens of a bit ruler: only digits, right above a drawing? */
+static bool is_ruler_top(const struct rfc_text *t, size_t i)
+{
+    const struct rfc_line *line = &t->lines[i];
+    return strspn(line->text, " 0123456789") == line->len && i + 1 < t->count && line[1].len > 0 &&
+           is_drawn(line[1].text + line[1].indent);
+}
+
 /*
  * Joins the lines with single blanks. Each paragraph ends with a line feed. Drawings, tables and the
  * comments of a grammar are left out. BREAK stands in their place, and before and behind each rule.
@@ -50,7 +74,8 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
             rfc_rule_begun(line) > 0 && (is_rule || i == first || line[-1].len == 0);
         const bool was_shape = is_rule || is_figure;
         is_rule = line->len > 0 && (is_rule || begins_rule);
-        is_figure = line->len > 0 && !is_rule && (is_figure || is_drawn(line->text + line->indent));
+        is_figure = line->len > 0 && !is_rule &&
+                    (is_figure || is_drawn(line->text + line->indent) || is_ruler_top(t, i));
         if (begins_rule || was_shape != (is_rule || is_figure))
             buf_append_char(out, BREAK);
         const char *comment = is_rule ? strstr(line->text, " ;") : NULL;
@@ -89,6 +114,15 @@ struct start {
     const char *at;
     bool is_inside; /* of a sentence */
     unsigned terms;
+    size_t len; /* of the sentence; 0: this is only a part of one, or empty */
+    double score;
+    bool needs_next; /* the next one has further terms, or the list that this announces */
+    bool is_quoted;
+};
+
+struct starts {
+    struct start *at;
+    size_t count, cap, best;
 };
 
 /*
@@ -103,15 +137,20 @@ static struct start take_start(const struct search_query *q, struct slice *sente
     if (sentence->n == 0)
         *sentence = take_sentence(rest);
     start.at = sentence->p;
+    if (q->is_question && !start.is_inside && sentence->n <= QUOTED_BYTES)
+        start.len = sentence->n;
+    while (start.len > 0 && (unsigned char)start.at[start.len - 1] <= ' ')
+        start.len--;
     for (;;) {
         const struct slice before = *sentence;
         const unsigned terms = query_find(q, sentence, &found);
         if (terms == 0)
             return start;
-        if (start.terms == 0 && found.p - start.at > LEAD_BYTES) {
+        if (start.len == 0 && start.terms == 0 && found.p - start.at > LEAD_BYTES) {
             const char *blank = memchr(found.p - LEAD_BYTES / 4, ' ', LEAD_BYTES / 4);
-            start = (struct start){blank != NULL ? blank + 1 : found.p, true, 0};
-        } else if (start.terms != 0 && sentence->p - start.at > HIT_TEXT_SIZE - LEAD_BYTES / 4) {
+            start = (struct start){.at = blank != NULL ? blank + 1 : found.p, .is_inside = true};
+        } else if (start.len == 0 && start.terms != 0 &&
+                   sentence->p - start.at > HIT_TEXT_SIZE - LEAD_BYTES / 4) {
             *sentence = before;
             return start;
         }
@@ -126,51 +165,80 @@ static double worth(const struct context_wish *w, unsigned terms)
            share_of(w->weights, terms & w->query->quoted);
 }
 
-/* Has it a number before a small word, as "255 octets" has? Behind a capital, it is "Section 4 of". */
-static bool has_amount(struct slice text)
+/* Is it a number as in "three seconds" or "is 4096."? "The two ends" and "one of" are no amounts. */
+static bool is_amount_in_prose(const char *before, struct slice word, const char *next)
 {
-    char before = 'A';
+    if (text_is_digit(*word.p))
+        return words_is_letter(*before) && strspn(word.p, "0123456789,.;") >= word.n &&
+               !text_is_digit(word.p[word.n - 1]) &&
+               rfc_kind_phrase("section|figure|table|step|version", before) == 0;
+    const char *hyphen = memchr(word.p, '-', word.n); /* "sixty-four", but not "three-way" */
+    const char *number = hyphen != NULL ? hyphen + 1 : word.p;
+    if (rfc_kind_phrase("one", number) > 0)
+        return rfc_kind_phrase(UNITS, next) > 0;
+    return rfc_kind_phrase(NUMBER_WORDS, number) > 0 &&
+           rfc_kind_phrase("the|these|those", before) == 0;
+}
+
+/* Has it a number before a small word, as "255 octets" has? Behind a capital, it is "Section 4 of". */
+static bool has_amount(struct slice text, bool is_question)
+{
+    const char *before = "";
+    text = slice_split(text, '\n', &(struct slice){0});
     for (struct slice rest = text; rest.n > 0;) {
         const struct slice word = slice_split(rest, ' ', &rest);
+        const char *next = rest.n > 0 ? rest.p : "";
         if (word.n == 0)
             continue;
-        if (text_is_digit(*word.p) && text_is_digit(word.p[word.n - 1]) &&
-            words_is_letter(before) && rest.n > 0 && words_is_letter(*rest.p))
+        if ((text_is_digit(*word.p) && text_is_digit(word.p[word.n - 1]) &&
+             words_is_letter(*before) && words_is_letter(*next)) ||
+            (is_question && is_amount_in_prose(before, word, next)))
             return true;
-        before = *word.p;
+        before = word.p;
     }
     return false;
 }
 
-static struct start best_start(const struct context_wish *w, struct slice text)
+/* Lists at least one start of a text that ends with a NUL. A question gets them all. DI_NOMEM. */
+static enum di_err score_starts(const struct context_wish *w, struct slice text, struct starts *out)
 {
-    const char *const last = text.p + text.n;
+    const struct search_query *q = w->query;
+    const char *const first = text.p, *const last = text.p + text.n;
+    const char *key_word = q->is_question ? rfc_key_word_next(first, first).p : last;
     struct slice sentence = {0};
-    struct start best = {.at = text.p}, start = take_start(w->query, &sentence, &text);
+    struct start start = take_start(q, &sentence, &text);
     double most = 0,
            bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
     /* No sentence can score more, but for the bonus of the first. */
-    const double top =
-        worth(w, (1U << w->query->count) - 1) + (w->query->asks_amount ? AMOUNT_WORTH : 0);
-    for (bool is_last = false; !is_last && (most < top || bonus > 0);) {
+    const double top = worth(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_WORTH : 0);
+    for (bool is_last = false; !is_last && (q->is_question || most < top || out->count == 0);) {
         is_last = text.n + sentence.n == 0;
-        struct start next = {.at = last};
-        if (!is_last)
-            next = take_start(w->query, &sentence, &text);
-        double score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
-        if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2)
-            score += NEXT_WEIGHT * worth(w, next.terms & ~start.terms);
-        if (start.terms != 0 && w->query->asks_amount && next.at > start.at &&
-            has_amount((struct slice){start.at, (size_t)(next.at - start.at)}))
-            score += AMOUNT_WORTH;
-        if (score > most) {
-            most = score;
-            best = start;
+        const struct start next =
+            is_last ? (struct start){.at = last} : take_start(q, &sentence, &text);
+        start.score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
+        start.needs_next = start.len > 0 && start.at[start.len - 1] == ':';
+        if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2) {
+            start.score += NEXT_WEIGHT * worth(w, next.terms & ~start.terms);
+            start.needs_next |= (next.terms & ~start.terms & ~w->known) != 0;
         }
+        if (start.terms != 0 && q->asks_amount && next.at > start.at &&
+            has_amount((struct slice){start.at, (size_t)(next.at - start.at)}, q->is_question))
+            start.score += q->is_question ? ASKED_AMOUNT_WORTH : AMOUNT_WORTH;
+        if (key_word < start.at)
+            key_word = rfc_key_word_next(first, start.at).p;
+        if (start.terms != 0 && key_word < (start.len > 0 ? start.at + start.len : next.at))
+            start.score += RULE_WORTH;
+        if (start.score > most) {
+            most = start.score;
+            out->best = out->count;
+        }
+        if (!ARRAY_ROOM(out->at, out->count, out->cap))
+            return DI_NOMEM;
+        out->at[out->count++] = start;
         start = next;
         bonus = 0;
     }
-    return best;
+    return DI_OK;
 }
 
 /* Ends with a word. */
@@ -189,25 +257,85 @@ static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SI
         memcpy(blank != NULL ? blank : out + lead + len, "...", 4);
 }
 
+/* Marks the best sentence that still fits as quoted, and takes its room. false: none is left. */
+static bool quote_another(struct starts *all, size_t *room)
+{
+    struct start *best = NULL;
+    double most = 0;
+    size_t taken = 0;
+    for (struct start *s = all->at; s < all->at + all->count; s++) {
+        const bool follows = s > all->at && s[-1].is_quoted;
+        const size_t bytes = s->len + strlen(follows ? " " : RFC_PHRASE_GAP);
+        double score = s->score;
+        if (follows)
+            score += FOLLOWING_WORTH + (s[-1].needs_next ? s[-1].score : 0);
+        if (!s->is_quoted && s->len > 0 && bytes <= *room && score > most) {
+            best = s;
+            most = score;
+            taken = bytes;
+        }
+    }
+    if (best != NULL)
+        best->is_quoted = true;
+    *room -= taken;
+    return best != NULL;
+}
+
+/* Writes the best whole sentences in the order of the text. false: the very best does not fit. */
+static bool quote_sentences(struct starts *all, struct hit_section *out)
+{
+    struct start *best = &all->at[all->best];
+    const struct start *last = best->needs_next && all->best + 1 < all->count ? best + 1 : best;
+    size_t room = QUOTED_BYTES - best->len, n = 0;
+    if (best->len == 0 || (last != best && (last->len == 0 || last->len >= room)))
+        return false;
+    best->is_quoted = true;
+    while (quote_another(all, &room))
+        continue;
+    for (const struct start *s = all->at; s < all->at + all->count; s++) {
+        if (!s->is_quoted)
+            continue;
+        if (n > 0)
+            n += text_clean(out->text + n, HIT_TEXT_SIZE - n,
+                            slice_of(s[-1].is_quoted ? " " : RFC_PHRASE_GAP));
+        if (s == best)
+            out->best.from = (uint16_t)n;
+        n += text_clean(out->text + n, HIT_TEXT_SIZE - n, (struct slice){s->at, s->len});
+        if (s == best || s == last)
+            out->best.len = (uint16_t)(n - out->best.from);
+    }
+    return true;
+}
+
 enum di_err context_write(const struct context_wish *wish, struct slice passage,
-                          char out[HIT_TEXT_SIZE])
+                          struct hit_section *out)
 {
     struct rfc_text *t = NULL;
     struct context_wish stemmed = *wish;
     struct search_query stems;
     struct buf joined;
+    struct starts all = {0};
     passage.n = passage.n < PASSAGE_BYTES_MAX ? passage.n : PASSAGE_BYTES_MAX;
     enum di_err err = rfc_text_new_lines(passage, &t);
     if (err != DI_OK)
         return err;
     buf_init(&joined, SIZE_MAX / 2);
     join_lines(t, skip_heading(t, wish->heading), &joined);
-    const struct slice text = {buf_bytes(&joined), joined.len};
+    buf_append_char(&joined, '\0');
+    err = buf_status(&joined);
+    const struct slice text = {buf_bytes(&joined), joined.len - 1};
     stems = *wish->query;
     query_stem(&stems);
     stemmed.query = &stems;
-    cut_line(text, best_start(&stemmed, text), out);
-    err = buf_status(&joined);
+    if (err == DI_OK)
+        err = score_starts(&stemmed, text, &all);
+    if (err == DI_OK) {
+        if (stems.is_question)
+            out->score += SENTENCE_WEIGHT * all.at[all.best].score;
+        if (!quote_sentences(&all, out))
+            cut_line(text, all.at[all.best], out->text);
+    }
+    free(all.at);
     buf_fini(&joined);
     rfc_text_free(t);
     return err;

@@ -11,8 +11,11 @@ struct context_wish {
     struct slice heading; /* its title, if the passage begins with one; else p is NULL */
 };
 
-/* Writes the passage from the sentence on that answers best. DI_NOMEM. */
+/*
+ * Quotes the passage from its best sentence on; for a question, its best sentences. Sets out->text
+ * and out->best, and adds to out->score. DI_NOMEM.
+ */
 enum di_err context_write(const struct context_wish *wish, struct slice passage,
-                          char out[HIT_TEXT_SIZE]) DI_MUST_CHECK;
+                          struct hit_section *out) DI_MUST_CHECK;
 
 #endif

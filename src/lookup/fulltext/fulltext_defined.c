@@ -135,7 +135,7 @@ static void look_up(struct asking *a, const struct part *name, unsigned kind, un
                                                        : in[TEXT_ABSTRACT] | in[TEXT_HEADINGS];
         if ((others & ~(shown | in[TEXT_TITLE])) != 0)
             continue;
-        if (others != 0 && (others & ~in[TEXT_TITLE]) == 0)
+        if (others != 0 && (others & ~(unsigned)in[TEXT_TITLE]) == 0)
             d.strength += TITLE_WORTH;
         /* A list names many things. The search finds the section that explains one of them. */
         if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)

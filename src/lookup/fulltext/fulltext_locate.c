@@ -108,7 +108,7 @@ static void add_section(struct locating *l, const struct passage *p, size_t skip
     struct slice text = read_passage(l, p, &room);
     if (skipped < text.n)
         text = (struct slice){text.p + skipped, text.n - skipped};
-    db_fail(&l->f->db, context_write(&wish, text, out->text));
+    db_fail(&l->f->db, context_write(&wish, text, out));
     buf_fini(&room);
 }
 
@@ -138,6 +138,17 @@ static const struct passage *passage_at(const struct locating *l, uint32_t at)
     return NULL;
 }
 
+/* Adds the score of its passage to the last section, which moves up by it, but not above `top`. */
+static void rank_last(struct search_hit *hit, double passage_score, size_t top)
+{
+    size_t at = hit->section_count - 1;
+    struct hit_section last = hit->sections[at];
+    last.score += passage_score;
+    for (; at > top && hit->sections[at - 1].score < last.score; at--)
+        hit->sections[at] = hit->sections[at - 1];
+    hit->sections[at] = last;
+}
+
 static void describe(struct locating *l, const struct score *score, const struct defined *defined,
                      struct search_hit *hit)
 {
@@ -153,8 +164,11 @@ static void describe(struct locating *l, const struct score *score, const struct
         add_section(l, named, defined->at - named->from, hit);
     for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++)
         if (score->passages[i] < l->passages.count &&
-            (named == NULL || all[score->passages[i]].section != named->section))
+            (named == NULL || all[score->passages[i]].section != named->section)) {
             add_section(l, &all[score->passages[i]], 0, hit);
+            if (l->query->is_question)
+                rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
+        }
     /* Where no word matches, the first section that says something will do. */
     const struct passage *first = NULL;
     for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)

@@ -383,8 +383,10 @@ static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT]
     if (best.count == 0 && j->title.in_heading == 0)
         best = of_rest;
     out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
-    for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++)
+    for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
         out->passages[out->passage_count] = best.at[out->passage_count].passage;
+        out->passage_scores[out->passage_count] = (float)best.at[out->passage_count].worth;
+    }
 }
 
 static bool begin_text(struct judging *j, uint32_t rfc)

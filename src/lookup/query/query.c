@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define PIECES_MAX (QUERY_BYTES_MAX / 2 + 1)
+#define QUESTION_WORDS_MIN 3
 #define PREFIX_MIN 2 /* a shorter one would match most words of the library */
 
 /* Words that make a sentence or a question, and say nothing about its subject. */
@@ -18,6 +19,8 @@ static const char fillers[] =
     "|say|says|shall|should|so|tell|than|that|the|their|them|then|there|these|they|this|those|to"
     "|versus|vs|was|we|were|what|when|where|whether|which|who|why|will|with|would|you|your|";
 
+static const char question_words[] =
+    "|are|can|do|does|how|is|may|must|should|what|when|where|which|why|will|";
 static const char after_how[] = "|big|large|long|many|much|often|small|";
 static const char amounts[] =
     "|default|largest|length|limit|longest|max|maximum|minimum|size|smallest|";
@@ -95,6 +98,11 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
         const bool is_how =
             p > pieces && typed_is(p[-1].text, "how") && is_listed(after_how, words);
         q->asks_amount |= is_how || is_listed(amounts, words);
+        if (p == pieces && count >= QUESTION_WORDS_MIN && !p->is_quoted)
+            q->is_question = is_listed(question_words, words) && !is_capitals(text, true);
+        else if (q->is_question)
+            q->asks_amount |= is_listed(
+                typed_is(p[-1].text, "how") ? "|short|" : "|highest|lowest|shortest|", words);
         if (!with_fillers && !p->is_quoted && !has_star &&
             (is_how || is_filler(words, text, p == pieces))) {
             gap += length;
@@ -180,6 +188,21 @@ bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_M
     for (size_t i = 0; i < q->count; i++)
         spans[i] = q->terms[i].typed;
     return rewrite(q, spans, texts, q->count);
+}
+
+bool query_drop_ok(struct search_query *q)
+{
+    for (size_t i = 0; i < q->count && q->is_question && q->count > 1; i++) {
+        struct query_span word = q->terms[i].typed;
+        const char *ok = q->typed + word.from;
+        if (word.from < 3 || ok[-1] != ' ' || !is_listed("|ok|okay|", query_words(q, i)))
+            continue;
+        word = (struct query_span){(uint16_t)(word.from - 1), (uint16_t)(word.len + 1)};
+        /* "200 ok" and "an OK" name a reply. */
+        if (!text_is_digit(ok[-2]) && (ok[1] == 'k' || strncmp(ok - 3, "it ", 3) == 0))
+            return rewrite(q, &word, (const char *[]){""}, 1);
+    }
+    return false;
 }
 
 bool query_loosen(struct search_query *q)

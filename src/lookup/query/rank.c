@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/array.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,8 +15,6 @@
 /* The more texts call an RFC by all the words, the nearer a poor score of its text is lifted to this. */
 #define CALLED_TEXT 15.0
 
-#define CALLED_TERMS 3.0 /* in a longer query some common word stands next to any citation */
-
 /* A sure definition in force comes before all else. These order several. */
 #define DEFINED_SCORE 200.0
 #define DEFINED_STRENGTH_WEIGHT 0.3
@@ -23,6 +22,7 @@
 #define DEFINED_SEARCH_WEIGHT 0.2
 #define PLAIN_WORD_WEIGHT 0.1 /* adds the strength of any other definition to the ordinary score */
 
+#define HEIR_SHARE 0.8 /* of the text score of an obsolete RFC: with that a successor goes first */
 #define UNTOLD_WEIGHT 1e-6 /* makes all terms equal if no library tells their weights */
 #define NAMED_SCORE 1000.0 /* for an RFC whose number was typed */
 
@@ -107,7 +107,7 @@ double rank_called(const struct search_query *q, const double weights[QUERY_TERM
     for (size_t i = 0; i < q->count; i++)
         if (called->by_term[i] > 0)
             score += CALLED_BY_TERM_WEIGHT * weights[i] * log1p(called->by_term[i]);
-    return score * CALLED_TERMS / fmax((double)q->count, CALLED_TERMS);
+    return score;
 }
 
 /* The parts of one RFC's score, over all libraries. */
@@ -221,6 +221,19 @@ static double score_of(const struct tally *t, const struct ranking *r, size_t i)
            DEFINED_CITED_WEIGHT * log1p(sum->cited) + DEFINED_SEARCH_WEIGHT * score;
 }
 
+/* Lifts the successors that match about as well just above an obsolete RFC that was not named. */
+static void lift_heirs(struct ranking *r, const struct ranked *old)
+{
+    struct rfc_relatives heirs = {0};
+    char number[16];
+    (void)snprintf(number, sizeof number, "%u", old->rfc);
+    if (!query_names(r->query, old->rfc) && strstr(r->query->typed, number) == NULL)
+        lineage_list_current(r->lineage, old->rfc, &heirs);
+    for (struct ranked *h = r->best; heirs.count > 0 && h < r->best + r->count; h++)
+        if (h->text > HEIR_SHARE * old->text && rfc_relatives_has(&heirs, h->rfc))
+            h->score = fmax(h->score, old->score + h->score / NAMED_SCORE);
+}
+
 static void choose(const struct tally *t, struct ranking *r)
 {
     for (size_t i = 0; i < t->rfcs.count; i++) {
@@ -231,6 +244,8 @@ static void choose(const struct tally *t, struct ranking *r)
             r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), t->sums[i].text, holder,
                                                   t->sums[i].defined.is_sure};
     }
+    for (size_t i = 0; i < r->count; i++)
+        lift_heirs(r, &r->best[i]);
     qsort(r->best, r->count, sizeof *r->best, by_score);
     /* "404" is the status code, and then the RFC. */
     if (r->count > 1 && r->best[1].is_definition && query_is_place(r->query) &&

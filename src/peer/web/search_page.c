@@ -18,10 +18,17 @@ static void put_marked(struct buf *out, const struct search_query *q, const char
     html_put(out, "%s", text);
 }
 
-static void put_updates(struct buf *out, const struct hit_section *s)
+static void put_updates(struct buf *out, const struct hit_section *s, bool is_change)
 {
+    size_t count = 0;
     for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
-        html_put(out, u == s->updates ? "<p class=\"finding\">May be updated by " : "; ");
+        if (u->is_change != is_change)
+            continue;
+        if (count++ > 0)
+            html_put(out, "; ");
+        else
+            html_put(out, is_change ? "<p class=\"finding\">This section may be updated by "
+                                    : "<p class=\"faint\">See also ");
         html_put(out, "<a href=\"read/%u", u->rfc);
         if (u->section[0] == '\0') {
             html_put(out, "\">RFC %u</a>", u->rfc);
@@ -30,8 +37,10 @@ static void put_updates(struct buf *out, const struct hit_section *s)
         markup_fragment(out, u->section);
         html_put(out, "\">RFC %u, %s %s</a>", u->rfc, markup_section_word(u->section), u->section);
     }
-    if (s->update_count > 0)
+    if (count > 0 && is_change)
         html_put(out, " <small>found by p2pdi</small></p>\n");
+    else if (count > 0)
+        html_put(out, ", which %s this RFC</p>\n", count == 1 ? "updates" : "update");
 }
 
 static void begin_link_to_hit(struct buf *out, uint32_t rfc, const char *section, const char *text)
@@ -50,18 +59,19 @@ static void put_section(struct buf *out, const struct search_query *q, const str
 {
     html_put(out, s == hit->sections ? "<p>" : "<p class=\"further\">");
     if (s->number[0] != '\0') {
-        begin_link_to_hit(out, hit->rfc, s->number, s->text);
+        begin_link_to_hit(out, hit->rfc, s->number, s->text + s->best.from);
         html_put(out, "%s %s%s%s</a><br>\n", markup_section_word(s->number), s->number,
                  s->title[0] != '\0' ? ": " : "", s->title);
     } else if (s->title[0] != '\0' || s->text[0] != '\0') {
         char name[RFC_ID_SIZE];
         rfc_anchor_name(s->title, name);
-        begin_link_to_hit(out, hit->rfc, name, s->text);
+        begin_link_to_hit(out, hit->rfc, name, s->text + s->best.from);
         html_put(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
     put_marked(out, q, s->text);
     html_put(out, "</p>\n");
-    put_updates(out, s);
+    put_updates(out, s, true);
+    put_updates(out, s, false);
 }
 
 static void put_hit(struct buf *out, const struct search_query *q, const struct search_hit *hit)

@@ -78,8 +78,11 @@ bool rfc_phrase_of_hit(const struct rfc_text *t, size_t first, size_t end, struc
                        struct rfc_phrase *out)
 {
     const size_t dots = strlen(DOTS);
+    const char *gap = memmem(context.p, context.n, RFC_PHRASE_GAP, strlen(RFC_PHRASE_GAP));
     size_t most = 0;
 
+    if (gap != NULL)
+        context.n = (size_t)(gap - context.p);
     if (context.n > dots && memcmp(context.p, DOTS, dots) == 0)
         context = (struct slice){context.p + dots, context.n - dots};
     while (context.n > 0 && context.p[context.n - 1] == '.')

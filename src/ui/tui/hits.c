@@ -28,8 +28,9 @@ const struct search_hit *hits_chosen(const struct hits *h)
 }
 
 /* Leaves out the first words of a context, so that a word of the query is in its first `cells`. */
-static const char *visible_part(const struct hits *h, const char *text, int cells)
+static const char *visible_part(const struct hits *h, const struct hit_section *s, int cells)
 {
+    const char *text = s->text + s->best.from;
     struct slice rest = slice_of(text), found;
     const char *blank = NULL;
 
@@ -41,7 +42,7 @@ static const char *visible_part(const struct hits *h, const char *text, int cell
 
 static const char *context_of(const struct hits *h, const struct search_hit *hit)
 {
-    return visible_part(h, hit->sections[0].text, 2 * (h->body.w - MARGIN) - LEAD_MAX);
+    return visible_part(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
 }
 
 /* Returns the row of a hit, from its first on, in which its further sections begin. */
@@ -146,11 +147,15 @@ static int draw_updates(const struct hits *h, int y, int x, const struct hit_sec
 {
     const int w = h->body.x + h->body.w - x;
     char text[HIT_UPDATES_SIZE];
+    int taken = 0;
 
     if (s->update_count == 0 || y >= h->body.y + h->body.h || w <= 0)
         return 0;
-    hit_updates_describe(s, text);
-    return draw_text(y, x, w, STYLE_BAD, text) + 2;
+    if (hit_updates_describe(s, true, text))
+        taken = draw_text(y, x, w, STYLE_BAD, text) + 2;
+    if (taken < w && hit_updates_describe(s, false, text))
+        taken += draw_text(y, x + taken, w - taken, STYLE_DIM, text) + 2;
+    return taken;
 }
 
 static void draw_contexts(const struct hits *h, int y, const struct search_hit *hit)
@@ -169,8 +174,7 @@ static void draw_contexts(const struct hits *h, int y, const struct search_hit *
         int taken = draw_section(h, row, x, hit, i) + 2;
 
         taken += draw_updates(h, row, x + taken, &hit->sections[i]);
-        draw_marked(h, row, x + taken, STYLE_DIM,
-                    visible_part(h, hit->sections[i].text, w - taken));
+        draw_marked(h, row, x + taken, STYLE_DIM, visible_part(h, &hit->sections[i], w - taken));
     }
 }
 

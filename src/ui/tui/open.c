@@ -58,7 +58,10 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
     if (!at->is_hit || d->waiting || hit == NULL || hit->rfc != d->rfc)
         return;
     reader_draw(&a->reader, screen_begin()); /* it learns its size */
-    reader_show_hit(&a->reader, &a->hits.found.results.query, hit->sections[a->hits.section].text);
+
+    const struct hit_section *s = &hit->sections[a->hits.section];
+
+    reader_show_hit(&a->reader, &a->hits.found.results.query, s->text + s->best.from);
 }
 
 /* ---- a document that is not here ------------------------------------------------------------- */

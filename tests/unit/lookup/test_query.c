@@ -40,6 +40,25 @@ TEST(question_words_count_only_in_capitals_or_quotes)
         assert_read_as(cases[i][0], cases[i][1]);
 }
 
+TEST(a_question_loses_its_ok_unless_that_is_a_reply)
+{
+    static const char *const cases[][2] = {{"is it ok to coo", "is it to coo"},
+                                           {"Is it OK to coo", "Is it to coo"},
+                                           {"is loud cooing okay?", "is loud cooing"},
+                                           {"when is 200 ok sent", NULL},
+                                           {"when is OK sent", NULL},
+                                           {"is \"ok\" sent", NULL},
+                                           {"what is ok", NULL},
+                                           {"IS link ok", NULL},
+                                           {"pigeon ok reply", NULL}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_query q;
+        assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
+        assert_int_equal(query_drop_ok(&q), cases[i][1] != NULL);
+        assert_string_equal(q.typed, cases[i][1] != NULL ? cases[i][1] : cases[i][0]);
+    }
+}
+
 TEST(only_what_a_log_has_joined_is_parted)
 {
     static const char *const cases[][2] = {{"open 53/udp", "open 53 udp"},

@@ -185,9 +185,10 @@ TEST_WITH(the_context_has_the_amount_that_is_asked_for, shelf_setup, shelf_teard
         *state, 1, "Birds", "",
         BODY("A nest is in Section 2 of this memo.  A nest takes 4 eggs.  Eggs are hatched.", ""));
     assert_finds(*state, "how large is a nest", "1");
-    assert_memory_equal(first_hit.sections[0].text, "A nest takes", 12);
+    const struct hit_section *s = first_hit.sections;
+    assert_memory_equal(s->text + s->best.from, "A nest takes", 12);
     assert_finds(*state, "what is a nest", "1");
-    assert_memory_equal(first_hit.sections[0].text, "A nest is in", 12);
+    assert_memory_equal(s->text + s->best.from, "A nest is in", 12);
 }
 
 TEST_WITH(a_section_gains_by_the_links_to_it, shelf_setup, shelf_teardown)

@@ -24,10 +24,13 @@ struct search_results {
     bool has_searched;        /* false: no library had any text */
 };
 
-#define HIT_UPDATES_SIZE 160
+#define HIT_UPDATES_SIZE 176
 
-/* Writes "May be updated by RFC 8301#3.1, 8463 (found by p2pdi)", or "" if there is no update. */
-void hit_updates_describe(const struct hit_section *s, char out[HIT_UPDATES_SIZE]);
+/*
+ * Writes a line for the updates that speak of a change to the section, or else for the others:
+ * "See also RFC 8463#5, which updates this RFC". false, and "": there are none.
+ */
+bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE]);
 
 /* X(name, its name in JSON) */
 #define INFO_LIST_MAP(X)                                                                           \

@@ -26,7 +26,9 @@ struct hit_update {
 struct hit_section {
     char number[RFC_SECTION_SIZE]; /* "": it has none */
     char title[RFC_TITLE_SIZE];
-    char text[HIT_TEXT_SIZE]; /* from its best sentence on; query_find tells which words to mark */
+    char text[HIT_TEXT_SIZE]; /* its context; query_find tells which words to mark */
+    struct query_span best;   /* the best sentence in that text; length 0: all of the text */
+    double score;             /* of the passage and that sentence; only for a question */
     struct hit_update updates[HIT_UPDATES_MAX]; /* the most likely first */
     size_t update_count;
 };
@@ -43,6 +45,7 @@ struct search_hit {
     struct rfc_relatives updaters;                 /* all RFCs that update it */
     struct hit_section sections[HIT_SECTIONS_MAX]; /* the best first; the unused ones are all "" */
     size_t section_count;
+    double fame;       /* the part of its rank that does not come from its text */
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
 };
 

@@ -41,9 +41,10 @@ struct search_query {
     char typed[QUERY_BYTES_MAX + 1];
     struct query_term terms[QUERY_TERMS_MAX]; /* without words such as "the" and "how" */
     size_t count;
-    unsigned quoted;                          /* the terms that a text must have */
-    bool is_cut;                              /* it has too many terms, or prefixes */
-    bool asks_amount;                         /* as "how long" and "the maximum" do */
+    unsigned quoted;  /* the terms that a text must have */
+    bool is_cut;      /* it has too many terms, or prefixes */
+    bool is_question; /* three words or more, the first like "is" or "how" */
+    bool asks_amount; /* as "how long" and "the maximum" do */
     struct query_form forms[QUERY_FORMS_MAX]; /* the first `count` are the terms as typed */
     size_t form_count;
     char pool[8 * QUERY_BYTES_MAX];
@@ -88,6 +89,8 @@ bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_M
  * behind "text/html;". false also if there is nothing of the kind.
  */
 bool query_unjoin(struct search_query *q);
+/* Drops the "ok" of a question such as "is it ok to". false also if it has none. */
+bool query_drop_ok(struct search_query *q);
 /* Makes a term of each word: "audio/ogg" then also finds "ogg audio". false also if none has several. */
 bool query_loosen(struct search_query *q);
 

@@ -27,6 +27,7 @@ struct score {
     struct called called;
     /* The best passages of different sections. Only for the library that made the score. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
+    float passage_scores[HIT_SECTIONS_MAX];
 };
 
 /* What one library thinks of a term. All zero: it has neither the term nor anything like it. */

@@ -16,6 +16,9 @@ struct rfc_phrase {
 /* Finds the next place where the words begin in a line, from that byte on. */
 bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct slice words,
                      struct rfc_phrase *out);
+
+#define RFC_PHRASE_GAP " [...] " /* stands where the context of a hit leaves out sentences */
+
 /*
  * Finds the sentence with which the context of a hit begins, in the lines from first to before end.
  * The context may be cut anywhere. Errata that quote it do not count. false: it is not there.

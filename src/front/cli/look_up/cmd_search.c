@@ -25,9 +25,10 @@ static void append_context(struct buf *out, const struct hit_section *s)
     char updates[HIT_UPDATES_SIZE];
     if (s->text[0] != '\0')
         buf_printf(out, MARGIN "%s\n", s->text);
-    hit_updates_describe(s, updates);
-    if (updates[0] != '\0')
+    if (hit_updates_describe(s, true, updates))
         buf_printf(out, MARGIN RFC_NOTE_MARK "%s\n", updates);
+    if (hit_updates_describe(s, false, updates))
+        buf_printf(out, MARGIN "%s\n", updates);
 }
 
 /* Names the section as `read` takes it. */

@@ -1,6 +1,7 @@
 /*
- * See hit_lines.h. A hit has a row for the RFC, one for its best section, some of context, and one
- * for each further section. A row below a section names its updates. No line is wider than the terminal, so lines and rows are the same.
+ * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, some of
+ * context, and one for each further section. A question gets fewer sections, with whole sentences.
+ * No line is wider than the terminal, so lines and rows are the same. Main thread.
  */
 #include "hit_lines.h"
 
@@ -8,6 +9,7 @@
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/ui/widget/cells.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +20,7 @@
 #define WIDE 72        /* columns that have room for the status in words */
 #define TALL 36        /* rows that have room for two lines of each context */
 #define BEST_CONTEXT 5 /* lines */
+#define ANSWER_HITS 3  /* whose sentences compete for the screen */
 
 struct sheet {
     struct buf *out;
@@ -26,10 +29,13 @@ struct sheet {
     size_t rows;
 };
 
+enum quote { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_CONTEXT };
+
 /* How much of a hit is shown. */
 struct form {
     size_t context_rows;
-    bool has_further; /* sections */
+    bool has_further;                    /* sections */
+    enum quote quotes[HIT_SECTIONS_MAX]; /* what is shown of each section without a cut */
 };
 
 static void end_row(struct sheet *s)
@@ -131,57 +137,115 @@ static void put_updates(struct sheet *s, const struct hit_section *at)
 {
     char text[HIT_UPDATES_SIZE];
 
-    hit_updates_describe(at, text);
-    put(s, MARGIN RFC_NOTE_MARK, OUTPUT_BAD, false, text);
-    if (text[0] != '\0')
+    if (hit_updates_describe(at, true, text)) {
+        put(s, MARGIN RFC_NOTE_MARK, OUTPUT_BAD, false, text);
         end_row(s);
+    }
+    if (hit_updates_describe(at, false, text)) {
+        put(s, MARGIN, OUTPUT_DIM, false, text);
+        end_row(s);
+    }
 }
 
 static void put_hit(struct sheet *s, const struct search_hit *hit, struct form form)
 {
     char name[RFC_TITLE_SIZE + 32];
 
-    if (s->rows > 0)
-        end_row(s);
     snprintf(name, sizeof(name), "RFC %u%s%s", hit->rfc, hit->title[0] != '\0' ? GAP : "",
              hit->title);
     put(s, "", OUTPUT_BOLD, false, name);
     end_row(s);
     put_facts(s, hit);
-    put_context(s, hit->sections[0].text, form.context_rows);
-    put_updates(s, &hit->sections[0]);
-    for (size_t i = 1; form.has_further && i < hit->section_count; i++) {
-        put_place(s, "  - ", hit->rfc, &hit->sections[i]);
-        put(s, GAP, OUTPUT_DIM, true, hit->sections[i].text);
-        end_row(s);
-        put_updates(s, &hit->sections[i]);
+    for (size_t i = 0; i < hit->section_count; i++) {
+        const struct hit_section *at = &hit->sections[i];
+        const bool is_cut = form.quotes[i] == QUOTE_NONE;
+        const struct slice best = {at->text + at->best.from, at->best.len};
+        char sentence[HIT_TEXT_SIZE];
+
+        if (i > 0 && is_cut && !form.has_further)
+            continue;
+        if (i > 0) {
+            put_place(s, "  - ", hit->rfc, at);
+            put(s, GAP, OUTPUT_DIM, true, is_cut ? best.p : "");
+            end_row(s);
+        }
+        if (form.quotes[i] == QUOTE_SENTENCE && text_clean(sentence, sizeof(sentence), best) > 0)
+            put_context(s, sentence, HIT_TEXT_SIZE);
+        else if (!is_cut)
+            put_context(s, at->text, HIT_TEXT_SIZE);
+        else if (i == 0)
+            put_context(s, best.p, form.context_rows);
+        put_updates(s, at);
     }
 }
 
-/* Appends the hit if it then ends within so many rows. */
-static bool has_put(struct sheet *s, const struct search_hit *hit, struct form form, size_t rows)
+/* Counts the rows of a hit, and the empty one that parts it from the next. */
+static size_t count_rows(struct sheet s, const struct search_hit *hit, struct form form)
 {
     struct buf lines;
-    struct sheet tried = *s;
 
-    buf_init(&lines, s->out->max);
-    tried.out = &lines;
-    put_hit(&tried, hit, form);
+    buf_init(&lines, s.out->max);
+    s = (struct sheet){&lines, s.query, s.room, 1};
+    put_hit(&s, hit, form);
     buf_fini(&lines);
-    if (tried.rows <= rows)
-        put_hit(s, hit, form);
-    return tried.rows <= rows;
+    return s.rows;
+}
+
+/* Shows that much of each section that fits, the best first. No hit or first section is skipped. */
+static void plan_quotes(const struct sheet *s, const struct search_results *r, size_t rows,
+                        enum quote quote, struct form forms[ANSWER_HITS])
+{
+    bool is_tried[ANSWER_HITS][HIT_SECTIONS_MAX] = {0};
+
+    for (size_t hit = 0, section = 0; !is_tried[hit][section];) {
+        const struct form before = forms[hit];
+        double most = -INFINITY;
+        size_t taken = 0;
+
+        is_tried[hit][section] = true;
+        forms[hit].quotes[section] = quote;
+        for (size_t h = 0; h < ANSWER_HITS && forms[h].quotes[0] != QUOTE_NONE; h++)
+            taken += count_rows(*s, &r->hits[h], forms[h]);
+        if (taken - 1 > rows)
+            forms[hit] = before;
+        for (size_t h = 0; h < ANSWER_HITS && h < r->count; h++) {
+            const bool is_shown = forms[h].quotes[0] != QUOTE_NONE;
+
+            for (size_t i = 0; i < (is_shown ? r->hits[h].section_count : 1); i++)
+                if (!is_tried[h][i] && r->hits[h].fame + r->hits[h].sections[i].score > most) {
+                    most = r->hits[h].fame + r->hits[h].sections[i].score;
+                    hit = h;
+                    section = i;
+                }
+            if (!is_shown)
+                break;
+        }
+    }
 }
 
 size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows)
 {
-    const struct form best = {BEST_CONTEXT, true}, other = {output_rows() >= TALL ? 2 : 1, true};
-    const struct form brief = {1, false};
+    const struct form best = {.context_rows = BEST_CONTEXT, .has_further = true};
+    const struct form other = {.context_rows = output_rows() >= TALL ? 2 : 1, .has_further = true};
+    struct form planned[ANSWER_HITS] = {0};
     struct sheet s = {.out = out, .query = &r->query, .room = (int)output_columns()};
-    size_t shown = 0;
 
-    while (shown < r->count && (has_put(&s, &r->hits[shown], shown == 0 ? best : other, rows) ||
-                                has_put(&s, &r->hits[shown], brief, shown == 0 ? SIZE_MAX : rows)))
-        shown++;
-    return shown;
+    if (r->query.is_question && r->count > 0) {
+        plan_quotes(&s, r, rows, QUOTE_SENTENCE, planned);
+        plan_quotes(&s, r, rows, QUOTE_CONTEXT, planned);
+    }
+    for (size_t i = 0; i < r->count; i++) {
+        struct form form = i == 0 ? best : other;
+
+        if (i < ANSWER_HITS && planned[i].quotes[0] != QUOTE_NONE)
+            form = planned[i];
+        else if (s.rows + count_rows(s, &r->hits[i], form) - (i == 0 ? 1 : 0) > rows)
+            form = (struct form){.context_rows = 1};
+        if (i > 0 && s.rows + count_rows(s, &r->hits[i], form) > rows)
+            return i;
+        if (i > 0)
+            end_row(&s);
+        put_hit(&s, &r->hits[i], form);
+    }
+    return r->count;
 }
