@@ -48,7 +48,7 @@ void help_program(struct buf *out)
 {
     buf_append_str(out,
                    "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-                   "An offline RFC library: from a question to the sentence that answers it.\n");
+                   "An offline RFC library: from a question to the section that answers it.\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
     buf_append_str(
