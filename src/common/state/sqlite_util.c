@@ -237,6 +237,11 @@ static enum di_err open_with_log(const char *path, const struct sqlite_schema *s
         err = sqlite_run(*out, "PRAGMA locking_mode = EXCLUSIVE");
     if (err == DI_OK)
         err = sqlite_run(*out, "PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL");
+    if (err == DI_OK && schema->is_cache && !alone) {
+        /* For sqlite_open_reading. With any limit, the last connection leaves the log empty. */
+        (void)sqlite3_file_control(*out, "main", SQLITE_FCNTL_PERSIST_WAL, &(int){1});
+        err = sqlite_run(*out, "PRAGMA journal_size_limit = 67108864");
+    }
     return err == DI_OK ? check_schema(*out, schema) : err;
 }
 
@@ -269,15 +274,20 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
 }
 
 /* Without a log SQLite would have to make one, unless it is told that the file does not change. */
-enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
+enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema,
+                                bool is_frozen, sqlite3 **out)
 {
+    char memory[PATH_SIZE + 8];
     struct buf uri;
     sqlite3 *db = NULL;
+    (void)snprintf(memory, sizeof memory, "%s-shm", path);
+    if (!is_frozen && access(memory, F_OK) != 0) /* SQLite might make one that nobody can write */
+        return DI_NOT_FOUND;
     buf_init(&uri, (size_t)4 * PATH_SIZE);
     buf_append_str(&uri, "file:");
     for (const char *p = path; *p != '\0'; p++)
         buf_printf(&uri, "%%%02X", (unsigned char)*p);
-    buf_printf(&uri, "?immutable=%d%c", !has_log(path), '\0');
+    buf_printf(&uri, "?immutable=%d%c", is_frozen && !has_log(path), '\0');
     enum di_err err = buf_status(&uri);
     if (err == DI_OK) {
         const int rc =

@@ -79,7 +79,7 @@ static enum di_err open_db(struct hash_cache *hc)
     enum di_err err = sqlite_open_checked(hc->path, &schema, &hc->db);
     sqlite3 *file = NULL;
     if ((err == DI_ACCESS || err == DI_READ_ONLY) &&
-        sqlite_open_reading(hc->path, &schema, &file) == DI_OK)
+        sqlite_open_reading(hc->path, &schema, false, &file) == DI_OK)
         err = sqlite_copy(file, &hc->db);
     (void)sqlite3_close_v2(file);
     /* NORMAL: a power cut may cost the last rows, never the file; 512 KiB of pages are plenty. */

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,7 +20,7 @@
 /* Each lock is one byte of the file of locks. */
 enum db_lock {
     DB_LOCK_FILE,  /* to open, make or delete the database */
-    DB_LOCK_WRITE, /* for a transaction */
+    DB_LOCK_WRITE, /* for a transaction; shared: see open_read_only */
     DB_LOCK_PRESS  /* shared: see db_press */
 };
 
@@ -136,11 +137,39 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
     return sqlite_run(db->sql, schema->create);
 }
 
+/*
+ * Begins a read that lasts until db_close. A later one could fail: while another process opens the
+ * log, only who may write can begin to read.
+ */
+static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
+{
+    db->err = sqlite_open_reading(db->path, schema, is_frozen, &db->sql);
+    if (db_next(db, db_ask(db, "SELECT 1 FROM sqlite_master", "")))
+        return DI_OK;
+    (void)sqlite3_finalize(db->prepared[0].stmt);
+    (void)sqlite3_close_v2(db->sql);
+    memset(db->prepared, 0, sizeof db->prepared);
+    db->sql = NULL;
+    return DI_READ_ONLY;
+}
+
+/* Without a usable log, SQLite cannot keep a reader and a writer apart. Then writers must wait. */
+static enum di_err open_read_only(struct db *db, const struct sqlite_schema *schema)
+{
+    if (open_snapshot(db, schema, false) == DI_OK)
+        return DI_OK;
+    const bool is_frozen = db->lock_fd < 0 || set_lock(db, DB_LOCK_WRITE, F_RDLCK) == 0;
+    const enum di_err err = open_snapshot(db, schema, is_frozen);
+    if (err != DI_OK)
+        (void)set_lock(db, DB_LOCK_WRITE, F_UNLCK);
+    return err;
+}
+
 static enum di_err open_file(struct db *db, const char *name, const struct sqlite_schema *schema)
 {
     enum di_err err = open_locks(db, name);
     if (db->is_read_only)
-        return sqlite_open_reading(db->path, schema, &db->sql) == DI_OK ? DI_OK : err;
+        return open_read_only(db, schema) == DI_OK ? DI_OK : err;
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
     if (err == DI_OK) {

@@ -28,11 +28,11 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc);
 enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
     DI_MUST_CHECK;
 /*
- * Opens such a file where nothing can be written, not even a lock. If another process begins to write
- * meanwhile, statements may fail with DI_CORRUPT.
+ * Opens such a cache where nothing can be written. That needs the files of its log, which a writer
+ * leaves; or is_frozen: the caller keeps all writers out until it closes the cache.
  */
-enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
-    DI_MUST_CHECK;
+enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema,
+                                bool is_frozen, sqlite3 **out) DI_MUST_CHECK;
 /* Opens a copy in memory. */
 enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
 /* Deletes a database with its logs. */
