@@ -1,5 +1,6 @@
 #!/bin/bash
 # An assistant's sandbox has a home that can only be read, and no XDG variables. Look-ups work there, and stay protected.
+# So do cron and services, which lack the variables, too.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/integration/signed.sh
@@ -31,6 +32,42 @@ boxed 0 member read 8700 --unlisted
 boxed 4 trusting read 8700
 has trusting.err 'not in the signed list'
 
+echo "commands that write and serve find them, too"
+config=$XDG_CONFIG_HOME/p2pdi/config
+cp -r stick forged
+echo '   Nobody has signed this.' >>forged/rfc8610.txt
+nightly=(update -q --from forged --share home/shelf)
+boxed 0 nightly "${nightly[@]}"
+cmp stick/rfc8610.txt home/shelf/rfc8610.txt
+boxed 0 settings rs --print-config
+has settings.log "$XDG_CONFIG_HOME/p2pdi/key" "$XDG_STATE_HOME"
+mkdir home/.local/state/p2pdi/rs
+boxed 0 settings rs --print-config
+has_not settings.log "$XDG_STATE_HOME"
+rmdir home/.local/state/p2pdi/rs
+
+echo "a configuration in the default place wins, unless that drops the key or trust"
+refuses() { boxed 2 refused "${@:2}" && has refused.err 'XDG_CONFIG_HOME is not set' "$1"; }
+mkdir -p home/.config/p2pdi
+echo 'workers = 5' >home/.config/p2pdi/config
+refuses 'the key in' rs -q --listen 127.0.0.1:0
+refuses 'the key in' read 8610
+refuses 'trust' "${nightly[@]}" --key none
+P2PDI_KEY=none boxed 0 explicit read 8610 --trust none
+cp -p "$XDG_CONFIG_HOME/p2pdi/key" home/.config/p2pdi
+echo 'update.trust = none' >>"$config"
+expect 0 update update --from stick --share home/shelf
+boxed 0 update update --from stick --share home/shelf
+refuses 'trust' read 8610
+has home/.local/state/p2pdi/moved 'key trust'
+rm -r home/.config
+
+echo "a configuration that cannot be read may have either"
+chmod 0 "$config"
+refuses 'cannot read' "${nightly[@]}"
+boxed 0 explicit read 8610 --trust none --key none
+chmod 600 "$config"
+
 echo "a complete index is used as it is"
 chmod -R a-w home/moved home/.local # not the texts, which would then count as changed
 chmod a-w home home/shelf
@@ -43,6 +80,18 @@ boxed 0 listed ls 8609
 (unset XDG_STATE_HOME XDG_CONFIG_HOME && start page open --json && event page page &&
     curl -fsS --noproxy '*' "$(field url)search?q=marmalade" >page.html; kill -TERM "${pid[page]}" && ended page 143)
 has page.html 'read/8610'
+
+echo "it shares SQLite's locks with writers, and without the files for that it keeps writers out"
+traced() { strace -fy -e trace=/fcntl -o locks "$P2PDI" search marmalade >found.log && has found.log 'RFC 8610'; }
+if strace -o /dev/null true 2>/dev/null; then
+    traced
+    has locks 'search.db-shm>, F_SETLK'
+    chmod u+w "$XDG_STATE_HOME"/p2pdi/library-*
+    rm -f "$XDG_STATE_HOME"/p2pdi/library-*/*.db-{wal,shm}
+    chmod u-w "$XDG_STATE_HOME"/p2pdi/library-*
+    traced
+    has locks 'search.db.lock>, F_OFD_SETLK, {l_type=F_RDLCK, l_whence=SEEK_SET, l_start=1,'
+fi
 
 echo "a small library is indexed in memory, and a larger one says what its index lacks"
 chmod u+w home/shelf
@@ -60,7 +109,7 @@ mv "$XDG_CONFIG_HOME" hidden
 boxed 4 hidden read 8700 --rs "$rs" --trace
 has hidden.err 'XDG_CONFIG_HOME is not set' 'no peer is asked'
 has_not hidden.err PQUERY
-boxed 0 own read 8610
+boxed 0 own update -q --from stick --share home/shelf
 has own.err 'XDG_CONFIG_HOME is not set'
 
 echo "naming the default place ends that"

@@ -87,12 +87,11 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
     if (code == CLI_EXIT_OK) {
         struct where w = home_choose(needs, o, user_file, &facts, e);
 
-        places_note(
-            o); /* before, since a peer may never end; and after, for a new library or key */
+        places_note(); /* before, since a peer may never end; and after, for a new library or key */
         code = signals_exit_or(vouched_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        places_note(o);
+        places_note();
     }
     net_keys_close();
     return code;
@@ -106,7 +105,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     char path[STATE_PATH_SIZE];
     enum cli_exit code = CLI_EXIT_OK;
 
-    const char *user_file = places_begin(needs_of(c), path);
+    const char *user_file = places_begin(c, path);
     enum di_err err =
         options_load(&o, c, argc, argv, user_file, SYSTEM_CONFIG, batch_is_script, &p);
     if (err != DI_OK) {
@@ -120,6 +119,9 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         print_version(text);
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
+    } else if (!places_keep_protection(&o, &p)) {
+        events_problem(e, &p);
+        code = CLI_EXIT_USAGE;
     } else {
         events_configure(e, options_flag(&o, OPT_JSON),
                          options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET

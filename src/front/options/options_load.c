@@ -376,6 +376,20 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
     return o->set[id].value != NULL ? DI_OK : DI_NOMEM;
 }
 
+/* Reads the files, and gives the remaining options their defaults. */
+static enum di_err load_files(struct options *o, const char *user_file, const char *system_file,
+                              struct problem *p)
+{
+    enum di_err err = user_file != NULL ? load_file(o, SOURCE_USER, user_file, p) : DI_OK;
+
+    if (err == DI_OK && system_file != NULL)
+        err = load_file(o, SOURCE_SYSTEM, system_file, p);
+    for (enum option_id i = 0; i < OPTION_COUNT && err == DI_OK; i++)
+        if (option_applies(i, o->command) && o->set[i].source == SOURCE_NONE)
+            err = set_default(o, i, user_file);
+    return err;
+}
+
 enum di_err options_load(struct options *o, enum command c, int argc, char **argv,
                          const char *user_file, const char *system_file,
                          options_script_fn *is_script, struct problem *p)
@@ -387,14 +401,14 @@ enum di_err options_load(struct options *o, enum command c, int argc, char **arg
     err = check_arguments(o, p);
     if (err == DI_OK)
         err = load_environment(o, p);
-    if (err == DI_OK && user_file != NULL)
-        err = load_file(o, SOURCE_USER, user_file, p);
-    if (err == DI_OK && system_file != NULL)
-        err = load_file(o, SOURCE_SYSTEM, system_file, p);
-    for (enum option_id i = 0; i < OPTION_COUNT && err == DI_OK; i++)
-        if (option_applies(i, c) && o->set[i].source == SOURCE_NONE)
-            err = set_default(o, i, user_file);
-    return err;
+    return err == DI_OK ? load_files(o, user_file, system_file, p) : err;
+}
+
+enum di_err options_load_file(struct options *o, enum command c, const char *user_file,
+                              struct problem *p)
+{
+    *o = (struct options){.command = c};
+    return load_files(o, user_file, NULL, p);
 }
 
 void options_fini(struct options *o)

@@ -5,7 +5,6 @@
 #include "p2pdi/front/options/config.h"
 #include "p2pdi/front/setup/places.h"
 
-#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/lab/lab.h"
@@ -128,10 +127,14 @@ static void remark(struct where *w, const char *user_file, struct events *e)
     else if (w->remark == WHERE_CHECKS_REMEMBERED)
         events_say(e, "there is no %s, so this is about %s", options_text(w->options, OPT_SHARE),
                    f->remembered);
-    if (f->missing_variable != NULL)
-        log_write(
-            LOG_WARN, "%s is not set, so the key or `trust` that you have there is not in force%s",
-            f->missing_variable, w->needs->library == LIBRARY_READ ? ", and no peer is asked" : "");
+    if (f->missing_variable == NULL)
+        return;
+    char sentence[160];
+    (void)snprintf(
+        sentence, sizeof sentence,
+        "warning: %.20s is not set, so the key or `trust` that you have there is not in force%s",
+        f->missing_variable, w->needs->library == LIBRARY_READ ? ", and no peer is asked" : "");
+    events_gap(e, sentence);
 }
 
 struct where home_choose(const struct needs *n, const struct options *o, const char *user_file,
@@ -139,7 +142,7 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
 {
     const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
     *f = (struct facts){.has_key = net_keys_are_used(), .can_ask = events_can_ask(e)};
-    f->missing_variable = n->edits_key ? NULL : places_missing(o, f->has_key);
+    f->missing_variable = places_missing(o);
     if (state != NULL)
         find_libraries(o, state, f);
     struct where w = where_decide(n, o, f);

@@ -1,11 +1,13 @@
 /*
  * Keeps the note "moved" in the default state directory. Its three lines have XDG_STATE_HOME,
- * XDG_CONFIG_HOME, and what protects the user there. Main thread.
+ * XDG_CONFIG_HOME, and what protects the user there. The last counts only if that place is gone.
+ * Main thread.
  */
 #include "p2pdi/front/setup/places.h"
 
 #include "p2pdi/common/base/sshsig.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -105,16 +107,73 @@ static void load(struct note *n)
         n->lines[i] = rest != NULL ? strsep(&rest, "\n") : "";
 }
 
-const char *places_begin(const struct needs *n, char out[STATE_PATH_SIZE])
+struct protection {
+    bool has_key, has_trust;
+    bool is_unreadable; /* the configuration is, so it may have both */
+};
+
+static struct protection protection_of(const struct options *o)
+{
+    const char *key = options_text(o, OPT_KEY), *trust = options_text(o, OPT_TRUST);
+    struct stat st;
+
+    return (struct protection){
+        .has_key = key != NULL && strcmp(key, OPTION_NO_KEY) != 0 &&
+                   (o->set[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
+        .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0};
+}
+
+/* Reads what the configuration below dir gives that command. p says why it is unreadable. */
+static struct protection read_protection(const char *dir, enum command c, struct problem *p)
+{
+    struct protection found = {.has_key = true, .has_trust = true, .is_unreadable = true};
+    char path[STATE_PATH_SIZE];
+    struct options o;
+
+    if (!join(path, dir, "p2pdi/config"))
+        return (struct protection){0};
+    if (options_load_file(&o, c, path, p) == DI_OK)
+        found = protection_of(&o);
+    options_fini(&o);
+    return found;
+}
+
+/* Has the default state directory more than the note, such as a server's records? */
+static bool has_default_state(void)
+{
+    char path[STATE_PATH_SIZE];
+    DIR *dir = find_note_directory(path) ? opendir(path) : NULL;
+    bool has = false;
+
+    if (dir == NULL)
+        return false;
+    for (const struct dirent *e; !has && (e = readdir(dir)) != NULL;)
+        has = e->d_name[0] != '.' && strncmp(e->d_name, NOTE, strlen(NOTE)) != 0;
+    (void)closedir(dir);
+    return has;
+}
+
+/* Does the command use the noted place? What lies at the default one wins. */
+static bool follows(enum command c, enum place p, const char *noted)
+{
+    char usual[STATE_PATH_SIZE];
+
+    if (!has_file(noted, "p2pdi") || !find_default(p, usual) || is_in_use(p, usual))
+        return false;
+    if (p == PLACE_CONFIG)
+        return !read_protection(noted, c, &(struct problem){0}).is_unreadable;
+    return needs_of(c)->library == LIBRARY_READ ||
+           (access(noted, W_OK) == 0 && !has_default_state());
+}
+
+const char *places_begin(enum command c, char out[STATE_PATH_SIZE])
 {
     struct note note;
 
     load(&note);
     for (enum place p = 0; p < PLACE_COUNT; p++) {
         is_given[p] = value_of(p) != NULL;
-        /* What lies at the default place counts, as it always has. */
-        if (!is_given[p] && n->library == LIBRARY_READ && has_file(note.lines[p], "p2pdi") &&
-            find_default(p, out) && !is_in_use(p, out))
+        if (!is_given[p] && follows(c, p, note.lines[p]))
             (void)setenv(places[p].variable, note.lines[p], 1);
     }
     if (value_of(PLACE_CONFIG) != NULL)
@@ -122,27 +181,61 @@ const char *places_begin(const struct needs *n, char out[STATE_PATH_SIZE])
     return join(out, getenv("HOME"), ".config/p2pdi/config") ? out : NULL;
 }
 
-/* Does the command take that option, and has nobody said anything about it? */
+/* Does the command take that option, and do the command line and the environment leave it out? */
 static bool is_unsaid(const struct options *o, enum option_id id)
 {
-    return option_applies(id, o->command) &&
-           (o->set[id].source == SOURCE_NONE || o->set[id].source == SOURCE_DEFAULT);
+    return option_applies(id, o->command) && o->set[id].source != SOURCE_LINE &&
+           o->set[id].source != SOURCE_ENVIRONMENT;
 }
 
-const char *places_missing(const struct options *o, bool has_key)
+/* Returns what of that protection the options lack; NULL: nothing. */
+static const char *find_dropped(const struct options *o, struct protection noted)
+{
+    const struct protection kept = noted.is_unreadable ? (struct protection){0} : protection_of(o);
+
+    if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
+        return "the key";
+    return noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST) ? "`trust`" : NULL;
+}
+
+bool places_keep_protection(const struct options *o, struct problem *p)
+{
+    struct problem cause = {0};
+    struct note note;
+
+    if (value_of(PLACE_CONFIG) != NULL)
+        return true;
+    load(&note);
+
+    const char *variable = places[PLACE_CONFIG].variable, *dir = note.lines[PLACE_CONFIG];
+    const struct protection noted = read_protection(dir, o->command, &cause);
+    const char *dropped = find_dropped(o, noted);
+
+    if (dropped == NULL)
+        return true;
+    problem_set(p, "", "", "%s is not set", variable);
+    if (noted.is_unreadable)
+        snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
+    else
+        snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would not be in force", dropped, dir);
+    problem_hint(
+        p, "%s=%c%.140s%c before the command; to give up that place, rm ~/.local/state/p2pdi/" NOTE,
+        variable, quote_of(dir), dir, quote_of(dir));
+    return false;
+}
+
+const char *places_missing(const struct options *o)
 {
     struct note note;
 
     load(&note);
 
-    const char *protection = note.lines[PLACE_COUNT];
-    /* If the noted configuration was read, the user has taken the line out. */
-    const bool lacks_trust =
-        is_unsaid(o, OPT_TRUST) && (value_of(PLACE_CONFIG) == NULL || o->path[0] == NULL);
-    const bool lapses = (strstr(protection, KEY) != NULL && !has_key && is_unsaid(o, OPT_KEY)) ||
-                        (strstr(protection, TRUST) != NULL && lacks_trust);
+    const struct protection noted = {.has_key = strstr(note.lines[PLACE_COUNT], KEY) != NULL,
+                                     .has_trust = strstr(note.lines[PLACE_COUNT], TRUST) != NULL};
 
-    return lapses && !is_given[PLACE_CONFIG] ? places[PLACE_CONFIG].variable : NULL;
+    if (is_given[PLACE_CONFIG] || is_in_use(PLACE_CONFIG, note.lines[PLACE_CONFIG]))
+        return NULL;
+    return find_dropped(o, noted) != NULL ? places[PLACE_CONFIG].variable : NULL;
 }
 
 /* Returns the value of a variable if it names another place than the default one. */
@@ -156,19 +249,7 @@ static const char *moved_to(enum place p)
                : "";
 }
 
-/* Only the options tell of `trust`, and an earlier source may hide what the file says. */
-static bool trusts(const struct options *o, const struct note *before)
-{
-    const enum setting_source source = o->set[OPT_TRUST].source;
-
-    if (source == SOURCE_USER)
-        return strcmp(options_text(o, OPT_TRUST), SSHSIG_NOBODY) != 0;
-    return (!option_applies(OPT_TRUST, o->command) || source == SOURCE_LINE ||
-            source == SOURCE_ENVIRONMENT) &&
-           strstr(before->lines[PLACE_COUNT], TRUST) != NULL;
-}
-
-void places_note(const struct options *o)
+void places_note(void)
 {
     char dir[STATE_PATH_SIZE], text[NOTE_SIZE], old[NOTE_SIZE];
     struct note before;
@@ -184,12 +265,13 @@ void places_note(const struct options *o)
 
     const bool is_read =
         is_given[PLACE_CONFIG] && strcmp(now[PLACE_CONFIG], moved_to(PLACE_CONFIG)) == 0;
-    const bool is_moved = *now[PLACE_CONFIG] != '\0';
+    /* A line for one command, such as `update.trust = none`, must not change the note. */
+    const struct protection peer =
+        read_protection(is_read ? now[PLACE_CONFIG] : "", COMMAND_PEER, &(struct problem){0});
 
     snprintf(text, sizeof(text), "%s\n%s\n%s%s%s", now[PLACE_STATE], now[PLACE_CONFIG],
-             is_read ? "" : before.lines[PLACE_COUNT],
-             is_read && is_moved && has_file(now[PLACE_CONFIG], "p2pdi/key") ? KEY : "",
-             is_read && is_moved && trusts(o, &before) ? TRUST : "");
+             is_read ? "" : before.lines[PLACE_COUNT], peer.has_key ? KEY : "",
+             peer.has_trust ? TRUST : "");
     if (!find_note_directory(dir) ||
         (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
          !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG])))

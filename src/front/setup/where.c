@@ -119,7 +119,7 @@ static void choose_servers(struct where *w, bool has_agreed)
 
     w->servers = options_text(w->options, OPT_RS);
     w->source = w->options->set[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
-    /* Other commands are only warned: scripts that write have never had the moved files. */
+    /* Other commands are only warned: the user may have deleted the moved files. */
     if (w->servers == NULL || (f->missing_variable != NULL && n->library == LIBRARY_READ)) {
         w->servers = NULL;
         w->source = SERVERS_NONE;

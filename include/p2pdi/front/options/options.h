@@ -326,6 +326,9 @@ struct options {
 enum di_err options_load(struct options *o, enum command c, int argc, char **argv,
                          const char *user_file, const char *system_file,
                          options_script_fn *is_script, struct problem *p) DI_MUST_CHECK;
+/* The same from the user's file and the defaults alone. */
+enum di_err options_load_file(struct options *o, enum command c, const char *user_file,
+                              struct problem *p) DI_MUST_CHECK;
 void options_fini(struct options *o);
 
 /* Describe a problem, or set its hint, by what the user probably meant (option_hint.c). */

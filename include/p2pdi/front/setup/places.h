@@ -1,6 +1,6 @@
 /*
- * Finds the user's configuration and state where no variable tells of them, as in an assistant's
- * sandbox (docs/FILES.md, "Without variables"). Main thread.
+ * Finds the user's configuration and state where no variable tells of them, as in cron or an
+ * assistant's sandbox (docs/FILES.md, "Without variables"). Main thread.
  */
 #ifndef P2PDI_SETUP_PLACES_H
 #define P2PDI_SETUP_PLACES_H
@@ -11,12 +11,14 @@
 void places_find_home(void);
 /*
  * Call it before the options are loaded. Returns the path of the user's configuration; NULL without a
- * home. For a command that only looks up, it first sets the XDG variables that an earlier one has noted.
+ * home. It first sets the missing XDG variables that an earlier command has noted.
  */
-const char *places_begin(const struct needs *n, char out[STATE_PATH_SIZE]);
-/* Returns the variable without which these options lack a key or `trust` that the user has; or NULL. */
-const char *places_missing(const struct options *o, bool has_key);
+const char *places_begin(enum command c, char out[STATE_PATH_SIZE]);
+/* Do these options keep the key and `trust` of the noted configuration? If not, p says why. */
+bool places_keep_protection(const struct options *o, struct problem *p);
+/* Returns the variable of a noted configuration that is gone, if o lacks its key or `trust`; or NULL. */
+const char *places_missing(const struct options *o);
 /* Notes where the XDG variables have moved the user's files. A failure is not reported. */
-void places_note(const struct options *o);
+void places_note(void);
 
 #endif
