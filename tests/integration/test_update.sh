@@ -89,6 +89,7 @@ has early.err 'errata.json is not taken: it is dated in the future'
 expect 6 none update --from empty --share a
 expect 6 none update --from missing --share b
 expect 2 web update --from http://127.0.0.1/ --share b
+has web.err 'get all --rs'
 [[ ! -e b ]] || fail "a library was made for nothing"
 
 # Of the editions that it replaces it keeps the first and the last three, and it deletes nothing else.
@@ -117,17 +118,43 @@ fi
 ip link set lo up
 expect 1 refused update --from rsync://127.0.0.1:8873/rfcs --share b
 has refused.err 'Connection refused' RSYNC_PROXY
-printf 'use chroot = no\nrefuse options = compress\nuid = 0\ngid = 0\n[rfcs]\npath = %s/source\n' "$work" >rsyncd.conf
+echo 'Notice: welcome' >motd
+printf '%s\n' 'use chroot = no' 'uid = 0' 'gid = 0' 'reverse lookup = no' "motd file = $work/motd" \
+    '[rfcs]' "path = $work/source" 'refuse options = compress' \
+    '[plain]' "path = $work/source" '[empty]' "path = $work/empty" >rsyncd.conf
 rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
 pid[rsyncd]=$!
 says rsyncd.log listening
-# Apple's rsync lacks two options, and speaks an older protocol.
-mkdir apple
-cat >apple/rsync <<END
+
+# These imitate the two rsyncs of macOS. APPLE_RSYNCS may name directories with the real ones.
+mkdir openrsync 2.6.9
+cat >openrsync/rsync <<END
+#!/bin/bash
+case \$* in
+*--no-inc-recursive* | *--info=*) echo 'rsync: unrecognized option' >&2; exit 1 ;;
+*:8874/*) echo 'rsync(1): warning: connect refused: 127.0.0.1, 127.0.0.1' >&2; exit 1 ;;
+*--no-motd*) hidden='/^@ERROR/d' ;;
+esac
+set -o pipefail
+$(command -v rsync) --protocol=29 "\$@" 2>&1 | sed -e '/^.[.]f/d; s/^.>f/\/<f/' -e "\$hidden" || exit 1
+END
+cat >2.6.9/rsync <<END
 #!/bin/sh
-case \$* in *--no-inc-recursive* | *--info=*) echo 'rsync: unrecognized option' >&2; exit 1 ;; esac
+case \$* in *--no-inc-recursive* | *--info=* | *--contimeout*) echo 'rsync: unknown option' >&2; exit 1 ;; esac
 exec $(command -v rsync) --protocol=29 "\$@"
 END
-chmod +x apple/rsync
-PATH=$work/apple:$PATH check rsync://127.0.0.1:8873/rfcs mac
+chmod +x ./*/rsync
+# shellcheck disable=SC2086 # a list
+for apple in "$work/openrsync" "$work/2.6.9" ${APPLE_RSYNCS-}; do
+    PATH=$apple:$PATH check rsync://127.0.0.1:8873/plain mac
+    while read -r status source words; do
+        PATH=$apple:$PATH expect "$status" failed update --from "rsync://127.0.0.1:$source" --share mac </dev/null
+        has failed.err "$words"
+    done <<'END'
+6 8873/empty it has no files like
+1 8873/other Unknown module
+1 8874/rfcs if a firewall
+END
+    rm -r mac
+done
 check rsync://127.0.0.1:8873/rfcs 'b: odd name'

@@ -7,7 +7,9 @@
 /* For --write-out. The lines before it are those of --dump-header and --show-error. */
 #define REPLY_END "\n=%{http_code} %{http_connect}\n"
 
-#define HINT_OTHER_SOURCE "p2pdi update --from DIRECTORY, rsync://HOST/MODULE or https://HOST"
+#define HINT_SERVER "p2pdi get all --rs HOST, for a registration server"
+#define HINT_OTHER_SOURCE                                                                          \
+    "p2pdi update --from DIRECTORY, rsync://HOST/MODULE or https://HOST; " HINT_SERVER
 #define HINT_LATER "the same command later: it goes on where this one has stopped"
 #define HINT_BROWSER "a browser, to see whether a proxy or this network wants you to log in first"
 #define HINT_OFFLINE "the same command later, if there is no network yet; "

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 /* Its exit statuses. */
-#define RSYNC_USAGE 1
+#define RSYNC_USAGE 1 /* openrsync has it for most failures */
 #define RSYNC_SOCKET 10
 #define RSYNC_PARTIAL 23
 #define RSYNC_VANISHED 24 /* a file was deleted at the source meanwhile */
@@ -25,18 +25,29 @@
 #define GREETING_MS 15000     /* a firewall may accept the connection, and then say nothing */
 #define NAMES_FILE ".include" /* in "incoming": what rsync shall bring */
 #define DIGIT "[0-9]"
+#define HINT_FIREWALL(proxy)                                                                       \
+    HINT_OFFLINE "if a firewall closes rsync's port (873): " proxy "--from " UPDATE_EDITOR_SITE
 #define SKIPS "skipping non-regular file \""
 
 enum pass { PASS_LIST, PASS_ALL, PASS_DOUBTED };
 
+/*
+ * Each lacks options of the one before. macOS has the last two. openrsync names only the files that it
+ * brings, and holds these lines back. So a dry run first shows that the source answers, and what it has.
+ */
+enum dialect { DIALECT_3, DIALECT_OPENRSYNC, DIALECT_2_6_9 };
+
 struct rsync {
     struct update *update;
-    bool only_ipv4, no_compression, no_count; /* an earlier run has failed without that */
-    char *compared[COMPARED_MAX];             /* --compare-dest=... */
+    enum dialect dialect;
+    bool has_names;                 /* the dry run is done */
+    bool only_ipv4, no_compression; /* an earlier run has failed without that */
+    char *compared[COMPARED_MAX];   /* --compare-dest=... */
     size_t compared_count;
     bool has_skipped_list;
 
     /* Of one run. */
+    bool is_dry, shows_motd;
     size_t done, total;  /* files */
     char complaint[200]; /* its first line that is no progress */
 };
@@ -68,15 +79,31 @@ static void on_file(struct rsync *r, struct slice name, bool is_skipped)
     struct update *u = r->update;
     struct item *item = find_item(u, name);
     if (item != NULL) {
-        item->is_offered = true;
-        item->is_skipped |= is_skipped;
+        item->is_offered |= !r->is_dry;
+        /* The source may have a companion twice. */
+        item->is_skipped = is_skipped || (item->is_skipped && !item_is_text(item));
     } else if (take_prefix(&name, SLICE(SUMS_FILE))) {
         r->has_skipped_list |= is_skipped;
     }
-    u->cfg->progress(u->cfg->arg, ++r->done, r->total);
+    if (!r->is_dry)
+        u->cfg->progress(u->cfg->arg, ++r->done, r->total);
 }
 
-/* It says "9825 files to consider", then "/>f+++++++++ rfc1.txt" for a file that it brings. */
+static bool is_complaint(const struct rsync *r, struct slice line)
+{
+    if (slice_starts_with(line, SLICE("@ERROR")))
+        return true;
+    if (r->complaint[0] != '\0' || memchr(line.p, ':', line.n) == NULL)
+        return false;
+    return !r->shows_motd || memmem(line.p, line.n, "rsync: ", 7) != NULL ||
+           slice_starts_with(line, SLICE("rsync(")) ||
+           slice_starts_with(line, SLICE("rsync error"));
+}
+
+/*
+ * It says "9825 files to consider", then "/>f+++++++++ rfc1.txt" for a file that it brings. openrsync
+ * has "<" there.
+ */
 static void on_line(void *arg, struct slice line)
 {
     struct rsync *r = arg;
@@ -85,14 +112,14 @@ static void on_line(void *arg, struct slice line)
     uint32_t count = 0;
     if (line.n > 2 && line.p[0] == '/') {
         if (line.p[2] == 'f' && rest.p != NULL)
-            on_file(r, slice_trim(rest), line.p[1] != '>');
-    } else if (text_parse_u32(first, UINT32_MAX, &count)) {
+            on_file(r, slice_trim(rest), r->is_dry || strchr("<>", line.p[1]) == NULL);
+    } else if (!r->shows_motd && text_parse_u32(first, UINT32_MAX, &count)) {
         r->total = count > 0 ? count - 1 : 0; /* without the directory */
     } else if (take_prefix(&line, SLICE(SKIPS))) {
         struct item *item = find_item(r->update, slice_split(line, '"', &rest));
         if (item != NULL && item_is_text(item))
             item_refuse(r->update, item, "it is a link, or no regular file", HINT_COPY_AGAIN);
-    } else if (r->complaint[0] == '\0' && memchr(line.p, ':', line.n) != NULL) {
+    } else if (is_complaint(r, line)) {
         (void)text_clean(r->complaint, sizeof r->complaint, line);
     }
 }
@@ -160,11 +187,22 @@ static enum di_err write_names(const struct update *u, enum pass pass)
 
 /* ---- running it ------------------------------------------------------------------------------ */
 
+/* Does openrsync say that it cannot find the host, or connect to it? */
+static bool is_unreached(const struct rsync *r)
+{
+    return strstr(r->complaint, ": connect") != NULL ||
+           strstr(r->complaint, "cannot connect") != NULL ||
+           strstr(r->complaint, "not resolve") != NULL;
+}
+
 static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
 {
     const struct update *u = r->update;
     const bool has_fallback = u->cfg->from == NULL;
-    struct tool t = {.on_line = on_line, .arg = r, .patience_ms = has_fallback ? GREETING_MS : 0};
+    const bool is_daemon = strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0;
+    struct tool t = {.on_line = on_line, .arg = r};
+    if (!r->has_names && (has_fallback || (is_daemon && r->dialect == DIALECT_2_6_9)))
+        t.patience_ms = has_fallback ? GREETING_MS : 120000; /* 2.6.9 would wait for ever */
     char source[PATH_MAX], names[sizeof u->incoming + 32];
     (void)snprintf(source, sizeof source, "%s%s", u->from,
                    u->from[strlen(u->from) - 1] == '/' ? "" : "/");
@@ -172,15 +210,21 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     /* clang-format off */
     const char *argv[24 + COMPARED_MAX] = {
         "rsync", "--recursive", "--times", "--omit-dir-times",
-        "--chmod=ugo=rwX", "--no-motd", "--timeout=120", "--max-size=256m", "-ii",
+        "--chmod=ugo=rwX", "--timeout=120", "--max-size=256m", "-ii",
         "--out-format=/%i %n", names, "--exclude=*"};
     /* clang-format on */
     size_t n = 0;
     while (argv[n] != NULL)
         n++;
-    if (strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0)
+    r->is_dry = pass == PASS_ALL && r->dialect != DIALECT_3 && !r->has_names;
+    r->shows_motd = is_daemon && r->dialect == DIALECT_OPENRSYNC; /* or it hides "@ERROR", too */
+    if (r->is_dry)
+        argv[n++] = "--dry-run";
+    if (!r->shows_motd)
+        argv[n++] = "--no-motd";
+    if (is_daemon && r->dialect != DIALECT_2_6_9)
         argv[n++] = has_fallback ? "--contimeout=4" : "--contimeout=10";
-    if (!r->no_count) { /* Apple's rsync lacks these two */
+    if (r->dialect == DIALECT_3) {
         argv[n++] = "--no-inc-recursive";
         argv[n++] = "--info=flist2";
     }
@@ -188,7 +232,7 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
         argv[n++] = "--ipv4";
     if (!r->no_compression)
         argv[n++] = "--compress";
-    for (size_t i = 0; pass == PASS_ALL && i < r->compared_count; i++)
+    for (size_t i = 0; pass == PASS_ALL && !r->is_dry && i < r->compared_count; i++)
         argv[n++] = r->compared[i];
     argv[n++] = "--";
     argv[n++] = source;
@@ -201,7 +245,7 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     while (tool_read(u, &t, 1))
         continue;
     tool_stop(&t);
-    *status = t.status;
+    *status = t.status == RSYNC_USAGE && is_unreached(r) ? RSYNC_SOCKET : t.status;
     return update_is_cancelled(u) ? DI_CANCELLED : DI_OK;
 }
 
@@ -214,8 +258,9 @@ static enum di_err explain(const struct rsync *r, int status)
     if (status == RSYNC_PARTIAL && r->total + r->done > 0)
         hint = HINT_UNREAD;
     if (r->done == 0 && (status == RSYNC_NO_ANSWER || status == RSYNC_SOCKET))
-        hint = HINT_OFFLINE "if a firewall closes rsync's port (873): RSYNC_PROXY=HOST:PORT before "
-                            "it, or --from " UPDATE_EDITOR_SITE;
+        hint = r->dialect == DIALECT_OPENRSYNC
+                   ? HINT_FIREWALL("")
+                   : HINT_FIREWALL("RSYNC_PROXY=HOST:PORT before it, or ");
     /* The server's refusals all have one exit status. */
     if (strstr(why, "@ERROR: max connections") != NULL)
         hint = HINT_LATER;
@@ -229,15 +274,21 @@ static enum di_err run(struct rsync *r, enum pass pass)
     int status = -1;
     enum di_err err = write_names(r->update, pass);
     while (err == DI_OK && (err = run_once(r, pass, &status)) == DI_OK) {
-        if (status == 0 || status == RSYNC_VANISHED)
+        const bool is_done = status == 0 || status == RSYNC_VANISHED;
+        if (is_done && !r->is_dry)
             return DI_OK;
+        if (r->is_dry && (is_done || status == RSYNC_PARTIAL))
+            r->has_names = true;
         /* After a timeout rsync tries no further address, and some networks swallow IPv6. */
-        if (status == RSYNC_NO_ANSWER && !r->only_ipv4)
+        else if (status == RSYNC_NO_ANSWER && !r->only_ipv4)
             r->only_ipv4 = true;
         else if (strstr(r->complaint, "--compress") != NULL && !r->no_compression)
             r->no_compression = true;
-        else if (status == RSYNC_USAGE && !r->no_count)
-            r->no_count = true;
+        else if (status == RSYNC_USAGE && r->dialect == DIALECT_3)
+            r->dialect = DIALECT_OPENRSYNC;
+        else if (status == RSYNC_USAGE && r->dialect == DIALECT_OPENRSYNC &&
+                 strstr(r->complaint, " option") != NULL)
+            r->dialect = DIALECT_2_6_9;
         else
             return explain(r, status);
     }
@@ -261,6 +312,8 @@ static enum di_err fetch(struct rsync *r)
         ((err = run(r, PASS_LIST)) != DI_OK || (err = goal_take_list(u)) != DI_OK))
         return err;
     err = run(r, PASS_ALL);
+    for (size_t i = 0; err == DI_OK && i < u->count; i++)
+        u->items[i].is_offered |= u->items[i].is_skipped;
     if (err == DI_OK && r->has_skipped_list) /* two lists can have the same size and date */
         err = run(r, PASS_LIST);
     if (err == DI_OK || r->done > 0) {

@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#define SERVER_PORT ":65423"  /* of a registration server */
 #define SOURCE_LINK ".source" /* in "incoming": where rsync has its files from */
 
 static bool begins_with(const char *text, const char *start)
@@ -182,6 +183,8 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
         err = fill(&u);
         clear_incoming(&u, false);
     }
+    if (err != DI_OK && result->offered == 0 && strstr(u.from, SERVER_PORT) != NULL)
+        (void)snprintf(result->hint, sizeof result->hint, HINT_SERVER);
     items_free(&u);
     sums_unref(u.list);
     if (u.source_fd >= 0)
