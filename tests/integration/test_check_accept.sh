@@ -28,6 +28,15 @@ done
 expect 4 nothing check src --baseline src/baseline --share empty --classic
 expect 4 nothing check src --format baseline --share empty --classic
 
+# Blanks do no harm. Entries that match nothing are counted, but only those of the named paths.
+{ echo && sed 's/ / \t/g; s/.*/ & \n /' base.log && printf '%s obsolete 10 00000000\n' src/gone src/gone src2/a; } >loose
+expect 0 unused check src ./src/marked --baseline loose "${own[@]}"
+has unused.err 'accepted: 10, findings: 0' '2 entries of the baseline match nothing'
+expect 0 unused check . --exclude '*.log,*.err,home' --baseline loose "${own[@]}"
+has unused.err '3 entries'
+expect 0 unused check src/a --baseline loose "${own[@]}"
+has_not unused.err 'of the baseline'
+
 # It survives moved and edited lines, line ends of Windows, and another successor. Of like citations the new one is named.
 sed -i -e '1i above' -e 's/^first/    first/' -e 's/^second/2nd/' src/a
 sed -i 's/$/\r/' src/baseline
@@ -48,16 +57,19 @@ expect 2 form check src --format xml "${own[@]}"
 
 # Standard output has one document, also with --json, without findings, and if something was not checked.
 expect 4 sarif check ./src --format sarif --json "${own[@]}"
+expect 4 unread check src lost --format sarif "${own[@]}"
+has unread.log '"executionSuccessful":false'
 expect 0 clean check src/marked --format sarif "${own[@]}"
 python3 - <<'END'
 import json
 run, clean = (json.load(open(name))["runs"][0] for name in ("sarif.log", "clean.log"))
 assert clean["results"] == [] and clean["invocations"][0]["executionSuccessful"]
-assert not run["invocations"][0]["executionSuccessful"]
+assert run["invocations"][0]["executionSuccessful"] and "unknown" in {r["ruleId"] for r in run["results"]}
 assert {r["ruleId"] for r in run["results"]} < {r["id"] for r in run["tool"]["driver"]["rules"]}
 places = [r["locations"][0]["physicalLocation"] for r in run["results"]]
 found = [(p["artifactLocation"]["uri"], p["region"]["startLine"]) for p in places]
-assert len(found) == 7 and ("src/RFC%2010%20%25%23%22%1B%FF%0A%3A.c", 1) in found and ("src/a", 5) in found, found
+assert len(found) == 8 and ("src/a", 6) in found
+assert ("src/RFC%2010%20%25%23%22%1B%FF%0A%3A.c", 1) in found and ("src/a", 5) in found, found
 assert any("section 9 does not exist" in r["message"]["text"] for r in run["results"])
 END
 expect 7 events check src/copy --format json "${own[@]}"

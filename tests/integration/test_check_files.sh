@@ -30,6 +30,7 @@ kept='p/.ci/job p/forced.gen p/new/a p/src/a p/src/data/a p/sub/a.gen'
 reads "$kept" p -v
 has found.err 'skipped p/modules: git ignores it' 'skipped p/.venv: it is hidden' 'skipped: 7,'
 GIT_DIR=$work/p/.git GIT_INDEX_FILE=.git/index reads "$kept" p # as in a hook
+GIT_LITERAL_PATHSPECS=1 reads "$kept" p
 reads p/new/a p/new/
 reads 'p/a.gen p/modules/left/deep/a p/modules/left/deep/a p/.venv/a' p/a.gen p/modules p/modules/left/deep p/.venv
 has_not found.err fails
@@ -37,8 +38,13 @@ reads "$all" p --no-ignore
 mkdir bin
 ln -s "$(command -v env)" bin
 PATH=$work/bin "$P2PDI" check p "${own[@]}" >found.log 2>found.err || (($? == 7))
-[[ $(cut -d: -f1 found.log | xargs) == "$all" ]] || fail 'without git not everything is read'
-has_not found.err fails
+[[ $(cut -d: -f1 found.log | xargs) == "p/.ci/job p/.venv/a $all" ]] || fail 'without git not everything is read'
+has found.err 'git is not installed'
+
+stale super/{.tool,.tools}/a
+git init -q super
+git -C super update-index --add --cacheinfo "160000,$(git -C super hash-object .tools/a),.tools" # a submodule
+reads super/.tools/a super
 
 reads 'p/new/a p/src/a' p --exclude '*.gen,.ci' --exclude src/data/
 reads 'p/src/data/a p/src/a' p/src --exclude ./a p/src/a
@@ -68,7 +74,8 @@ END
 reads foreign/a foreign
 [[ ! -e started ]] || fail "the configuration has started a program"
 echo broken >foreign/.git/index
-reads foreign/a foreign -q
+stale foreign/{.github,.git}/a
+reads 'foreign/.github/a foreign/a' foreign -q
 has found.err 'fails in foreign'
 
 # What is named is read.

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/sha256.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,9 +17,25 @@ struct baseline_use {
 
 bool baseline_is(const char *text)
 {
-    const size_t n = sizeof(BASELINE_HEAD) - 2;
+    text += strspn(text, " \t\r\n");
+    for (const char *head = BASELINE_HEAD; *head != '\n'; head++, text += strspn(text, " \t"))
+        if (*head != ' ' && *text++ != *head)
+            return false;
+    return strchr("\r\n", *text) != NULL;
+}
 
-    return strncmp(text, BASELINE_HEAD, n) == 0 && strchr("\r\n", text[n]) != NULL;
+/* Leaves one space between the words of a line, and none around them. */
+static void squeeze_blanks(char *text)
+{
+    char *to = text;
+
+    for (const char *s = text; *s != '\0'; s++) {
+        if (*s != ' ' && *s != '\t')
+            *to++ = *s;
+        else if (to > text && to[-1] != '\n' && strchr(" \t\n", s[1]) == NULL)
+            *to++ = ' ';
+    }
+    *to = '\0';
 }
 
 static bool is_good(struct slice line)
@@ -35,6 +52,8 @@ static bool is_good(struct slice line)
 
 enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
 {
+    squeeze_blanks(text);
+
     struct slice rest = slice_of(text);
     bool is_baseline = baseline_is(text);
 
@@ -95,4 +114,32 @@ bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
         }
     }
     return false;
+}
+
+static bool is_below(const char *line, struct slice uri)
+{
+    if (uri.n > 0)
+        return strchr("/ ", line[uri.n]) != NULL || uri.p[uri.n - 1] == '/';
+    return strchr("#", line[0]) == NULL && strncmp(line, "../", 3) != 0 &&
+           strncmp(line, "file:", 5) != 0;
+}
+
+size_t baseline_count_unused(struct baseline *b, const char *name)
+{
+    struct buf text;
+    size_t count = 0;
+
+    buf_init(&text, (size_t)4 * PATH_MAX);
+    finding_append_uri(&text, name);
+
+    const struct slice uri = {buf_bytes(&text), text.len};
+
+    for (size_t i = sorted_lines_find(&b->lines, uri); sorted_lines_begin(&b->lines, i, uri); i++) {
+        if (!b->uses[i].is_used && is_below(b->lines.at[i], uri)) {
+            b->uses[i].is_used = true;
+            count++;
+        }
+    }
+    buf_fini(&text);
+    return count;
 }

@@ -36,5 +36,10 @@ void baseline_append(struct buf *out, const struct finding *f);
  * citations of the same section the new one is reported.
  */
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
+/*
+ * Counts the unused lines of the file or folder with that name, and uses them. "" stands for the
+ * working directory.
+ */
+size_t baseline_count_unused(struct baseline *b, const char *name);
 
 #endif

@@ -41,6 +41,7 @@ struct check {
     struct buf findings;
     struct source_counts files;
     size_t rfcs, marked, accepted;
+    bool has_only_unknown; /* code stands for nothing but numbers that the index lacks */
     bool has_index, lacks_memory, lacks_index, lacks_errata, is_unchecked;
     struct consult_gaps why_unknown; /* of the last RFC that nobody knew */
     enum cli_exit code;              /* why something was not checked */
@@ -56,17 +57,17 @@ struct known {
 /* ---- collecting ------------------------------------------------------------------------------ */
 
 /* A file has the same name in a baseline and in SARIF, however the user has written its path. */
-static void append_name(struct buf *out, const char *path)
+static const char *name_of(const char *path, char whole[PATH_MAX])
 {
-    char here[PATH_MAX], whole[PATH_MAX];
+    char here[PATH_MAX];
 
     if (strcmp(path, "-") != 0 && realpath(".", here) != NULL && realpath(path, whole) != NULL) {
         const size_t n = strlen(here);
 
-        if (strncmp(whole, here, n) == 0 && whole[n] == '/')
-            path = whole + n + 1;
+        if (strncmp(whole, here, n) == 0 && strchr("/", whole[n]) != NULL)
+            return whole + n + strspn(whole + n, "/");
     }
-    buf_append(out, path, strlen(path) + 1);
+    return path;
 }
 
 static void add_citation(void *arg, const struct rfc_citation *at)
@@ -78,9 +79,12 @@ static void add_citation(void *arg, const struct rfc_citation *at)
         return;
     }
     if (c->path != NULL) {
+        char whole[PATH_MAX];
+        const char *name = name_of(c->path, whole);
+
         c->path_at = c->paths.len;
         buf_append(&c->paths, c->path, strlen(c->path) + 1);
-        append_name(&c->paths, c->path);
+        buf_append(&c->paths, name, strlen(name) + 1);
         c->path = NULL;
     }
     c->lacks_memory |= buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->cited, c->count, c->cap);
@@ -266,18 +270,22 @@ static void accept_by_baseline(struct check *c, bool needs_hash)
 
 /*
  * Reports each RFC that nobody knows, at its first citation. A new baseline lists it instead, but not
- * without an index: then any RFC may be unknown, and that baseline would check nothing.
+ * without an index: then any RFC may be unknown, and that baseline would check nothing. SARIF has
+ * each citation as a result, since GitHub takes none from a run that has failed.
  */
 static void report_unknown(struct inquiry *in, struct check *c)
 {
+    const bool has_index = c->has_index || cards_have_index(in->where->library);
     uint32_t reported = 0;
 
+    c->has_only_unknown = has_index && c->code == CLI_EXIT_OK;
     for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
         char what[256];
 
         if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_index))
             continue;
-        x->kind = FINDING_NONE;
+        if (c->format != FORMAT_SARIF || !has_index)
+            x->kind = FINDING_NONE;
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + x->path, x->at.line, x->at.rfc);
         if (x->at.rfc != reported && c->code != CLI_EXIT_RS)
@@ -341,12 +349,26 @@ static enum cli_exit print_findings(const struct check *c, bool is_whole, size_t
     return code;
 }
 
-static enum cli_exit print(const struct check *c)
+static void tell_unused(struct check *c, const struct options *o)
+{
+    char whole[PATH_MAX];
+    size_t count = 0;
+
+    for (int i = 0; i < o->arg_count && c->baseline.lines.count > 0; i++)
+        count += baseline_count_unused(&c->baseline, name_of(o->args[i], whole));
+    if (count > 0)
+        events_say(c->events, "%zu %s nothing; --format baseline makes a new one", count,
+                   count == 1 ? "entry of the baseline matches" : "entries of the baseline match");
+}
+
+static enum cli_exit print(struct check *c, const struct options *o)
 {
     struct events *e = c->events;
     const bool has_gaps = c->lacks_index || c->lacks_errata || c->is_unchecked;
+    const bool is_whole = !has_gaps && (c->code == CLI_EXIT_OK ||
+                                        (c->code == CLI_EXIT_NOBODY && c->has_only_unknown));
     size_t found = 0;
-    const enum cli_exit code = print_findings(c, !has_gaps && c->code == CLI_EXIT_OK, &found);
+    const enum cli_exit code = print_findings(c, is_whole, &found);
     const bool fails = found > 0 && c->format != FORMAT_BASELINE;
 
     if (c->lacks_index)
@@ -359,8 +381,9 @@ static enum cli_exit print(const struct check *c)
     if (code != CLI_EXIT_OK || c->code == CLI_EXIT_RS)
         return code != CLI_EXIT_OK ? code : c->code;
     if (fails)
-        events_say(e, "To accept a citation, write \"" RFC_CITATION_MARK
-                      "\" in or above its line, or use --baseline.");
+        events_say(e, FINDING_HELP);
+    if (is_whole)
+        tell_unused(c, o);
     events_say(e,
                "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
                c->files.read, c->files.skipped, c->count + c->marked, c->rfcs,
@@ -408,7 +431,7 @@ enum cli_exit cmd_check(struct where *w, struct events *e)
     if (c.count > 0)
         code = inquiry_run(w, e, check_all, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
-        code = print(&c);
+        code = print(&c, o);
     free(c.cited);
     baseline_fini(&c.baseline);
     buf_fini(&c.findings);

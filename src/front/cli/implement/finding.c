@@ -15,7 +15,7 @@ static const struct {
 #define X(KIND, name, level, meaning) {name, level, meaning},
     FINDING_MAP(X)
 #undef X
-        {"unknown", "", ""}};
+};
 
 const char *finding_kind_name(enum finding_kind kind)
 {
@@ -40,6 +40,7 @@ static void append_sentence(struct buf *out, const struct finding *f)
         buf_printf(out, " %s %s", text_is_digit(f->section[0]) ? "section" : "appendix",
                    f->section);
     buf_append_str(out, f->kind == FINDING_NOT_ISSUED ? " was never issued" : "");
+    buf_append_str(out, f->kind == FINDING_UNKNOWN ? " is not in the index" : "");
     if (f->kind == FINDING_NO_SECTION)
         buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
     if (is_obsolete) {
@@ -103,10 +104,12 @@ void finding_begin_sarif(struct buf *out)
     json_text(out, "name", "p2pdi");
     json_text(out, "version", p2pdi_version());
     json_array_begin(out, "rules");
-    for (enum finding_kind k = 0; k < FINDING_UNKNOWN; k++) {
+    for (enum finding_kind k = 0; k < FINDING_NONE; k++) {
         json_object_begin(out, NULL);
         json_text(out, "id", kinds[k].name);
         write_message(out, "shortDescription", slice_of(kinds[k].meaning));
+        write_message(out, "fullDescription", slice_of(kinds[k].meaning));
+        write_message(out, "help", SLICE(FINDING_HELP));
         json_object_end(out);
     }
     buf_append_str(out, "]}},\"results\":[\n");
@@ -124,7 +127,7 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
     write_message(out, "message", (struct slice){buf_bytes(&sentence), sentence.len});
     buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
     finding_append_uri(out, f->name);
-    buf_printf(out, "\"},\"region\":{\"startLine\":%zu}}}]}\n", f->line);
+    buf_printf(out, "\"},\"region\":{\"startLine\":%zu,\"endLine\":%zu}}}]}\n", f->line, f->line);
     buf_fini(&sentence);
 }
 

@@ -4,21 +4,26 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/number_set.h"
+#include "p2pdi/rfc/cite/citations.h"
 #include "p2pdi/rfc/compare/findings.h"
+
+#define FINDING_HELP                                                                               \
+    "To accept a citation, write \"" RFC_CITATION_MARK "\" in or above its line, or use "          \
+                                                       "--baseline."
 
 /* X(KIND, name, level in SARIF, meaning) */
 #define FINDING_MAP(X)                                                                             \
     X(OBSOLETE, "obsolete", "warning", "The cited RFC is obsolete.")                               \
     X(NO_SECTION, "no_section", "error", "The cited section does not exist.")                      \
     X(ERRATUM, "erratum", "warning", "The cited section has a verified technical erratum.")        \
-    X(NOT_ISSUED, "not_issued", "error", "The cited RFC was never issued.")
+    X(NOT_ISSUED, "not_issued", "error", "The cited RFC was never issued.")                        \
+    X(UNKNOWN, "unknown", "error", "The index does not list the cited RFC.")
 
 enum finding_kind {
 #define X(KIND, ...) FINDING_##KIND,
     FINDING_MAP(X)
 #undef X
-        FINDING_UNKNOWN, /* the index does not list the RFC: an error, unless a baseline accepts it */
-    FINDING_NONE
+        FINDING_NONE
 };
 
 struct finding {

@@ -28,6 +28,8 @@
 
 /* A hook inherits these, and they are about its own checkout, seen from its own folder. */
 #define WITHOUT_HOOK "-uGIT_DIR", "-uGIT_WORK_TREE", "-uGIT_INDEX_FILE", "-uGIT_COMMON_DIR"
+/* These change what a pattern matches. */
+#define PLAIN_PATTERNS "-uGIT_LITERAL_PATHSPECS", "-uGIT_GLOB_PATHSPECS", "-uGIT_NOGLOB_PATHSPECS"
 /*
  * A checkout's configuration can make ls-files start a program in two ways: as the monitor of the
  * file system, and as the transport by which a partial clone fetches a missing .gitignore.
@@ -70,8 +72,9 @@ static bool read_all(int fd, struct buf *out)
 
 static enum di_err list(const char *folder, const char *const what[3], struct sorted_lines *out)
 {
-    const char *const argv[] = {"env", WITHOUT_HOOK, HARMLESS_GIT, "-C",    folder, "ls-files",
-                                "-z",  what[0],      what[1],      what[2], NULL};
+    const char *const argv[] = {"env",   WITHOUT_HOOK, PLAIN_PATTERNS, HARMLESS_GIT,
+                                "-C",    folder,       "ls-files",     "-z",
+                                what[0], what[1],      what[2],        NULL};
     struct buf names;
     char *text = NULL;
     size_t len = 0;
@@ -107,7 +110,7 @@ static enum di_err list(const char *folder, const char *const what[3], struct so
 
 enum di_err git_files_ask(const char *folder, struct git_files *out)
 {
-    static const char *const hidden[] = {"--", ".*/*", "*/.*/*"};
+    static const char *const hidden[] = {"--", ".*", "*/.*"};
     static const char *const ignored[] = {"-oi", "--exclude-standard", "--directory"};
     enum di_err err = list(folder, hidden, &out->hidden);
 
@@ -135,5 +138,9 @@ bool git_ignores(const struct git_files *g, const char *path)
 
 bool git_tracks_below(const struct git_files *g, const char *path)
 {
-    return has(&g->hidden, slice_of(path));
+    const struct slice submodule = {path, strlen(path) - 1}; /* git lists it without the slash */
+    const size_t at = sorted_lines_find(&g->hidden, submodule);
+
+    return has(&g->hidden, slice_of(path)) ||
+           (at < g->hidden.count && slice_equal(slice_of(g->hidden.at[at]), submodule));
 }

@@ -7,7 +7,7 @@
 /* The paths begin below the folder. Zeroed, git says nothing. */
 struct git_files {
     struct sorted_lines ignored; /* never a tracked file */
-    struct sorted_lines hidden;  /* the tracked files in hidden folders */
+    struct sorted_lines hidden;  /* what is tracked, and is hidden or in a hidden folder */
 };
 
 /* Has the folder an entry .git? looks_above: or has one of the folders above it? */
@@ -20,7 +20,7 @@ enum di_err git_files_ask(const char *folder, struct git_files *out) DI_MUST_CHE
 void git_files_fini(struct git_files *g);
 /* Does the list have this file, or this folder as a whole? The path of a folder ends with "/". */
 bool git_ignores(const struct git_files *g, const char *path);
-/* Does git track a file below this hidden folder? */
+/* Does git track a file below this hidden folder, or the folder as a submodule? */
 bool git_tracks_below(const struct git_files *g, const char *path);
 
 #endif

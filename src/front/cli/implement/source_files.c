@@ -36,7 +36,8 @@ struct walk {
 /* What git has said about a folder. */
 struct checkout {
     struct git_files files;
-    size_t top; /* where a path begins below that folder */
+    bool is_unanswered; /* so any hidden folder may have tracked files */
+    size_t top;         /* where a path begins below that folder */
 };
 
 static void fail(struct walk *w, const char *path, const char *why)
@@ -169,6 +170,7 @@ static bool matches(const struct walk *w, struct slice given, const char *path)
 static const char *why_skipped(const struct walk *w, const struct checkout *git, const char *path,
                                const struct stat *st)
 {
+    const char *name = strrchr(path, '/') + 1;
     char below[PATH_MAX + 1];
 
     snprintf(below, sizeof(below), "%s%s", path + git->top, S_ISDIR(st->st_mode) ? "/" : "");
@@ -181,7 +183,8 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
         return NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a link" : "it is no regular file";
-    if (strrchr(path, '/')[1] == '.' && !git_tracks_below(&git->files, below))
+    if (git->is_unanswered ? strcmp(name, ".git") == 0
+                           : name[0] == '.' && !git_tracks_below(&git->files, below))
         return "it is hidden";
     for (size_t i = 0; i < 2; i++)
         if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)
@@ -189,16 +192,18 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
     return NULL;
 }
 
-static void ask_git(struct walk *w, const char *folder, struct git_files *out)
+static void ask_git(struct walk *w, const char *folder, struct checkout *out)
 {
-    const enum di_err err = git_files_ask(folder, out);
-    char clean[200], sentence[300];
+    const enum di_err err = git_files_ask(folder, &out->files);
+    char clean[200], sentence[340];
 
-    if (err == DI_OK || err == DI_NOT_FOUND || signals_exit_code() != 0)
+    out->is_unanswered = err != DI_OK;
+    if (err == DI_OK || signals_exit_code() != 0)
         return;
     (void)text_clean(clean, sizeof(clean), slice_of(folder));
     snprintf(sentence, sizeof(sentence),
-             "`git ls-files` fails in %s, so what git ignores there is read, too", clean);
+             "`git ls-files` fails in %s%s, so hidden folders and what git ignores are read, too",
+             clean, err == DI_NOT_FOUND ? " (git is not installed)" : "");
     events_gap(w->events, sentence);
 }
 
@@ -218,7 +223,7 @@ static void read_folder(struct walk *w, const char *folder, const struct checkou
     if (count < 0)
         fail(w, folder, strerror(errno));
     else if (is_checkout)
-        ask_git(w, folder, &own.files);
+        ask_git(w, folder, &own);
     for (int i = 0; i < count; free(names[i++])) {
         const char *name = names[i]->d_name, *why;
         char *path = NULL;
