@@ -109,7 +109,18 @@ ifneq ($(shell contrib/deps --check build || echo missing),)
 $(error to install what is missing, type: make deps)
 endif
 endif
+# Before 4.2, make complains of a missing file that it is about to make.
+ifneq ($(filter 3.% 4.0 4.1,$(MAKE_VERSION)),)
+-include $(CONFIG)
+else
 include $(CONFIG)
+endif
+endif
+
+# Two makes must not write the same files. So the goals of `make -j all check` take turns, and each has all jobs.
+IN_TURN := $(and $(word 2,$(MAKECMDGOALS)),$(filter $(NO_CONFIG),$(MAKECMDGOALS)))
+ifneq ($(IN_TURN),)
+.NOTPARALLEL:
 endif
 
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wstrict-prototypes \
@@ -151,7 +162,10 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 .PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
         distclean deps help screenshot smoke macos
 
-all: program ## build ./p2pdi (the default)
+all: $(if $(IN_TURN),,program) ## build ./p2pdi (the default)
+ifneq ($(IN_TURN),)
+	$(Q)$(MAKE) $(AGAIN) program
+endif
 
 run: all ## a peer with its dashboard: ./p2pdi peer
 	$(Q)./p2pdi peer
@@ -249,8 +263,8 @@ screenshot: ## docs/screenshot.svg, taken from the real program; LIBRARY names r
 	$(Q)$(MAKE) $(AGAIN) all $(BUILD)/tests/tui/screenshot
 	$(Q)P2PDI='$(CURDIR)/p2pdi' SCREENSHOT='$(BUILD)/tests/tui/screenshot' tests/tui/screenshot.sh
 
-deps: ## install compiler, libraries and tools that are missing
-	$(Q)contrib/deps build test
+deps: ## install the compiler and libraries that a build lacks
+	$(Q)contrib/deps build
 
 # Runs a command for each systemd unit $u, with the place $to where it is installed.
 each_unit = for u in contrib/systemd/p2pdi-* contrib/systemd/user/*; do \
