@@ -87,11 +87,11 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
     if (code == CLI_EXIT_OK) {
         struct where w = home_choose(needs, o, user_file, &facts, e);
 
-        places_note(); /* before, since a peer may never end; and after, for a new library or key */
+        places_note(o->command); /* before, since a peer may never end */
         code = signals_exit_or(vouched_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        places_note();
+        places_note(o->command); /* and after, for a new library or key */
     }
     net_keys_close();
     return code;

@@ -109,6 +109,7 @@ static void load(struct note *n)
 
 struct protection {
     bool has_key, has_trust;
+    bool is_special;    /* other commands may have another `trust` */
     bool is_unreadable; /* the configuration is, so it may have both */
 };
 
@@ -120,7 +121,8 @@ static struct protection protection_of(const struct options *o)
     return (struct protection){
         .has_key = key != NULL && strcmp(key, OPTION_NO_KEY) != 0 &&
                    (o->set[OPT_KEY].source != SOURCE_DEFAULT || lstat(key, &st) == 0),
-        .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0};
+        .has_trust = trust != NULL && strcmp(trust, SSHSIG_NOBODY) != 0,
+        .is_special = !option_applies(OPT_TRUST, o->command) || o->set[OPT_TRUST].for_command};
 }
 
 /* Reads what the configuration below dir gives that command. p says why it is unreadable. */
@@ -249,7 +251,7 @@ static const char *moved_to(enum place p)
                : "";
 }
 
-void places_note(void)
+void places_note(enum command c)
 {
     char dir[STATE_PATH_SIZE], text[NOTE_SIZE], old[NOTE_SIZE];
     struct note before;
@@ -265,13 +267,14 @@ void places_note(void)
 
     const bool is_read =
         is_given[PLACE_CONFIG] && strcmp(now[PLACE_CONFIG], moved_to(PLACE_CONFIG)) == 0;
-    /* A line for one command, such as `update.trust = none`, must not change the note. */
-    const struct protection peer =
-        read_protection(is_read ? now[PLACE_CONFIG] : "", COMMAND_PEER, &(struct problem){0});
+    const struct protection p =
+        read_protection(is_read ? now[PLACE_CONFIG] : "", c, &(struct problem){0});
+    const bool has_key = p.has_key || (is_read && has_file(now[PLACE_CONFIG], "p2pdi/key"));
+    const bool has_trust =
+        p.has_trust || (p.is_special && strstr(before.lines[PLACE_COUNT], TRUST) != NULL);
 
     snprintf(text, sizeof(text), "%s\n%s\n%s%s%s", now[PLACE_STATE], now[PLACE_CONFIG],
-             is_read ? "" : before.lines[PLACE_COUNT], peer.has_key ? KEY : "",
-             peer.has_trust ? TRUST : "");
+             is_read ? "" : before.lines[PLACE_COUNT], has_key ? KEY : "", has_trust ? TRUST : "");
     if (!find_note_directory(dir) ||
         (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
          !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG])))

@@ -19,6 +19,6 @@ bool places_keep_protection(const struct options *o, struct problem *p);
 /* Returns the variable of a noted configuration that is gone, if o lacks its key or `trust`; or NULL. */
 const char *places_missing(const struct options *o);
 /* Notes where the XDG variables have moved the user's files. A failure is not reported. */
-void places_note(void);
+void places_note(enum command c);
 
 #endif

@@ -275,16 +275,15 @@ static void accept_by_baseline(struct check *c, bool needs_hash)
  */
 static void report_unknown(struct inquiry *in, struct check *c)
 {
-    const bool has_index = c->has_index || cards_have_index(in->where->library);
     uint32_t reported = 0;
 
-    c->has_only_unknown = has_index && c->code == CLI_EXIT_OK;
+    c->has_only_unknown = c->has_index && c->code == CLI_EXIT_OK;
     for (struct cited *x = c->cited; x < c->cited + c->count; x++) {
         char what[256];
 
         if (x->kind != FINDING_UNKNOWN || (c->format == FORMAT_BASELINE && c->has_index))
             continue;
-        if (c->format != FORMAT_SARIF || !has_index)
+        if (c->format != FORMAT_SARIF)
             x->kind = FINDING_NONE;
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + x->path, x->at.line, x->at.rfc);

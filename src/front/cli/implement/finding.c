@@ -109,7 +109,7 @@ void finding_begin_sarif(struct buf *out)
         json_text(out, "id", kinds[k].name);
         write_message(out, "shortDescription", slice_of(kinds[k].meaning));
         write_message(out, "fullDescription", slice_of(kinds[k].meaning));
-        write_message(out, "help", SLICE(FINDING_HELP));
+        write_message(out, "help", slice_of(FINDING_HELP));
         json_object_end(out);
     }
     buf_append_str(out, "]}},\"results\":[\n");

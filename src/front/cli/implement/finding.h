@@ -8,8 +8,8 @@
 #include "p2pdi/rfc/compare/findings.h"
 
 #define FINDING_HELP                                                                               \
-    "To accept a citation, write \"" RFC_CITATION_MARK "\" in or above its line, or use "          \
-                                                       "--baseline."
+    ("To accept a citation, write \"" RFC_CITATION_MARK                                            \
+     "\" in or above its line, or use --baseline.")
 
 /* X(KIND, name, level in SARIF, meaning) */
 #define FINDING_MAP(X)                                                                             \
