@@ -75,6 +75,7 @@ void peer_status(struct peer *p, struct peer_status *out)
     out->scanned = catalog_is_scanned(p->catalog);
     out->only_downloads = p->env.cfg.only_downloads;
     out->syncing = downloads_wants_all(p->downloads);
+    out->load = stats_load(&p->env.stats);
 }
 
 void peer_walk_index(struct peer *p, bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
@@ -213,6 +214,7 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
     bool changed = false;
     struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
                                 .waker = p->env.stop.waker};
+    registrar_forget_versions(p->registrar); /* a list of changes lacks renewed TTLs */
     enum di_err err = neighbours_refresh(p->neighbours, &patience, true, &changed);
     return rs_report(p->rs, "the peer list could not be had", err);
 }

@@ -44,15 +44,10 @@ bool peer_paused(struct peer *p)
 void peer_limit(struct peer *p, bool up, uint64_t rate)
 {
     if (up) {
-        p->up_rate = rate;
+        STATS_SET(&p->env.stats, up_limit_bytes, (int64_t)rate);
         serve_limit(p->serve, rate);
     } else {
-        p->down_rate = rate;
+        STATS_SET(&p->env.stats, down_limit_bytes, (int64_t)rate);
         downloads_limit(p->downloads, rate);
     }
-}
-
-uint64_t peer_rate_limit(struct peer *p, bool up)
-{
-    return up ? p->up_rate : p->down_rate;
 }

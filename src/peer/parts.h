@@ -50,9 +50,8 @@ struct peer {
     struct copies *copies;
 
     struct lock wishes; /* held while a get plans or peer_drop cancels; before all other locks */
-    _Atomic(uint64_t) up_rate, down_rate; /* the present limits */
-    _Atomic(uint64_t) list_serial;        /* of the signed list with which the catalog agrees */
-    _Atomic(unsigned) library_told;       /* see tell_library */
+    _Atomic(uint64_t) list_serial;  /* of the signed list with which the catalog agrees */
+    _Atomic(unsigned) library_told; /* see tell_library */
     size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */
 };
 

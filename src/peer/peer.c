@@ -339,8 +339,6 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
     own->downloads = cfg->downloads != 0 ? cfg->downloads : DOWNLOADS_DEFAULT;
-    p->up_rate = cfg->up_rate;
-    p->down_rate = cfg->down_rate;
 
     if (err == DI_OK)
         err = make_parts(p);

@@ -213,7 +213,8 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     lock_assert_held(&v->lock);
     read_counters(rs, s);
     s->refused = STATS_GET(&rs->stats, connections_refused_total);
-    s->connections = STATS_GET(&rs->stats, connections_open);
+    s->load = stats_load(&rs->stats);
+    s->polls = rs->tracer.polls;
     s->addr = *net_server_addr(rs->service.server);
     net_keys_newest(s->key);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);

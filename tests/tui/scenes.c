@@ -63,6 +63,8 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
         .expires_us = now_us + (7200 - 31 * (int64_t)id) * CLOCK_US_PER_S,
         .down_bps = id == 7 ? 3100000 : 0,
         .sent_bytes = id == 9 ? 4200000 : 0,
+        .up_bps = id == 15 ? 72000 : 0,
+        .rfc = id == 7 ? 8628 : 0,
     };
 }
 
@@ -101,6 +103,7 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
         .have_bytes = size,
         .wire_bytes = size * 10 / 36,
         .start_us = begin + i * 30000,
+        .bps = 20 * size,
     };
     t->end_us = t->start_us + 14000 + 700 * i;
     if (i >= 41 && !all_done) {
@@ -110,6 +113,11 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
                             : SNAP_TRANSFER_FAILED;
         t->have_bytes = i < 48 ? size * (i - 40) / 10 + more : 0;
         t->wire_bytes = t->have_bytes * 10 / 36;
+        t->bps = t->wire_bytes;
+        t->is_behind = i == 48;
+        t->place = i;
+        t->wait = i == 49 ? SNAP_WAIT_SILENT : i == 50 ? SNAP_WAIT_BUSY : SNAP_WAIT_TURN;
+        t->silent_us = now_us - 12 * CLOCK_US_PER_S;
         t->start_us = i < 49 || i >= 52 ? now_us - 1000000 + 10000 * i : 0;
         t->end_us = i >= 52 ? t->start_us + 3000 : 0;
         t->why = i >= 52 ? text("connection refused") : NULL;
@@ -131,6 +139,8 @@ static void add_upload(struct snap_board *b, uint32_t i)
         .documents = 12 - i,
         .bytes = 420000 / (i + 1),
         .bps = i == 1 ? 0 : 72000 / (i + 1),
+        .start_us = MODEL_NOW_US - 9 * CLOCK_US_PER_S,
+        .moved_us = MODEL_NOW_US - CLOCK_US_PER_S,
     };
     if (ids[i] == 0)
         u->addr.port = 0; /* a browser */
@@ -151,6 +161,7 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         .only_downloads = only_downloads,
         .reachable = SNAP_REACHABLE_YES,
         .expires_us = now_us + 7188 * CLOCK_US_PER_S,
+        .load = {.workers = 4, .downloaders = 16, .up_limit_bps = 100000},
     };
     if (scene == SCENE_EMPTY)
         return;
@@ -167,6 +178,11 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         snap_history_push(&s->up, scene == SCENE_IDLE && i == 89 ? 0 : (i * 17 % 60) * 9000);
     }
     s->sending = scene != SCENE_IDLE;
+    s->load.connections = 5;
+    s->load.workers_busy = s->sending ? 2 : 0;
+    s->load.up_bps = s->sending ? 96000 : 0;
+    s->load.downloaders_busy = done ? 0 : 2;
+    s->load.down_bps = done ? 0 : 164000;
     s->known = 60;
     s->held = 41;
     s->active = done ? 0 : 8;
@@ -245,7 +261,8 @@ static void fill_rs(struct snap_board *b, uint32_t count)
         .known = count,
         .requests = {412, 6120, 3011, 77, 12, 0},
         .errors = 9,
-        .connections = 31,
+        .polls = 2900,
+        .load = {.connections = 31, .workers = 4, .workers_busy = 1, .up_bps = 2400},
         .store_bytes = 1234567,
         .store = text("/var/lib/p2pdi/rs.db"),
     };

@@ -1,6 +1,6 @@
 /*
- * Takes the picture in README.md: runs the real program on a pseudo-terminal, with the RFCs in $LIBRARY,
- * and writes the cells as SVG to standard output. One thread. Run by screenshot.sh, in whose terminal
+ * Takes the picture in README.md: runs six real peers on pseudo-terminals, with the RFCs in $TMPDIR,
+ * and writes one screen as SVG to standard output. One thread. Run by screenshot.sh, in whose terminal
  * description faint text is the alternative font: libvterm knows no faint.
  */
 #include <setjmp.h>
@@ -16,7 +16,7 @@
 #include "programs.h"
 
 #define ROWS 30
-#define COLS 80
+#define COLS 100
 
 #define CELL_W 8.4
 #define CELL_H 17.0
@@ -75,6 +75,34 @@ static void put_letter(uint32_t c)
         printf("&#%u;", c);
 }
 
+/* Draws a line or a block as a shape, since fonts leave gaps between them. */
+static void put_shape(uint32_t c, int row, int col, int run, const char *fill)
+{
+    static const struct {
+        uint32_t c;
+        double left, right, top, bottom; /* of its two strokes, in cells */
+    } lines[] = {{0x2500, 0, 1, 0, 0},     {0x2502, 0, 0, 0, 1},     {0x250c, 0.5, 1, 0.5, 1},
+                 {0x2510, 0, 0.5, 0.5, 1}, {0x2514, 0.5, 1, 0, 0.5}, {0x2518, 0, 0.5, 0, 0.5},
+                 {0x251c, 0.5, 1, 0, 1},   {0x2524, 0, 0.5, 0, 1}};
+    const double x = MARGIN + col * CELL_W, y = MARGIN + row * CELL_H;
+
+    if (c >= 0x2588 && c <= 0x258f)
+        put_rect(x, y + 3, run * CELL_W * (0x2590 - c) / 8, CELL_H - 6, fill);
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        if (lines[i].c == c && lines[i].right > 0)
+            put_rect(x + lines[i].left * CELL_W, y + CELL_H / 2,
+                     run * (lines[i].right - lines[i].left) * CELL_W, 1, fill);
+        if (lines[i].c == c && lines[i].bottom > 0)
+            put_rect(x + CELL_W / 2, y + lines[i].top * CELL_H, 1,
+                     (lines[i].bottom - lines[i].top) * CELL_H, fill);
+    }
+}
+
+static bool is_shape(uint32_t c)
+{
+    return c >= 0x2500 && c <= 0x258f;
+}
+
 /* Letters of one look, from col on: returns how many cells they take. */
 static int put_letters(struct vt *v, int row, int col, const struct look *l)
 {
@@ -88,7 +116,7 @@ static int put_letters(struct vt *v, int row, int col, const struct look *l)
         uint32_t c = cell.chars[0];
         bool blank = c == 0 || c == ' ';
 
-        if (!same_look(l, &other) || (blank && end - last > 1) || c == UINT32_MAX)
+        if (!same_look(l, &other) || (blank && end - last > 1) || c == UINT32_MAX || is_shape(c))
             break;
         if (!blank)
             last = end;
@@ -128,7 +156,12 @@ static void put_row(struct vt *v, int row)
 
         if (cell.chars[0] == UINT32_MAX)
             continue; /* the right half of a wide one */
-        if (cell.chars[0] != 0 && cell.chars[0] != ' ')
+        while (is_shape(cell.chars[0]) && col + run < COLS &&
+               vt_cell(v, row, col + run).chars[0] == cell.chars[0])
+            run++;
+        if (is_shape(cell.chars[0]))
+            put_shape(cell.chars[0], row, col, run, l.fg);
+        else if (cell.chars[0] != 0 && cell.chars[0] != ' ')
             run = put_letters(v, row, col, &l);
     }
 }
@@ -140,7 +173,7 @@ static void put_picture(struct vt *v)
     printf("<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" height=\"%.0f\" "
            "viewBox=\"0 0 %.0f %.0f\" font-family=\"'DejaVu Sans Mono','Liberation Mono',Menlo,"
            "Consolas,monospace\" font-size=\"%d\" xml:space=\"preserve\">\n"
-           "<title>An RFC in p2pdi's reader</title>\n"
+           "<title>A peer's dashboard while it downloads from five others</title>\n"
            "<rect width=\"100%%\" height=\"100%%\" rx=\"8\" fill=\"%s\" stroke=\"%s\"/>\n",
            w, h, w, h, FONT_SIZE, background, palette[0]);
     for (int row = 0; row < ROWS; row++)
@@ -148,16 +181,52 @@ static void put_picture(struct vt *v)
     printf("</svg>\n");
 }
 
+#define HOLDERS 5
+
+static struct vt rs, peers[HOLDERS + 1];
+
+/* Do all holders send, and are some documents here? Reads the other screens, which would fill up. */
+static bool is_midway(struct vt *v, void *arg)
+{
+    char line[VT_LINE];
+    int bars = 0;
+
+    (void)arg;
+    vt_read(&rs, 0);
+    for (int i = 0; i < HOLDERS; i++)
+        vt_read(&peers[i], 0);
+    while (vt_read(v, 20)) /* until the frame is whole */
+        continue;
+    for (int row = 0; row < ROWS; row++) {
+        vt_row(v, row, line);
+        if (strstr(line, "% peer") != NULL && strstr(line, "█") != NULL)
+            bars++;
+    }
+    return bars == HOLDERS && vt_find(v, "known, 1") < 0 && vt_find(v, "200 OK") >= 0;
+}
+
 int main(void)
 {
-    struct vt reader;
+    struct vt *shown = &peers[HOLDERS];
 
     assert_int_equal(programs_prepare(NULL), 0);
-    program_run(&reader, ROWS, COLS, "read 7233#4.4 --share \"$LIBRARY\"");
-    vt_wait(&reader, "!! In force");
-    vt_wait(&reader, "rratum");
-    vt_settle(&reader, 500);
-    put_picture(&reader);
-    program_quit(&reader);
+    program_rs(&rs);
+    for (int i = 0; i <= HOLDERS; i++) {
+        char name[32], options[64];
+
+        snprintf(name, sizeof(name), "../p%d", i);
+        snprintf(options, sizeof(options), "--compress never --up %dk", 16 + 2 * i);
+        program_peer(&peers[i], ROWS, COLS, name, options);
+        vt_wait(&peers[i], "registered  TTL");
+    }
+    vt_wait(shown, "60 known");
+    vt_wait(&peers[0], "60 known");
+    vt_send(&peers[0], ":get missing from 6" ENTER);
+    vt_send(shown, "D");
+    vt_wait_for(shown, "downloads from all holders", is_midway, NULL);
+    put_picture(shown);
+    for (int i = 0; i <= HOLDERS; i++)
+        vt_stop(&peers[i]);
+    vt_stop(&rs);
     return 0;
 }

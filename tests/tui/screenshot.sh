@@ -2,12 +2,19 @@
 # Writes docs/screenshot.svg, the picture in README.md. Run by `make screenshot`.
 #   P2PDI    the program    SCREENSHOT   tests/tui/screenshot, built
 set -euo pipefail
-: "${LIBRARY:?must name a directory with the real RFCs, their index and their errata}"
+: "${LIBRARY:?must name a directory with at least 60 real RFCs}"
 cd "$(dirname "$0")/../.."
 
 TMPDIR=$(mktemp -d)
 trap 'rm -rf "$TMPDIR"' EXIT
 export P2PDI_DISCOVER=no TMPDIR TERMINFO=$TMPDIR/terminfo HOME=$TMPDIR XDG_STATE_HOME=$TMPDIR XDG_CONFIG_HOME=$TMPDIR
+
+# The last 60 RFCs of the library: ten for each of six peers.
+mkdir "$TMPDIR"/p{0..5}
+n=0
+while read -r file; do
+    cp "$file" "$TMPDIR/p$((n++ % 6))"
+done < <(find -H "$LIBRARY" -maxdepth 1 -name 'rfc[0-9]*.txt' | sort -V | tail -n 60)
 
 # xterm, but what is faint is told by the alternative font, which libvterm can tell us.
 infocmp -x -1 xterm-256color |

@@ -17,6 +17,9 @@ TEST(hostile_titles_move_no_column)
 
         vt_start(&v, SCENE_HOSTILE, 24, cols, "xterm-256color", "C.UTF-8", NULL);
         vt_wait(&v, "wide");
+        vt_send(&v, "z");
+        vt_wait(&v, "┌ 2");
+        vt_wait_gone(&v, "├");
         int top = vt_find(&v, "RFC index");
 
         vt_settle(&v, 100);
@@ -98,7 +101,7 @@ TEST(the_linux_console_gets_no_signs_that_its_font_lacks)
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
         vt_start(&v, all[i], 40, 120, "linux", "C.UTF-8", NULL);
-        vt_wait(&v, "┌ 2 RFC index (60 known, 41 here) ─");
+        vt_wait(&v, "├ 2 RFC index (60 known, 41 here) ─");
         vt_wait(&v, "H  8586");
         vt_wait(&v, all[i] == SCENE_PEER ? "####" : "wide 漢字");
         vt_settle(&v, 100);

@@ -13,8 +13,8 @@
 static const struct vt_step the_cursor_moves_by_rows_and_pages[] = {
     {0, NULL, SELECTS, "8586"},         {KEY_DO_DOWN, "j", SELECTS, "8587"},
     {0, DOWN, SELECTS, "8588"},         {KEY_DO_UP, "k", SELECTS, "8587"},
-    {0, UP, SELECTS, "8586"},           {KEY_DO_PAGE_DOWN, PAGE_DOWN, SELECTS, "8604"},
-    {0, "\006", SELECTS, "8622"},       {KEY_DO_PAGE_UP, "\002", SELECTS, "8604"},
+    {0, UP, SELECTS, "8586"},           {KEY_DO_PAGE_DOWN, PAGE_DOWN, SELECTS, "8589"},
+    {0, "\006", SELECTS, "8592"},       {KEY_DO_PAGE_UP, "\002", SELECTS, "8589"},
     {0, PAGE_UP, SELECTS, "8586"},      {KEY_DO_BOTTOM, "G", SELECTS, "8645"},
     {KEY_DO_TOP, "g", SELECTS, "8586"}, {0, END, SELECTS, "8645"},
     {0, HOME, SELECTS, "8586"},         {0},
@@ -22,22 +22,23 @@ static const struct vt_step the_cursor_moves_by_rows_and_pages[] = {
 
 static const struct vt_step the_focus_moves_between_panes[] = {
     {KEY_DO_PANE_1, "1", SELECTS, "192.168.1.47"},
-    {KEY_DO_PANE_3, "3", SELECTS, "8633"},
+    {KEY_DO_PANE_3, "3", SELECTS, "8628"},
     {KEY_DO_PANE_4, "4", SELECTS, "RFC 8638"},
-    {KEY_DO_PANE_2, "2", SHOWS, "[Tab]transfers"},
-    {KEY_DO_PANE_NEXT, "\t", SELECTS, "8633"},
+    {KEY_DO_PANE_2, "2", SELECTS, "8586"},
+    {KEY_DO_PANE_NEXT, "\t", SELECTS, "8628"},
     {KEY_DO_PANE_PREV, SHIFT_TAB, SELECTS, "8586"},
     {KEY_DO_LEFT, LEFT, SELECTS, "192.168.1.47"},
-    {KEY_DO_RIGHT, "l", SELECTS, "8586"},
-    {0, RIGHT, SHOWS, "Cumulative"},
-    {KEY_DO_ZOOM, "z", HIDES, "Cumulative"},
-    {0, "z", SHOWS, "Cumulative"},
+    {KEY_DO_RIGHT, "l", SHOWS, " reach "},
+    {0, "l", SELECTS, "8586"},
+    {0, "3", HIDES, "Cumulative"},
+    {KEY_DO_ZOOM, "z", SHOWS, "Cumulative"},
+    {0, "z", SHOWS, "1 Peer index"},
     {0},
 };
 
 static const struct vt_step panes_beside_each_other_are_reached_with_arrows[] = {
     {0, NULL, SELECTS, "8586"},
-    {0, RIGHT RIGHT RIGHT RIGHT RIGHT, SELECTS, "8633"},
+    {0, RIGHT RIGHT, SELECTS, "RFC 8638"},
     {0, "h" LEFT LEFT LEFT LEFT LEFT LEFT LEFT LEFT LEFT, SELECTS, "192.168.1.47"},
     {0},
 };
@@ -102,9 +103,9 @@ static const struct vt_step keys_work_on_marked_rows_or_on_the_selected_one[] = 
     {KEY_DO_RFCQUERY, " i", RUNS, "rfcquery 7"},
     {0, "i", RUNS, "rfcquery all"},
     {0, "4d", SHOWS, "choose an RFC in pane 2"},
-    {0, "3", SELECTS, "8633"},
+    {0, "3", SELECTS, "8628"},
     {KEY_DO_CANCEL, "x", SHOWS, "1 download cancelled (d: undo)"},
-    {0, "d", RUNS, "get 8633"},
+    {0, "d", RUNS, "get 8628"},
     {0, "Gx", SHOWS, "nothing to cancel here"},
     {0, "1x", SHOWS, "choose a download"},
     {KEY_DO_CANCEL_ALL, "X", SHOWS, "11 downloads cancelled (d: undo)"},
@@ -158,6 +159,8 @@ static const struct vt_step a_peer_has_a_key_for_each_command[] = {
     {KEY_DO_PQUERY, "p", RUNS, "pquery"},
     {KEY_DO_GET_ALL, "D", RUNS, "get all"},
     {KEY_DO_KEEPALIVE, "K", RUNS, "keepalive"},
+    {KEY_DO_PAUSE, "P", RUNS, "pause"},
+    {0, "P", RUNS, "resume"}, /* before the peer has told of the pause */
     {KEY_DO_SYNC, "s", RUNS, "sync"},
     {KEY_DO_LEAVE, "L", SHOWS, "leave the RS during downloads?"},
     {0, "n", HIDES, "leave the RS"},
@@ -184,10 +187,10 @@ static const struct vt_step commands_that_print_a_table_show_its_pane[] = {
     {0, ":Index ALL" ENTER, HIDES, "8602, 8609: 4"},
     {0, ":transfers" ENTER, SELECTS, "8639"},
     {0, "4\\peer" ENTER "g2:status" ENTER, RUNS, "status"}, /* has no pane: the end of the log */
-    {0, NULL, SHOWS, "4 Log ─"},
+    {0, NULL, SHOWS, "4 Log  2 problems ─"},
     {0, NULL, SELECTS, "RFC 8638: conn"},
     {0, "2:get 8600; peers" ENTER, RUNS, "get 8600; peers"},
-    {0, NULL, SHOWS, "4 Log ─"},
+    {0, NULL, SHOWS, "4 Log  2 problems ─"},
     {0},
 };
 
@@ -338,17 +341,19 @@ static const struct vt_step the_server_shows_the_requests_of_a_peer[] = {
 
 static const struct vt_step the_mouse_selects_opens_follows_and_scrolls[] = {
     {KEY_DO_MOUSE, "m", SHOWS, "mouse on"},
-    {0, CLICK(20, 3), SHOWS, "title↑"},
-    {0, CLICK(20, 3), SHOWS, "title↓"},
-    {0, CLICK(7, 3) "g", SELECTS, "8586"},
-    {0, CLICK(5, 8), SELECTS, "8589"},
-    {0, "\033[<0;5;10M", SELECTS, "8591"},
-    {0, "\033[<0;5;10mjj", SELECTS, "8593"}, /* the release keeps no key back */
+    {0, CLICK(20, 6), SELECTS, "192.168.1.49"},
+    {0, "2z", HIDES, "1 Peer index"},
+    {0, CLICK(20, 4), SHOWS, "title↑"},
+    {0, CLICK(20, 4), SHOWS, "title↓"},
+    {0, CLICK(7, 4) "g", SELECTS, "8586"},
+    {0, CLICK(5, 9), SELECTS, "8589"},
+    {0, "\033[<0;5;12M", SELECTS, "8591"},
+    {0, "\033[<0;5;12mjj", SELECTS, "8593"}, /* the release keeps no key back */
     {0, WHEEL_DOWN, SELECTS, "8596"},
     {0, "\\Session", SELECTS, "8598"},
     {0, CLICK(5, 4) CLICK(5, 4) "x", SHOWS, "\\Sessionx"}, /* nothing during a prompt */
     {0, ESC "g", SELECTS, "8586"},
-    {0, CLICK(5, 6) CLICK(5, 6), SHOWS, "Request for Comments: 8587"},
+    {0, CLICK(5, 7) CLICK(5, 7), SHOWS, "Request for Comments: 8587"},
     {0, WHEEL_DOWN, HIDES, "Request for Comments"},
     {0, WHEEL_UP, SHOWS, "Request for Comments"},
     {0, CLICK(28, 11), SHOWS, "Request for Comments: 8610"},
@@ -380,7 +385,6 @@ static const struct vt_step what_the_user_changes_is_kept[] = {
     {0, "<!!", RUNS, "keep index.order = "},
     {0, "\\oauth" ENTER, RUNS, "keep index.filter = oauth"},
     {0, ESC, RUNS, "keep index.filter = "},
-    {0, "z", RUNS, "keep peer.alone = index"},
     {0, "m", RUNS, "keep mouse = on"},
     {0, "c", RUNS, "keep theme = light"},
     {0},
@@ -484,7 +488,7 @@ TEST(each_column_can_be_sorted_by)
         enum model_scene scene;
         const char *pane, *columns[10];
     } tables[] = {
-        {SCENE_PEER, "1", {"address", "name", "ttl", "reach", "rfcs", "in/s", "sent"}},
+        {SCENE_PEER, "1", {"address", "name", "ttl", "reach", "rfcs", "in/s", "out/s", "sent"}},
         {SCENE_PEER, "2", {"title", "size", "peers"}},
         {SCENE_PEER,
          "3",
@@ -516,11 +520,11 @@ TEST(the_selection_stays_with_its_row)
     vt_send(&v, "1!jj");
     vt_wait_reversed(&v, "192.168.1.52");
     vt_scene(&v, SCENE_MOVED);
-    vt_wait(&v, "Peers (8)");
+    vt_wait(&v, "Peer index (8)");
     vt_wait_reversed(&v, "192.168.1.52");
     vt_wait(&v, "three more peers"); /* a warning, at the bottom while the log is hidden */
     vt_tick(&v, 20 * INT64_C(1000000));
-    vt_wait(&v, "[d]ownload");
+    vt_wait_gone(&v, "three more peers");
     vt_stop(&v);
 }
 

@@ -2,7 +2,6 @@
 
 #include "../support/test.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 #include "vt.h"
 
@@ -24,7 +23,8 @@ static const struct vt_step keys_act_on_what_is_shown[] = {
     {0, SHIFT_DOWN SHIFT_DOWN SHIFT_UP "vjjv", DRAWS, "four of them are marked"},
     {0, "*", DRAWS, "all of them are marked"},
     {0, "d", RUNS, "get 8700 8701 8702 8703 8704"},
-    {0, "zm" CLICK(20, 3), DRAWS, "sorted by a click on the title"},
+    {0, "zm", HIDES, "1 Peer index"},
+    {0, CLICK(20, 4), DRAWS, "sorted by a click on the title"},
     {0},
 };
 
@@ -75,9 +75,16 @@ static const struct vt_step a_peer_that_only_downloads_says_so[] = {
 
 /* Two peers have sent 36 and 18 documents. The last one came 0.36 s before the end. */
 static const struct vt_step the_plot_has_the_count_and_the_time_of_the_table[] = {
-    {0, "3", SHOWS, "54 of 54 done · 2.7 MB in 2.00s"},
+    {0, "3z", SHOWS, "54 of 54 done · 2.7 MB in 2.00s"},
     {0, NULL, SHOWS, " 54 documents"},
     {0, NULL, SHOWS, "│2.00s│"},
+    {0}};
+
+static const struct vt_step a_download_that_waits_says_why[] = {
+    {0, "3\\queued" ENTER, SHOWS, "no answer for 12 s"},
+    {0, NULL, SHOWS, "holder is busy"},
+    {0, NULL, SHOWS, "queued after 8628"},
+    {SECONDS_LATER(3), NULL, SHOWS, "no answer for 15 s"},
     {0}};
 
 static const struct vt_play plays[] = {
@@ -89,39 +96,18 @@ static const struct vt_play plays[] = {
     PLAY(the_demo_shows_its_peers, SCENE_DEMO, 24, 80),
     PLAY(a_peer_that_only_downloads_says_so, SCENE_ONLY_DOWNLOADS, 24, 80),
     PLAY_AT_EACH_SIZE(the_plot_has_the_count_and_the_time_of_the_table, SCENE_IDLE),
+    PLAY(a_download_that_waits_says_why, SCENE_PEER, 24, 80),
     PLAY(a_small_peer, SCENE_PEER, 12, 40),
     PLAY(a_small_server, SCENE_RS, 12, 40),
     PLAY_AT_EACH_SIZE(without_other_peers_it_says_what_to_do, SCENE_EMPTY),
     {"it_looks_as_it_was_left", it_looks_as_it_was_left, SCENE_IDLE, 0, 0,
      "MODEL_KEPT=index.order = size reversed\nindex.filter = session\ntransfers.order = none\n"
-     "peers.order = no such column\ntheme = plain\n"},
+     "peers.order = no such column\ntheme = plain\npeer.alone = log\n"},
 };
 
 __attribute__((constructor)) static void add_plays(void)
 {
     vt_add_plays(plays, sizeof(plays) / sizeof(plays[0]));
-}
-
-TEST(a_download_stays_in_view_until_the_next_key)
-{
-    static const struct vt_step steps[] = {
-        {SCENE_IS(SCENE_IDLE), NULL, SHOWS, "54 of 54 done"},
-        {SECONDS_LATER(600), NULL, SHOWS, "TTL 1:49:48"},
-        {0, NULL, SHOWS, "54 of 54 done"},
-        {0, NULL, SHOWS, "rate    time"}, /* the table with the timers */
-        {0, "j", HIDES, "54 of 54 done"},
-        {0},
-    };
-
-    for (size_t i = 0; i < sizeof(vt_sizes) / sizeof(vt_sizes[0]); i++) {
-        struct vt v;
-
-        vt_open(&v, SCENE_PEER, vt_sizes[i][0], vt_sizes[i][1], NULL);
-        atomic_store(&v.shared->late_us,
-                     61 * CLOCK_US_PER_S); /* a second after the screen opened */
-        vt_play(&v, steps);
-        vt_stop(&v);
-    }
 }
 
 /* After any sizes, the screen at 80x24 is what it is when started at 80x24. */

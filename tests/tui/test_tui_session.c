@@ -50,7 +50,7 @@ TEST(a_whole_session)
     static const struct vt_step leaving[] = {{0, "L", SHOWS, "not registered"}, {0}};
     static const struct vt_step steps[] = {
         {0, "r", SHOWS, "registered  TTL"},
-        {0, "p", SHOWS, "1 Peers (1)"},
+        {0, "p", SHOWS, "1 Peer index (1)"},
         {0, "1\r", SHOWS, ": 12 (12 known"},
         {0, "\0332i", SHOWS, "(12 known, 0 here)"},
         {0, "\\Number 7\r", SHOWS, "\\Number 7: 1"},
@@ -102,6 +102,49 @@ TEST(downloads_are_read_and_mistakes_explained)
     vt_stop(&peer);
     vt_wait(&rs, "1 active");
     program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST(both_ends_show_a_download_and_why_it_waits)
+{
+    static const struct vt_step steps[] = {
+        {0, NULL, SHOWS, "(250 known"},
+        {0, "Dy", SHOWS, "% peer 1"},
+        {0, NULL, SHOWS, "downloaders 1/16"},
+        {0, "P", SHOWS, "downloads paused"},
+        {0, ":limit down 50k" ENTER, SHOWS, "/50 kB/s"},
+        {0, "3\\90250" ENTER, SHOWS, "\\90250: 1"}, /* the whole queue has rows */
+        {0, ESC "4\\GET" ENTER, SHOWS, "-> peer 1  GET RFC 90"},
+        {0, "\\REGISTER" ENTER, SHOWS, "REGISTER  200 OK"},
+        {0, "3gP", SHOWS, "% peer 1"},
+        {0},
+    };
+
+    program_library("slow", 250);
+    program_run(&rs, 24, 100, "rs --state $DIR/slow-rs" LOCAL);
+    program_address(&rs, "RS");
+    program_peer(&holder, 43, 132, "slow", "--up 10k --compress never --search=no");
+    vt_wait(&holder, "registered  TTL");
+    program_peer(&peer, 24, 80, "taker", "--search=no");
+    vt_play(&peer, steps);
+    vt_wait(&holder, "to peer 2");
+    vt_wait(&holder, "<- peer 2  GET RFC 90");
+    kill(holder.child, SIGSTOP);
+    vt_wait(&peer, "no answer for ");
+    kill(holder.child, SIGCONT);
+    program_quit(&peer);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST(a_second_server_is_not_sent_to_top_if_the_first_has_a_dashboard)
+{
+    program_rs(&rs);
+    program_run(&peer, 24, 200, RS_COMMAND LOCAL "2>&1");
+    vt_wait(&peer, "OTHER-DIR");
+    vt_wait_end(&peer);
+    assert_int_equal(vt_find(&peer, "p2pdi top"), -1);
+    vt_stop(&peer);
     program_quit(&rs);
 }
 
@@ -206,7 +249,7 @@ TEST(a_registration_server_may_come_after_its_peers)
     program_rs_again(&rs);
     program_peer(&holder, 30, 100, "full", "");
     vt_wait(&peer, "registered  TTL");
-    vt_wait(&peer, "1 Peers (1)");
+    vt_wait(&peer, "1 Peer index (1)");
     vt_wait(&peer, "(12 known");
     program_quit(&holder);
     program_quit(&peer);

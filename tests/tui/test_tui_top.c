@@ -114,7 +114,7 @@ TEST(a_peer_and_its_server_are_shown_without_a_terminal)
 
 TEST(from_elsewhere_no_pane_and_no_column_is_empty)
 {
-    static const char *const empty[] = {"4 Log", "1 Peers (0)", " name ", "[Tab]"};
+    static const char *const empty[] = {"4 Log", "1 Peer index (0)", " name ", "[Tab]"};
     static const char *const commands[] = {"top $HOLDER", "top $RS"};
 
     start_rs();

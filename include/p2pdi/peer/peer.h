@@ -160,6 +160,7 @@ struct peer_status {
     enum wire_reachable reachable;
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
+    struct stats_load load;
     bool scanned;
     bool only_downloads; /* it offers nothing, and so it never registers */
     bool syncing;        /* between peer_sync and peer_sync_end */
@@ -183,7 +184,6 @@ void peer_pause(struct peer *p, bool on);
 bool peer_paused(struct peer *p);
 /* Limits what it sends (up) or receives, in bytes a second; 0: no limit. */
 void peer_limit(struct peer *p, bool up, uint64_t rate);
-uint64_t peer_rate_limit(struct peer *p, bool up);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */
 

@@ -380,6 +380,9 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
                           first_by_us(patience), &out->client);
     if (err == DI_OK)
         err = exchange(out->client, &message, patience, out);
+    service_tell(&sink->tracer,
+                 (struct service_exchange){
+                     .remote = *to, .request = request, .status = out->head.status, .err = err});
     if (err == DI_OK && patience->rows_max > 0 &&
         out->head.content_length > patience->rows_max * ROW_BYTES)
         err = DI_LIMIT; /* older peers ignore Limit */

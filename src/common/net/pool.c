@@ -120,10 +120,13 @@ static struct net_conn *wait_for_job(struct net_pool *p)
 
     struct net_conn *c = p->stop ? NULL : net_queue_take(&p->jobs);
     bool wake_next = wants_waking_locked(p);
+    const unsigned busy = c != NULL ? p->count - p->idle : 0;
 
     lock_release(&p->lock);
     if (wake_next)
         cond_signal(&p->wake);
+    if (c != NULL)
+        stats_window_raise(&c->server->stats->workers_busy, busy);
     return c;
 }
 

@@ -74,6 +74,7 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
     struct net_throttle *t = &c->server->throttle;
 
     STATS_ADD(c->server->stats, bytes_sent_total, (int64_t)n);
+    stats_window_add(&c->server->stats->sent, n);
     if (c->count != NULL)
         atomic_fetch_add_explicit(c->count, n, memory_order_relaxed);
     w->bytes -= n;

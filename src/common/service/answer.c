@@ -54,6 +54,15 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
     buf_fini(&shown);
 }
 
+void service_tell(struct service_tracer *t, struct service_exchange x)
+{
+    void (*watch)(void *, const struct service_exchange *) = t->watch;
+    if (x.request->since.p != NULL)
+        t->polls++;
+    else if (watch != NULL && x.err != DI_CANCELLED)
+        watch(t->watcher, &x);
+}
+
 /* ---- answers --------------------------------------------------------------------------------- */
 
 /* Each thread formats it once a second. */
@@ -400,6 +409,7 @@ bool service_wait(struct service_request *q, int64_t wait_us, const void *reques
     if (kept == NULL)
         return false;
     memcpy(kept, request, size);
+    q->waits = true;
     service_close_if_asked(q->conn, q->wire);
     struct net_token token = net_conn_park(q->conn);
     if (waiters_add(q->service->waiters, token, q->now_us + wait_us, kept) == DI_OK)

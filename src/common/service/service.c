@@ -53,6 +53,23 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
     service_error_format(out, &request, &frame.fault);
 }
 
+static void tell_screens(const struct service_request *q, bool understood)
+{
+    const struct service *s = q->service;
+    const bool is_poll = q->wire->since.p != NULL;
+    struct addr remote = *net_conn_remote(q->conn);
+
+    remote.port = q->wire->has_port ? q->wire->port : 0;
+    /* Another request that waits is served again, and told then. */
+    if (understood && s->tracer != NULL && (is_poll || !q->waits))
+        service_tell(s->tracer, (struct service_exchange){.is_received = true,
+                                                          .remote = remote,
+                                                          .request = q->wire,
+                                                          .status = q->status});
+    if (s->role->served != NULL && (!is_poll || q->status >= 400))
+        s->role->served(q, understood);
+}
+
 static void on_message(void *ctx, struct net_conn *c, const char *message, size_t len)
 {
     struct service *s = ctx;
@@ -85,8 +102,7 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
         service_send_error(&q, 405, s->role->elsewhere);
     else
         s->role->handler[wire.method](&q);
-    if (s->role->served != NULL)
-        s->role->served(&q, status == 0);
+    tell_screens(&q, status == 0);
 }
 
 static void on_dropped(void *ctx, struct net_token token)
@@ -134,6 +150,7 @@ enum di_err service_start(struct service *s, struct net_server_config cfg, char 
     };
     cfg.message_max = WIRE_HTTP_HEAD_MAX;
     cfg.name = s->role->name;
+    STATS_SET(s->stats, workers, cfg.workers);
     return net_server_start(&cfg, &callbacks, s, s->stats, &s->server, why);
 }
 

@@ -1,13 +1,71 @@
-/* The counters as Prometheus text (exposition format 0.0.4). Any thread. */
+/* Figures of the last second, and the counters as Prometheus text (exposition format 0.0.4). Any thread. */
 #include "p2pdi/common/stats/counters.h"
+
+#include "p2pdi/common/base/clock.h"
 
 #include <stdatomic.h>
 
+static void advance(struct stats_window *w)
+{
+    const int64_t now_s = clock_mono_us() / CLOCK_US_PER_S;
+    int64_t second = w->second;
+
+    if (second >= now_s || !atomic_compare_exchange_strong(&w->second, &second, now_s))
+        return;
+    const uint64_t ended = atomic_exchange(&w->current, 0);
+    w->previous = second + 1 == now_s ? ended : 0;
+}
+
+void stats_window_add(struct stats_window *w, uint64_t n)
+{
+    advance(w);
+    w->current += n;
+}
+
+void stats_window_raise(struct stats_window *w, uint64_t n)
+{
+    advance(w);
+    if (n > w->current)
+        w->current = n;
+}
+
+static uint64_t value_in(const struct stats_window *w, int64_t second)
+{
+    if (w->second == second)
+        return w->current;
+    return w->second == second + 1 ? w->previous : 0;
+}
+
+struct stats_load stats_load(const struct stats_counters *s)
+{
+    const int64_t last_s = clock_mono_us() / CLOCK_US_PER_S - 1;
+    const uint64_t were = value_in(&s->workers_busy, last_s),
+                   are = value_in(&s->workers_busy, last_s + 1);
+
+    return (struct stats_load){.connections = (uint64_t)STATS_GET(s, connections_open),
+                               .workers = (uint64_t)STATS_GET(s, workers),
+                               .workers_busy = were > are ? were : are,
+                               .downloaders = (uint64_t)STATS_GET(s, downloaders),
+                               .downloaders_busy = (uint64_t)STATS_GET(s, downloaders_busy),
+                               .paused = (uint64_t)STATS_GET(s, downloads_paused),
+                               .down_bps = value_in(&s->downloaded, last_s),
+                               .up_bps = value_in(&s->sent, last_s),
+                               .down_limit_bps = (uint64_t)STATS_GET(s, down_limit_bytes),
+                               .up_limit_bps = (uint64_t)STATS_GET(s, up_limit_bytes)};
+}
+
 void stats_format_prometheus(struct buf *out, const struct stats_counters *s, const char *role)
 {
-#define X(name, kind, help)                                                                        \
+    const struct stats_load load = stats_load(s);
+
+#define PUT(name, kind, help, value)                                                               \
     buf_append_str(out, "# HELP p2pdi_" #name " " help "\n# TYPE p2pdi_" #name " " #kind "\n");    \
-    buf_printf(out, "p2pdi_" #name "{role=\"%s\"} %lld\n", role, (long long)STATS_GET(s, name));
+    buf_printf(out, "p2pdi_" #name "{role=\"%s\"} %lld\n", role, (long long)(value));
+#define X(name, kind, help) PUT(name, kind, help, STATS_GET(s, name))
     STATS_MAP(X)
 #undef X
+    PUT(workers_busy, gauge, "Most workers busy at one time in the last second", load.workers_busy)
+    PUT(down_rate_bytes, gauge, "Bytes downloaded in the last second", load.down_bps)
+    PUT(up_rate_bytes, gauge, "Bytes sent in the last second", load.up_bps)
+#undef PUT
 }

@@ -231,3 +231,13 @@ enum di_err rows_share(const struct rows *r, struct rows *out)
     }
     return DI_OK;
 }
+
+#define ROWS_FEW 500
+#define SHARE 200                 /* a pass takes one part in so many of the time, */
+#define STALE_US INT64_C(2000000) /* but after so long */
+#define SHARE_STALE 10            /* one in so many */
+
+bool rows_are_due(size_t count, int64_t age_us, int64_t cost_us)
+{
+    return count < ROWS_FEW || age_us >= cost_us * (age_us < STALE_US ? SHARE : SHARE_STALE);
+}

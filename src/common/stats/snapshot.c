@@ -98,6 +98,31 @@ void snap_board_touch(struct snap_board *b)
     b->status_version++;
 }
 
+static bool is_problem(const struct rows *log, size_t i)
+{
+    return ((const struct snap_line *)rows_at(log, i))->level <= SNAP_WARN;
+}
+
+/* Moves warnings and errors out of the first chunk, in their order. They may fill half of the log. */
+static void keep_problems(struct rows *log)
+{
+    size_t end = 0;
+
+    for (size_t others = 0; others < ROWS_PER_CHUNK && end < SNAP_LOG_MAX / 2; end++)
+        if (!is_problem(log, end))
+            others++;
+    for (size_t i = end; i-- > 0;) {
+        struct snap_line *from = is_problem(log, i) ? rows_edit(log, i) : NULL;
+        struct snap_line *to = from != NULL ? rows_edit(log, --end) : NULL;
+
+        if (to == NULL)
+            continue;
+        const struct snap_line other = *to;
+        *to = *from;
+        *from = other;
+    }
+}
+
 void snap_board_log(struct snap_board *b, enum snap_level level, int64_t at_s, struct slice text)
 {
     char clean[1024];
@@ -110,6 +135,8 @@ void snap_board_log(struct snap_board *b, enum snap_level level, int64_t at_s, s
         return;
     }
     *line = (struct snap_line){.at_s = at_s, .level = level, .text = t};
+    if (b->content.log.count >= SNAP_LOG_MAX + ROWS_PER_CHUNK)
+        keep_problems(&b->content.log);
     rows_drop_front(&b->content.log, SNAP_LOG_MAX);
 }
 

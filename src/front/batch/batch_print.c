@@ -171,6 +171,18 @@ static const char *name_server(const struct addr *a, char out[ADDR_TEXT_SIZE])
     return a->port != 0 ? out : "(its name does not resolve)";
 }
 
+static void format_rate(struct buf *out, const char *name, uint64_t bps, uint64_t limit_bps)
+{
+    char rate[TEXT_HUMAN_SIZE], limit[TEXT_HUMAN_SIZE];
+
+    text_human_bytes(bps, rate);
+    text_human_bytes(limit_bps, limit);
+    if (limit_bps > 0)
+        buf_printf(out, "%s: %s/s, limit %s/s\n", name, rate, limit);
+    else
+        buf_printf(out, "%s: %s/s, no limit\n", name, rate);
+}
+
 static void format_status(const struct peer_status *s, struct buf *out)
 {
     char text[ADDR_TEXT_SIZE];
@@ -194,6 +206,12 @@ static void format_status(const struct peer_status *s, struct buf *out)
     }
     buf_printf(out, "peers: %zu\nRFCs: %zu known, %zu here%s\nwanted: %zu\n", s->peers,
                s->documents, s->held, s->scanned ? "" : " (still looking)", s->pending);
+    buf_printf(out, "listener: %" PRIu64 " open\nworkers: %" PRIu64 " of %" PRIu64 " busy\n",
+               s->load.connections, s->load.workers_busy, s->load.workers);
+    buf_printf(out, "downloaders: %" PRIu64 " of %" PRIu64 " busy%s\n", s->load.downloaders_busy,
+               s->load.downloaders, s->load.paused ? ", paused" : "");
+    format_rate(out, "down", s->load.down_bps, s->load.down_limit_bps);
+    format_rate(out, "up", s->load.up_bps, s->load.up_limit_bps);
 }
 
 static enum cli_exit print_status(struct batch_session *s, struct buf *out)

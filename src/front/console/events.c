@@ -314,12 +314,44 @@ static void put_err(struct events *e, enum log_level level, struct buf *text)
     buf_fini(text);
 }
 
+static bool has_text(struct slice s, const char *text)
+{
+    return memmem(s.p, s.n, text, strlen(text)) != NULL;
+}
+
+/*
+ * Is it an automatic request for changes, or the answer to one? Counts the requests. A body may be
+ * traced after its head, by the same thread.
+ */
+static bool is_polling(struct events *e, const char *bytes, size_t len)
+{
+    static _Thread_local bool is_delta;
+    const char *end = memmem(bytes, len, "\r\n\r\n", 4);
+
+    if (end == NULL) /* rows have tabs, and the one-line form has none */
+        return is_delta && (memchr(bytes, '\t', len) != NULL ||
+                            !has_text((struct slice){bytes, len}, "P2P-DI"));
+    const struct slice head = {bytes, (size_t)(end - bytes)};
+    is_delta = has_text(head, "\nDelta: ");
+    if (has_text(head, "\nSince: ")) {
+        e->polls++;
+        return true;
+    }
+    return is_delta || (has_text(head, " 304 ") && has_text(head, "\nIndex-Version: "));
+}
+
 void events_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                   size_t len)
 {
+    struct events *e = arg;
     struct buf text;
 
+    if (e->level != EVENTS_VERBOSE && is_polling(e, bytes, len))
+        return;
+    const size_t polls = atomic_exchange(&e->polls, 0);
     buf_init(&text, STDERR_MAX);
+    if (polls > 0)
+        buf_printf(&text, "-- automatic polls: %zu (--verbose shows them)\n", polls);
     event_format_trace(&text, received, remote, bytes, len);
     put_err(arg, LOG_DEBUG, &text);
 }

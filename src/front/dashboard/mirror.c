@@ -32,10 +32,13 @@ union any_row {
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
     X(snap_peer_type, snap_peer, asked, 1)                                                         \
     X(snap_peer_type, snap_peer, failed, 1)                                                        \
+    X(snap_peer_type, snap_peer, is_silent, 1)                                                     \
     X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_NO)                                     \
     X(snap_rfc_type, snap_rfc, state, SNAP_RFC_HELD)                                               \
     X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
     X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
+    X(snap_transfer_type, snap_transfer, is_behind, 1)                                             \
+    X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_HOLDER)                                   \
     X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
     X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
     X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \

@@ -297,6 +297,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     if (err != DI_OK)
         return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s", unshown);
     take_lines(s, state);
+    peer_view_log_messages(s->view, peer, true);
     if (first != NULL) {
         screen_commands_put(s->commands, first, false);
         peer_watch(peer); /* the server may start later than this peer */
@@ -325,6 +326,7 @@ static bool on_begin(void *ctx)
         err = screen_commands_start(&s->lines, s->peer, screen_on_news, s, &s->commands);
     if (err == DI_OK)
         peer_watch(s->peer);
+    peer_view_log_messages(s->view, s->peer, err == DI_OK);
     atomic_store(&s->watched, err == DI_OK);
     return err == DI_OK;
 }
@@ -341,6 +343,7 @@ static bool on_end(void *ctx)
         return false;
     s->commands = NULL;
     atomic_store(&s->watched, false);
+    peer_view_log_messages(s->view, s->peer, false);
     peer_watch_end(s->peer);
     return true;
 }

@@ -109,7 +109,8 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_OUT] = "Writes `report.html`, tables as CSV and JSON, and plots into this directory.",
     [OPT_JSON] =
         "Prints one JSON object a line in place of text. p2pdi-events(7) lists the objects.",
-    [OPT_TRACE] = "Prints every message of the protocol on standard error.",
+    [OPT_TRACE] = "Prints the messages of the protocol on standard error. Automatic polls for "
+                  "changes are only counted, unless `--verbose` is given.",
     [OPT_QUIET] = "Says less on standard error.",
     [OPT_VERBOSE] = "Says more on standard error, such as why a peer did not answer.",
     [OPT_BELL] = "Rings the terminal's bell when a download ends that took over ten seconds.",

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/local.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -191,6 +192,17 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
         problem_hint(p, "p2pdi %s --%s OTHER-DIR", command_info(o->command)->name, name);
 }
 
+/* Can `p2pdi top` show the program that has this directory? Not if it has a terminal of its own. */
+static bool has_viewers(const char *dir)
+{
+    int fd = -1;
+
+    if (net_local_connect(dir, NET_LOCAL_TOP, &fd) != DI_OK)
+        return false;
+    close(fd);
+    return true;
+}
+
 enum cli_exit setup_state(const struct where *w, const char *name, struct state_dir *out,
                           struct problem *p)
 {
@@ -215,8 +227,8 @@ enum cli_exit setup_state(const struct where *w, const char *name, struct state_
         problem_set(p, "", *why != '\0' ? why : di_err_text(err),
                     "cannot use state directory %.150s", root);
     if (err == DI_IN_USE)
-        problem_hint(p, "p2pdi %s --%s OTHER-DIR, or p2pdi top, which shows the other one", command,
-                     is_peer ? "share" : "state");
+        problem_hint(p, "p2pdi %s --%s OTHER-DIR%s", command, is_peer ? "share" : "state",
+                     has_viewers(out->path) ? ", or p2pdi top, which shows the other one" : "");
     else if (err == DI_ACCESS && o->set[OPT_STATE].source == SOURCE_DEFAULT)
         problem_hint(p, "p2pdi %s --state DIR", command);
     else

@@ -238,11 +238,22 @@ static bool is_expected(const struct session *s, const struct transfer *t,
            head->range_total == size && head->content_length == end - t->have;
 }
 
+static void tell_screen(struct session *s, const struct transfer *t, int status, enum di_err err)
+{
+    const struct wire_request request = {.method = WIRE_GET_RFC, .rfc = t->request.rfc};
+    if (err == DI_OK || t->state == TRANSFER_RUNS)
+        service_tell(&s->owner->env->sink.tracer,
+                     (struct service_exchange){
+                         .remote = s->holder, .request = &request, .status = status, .err = err});
+}
+
 enum di_err answers_receive(struct session *s)
 {
     struct wire_response head;
     struct transfer *t = s->ring[s->first];
+    t->turn_us = clock_mono_us();
     enum di_err err = wait_head(s, t, &head);
+    tell_screen(s, t, err == DI_OK ? head.status : 0, err);
     if (err != DI_OK && t->state == TRANSFER_RUNS)
         return err; /* t stays on the ring: fetch.c repeats the request, or lets it fail */
     (void)session_pop(s);

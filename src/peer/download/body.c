@@ -17,6 +17,7 @@
 void body_begin(struct body *b, struct transfer *t, const struct wire_response *head)
 {
     b->transfer = t;
+    t->wire_size = head->content_length;
     b->local = DI_OK;
     b->compressed = head->encoding != WIRE_IDENTITY;
     if (!b->compressed)
@@ -97,6 +98,7 @@ static enum di_err fault_of_holder(struct body *b, enum di_err err)
 enum di_err body_add(struct body *b, const char *bytes, size_t len)
 {
     b->transfer->wire_bytes += len;
+    stats_window_add(&b->session->owner->env->stats.downloaded, len);
     if (b->local != DI_OK)
         return DI_OK;
     return fault_of_holder(b, b->compressed ? add_compressed(b, bytes, len)

@@ -25,6 +25,7 @@ enum di_err downloads_new(struct peer_env *env, const struct download_parts *par
     d->events = *events;
     d->seed = env->cfg.seed;
     d->rate = env->cfg.down_rate;
+    STATS_SET(&env->stats, downloaders, env->cfg.downloads);
     lock_init(&d->lock);
     cond_init(&d->published);
     cond_init(&d->needs);
@@ -103,6 +104,7 @@ void downloads_pause(struct downloads *d, bool on)
 {
     lock_acquire(&d->lock);
     d->is_paused = on;
+    STATS_SET(&d->env->stats, downloads_paused, on);
     on_room_locked(d);
     lock_release(&d->lock);
 }

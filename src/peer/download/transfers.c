@@ -90,6 +90,9 @@ struct peer_transfer transfer_snapshot_locked(struct downloads *d, const struct 
         .have_bytes = t->have,
         .before_bytes = t->have > t->received ? t->have - t->received : 0,
         .us = now_us - missing_start_locked(d, t->request.rfc, t->start_us),
+        .wire_bytes = t->wire_bytes,
+        .wire_size = t->wire_size,
+        .answer_us = t->turn_us != 0 ? now_us - t->turn_us : 0,
         .done = done,
     };
 }

@@ -31,8 +31,11 @@ struct transfer {
     struct library_ranges *ranges; /* NULL: no other holder can help */
     uint64_t have;                 /* the next byte to store, counted from the document's start */
     enum transfer_state state;
-    uint64_t received;   /* bytes stored by this transfer */
-    uint64_t wire_bytes; /* the same as they were sent: compressed, perhaps */
+    uint64_t received; /* bytes stored by this transfer */
+    /* Screens read these three. */
+    _Atomic(uint64_t) wire_bytes; /* the same as they were sent: compressed, perhaps */
+    _Atomic(uint64_t) wire_size;  /* of the whole body; 0: the head has not come */
+    _Atomic(int64_t) turn_us;     /* when the answers before it had ended; 0: not yet */
     bool resumed; /* some bytes came from elsewhere: a wrong digest is not this holder's fault */
     int64_t start_us;
     struct transfer *prev, *next;

@@ -89,7 +89,9 @@ static void run(void *arg)
             sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
             if (++pool->working == pool->started && pool->started < pool->thread_count)
                 (void)start_thread_locked(pool); /* the others can do its work */
+            STATS_ADD(&d->env->stats, downloaders_busy, 1);
             work_locked(&s);
+            STATS_ADD(&d->env->stats, downloaders_busy, -1);
             pool->working--;
             /* The pollers get the lock only when this thread works or rests again. */
             cond_broadcast(&d->needs);

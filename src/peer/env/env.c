@@ -18,6 +18,8 @@ static void on_slow_list(void *env, const struct addr *from, uint64_t bytes, uin
 enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
 {
     env->cfg = *cfg;
+    STATS_SET(&env->stats, up_limit_bytes, (int64_t)cfg->up_rate);
+    STATS_SET(&env->stats, down_limit_bytes, (int64_t)cfg->down_rate);
     env->library_dir = strdup(cfg->library);
     env->cfg.library = env->library_dir;
     while (env->cfg.seed == 0)

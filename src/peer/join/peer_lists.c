@@ -450,13 +450,20 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
     return err;
 }
 
+void registrar_forget_versions(struct registrar *r)
+{
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < r->count; i++)
+        r->with[i].roster.version[0] = '\0';
+    lock_release(&r->lock);
+}
+
 void registrar_want_whole_lists(struct registrar *r)
 {
     lock_acquire(&r->lock);
     r->wants_all = true;
-    for (size_t i = 0; i < r->count; i++)
-        r->with[i].roster.version[0] = '\0';
     lock_release(&r->lock);
+    registrar_forget_versions(r);
 }
 
 bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)

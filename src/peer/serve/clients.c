@@ -4,6 +4,8 @@
  */
 #include "internal.h"
 
+#include <string.h>
+
 /* The client's place: its own, or that of the one that asked longest ago. */
 static struct client_place *find_place_locked(struct serve_clients *c, const struct addr *client)
 {
@@ -22,7 +24,7 @@ static struct client_place *find_place_locked(struct serve_clients *c, const str
     return oldest;
 }
 
-void clients_on_document(struct service_request *q, uint32_t rfc)
+void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes)
 {
     struct serve_clients *c = &serve_of(q)->clients;
     struct addr client = *net_conn_remote(q->conn);
@@ -33,6 +35,12 @@ void clients_on_document(struct service_request *q, uint32_t rfc)
     lock_acquire(&c->lock);
     struct client_place *p = find_place_locked(c, &client);
     p->rfc = rfc;
+    if (p->documents == 0 || p->port != net_conn_remote(q->conn)->port)
+        memset(p->answers, 0, sizeof(p->answers));
+    p->port = net_conn_remote(q->conn)->port;
+    memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
+    p->answers[0].rfc = rfc;
+    p->answers[0].end = (p->answers[1].end > p->sent ? p->answers[1].end : p->sent) + answer_bytes;
     p->documents++;
     p->asked = ++c->asked;
     lock_release(&c->lock);
@@ -53,6 +61,13 @@ void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENT
                                        .documents = p->documents,
                                        .sent_bytes =
                                            atomic_load_explicit(&p->sent, memory_order_relaxed)};
+        for (size_t k = 0; k < CLIENT_ANSWERS && p->answers[k].end > out[i].sent_bytes; k++)
+            out[i].rfc = p->answers[k].rfc;
     }
     lock_release(&c->lock);
+}
+
+struct service_tracer *serve_tracer(struct serve *s)
+{
+    return s->service.tracer;
 }

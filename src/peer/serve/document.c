@@ -26,7 +26,7 @@ static int64_t modified_s(const struct library_doc *doc)
 }
 
 /* Begins a 200, 206 or 304. is_coded: the client gets other bytes than the document's. */
-static void head_begin(struct buf *head, const struct service_request *q, int status,
+static void head_begin(struct buf *head, struct service_request *q, int status,
                        const struct library_doc *doc, bool is_coded)
 {
     char hex[SHA256_HEX_SIZE];
@@ -34,6 +34,7 @@ static void head_begin(struct buf *head, const struct service_request *q, int st
     sha256_format(&doc->sha256, hex);
     text_format_http_date(modified_s(doc), date);
     buf_init(head, HEAD_MAX);
+    q->status = status;
     service_head_begin(head, q->wire, status);
     if (q->wire->form == WIRE_HTTP) {
         buf_append_str(head, is_coded ? "ETag: W/\"" : "ETag: \"");
@@ -64,6 +65,7 @@ static void send_line(struct service_request *q, int status, const char *field, 
     struct wire_fault fault;
     struct buf head;
     buf_init(&head, HEAD_MAX);
+    q->status = status;
     service_head_begin(&head, q->wire, status);
     wire_head_field(&head, field, value);
     wire_fault_set(&fault, status, "%s", line);
@@ -95,10 +97,10 @@ static void send_document_head(struct service_request *q, const struct library_d
     struct buf head;
     STATS_ADD(q->service->stats, getrfc_total, 1);
     chore_on_serving();
-    if (q->wire->method != WIRE_HTTP_HEAD)
-        clients_on_document(q, doc->rfc);
-    if (q->wire->form == WIRE_LINE)
+    if (q->wire->form == WIRE_LINE) {
+        clients_on_document(q, doc->rfc, len);
         return; /* the answer is the document alone, and ends with the connection */
+    }
     head_begin(&head, q, range != NULL ? 206 : 200, doc, c != CODING_IDENTITY);
     wire_head_field(&head, "Content-Type",
                     q->wire->form == WIRE_HTTP ? library_doc_mime(serve_of(q)->env->library, doc)
@@ -110,6 +112,8 @@ static void send_document_head(struct service_request *q, const struct library_d
         wire_head_field(&head, "Content-Range", range);
     coded_offer_dictionary(q, doc, c, &head);
     wire_head_end(&head);
+    if (q->wire->method != WIRE_HTTP_HEAD)
+        clients_on_document(q, doc->rfc, head.len + len);
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
                   NULL, 0);
     net_conn_send_buf(q->conn, &head);

@@ -29,12 +29,20 @@
 #include "p2pdi/peer/sched/slots.h"
 #include "p2pdi/peer/serve/serve.h"
 
+#define CLIENT_ANSWERS 8 /* see struct client_place */
+
 /* See serve_look_at_clients. */
 struct serve_clients {
     _Atomic(bool) watched;
     struct lock lock;
     uint64_t asked; /* guarded by lock, as all below: documents that were asked for */
     struct client_place {
+        /* The last answers on the connection from that port, the newest first: requests come ahead. */
+        uint16_t port;
+        struct {
+            uint32_t rfc;
+            uint64_t end; /* it has left when `sent` gets there */
+        } answers[CLIENT_ANSWERS];
         struct addr addr;
         uint32_t rfc, documents;
         uint64_t asked;         /* the count at its last request */
@@ -141,7 +149,7 @@ void serve_relayed(struct service_request *q, const struct sha256 *name);
 /* ---- clients.c ------------------------------------------------------------------------------- */
 
 /* The answer to q brings that document, or a part of it. */
-void clients_on_document(struct service_request *q, uint32_t rfc);
+void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes);
 
 /* ---- requests that wait ---------------------------------------------------------------------- */
 

@@ -12,10 +12,11 @@ static struct shared_text *title_of(const struct peer_view *v, uint32_t rfc)
 }
 
 /* Writes the row if it has changed. */
-static void put_row(struct peer_view *v, size_t at, const struct serve_client *c, uint64_t bps)
+static void put_row(struct peer_view *v, size_t at, const struct serve_client *c,
+                    const struct client_rate *r)
 {
     struct rows *rows = &v->board.content.uploads;
-    const struct holder_row *h = c->addr.port != 0 ? view_holder(v, &c->addr) : NULL;
+    struct holder_row *h = c->addr.port != 0 ? view_holder(v, &c->addr) : NULL;
     struct snap_upload *to = at < rows->count ? rows_edit(rows, at) : rows_append(rows);
     if (to == NULL)
         return;
@@ -26,7 +27,11 @@ static void put_row(struct peer_view *v, size_t at, const struct serve_client *c
     to->rfc = c->rfc;
     to->documents = c->documents;
     to->bytes = c->sent_bytes;
-    to->bps = bps;
+    to->bps = r->bps;
+    to->start_us = r->start_us;
+    to->moved_us = r->moved_us;
+    if (h != NULL)
+        h->up_bps = r->bps;
 }
 
 void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
@@ -37,6 +42,8 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
     if (us < CLOCK_US_PER_S)
         return;
     v->clients_at_us = now_us;
+    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
+        h->up_bps = 0;
     serve_look_at_clients(peer_modules(p).serve, clients);
     for (size_t i = 0; i < SERVE_CLIENTS_MAX; i++) {
         const struct serve_client *c = &clients[i];
@@ -48,10 +55,12 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
         uint64_t came = c->sent_bytes > r->sent_bytes ? c->sent_bytes - r->sent_bytes : 0;
         r->sent_bytes = c->sent_bytes;
         r->bps = came * CLOCK_US_PER_S / (uint64_t)us;
+        if (came > 0 && (r->moved_us == 0 || now_us - r->moved_us >= STAYS_US))
+            r->start_us = now_us - CLOCK_US_PER_S / 2; /* within the last second */
         if (came > 0)
             r->moved_us = now_us;
         if (r->moved_us != 0 && now_us - r->moved_us < STAYS_US)
-            put_row(v, count++, c, r->bps);
+            put_row(v, count++, c, r);
     }
     view_cut_rows(&v->board.content.uploads, count);
 }

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHARE 10 /* reading the whole index takes at most a tenth of the time */
-
 void view_cut_rows(struct rows *rows, size_t count)
 {
     while (rows->count > count && rows_remove(rows, rows->count - 1))
@@ -56,7 +54,8 @@ static bool same_peer(const struct snap_peer *a, const struct snap_peer *b)
     return a->peer == b->peer && a->documents == b->documents && a->asked == b->asked &&
            a->failed == b->failed && addr_equal(&a->addr, &b->addr) && a->name == b->name &&
            a->reachable == b->reachable && a->expires_us == b->expires_us &&
-           a->down_bps == b->down_bps && a->sent_bytes == b->sent_bytes;
+           a->down_bps == b->down_bps && a->sent_bytes == b->sent_bytes && a->up_bps == b->up_bps &&
+           a->rfc == b->rfc && a->is_silent == b->is_silent;
 }
 
 static bool see_peer(void *arg, const struct wire_peer_row *row)
@@ -64,29 +63,31 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
     struct peer_walk_state *w = arg;
     struct rows *rows = &w->v->board.content.peers;
     struct holder_row *h = view_holder(w->v, &row->addr);
-    if (!row->active)
+    if (!row->active || h == NULL)
         return true;
-    if (h != NULL && h->peer != row->peer) {
+    if (h->peer != row->peer) {
         h->peer = row->peer;
         w->v->look_again = true;
     }
 
     struct dealings dealings = neighbours_dealings(w->neighbours, &row->addr);
-    if (h != NULL && strcmp(shared_text_str(h->name), row->name) != 0) {
+    if (strcmp(shared_text_str(h->name), row->name) != 0) {
         shared_text_unref(h->name);
         h->name = *row->name != '\0' ? shared_text_new(slice_of(row->name)) : NULL;
         w->v->look_again = true;
     }
     struct snap_peer want = {.peer = row->peer,
-                             .documents = h != NULL ? h->documents : 0,
+                             .documents = h->documents,
                              .addr = row->addr,
-                             .name = h != NULL ? h->name : NULL,
-                             .asked = dealings.asked &&
-                                      (w->knows_all || (h != NULL && h->documents > 0)),
+                             .name = h->name,
+                             .asked = dealings.asked && (w->knows_all || h->documents > 0),
                              .failed = dealings.failed,
                              .reachable = (enum snap_reachable)row->reachable,
                              .expires_us = w->now_us + (int64_t)row->ttl_s * CLOCK_US_PER_S,
-                             .down_bps = h != NULL ? h->bps : 0,
+                             .down_bps = h->bps,
+                             .up_bps = h->up_bps,
+                             .rfc = h->rfc,
+                             .is_silent = h->is_silent,
                              .sent_bytes = dealings.sent_bytes};
     const struct snap_peer *is = w->count < rows->count ? rows_at(rows, w->count) : NULL;
     /* The RS tells whole seconds: while the TTL runs down as it should, the shown end stays. */
@@ -240,7 +241,8 @@ void view_look_at_index(struct peer_view *v, struct peer *p, int64_t now_us)
     catalog_version(peer_modules(p).catalog, RFC_SCOPE_ALL, version);
     lock_acquire(&v->lock);
     bool changed = v->index_changed || strcmp(version, v->index_version) != 0;
-    bool due = now_us - v->indexed_at_us >= SHARE * v->index_cost_us;
+    bool due =
+        rows_are_due(v->board.content.rfcs.count, now_us - v->indexed_at_us, v->index_cost_us);
     if (changed && due)
         v->index_changed = false;
     lock_release(&v->lock);

@@ -1,22 +1,23 @@
-/* Writes the names of machines into the log, before their addresses. The screen's thread. */
+/* Names the peers in the log as the peer index does. The screen's thread. */
 #include "view_impl.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* The name of the machine with that address; NULL: it has none, or the word is no address. */
-static const struct shared_text *find_name(const struct peer_view *v, struct slice word)
+/* Finds the peer with that address, and cuts the word behind it. NULL: it is unknown, or no address. */
+static const struct holder_row *find_peer(const struct peer_view *v, struct slice *word)
 {
     struct holder_row *h = NULL;
     struct addr a = {0};
-    while (word.n > 0 && strchr(":,;)", word.p[word.n - 1]) != NULL)
-        word.n--;
-    if (word.n == 0 || memchr(word.p, ':', word.n) == NULL || !addr_parse(word, &a))
+    while (word->n > 0 && strchr(":,;)", word->p[word->n - 1]) != NULL)
+        word->n--;
+    if (word->n == 0 || memchr(word->p, ':', word->n) == NULL || !addr_parse(*word, &a))
         return NULL;
     HASH_FIND(hh, v->holders, &a, sizeof(a), h);
-    return h != NULL ? h->name : NULL;
+    return h != NULL && h->peer != 0 ? h : NULL;
 }
 
+/* Only routine lines lose the address: after a problem the peer index may not have it any more. */
 static void name_line_locked(struct peer_view *v, size_t line)
 {
     struct rows *log = &v->board.content.log;
@@ -25,11 +26,13 @@ static void name_line_locked(struct peer_view *v, size_t line)
     while (rest.p != NULL) {
         char named[2048];
         struct slice word = slice_split(rest, ' ', &rest);
-        const struct shared_text *name = find_name(v, word);
-        struct snap_line *row = name != NULL ? rows_edit(log, line) : NULL;
+        const struct holder_row *h = find_peer(v, &word);
+        struct snap_line *row = h != NULL ? rows_edit(log, line) : NULL;
         if (row == NULL)
             continue;
-        snprintf(named, sizeof(named), "%.*s%s %s", (int)(word.p - text), text, name->str, word.p);
+        const bool is_routine = row->level == SNAP_INFO || row->level == SNAP_MESSAGE;
+        snprintf(named, sizeof(named), "%.*speer %u%s%s", (int)(word.p - text), text, h->peer,
+                 is_routine ? "" : " at ", is_routine ? word.p + word.n : word.p);
         struct shared_text *old = row->text;
         row->text = shared_text_new(slice_of(named));
         shared_text_unref(old);

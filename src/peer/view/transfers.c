@@ -10,9 +10,10 @@ struct place {
     UT_hash_handle hh;
     uint32_t rfc; /* key */
     uint32_t row;
-    uint64_t counted; /* bytes that its holders are credited with */
-    uint64_t look;    /* the last one that found it under way; see view_look_at_transfers */
-    bool changed;     /* since the last snapshot; then it is in the view's list */
+    uint64_t counted;                   /* bytes of its text that were counted */
+    uint64_t wire_before, wire_counted; /* of earlier answers; that holders are credited with */
+    uint64_t look; /* the last one that found it under way; see view_look_at_transfers */
+    bool changed;  /* since the last snapshot; then it is in the view's list */
     struct place *next_changed;
 };
 
@@ -104,6 +105,7 @@ static void set_state(struct snap_transfer *t, enum snap_transfer_state state, i
     view_set_text(&t->why, NULL);
     view_set_text(&t->word, NULL);
     t->cancelled = false;
+    t->wait = SNAP_WAIT_TURN;
     t->state = state;
     t->end_us = end_us;
     t->took_us = 0;
@@ -139,6 +141,33 @@ void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us)
     set_state(t, SNAP_TRANSFER_QUEUED, 0);
     t->start_us = 0;
     count_locked(v, t, 1);
+}
+
+void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint32_t *place)
+{
+    _Static_assert((int)SNAP_WAIT_HOLDER == (int)SCHED_WAIT_HOLDER, "both name the same");
+    const enum snap_wait wait = (enum snap_wait)q->wait;
+    const struct place *p = find_place(v, q->rfc);
+    struct holder_row *silent = wait == SNAP_WAIT_SILENT ? view_holder(v, &q->holder) : NULL;
+    if (silent != NULL)
+        silent->is_silent = true;
+    if (p == NULL || row_of(v, p)->state > SNAP_TRANSFER_QUEUED)
+        return;
+    const struct snap_transfer *is = row_of(v, p);
+    const struct addr from = is->state == SNAP_TRANSFER_QUEUED ? q->holder : is->addr;
+    /* Rows keep their places while the queue only gets shorter. */
+    *place = is->place > *place ? is->place : *place + 1;
+    if (is->wait == wait && is->silent_us == q->silent_us && is->holders == q->holders &&
+        is->place == *place && addr_equal(&is->addr, &from))
+        return;
+    struct snap_transfer *t = edit_locked(v, q->rfc);
+    if (t == NULL)
+        return;
+    t->wait = wait;
+    t->silent_us = q->silent_us;
+    t->holders = q->holders;
+    t->place = *place;
+    t->addr = from;
 }
 
 void view_unqueue_locked(struct peer_view *v, uint32_t rfc)
@@ -177,11 +206,15 @@ static void on_start_locked(struct peer_view *v, const struct peer_event *ev)
     if (t == NULL)
         return;
     count_locked(v, t, -1);
+    struct place *p = find_place(v, ev->rfc);
     if (!is_under_way(t)) { /* else another holder goes on with it */
         t->start_us = ev->at_us;
         t->have_bytes = t->wire_bytes = 0;
-        find_place(v, ev->rfc)->counted = 0;
+        p->counted = p->wire_counted = 0;
     }
+    p->wire_before = t->wire_bytes;
+    t->is_behind = true;
+    t->bps = 0;
     set_state(t, SNAP_TRANSFER_ACTIVE, 0);
     t->addr = ev->addr;
     t->size_bytes = ev->bytes;
@@ -275,6 +308,45 @@ struct transfer_walk {
     struct transfers_seen seen;
 };
 
+static uint64_t average_bps(const struct peer_transfer *t)
+{
+    return t->answer_us > 0 ? t->wire_bytes * CLOCK_US_PER_S / (uint64_t)t->answer_us : 0;
+}
+
+/* Compressed text is decoded in large blocks. Until then its share of the body tells how far it is. */
+static uint64_t bytes_come(const struct peer_transfer *t)
+{
+    const uint64_t share =
+        t->wire_bytes < t->wire_size
+            ? (uint64_t)((double)t->size_bytes * (double)t->wire_bytes / (double)t->wire_size)
+            : 0;
+    return share > t->have_bytes ? share : t->have_bytes;
+}
+
+static void put_progress_locked(struct peer_view *v, struct place *p, const struct peer_transfer *t)
+{
+    struct holder_row *h = !t->done && t->answer_us > 0 ? view_holder(v, &t->holder) : NULL;
+    struct snap_transfer *row = edit_locked(v, t->rfc);
+    if (row == NULL)
+        return;
+    count_locked(v, row, -1);
+    row->state = t->done ? SNAP_TRANSFER_SAVING : SNAP_TRANSFER_ACTIVE;
+    row->have_bytes = bytes_come(t);
+    row->wire_bytes = p->wire_before + t->wire_bytes;
+    row->took_us = t->done ? t->us : 0;
+    row->is_behind = t->answer_us == 0;
+    row->bps = average_bps(t);
+    count_locked(v, row, 1);
+    if (p->counted < t->before_bytes)
+        p->counted = t->before_bytes;
+    if (h == NULL)
+        return;
+    /* A holder sends one document at a time. Its rate is measured once a second. */
+    h->rfc = t->rfc;
+    if (h->bps > 0 || t->answer_us > 2 * CLOCK_US_PER_S)
+        row->bps = h->bps;
+}
+
 /*
  * Finished downloads come first. If the event of one has not come, the document is being written to
  * the disk.
@@ -283,10 +355,9 @@ static bool see_progress(void *arg, const struct peer_transfer *t)
 {
     struct transfer_walk *w = arg;
     struct peer_view *v = w->v;
-    enum snap_transfer_state state = t->done ? SNAP_TRANSFER_SAVING : SNAP_TRANSFER_ACTIVE;
     if (!t->done) {
         w->seen.active++;
-        w->seen.have_bytes += t->have_bytes;
+        w->seen.have_bytes += bytes_come(t);
     }
     lock_acquire(&v->lock);
     struct place *p = find_place(v, t->rfc);
@@ -302,17 +373,12 @@ static bool see_progress(void *arg, const struct peer_transfer *t)
     }
     if (p != NULL)
         p->look = v->looks;
-    if (is != NULL && is_under_way(is) && (is->have_bytes != t->have_bytes || is->state != state)) {
-        struct snap_transfer *row = edit_locked(v, t->rfc);
-        if (row != NULL) {
-            count_locked(v, row, -1);
-            row->state = state;
-            row->have_bytes = t->have_bytes;
-            row->took_us = t->done ? t->us : 0;
-            count_locked(v, row, 1);
-        }
-        if (p->counted < t->before_bytes)
-            p->counted = t->before_bytes;
+    if (is != NULL && is_under_way(is)) {
+        put_progress_locked(v, p, t);
+    } else if (is != NULL && t->done && is->took_us == t->us && is->bps != average_bps(t)) {
+        struct snap_transfer *row = edit_locked(v, t->rfc); /* it ended between two looks */
+        if (row != NULL)
+            row->bps = average_bps(t);
     }
     lock_release(&v->lock);
     return true;
@@ -340,6 +406,8 @@ struct transfers_seen view_look_at_transfers(struct peer_view *v, struct peer *p
     uint64_t starts = v->starts;
     v->looks++;
     lock_release(&v->lock);
+    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
+        h->rfc = 0;
     peer_walk_transfers(p, see_progress, &w);
     lock_acquire(&v->lock);
     /* One that has just begun is in the table only. */
@@ -355,8 +423,11 @@ static void complete_locked(struct peer_view *v, struct place *p)
     const struct snap_transfer *is = row_of(v, p);
     struct holder_row *h = is->addr.port != 0 ? view_holder(v, &is->addr) : NULL;
     const struct snap_rfc *r = is->title == NULL ? view_find_rfc(v, is->rfc) : NULL;
-    if (h != NULL && is->have_bytes > p->counted)
-        h->bytes += is->have_bytes - p->counted;
+    if (h != NULL && is->wire_bytes > p->wire_counted)
+        h->bytes += is->wire_bytes - p->wire_counted;
+    if (is->have_bytes > p->counted)
+        v->text_bytes += is->have_bytes - p->counted;
+    p->wire_counted = is->wire_bytes;
     p->counted = is->have_bytes;
     v->lack_titles = v->lack_titles || (is->title == NULL && r == NULL);
     if (r == NULL && (h == NULL || (h->name == is->name && h->peer == is->from)))

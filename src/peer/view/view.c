@@ -61,23 +61,24 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     if (s_gone < 1)
         return;
 
-    uint64_t down = 0, up = (uint64_t)STATS_GET(peer_stats(p), bytes_sent_total);
+    const uint64_t up = (uint64_t)STATS_GET(peer_stats(p), bytes_sent_total);
+    const int64_t served = STATS_GET(peer_stats(p), getrfc_total);
+    const uint64_t ms = (uint64_t)((now_us - v->second_us) / CLOCK_US_PER_MS);
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next) {
-        down += h->bytes;
-        h->bps = h->bytes > h->bytes_before ? (h->bytes - h->bytes_before) / (uint64_t)s_gone : 0;
+        h->bps = (h->bytes - h->bytes_before) * 1000 / ms;
         h->bytes_before = h->bytes;
     }
-    int64_t served = STATS_GET(peer_stats(p), getrfc_total);
-    uint64_t down_now = down > v->down_before ? down - v->down_before : 0;
     for (int64_t i = 0; i < s_gone && i < SNAP_SAMPLES; i++) {
-        bool last = i + 1 == s_gone && s_gone < PAUSE_S;
-        snap_history_push(&s->down, last ? (int64_t)down_now : 0);
-        snap_history_push(&s->up, last ? (int64_t)(up - v->up_before) : 0);
+        bool last = i + 1 == s_gone;
+        snap_history_push(&v->text, s_gone < PAUSE_S ? (int64_t)(v->text_bytes * 1000 / ms) : 0);
+        snap_history_push(&s->down, last ? (int64_t)s->load.down_bps : 0);
+        snap_history_push(&s->up, last ? (int64_t)s->load.up_bps : 0);
     }
+    s->polls = serve_tracer(peer_modules(p).serve)->polls;
     /* It sends documents, not only its index, if one was requested since it began to send much. */
     s->sending = up - v->up_before >= SENDING && (s->sending || served > v->served_before);
-    v->second_us += s_gone * CLOCK_US_PER_S;
-    v->down_before = down;
+    v->second_us = now_us;
+    v->text_bytes = 0;
     v->up_before = up;
     v->served_before = served;
     snap_board_touch(&v->board);
@@ -99,9 +100,9 @@ static void estimate_locked(struct peer_view *v, const struct transfers_seen *se
     s->list_bytes = outlook->list_bytes;
     s->list_here = outlook->list_here;
     n = n < RATE_SAMPLES ? n : RATE_SAMPLES;
-    n = n < s->down.count ? n : s->down.count;
-    for (size_t i = s->down.count - n; i < s->down.count; i++)
-        sum += s->down.sample[i];
+    n = n < v->text.count ? n : v->text.count;
+    for (size_t i = v->text.count - n; i < v->text.count; i++)
+        sum += v->text.sample[i];
     s->down_bps = n > 0 ? (uint64_t)sum / n : 0;
 }
 
@@ -116,8 +117,10 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     if (strcmp(s->key, key) != 0 || s->registrations != is->registered_count ||
         s->rs_silent != is->rs_silent || s->peer != is->peer_id || s->known != is->documents ||
         s->held != is->held || s->syncing != is->syncing ||
+        memcmp(&s->load, &is->load, sizeof(s->load)) != 0 ||
         s->reachable != (enum snap_reachable)is->reachable)
         snap_board_touch(&v->board);
+    s->load = is->load;
     s->peer = is->peer_id;
     s->addr = *peer_addr(p);
     memcpy(s->key, key, sizeof(key));

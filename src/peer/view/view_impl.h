@@ -11,6 +11,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/peer/download/queue.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/view/view.h"
@@ -26,9 +27,12 @@ struct holder_row {
     uint32_t peer;            /* 0: unknown */
     struct shared_text *name; /* of its machine; NULL: unknown */
     uint32_t documents;
-    uint64_t bytes;        /* received from it, */
+    uint64_t bytes;        /* received from it on the wire, */
     uint64_t bytes_before; /* and those until the last second began */
     uint64_t bps;          /* in the last second */
+    uint64_t up_bps;
+    uint32_t rfc; /* that comes from it; 0: none */
+    bool is_silent;
 };
 
 /* What a client takes. */
@@ -36,7 +40,7 @@ struct client_rate {
     struct addr addr;
     uint64_t sent_bytes; /* until the last look */
     uint64_t bps;
-    int64_t moved_us; /* when it took something */
+    int64_t start_us, moved_us; /* as in struct snap_upload */
 };
 
 struct peer_view {
@@ -72,7 +76,9 @@ struct peer_view {
     int64_t clients_at_us;
     uint64_t log_named; /* lines of the log whose machines have their names */
     int64_t second_us;
-    uint64_t down_before, up_before;
+    uint64_t text_bytes;      /* of documents, received since then */
+    struct snap_history text; /* the same for the seconds before */
+    uint64_t up_before;
     int64_t served_before; /* documents, or parts of them */
 };
 
@@ -100,7 +106,7 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us);
 
 /* ---- log.c: the screen's thread -------------------------------------------------------------- */
 
-/* Names the machines in the lines that came since the last call. */
+/* Names the peers in the lines that came since the last call. */
 void view_name_log_locked(struct peer_view *v);
 
 /* ---- transfers.c ----------------------------------------------------------------------------- */
@@ -111,6 +117,8 @@ void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev);
 void view_forget_transfers(struct peer_view *v);
 /* The document was wanted at that time, and has to wait. Nothing happens if it is under way. */
 void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us);
+/* Writes into its row what it waits for. *place: that of the one before it, and then its own. */
+void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint32_t *place);
 /* Nobody wants it: takes it out of the table if it is in the queue. */
 void view_unqueue_locked(struct peer_view *v, uint32_t rfc);
 

@@ -1,6 +1,6 @@
 /*
- * What is still to be downloaded: marks it in the index, adds up its bytes, and puts the next
- * documents into the table of downloads. The screen's thread.
+ * What is still to be downloaded: marks it in the index, adds up its bytes, and puts it
+ * into the table of downloads. The screen's thread.
  */
 #include "view_impl.h"
 
@@ -8,9 +8,6 @@
 #include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
-
-#define SHARE 10       /* it takes at most a tenth of the time */
-#define QUEUE_ROWS 200 /* more than a screen has; the others are only counted */
 
 /* Sets the state of an index row that is not held. */
 static void mark(struct rows *rows, size_t i, bool wanted)
@@ -54,8 +51,10 @@ static void add_up(struct peer_view *v, const struct numbers *wanted)
 }
 
 /* listed_us: before the numbers were asked for. */
-static void queue(struct peer_view *v, const struct numbers *wanted, int64_t listed_us)
+static void queue(struct peer_view *v, const struct numbers *wanted,
+                  const struct sched_queued *list, size_t count, int64_t listed_us)
 {
+    uint32_t place = 0;
     const struct rows *rows = &v->board.content.transfers;
     lock_acquire(&v->lock);
     for (size_t i = rows->count; i-- > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0;) {
@@ -65,8 +64,12 @@ static void queue(struct peer_view *v, const struct numbers *wanted, int64_t lis
              bsearch(&t->rfc, wanted->n, wanted->count, sizeof(t->rfc), numbers_compare) == NULL))
             view_unqueue_locked(v, t->rfc);
     }
-    for (size_t i = 0; i < wanted->count && v->count[SNAP_TRANSFER_QUEUED] < QUEUE_ROWS; i++)
-        view_queue_locked(v, wanted->n[i], listed_us);
+    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
+        h->is_silent = false;
+    for (size_t i = 0; i < count; i++) {
+        view_queue_locked(v, list[i].rfc, listed_us);
+        view_explain_locked(v, &list[i], &place);
+    }
     lock_release(&v->lock);
 }
 
@@ -74,15 +77,19 @@ void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, in
 {
     struct numbers all = {0}, wanted = {0};
     if ((pending == 0 && !v->was_pending) ||
-        (pending > 0 && now_us - v->wanted_at_us < SHARE * v->wanted_cost_us))
+        !rows_are_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
         return;
     int64_t begin_us = clock_mono_us();
-    downloads_list(peer_modules(p).downloads, 0, UINT32_MAX, &all);
-    if (all.err == DI_OK && numbers_sorted(&all, &wanted) == DI_OK) {
+    size_t count = 0;
+    struct sched_queued *list = downloads_queue(peer_modules(p).downloads, &count);
+    for (size_t i = 0; i < count; i++)
+        numbers_add(&all, list[i].rfc);
+    if (list != NULL && all.err == DI_OK && numbers_sorted(&all, &wanted) == DI_OK) {
         add_up(v, &wanted);
-        queue(v, &wanted, begin_us);
-        v->was_pending = pending > 0;
+        queue(v, &wanted, list, count, begin_us);
+        v->was_pending = pending + count > 0;
     }
+    free(list);
     numbers_fini(&all);
     numbers_fini(&wanted);
     v->wanted_at_us = now_us;

@@ -81,8 +81,8 @@ static bool has_message(const struct app *a)
 }
 
 /*
- * Shows new lines of the log at the bottom while the log pane is hidden: warnings, errors and
- * answers to commands. Others would cover the hints all the time, and the panes show what they say.
+ * Shows new warnings, errors and answers to commands at the bottom, unless the log has the focus.
+ * In its pane, other lines may push them out of sight at once.
  */
 static void tell_log(struct app *a)
 {
@@ -93,7 +93,7 @@ static void tell_log(struct app *a)
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;
-    if (a->dash.layout.pane[PANE_4].h > 0 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
+    if (a->dash.focus == PANE_4 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* that page says what is wrong */
@@ -122,6 +122,9 @@ static void draw_message(struct app *a, struct rect all)
                      : a->message_level == SNAP_WARN ? STYLE_BUSY
                                                      : STYLE_TEXT | STYLE_BOLD;
 
+    /* The keys stay in sight. */
+    if (app_context(a) == KEY_IN_PEER && a->dash.layout.last_line.h > 0)
+        all.h--;
     draw_at_bottom(all.h, all.w, style, a->message);
 }
 

@@ -21,7 +21,7 @@ struct wanted {
     uint32_t left; /* the user left while this RFC was on its way; 0: none */
 };
 
-#define KEPT_SETTINGS 11 /* see kept.c */
+#define KEPT_SETTINGS 9 /* see kept.c */
 
 struct app {
     const struct tui_config *cfg;
@@ -50,6 +50,9 @@ struct app {
     uint64_t log_seen;        /* lines of the log that were looked at, plus one; 0: none yet */
 
     char kept[KEPT_SETTINGS][TUI_KEPT_SIZE]; /* what the user had set when it was kept last */
+
+    bool pauses;             /* what P asked for last, */
+    int64_t pauses_until_us; /* which the snapshot may not show until then */
 
     bool dirty;       /* draw it again */
     bool over;        /* the user quits */

@@ -5,6 +5,7 @@
 #include "p2pdi/ui/widget/parts.h"
 #include "views.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 
@@ -93,6 +94,21 @@ static void title_plot(const struct moment *m, enum title_form form, char out[TI
     snprintf(out, TITLE_SIZE, "%s  total %s sum %s", name, total, sum);
 }
 
+static void title_log(const char *table, const struct snap_content *c, char out[TITLE_SIZE])
+{
+    size_t problems = 0, n = (size_t)snprintf(out, TITLE_SIZE, "4 Log%s", table);
+
+    for (size_t i = 0; i < c->log.count; i++)
+        if (((const struct snap_line *)rows_at(&c->log, i))->level <= SNAP_WARN)
+            problems++;
+    if (problems > 0)
+        n += (size_t)snprintf(out + n, TITLE_SIZE - n, "  %zu problem%s", problems,
+                              problems == 1 ? "" : "s");
+    if (c->peer.polls > 0)
+        snprintf(out + n, TITLE_SIZE - n, "  %llu polls left out",
+                 (unsigned long long)c->peer.polls);
+}
+
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
                   int w, char out[TITLE_SIZE])
 {
@@ -106,16 +122,17 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
     if (kind == TUI_LIBRARY)
         snprintf(out, TITLE_SIZE, "RFCs%s (%zu here)", table, m->content->rfcs.count);
     else if (p == PANE_1)
-        snprintf(out, TITLE_SIZE, "1 Peers%s (%zu)", table, peers);
+        snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)", table, peers);
     else if (p == PANE_4)
-        snprintf(out, TITLE_SIZE, "4 Log%s", table);
+        title_log(table, m->content, out);
     else if (kind == TUI_RS && p == PANE_2)
         snprintf(out, TITLE_SIZE, "2 Requests a second");
     else if (kind == TUI_RS && chosen != 0)
         snprintf(out, TITLE_SIZE, "3 Peer %llu%s%s", chosen,
                  m->content->rs.from_outside ? "" : ": last requests", table);
     else if (kind == TUI_RS)
-        snprintf(out, TITLE_SIZE, "3 Last requests%s", table);
+        snprintf(out, TITLE_SIZE, "3 Last requests%s  %llu polls left out", table,
+                 (unsigned long long)m->content->rs.polls);
     else
         for (enum title_form form = TITLE_WHOLE; form < TITLE_FORMS && cells > w; form++) {
             if (p == PANE_2)
@@ -222,4 +239,46 @@ void header_draw_rs(struct rect r, const struct moment *m)
     add_key(&p, s->key);
     parts_add(&p, PART_RIGHT + 30, STYLE_DIM, "? help  q quit");
     parts_draw(&p, r, 2);
+}
+
+/* ---- the second line ------------------------------------------------------------------------- */
+
+/* "164 kB/s", or in the unit of its limit "98/100 kB/s". */
+static void add_rate(struct parts *p, const char *sign, uint64_t bps, uint64_t limit_bps,
+                     unsigned style)
+{
+    char text[TEXT_HUMAN_SIZE];
+    double rate = (double)bps;
+
+    text_human_bytes(limit_bps > 0 ? limit_bps : bps, text);
+    for (uint64_t limit = limit_bps; limit >= 1000; limit = (limit + 500) / 1000)
+        rate /= 1000;
+    if (bps == 0)
+        style = STYLE_TEXT;
+    if (limit_bps > 0)
+        parts_add(p, 90, style, "%s %.*f/%s/s", sign, rate > 0 && rate < 10 ? 1 : 0, rate, text);
+    else
+        parts_add(p, 90, style, "%s %s/s", sign, text);
+}
+
+void header_draw_load(struct rect r, const struct stats_load *load)
+{
+    const struct glyphs *g = cells_glyphs();
+    struct parts p = {0};
+    int cells = -2;
+
+    parts_add(&p, 60, STYLE_TEXT, "listener %" PRIu64 " open", load->connections);
+    parts_add(&p, 70, STYLE_TEXT, "workers %" PRIu64 "/%" PRIu64, load->workers_busy,
+              load->workers);
+    if (load->paused)
+        parts_add(&p, 95, STYLE_BUSY | STYLE_REVERSE, "downloads paused");
+    else if (load->downloaders > 0)
+        parts_add(&p, 80, STYLE_TEXT, "downloaders %" PRIu64 "/%" PRIu64, load->downloaders_busy,
+                  load->downloaders);
+    if (load->downloaders > 0)
+        add_rate(&p, g->down, load->down_bps, load->down_limit_bps, STYLE_CURVE_2);
+    add_rate(&p, g->up, load->up_bps, load->up_limit_bps, STYLE_CURVE_1);
+    for (size_t i = 0; i < p.count; i++)
+        cells += text_cells(p.part[i].text) + 2;
+    parts_draw(&p, r, cells <= r.w ? 2 : 1);
 }

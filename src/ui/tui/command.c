@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/rfc/cite/pattern.h"
 
@@ -415,6 +416,11 @@ bool command_key(struct app *a, enum key_action action)
         break;
     case KEY_DO_KEEPALIVE:
         command_send(a, "keepalive", "sending a keep-alive");
+        break;
+    case KEY_DO_PAUSE:
+        a->pauses = a->moment.now_us < a->pauses_until_us ? !a->pauses : !s->load.paused;
+        a->pauses_until_us = a->moment.now_us + CLOCK_US_PER_S / 2;
+        command_send(a, a->pauses ? "pause" : "resume", a->pauses ? "pausing" : "resuming");
         break;
     case KEY_DO_SYNC:
         if (s->syncing)

@@ -31,46 +31,15 @@ static int compare_arrivals(const void *pa, const void *pb)
     return order != 0 ? order : (a->us > b->us) - (a->us < b->us);
 }
 
-/* The name of the machine, or its address; with the port if another peer has the same address. */
-static void name_source(const struct snap_transfer *t, bool has_twin, char out[PLOT_LABEL_SIZE])
+static void name_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE])
 {
-    char host[CELL_SIZE];
+    char name[CELL_SIZE];
 
     if (t->addr.port == 0)
-        snprintf(host, sizeof(host), "P%u", t->from);
-    else if (has_twin)
-        addr_format(&t->addr, host);
-    else if (t->name != NULL)
-        snprintf(host, sizeof(host), "%s", t->name->str);
+        snprintf(name, sizeof(name), "P%u", t->from);
     else
-        addr_format_host(&t->addr, host);
-    snprintf(out, PLOT_LABEL_SIZE, "%.*s", (int)text_fit(host, LABEL_CELLS), host);
-}
-
-/* Those of a source follow each other in both arrays. */
-static const struct snap_transfer *source_of(const struct curves *c, const struct arrival *arrivals,
-                                             size_t curve)
-{
-    return arrivals[c->curves[curve].values_us - c->values].row;
-}
-
-/* Would both have the same name? */
-static bool are_twins(const struct snap_transfer *a, const struct snap_transfer *b)
-{
-    return addr_same_host(&a->addr, &b->addr) &&
-           strcmp(shared_text_str(a->name), shared_text_str(b->name)) == 0;
-}
-
-static void name_curves(struct curves *c, const struct arrival *arrivals)
-{
-    for (size_t i = 0; i < c->count; i++) {
-        const struct snap_transfer *t = source_of(c, arrivals, i);
-        bool has_twin = false;
-
-        for (size_t k = 0; k < c->count && !has_twin; k++)
-            has_twin = k != i && are_twins(t, source_of(c, arrivals, k));
-        name_source(t, has_twin, c->curves[i].label);
-    }
+        peer_format(t->from, NULL, &t->addr, LABEL_CELLS, name);
+    snprintf(out, PLOT_LABEL_SIZE, "%.*s", LABEL_CELLS, name);
 }
 
 static int compare_times(const void *pa, const void *pb)
@@ -109,7 +78,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 
     if (c->version == rows->version && c->start_us == begin)
         return;
-    if (c->start_us == begin && now_us - c->made_at_us < 10 * c->cost_us)
+    if (c->start_us == begin && !rows_are_due(rows->count, now_us - c->made_at_us, c->cost_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
     next.values = malloc((2 * rows->count + 1) * sizeof(*next.values));
@@ -129,12 +98,12 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         if (i == 0 || compare_sources(arrivals[i].row, arrivals[i - 1].row) != 0) {
             if (next.count == CURVES_MAX)
                 break;
-            next.curves[next.count++] = (struct plot_curve){.values_us = next.values + i};
+            next.curves[next.count] = (struct plot_curve){.values_us = next.values + i};
+            name_source(arrivals[i].row, next.curves[next.count++].label);
         }
         next.values[i] = arrivals[i].us;
         next.curves[next.count - 1].count++;
     }
-    name_curves(&next, arrivals);
     if (next.count > 1 && arrivals[0].row->addr.port != 0) /* the demo's are curves of receivers */
         add_curve_of_all(&next, arrivals, n);
     free(arrivals);
@@ -224,8 +193,7 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
     char text[160], size[TEXT_HUMAN_SIZE];
 
     text_human_bytes(s->store_bytes, size);
-    snprintf(text, sizeof(text), "%lld open, store %s in %.100s", (long long)s->connections, size,
-             shared_text_str(s->store));
+    snprintf(text, sizeof(text), "store %s in %.100s", size, shared_text_str(s->store));
     draw_text(r.y, r.x, r.w, STYLE_TEXT, text);
 }
 

@@ -2,7 +2,6 @@
 #include "dash.h"
 
 #include "captions.h"
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/ui/widget/hints.h"
 #include "p2pdi/ui/widget/terminal.h"
 #include "totals.h"
@@ -10,8 +9,7 @@
 
 #include <stdio.h>
 
-/* Downloads get room when they have taken so long. */
-#define WORK_IS_LONG_US (300 * CLOCK_US_PER_MS)
+#define POSITION_CELLS 10 /* "9823/9823" and a gap */
 
 /* What is in each pane: a table, if it has a type. */
 static const struct {
@@ -100,27 +98,15 @@ void dash_update(struct dash *d, const struct moment *m)
 
 void dash_focus_sideways(struct dash *d, int by)
 {
-    const struct rect *here = &d->layout.pane[d->focus];
+    const int next = (int)d->focus + by;
 
-    if (d->layout.alone) { /* the panes are one behind the other */
-        if (by < 0 ? d->focus > PANE_1 : d->focus + 1 < PANE_FOCUS_MAX)
-            d->focus = (enum pane)((int)d->focus + by);
-        return;
-    }
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++) {
-        const struct rect *r = &d->layout.pane[p];
-        bool beside = by < 0 ? r->x + r->w <= here->x : r->x >= here->x + here->w;
-
-        if (r->h > 0 && p != d->focus && beside && r->y <= here->y && r->y + r->h > here->y) {
-            d->focus = p;
-            return;
-        }
-    }
+    if ((d->layout.alone || d->layout.joined) && next >= PANE_1 && next < PANE_FOCUS_MAX)
+        d->focus = (enum pane)next;
 }
 
 enum pane dash_pane_at(const struct dash *d, int y, int x)
 {
-    for (enum pane p = PANE_1; p < PANES; p++) {
+    for (enum pane p = PANES; p-- > PANE_1;) { /* a shared edge has the lower pane's title */
         const struct rect *r = &d->layout.pane[p];
 
         if (y >= r->y && y < r->y + r->h && x >= r->x && x < r->x + r->w)
@@ -162,15 +148,21 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
         if (m->content->rs.from_outside) /* it tells nobody about requests */
             return;
     }
-    if (d->kind == TUI_PEER && p == PANE_3)
-        inside = whole_draw(inside, m);
+    if (d->kind == TUI_PEER && p == PANE_3) {
+        inside = whole_draw_uploads(inside, p == d->focus, m);
+        if (d->layout.framed)
+            whole_draw_line((struct rect){r.y + r.h - 1, r.x + 2, 1,
+                                          r.w - 4 - (d->layout.joined ? 0 : POSITION_CELLS)},
+                            m);
+    }
     grid_draw(&d->table[p], inside, p == d->focus, m);
     grid_position_text(&d->table[p], position);
 
     int w = text_cells(position);
 
     if (d->layout.framed && w > 0 && w + 4 <= r.w)
-        draw_text(r.y + r.h - 1, r.x + r.w - 2 - w, w, STYLE_DIM, position);
+        draw_text(d->layout.joined ? r.y : r.y + r.h - 1, r.x + r.w - 2 - w, w, STYLE_DIM,
+                  position);
 }
 
 /* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
@@ -226,8 +218,15 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
     if (r.h <= 0)
         return;
     if (d->layout.framed) {
-        title_format(d->kind, p, dash_table_of(d, p), m, r.w - 4, title);
+        title_format(d->kind, p, dash_table_of(d, p), m,
+                     r.w - 4 - (d->layout.joined && p != PANE_PLOT ? POSITION_CELLS : 0), title);
         draw_frame(r, title, p == d->focus);
+        if (d->layout.joined && (p == PANE_2 || p == PANE_3)) {
+            const unsigned style = p == d->focus ? STYLE_TITLE : STYLE_FRAME;
+
+            draw_text(r.y, r.x, 1, style, cells_glyphs()->tee_left);
+            draw_text(r.y, r.x + r.w - 1, 1, style, cells_glyphs()->tee_right);
+        }
         if (d->layout.alone && p == d->focus)
             draw_others(d, r, text_cells(title), m);
         inside = (struct rect){r.y + 1, r.x + 1, r.h - 2, r.w - 2};
@@ -242,25 +241,31 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
         curves_draw_rs(inside, m);
 }
 
-/*
- * Do downloads need room? They keep it after their end, until the next key. A single quick one gets
- * none: the panes would only jump to and fro, and the answer at the bottom has its time.
- */
-static bool is_working(const struct dash *d, const struct moment *m)
+/* Draws the newest request of the log. */
+static void draw_last_line(struct rect r, const struct rows *log)
 {
-    const struct snap_peer_status *s = &m->content->peer;
-    bool is_much = curves_total_us(m) >= WORK_IS_LONG_US || s->run_total > 1;
+    const struct snap_line *line = NULL;
+    char time[FORMAT_SIZE];
 
-    if (s->active + s->queued > 0)
-        return m->now_us - s->run_start_us >= WORK_IS_LONG_US;
-    return is_much && s->run_start_us != 0 && (s->run_end_us == 0 || s->run_end_us > d->key_us);
+    for (size_t i = log->count; line == NULL || line->level != SNAP_MESSAGE; i--) {
+        if (i == 0)
+            return;
+        line = rows_at(log, i - 1);
+    }
+    format_clock(time, line->at_s, false);
+    const int n = draw_text(r.y, r.x, r.w, STYLE_DIM, time) + 1;
+    draw_text(r.y, r.x + n, r.w - n, STYLE_DIM, shared_text_str(line->text));
 }
 
-static unsigned hints_of(const struct dash *d)
+static unsigned hints_of(const struct dash *d, const struct snap_peer_status *s)
 {
-    const bool finds = d->kind == TUI_LIBRARY && d->cfg->find != NULL;
+    const unsigned pane = panes[d->kind][d->focus].hints;
 
-    return panes[d->kind][d->focus].hints | (finds ? (unsigned)HINTS_FIND : 0U);
+    if (d->kind == TUI_LIBRARY && d->cfg->find != NULL)
+        return pane | HINTS_FIND;
+    if (s->load.paused)
+        return pane | HINTS_PAUSED;
+    return s->active + s->queued > 0 ? pane | HINTS_WORKING : pane;
 }
 
 /* Takes the first row of the list. */
@@ -282,9 +287,11 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 
     struct layout_needs needs = {.focus = d->focus,
                                  .alone = d->alone,
-                                 .working = d->kind == TUI_PEER && is_working(d, m),
-                                 .ended = s->run_end_us != 0 && s->active + s->queued == 0,
+                                 .working = s->active + s->queued > 0,
                                  .peers = m->content->peers.count,
+                                 .rfcs = m->content->rfcs.count,
+                                 .downloads = m->content->transfers.count,
+                                 .uploads = m->content->uploads.count,
                                  .has_log = has_pane(d, PANE_4, m)};
     enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
 
@@ -294,12 +301,16 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
         layout_peer(&d->layout, all.h, all.w, &needs);
     else
         layout_rs(&d->layout, all.h, all.w, &needs);
-    if ((hints_of(d) & HINTS_FIND) != 0 && d->layout.framed)
+    if ((hints_of(d, s) & HINTS_FIND) != 0 && d->layout.framed)
         draw_search_line(&d->layout.pane[PANE_2]);
     for (enum pane p = PANE_1; p < PANES; p++)
         draw_pane(d, p, m);
     if (d->layout.summary.h > 0)
-        whole_draw_line(d->layout.summary, &m->content->peer);
+        whole_draw_line(d->layout.summary, m);
+    if (d->layout.last_line.h > 0 && d->layout.pane[PANE_4].h == 0)
+        draw_last_line(d->layout.last_line, &m->content->log);
+    if (d->layout.load.h > 0)
+        header_draw_load(d->layout.load, d->kind == TUI_RS ? &m->content->rs.load : &s->load);
     if (d->layout.header.h > 0 && d->kind == TUI_PEER)
         header_draw_peer(d->layout.header, m);
     else if (d->layout.header.h > 0 && d->kind == TUI_LIBRARY)
@@ -307,7 +318,7 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
     else if (d->layout.header.h > 0)
         header_draw_rs(d->layout.header, m);
     if (d->layout.footer.h > 0)
-        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : hints_of(d),
+        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : hints_of(d, s),
                    next == d->focus  ? ""
                    : d->layout.alone ? panes[d->kind][next].name
                                      : NULL);

@@ -15,7 +15,6 @@ struct dash {
     enum pane focus;
     enum pane focus_settled; /* where dash_settle_focus left it */
     bool alone;              /* only the pane in focus is shown */
-    int64_t key_us;          /* when the user pressed the last key, or the screen was opened */
     struct curves curves;    /* of a peer or the demo */
 };
 
@@ -32,7 +31,7 @@ struct grid *dash_table_for(struct dash *d, const struct table_type *type);
 const char *dash_pane_name(const struct dash *d, enum pane p);
 /* The table in focus. */
 struct grid *dash_table(struct dash *d);
-/* Moves the focus to the pane on the left (by < 0) or right, if there is one. */
+/* Moves the focus to the pane before (by -1) or the next one (by 1), if there is one. */
 void dash_focus_sideways(struct dash *d, int by);
 /* Moves the focus on if it is in a pane that is left out, as some are from outside. */
 void dash_settle_focus(struct dash *d, const struct moment *m);

@@ -145,19 +145,22 @@ static unsigned name_style(const void *row)
     return STYLE_TEXT | STYLE_BOLD;
 }
 
-static void draw_documents(const void *row, int y, int x, int w, unsigned style)
+static void draw_documents(const struct moment *m, const void *row, struct rect cell,
+                           unsigned style)
 {
     const struct row *r = row;
     char text[64];
 
+    (void)m;
     (void)style;
     if (r->is_rs) {
         snprintf(text, sizeof(text), "knows %zu peers, no files", r->demo->registered);
-        draw_text(y, x, w, STYLE_DIM, text);
+        draw_text(cell.y, cell.x, cell.w, STYLE_DIM, text);
     } else if (r->peer.downloads) {
-        draw_bar(y, x, w, is_done(r) ? STYLE_GOOD : STYLE_BUSY, r->peer.done, r->demo->files);
+        draw_bar(cell.y, cell.x, cell.w, is_done(r) ? STYLE_GOOD : STYLE_BUSY, r->peer.done,
+                 r->demo->files);
     } else {
-        draw_text(y, x, w, STYLE_DIM, "holds all and serves");
+        draw_text(cell.y, cell.x, cell.w, STYLE_DIM, "holds all and serves");
     }
 }
 
@@ -170,13 +173,14 @@ static void files_format(const struct moment *m, const void *row, char out[CELL_
         snprintf(out, CELL_SIZE, "%zu/%zu", r->peer.done, r->demo->files);
 }
 
-static void draw_uplink(const void *row, int y, int x, int w, unsigned style)
+static void draw_uplink(const struct moment *m, const void *row, struct rect cell, unsigned style)
 {
     const struct row *r = row;
 
+    (void)m;
     (void)style;
     if (!r->is_rs)
-        draw_bar(y, x, w, is_full(r) ? STYLE_BAD : STYLE_CURVE_2, r->peer.up_bps,
+        draw_bar(cell.y, cell.x, cell.w, is_full(r) ? STYLE_BAD : STYLE_CURVE_2, r->peer.up_bps,
                  r->demo->up_limit_bps);
 }
 

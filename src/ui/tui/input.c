@@ -383,7 +383,6 @@ void input_key(struct app *a, int key, uint32_t ch)
         mouse_event(a);
         return;
     }
-    a->dash.key_us = a->moment.now_us; /* not for the mouse: rows would move between two clicks */
     if (a->prompt.kind != PROMPT_CLOSED) {
         a->interrupted = a->interrupted || key == KEY_CTRL('c');
         prompt_input(a, key, ch);

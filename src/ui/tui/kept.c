@@ -10,23 +10,16 @@
 
 #define REVERSED " reversed"
 
-static const char *const pane_names[][PANE_FOCUS_MAX] = {
-    [TUI_PEER] = {"peers", "index", "transfers", "log"},
-    [TUI_RS] = {"records", "rates", "requests", "log"},
-};
-
 /* An empty value means the default. table: only a dashboard that has it has the setting. */
 static const struct {
     const char *name;
     const struct table_type *table;
-    enum { ORDER, FILTER, ALONE, THEME, MOUSE } what;
+    enum { ORDER, FILTER, THEME, MOUSE } what;
 } settings[] = {
-    {"peer.alone", &view_peers, ALONE},
     {"peers.order", &view_peers, ORDER},
     {"index.order", &view_index, ORDER},
     {"index.filter", &view_index, FILTER},
     {"transfers.order", &view_transfers, ORDER},
-    {"rs.alone", &view_records, ALONE},
     {"records.order", &view_records, ORDER},
     {"records.filter", &view_records, FILTER},
     {"requests.order", &view_requests, ORDER},
@@ -55,9 +48,6 @@ static void format(const struct app *a, const struct grid *t, size_t setting,
         break;
     case FILTER:
         text = t->by.filter;
-        break;
-    case ALONE:
-        text = a->dash.alone ? pane_names[a->cfg->kind][a->dash.focus] : "";
         break;
     case THEME:
         text = cells_theme() != THEME_DARK ? cells_theme_name(cells_theme()) : "";
@@ -106,13 +96,6 @@ static void set(struct app *a, struct grid *t, size_t setting, const char *value
         break;
     case FILTER:
         set_filter(a, t, value);
-        break;
-    case ALONE:
-        for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
-            if (strcmp(pane_names[a->cfg->kind][p], value) == 0) {
-                a->dash.focus = p;
-                a->dash.alone = true;
-            }
         break;
     case THEME:
         for (enum theme theme = THEME_DARK; theme < THEMES; theme++)

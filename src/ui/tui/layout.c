@@ -3,14 +3,20 @@
 
 #include <string.h>
 
-/* A smaller screen shows one pane of a peer at a time, and below it the downloads that have ended. */
-#define COLS_FOR_MANY 90
-#define ROWS_FOR_MANY 28
-#define COLS_FOR_TWO 140 /* from here on, downloads are beside the list of documents */
-#define ROWS_FOR_LOG 40
+/* A smaller screen shows one pane of a peer at a time. */
+#define COLS_FOR_MANY 60
+#define ROWS_FOR_MANY 20
+#define ROWS_FOR_LOAD 12
+/* A peer's log and plot are below the tables, or beside them. */
+#define ROWS_FOR_BELOW 32
+#define COLS_FOR_BOTH 120
+#define COLS_FOR_BESIDE 180
+#define COLS_FOR_BESIDE_LOW 130 /* if there is no room below */
+#define TABLES_COLS 80
+#define ROWS_FOR_LOG 40 /* on the other dashboards */
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
-#define TIMER_ROWS 9
+#define TABLES 3
 
 /* Sets header and footer, and returns the body between them. */
 static struct rect begin(struct layout *l, int rows, int cols)
@@ -53,12 +59,10 @@ static struct rect cut_top(struct rect *from, int h)
     return cut;
 }
 
-/* Downloads, with the plot below them if there is room. */
-static void put_transfers(struct layout *l, struct rect area)
+static struct rect cut_right(struct rect *from, int w)
 {
-    if (area.h >= 16)
-        l->pane[PANE_PLOT] = cut_bottom(&area, clamp(area.h / 3, 7, 16));
-    l->pane[PANE_3] = area;
+    from->w -= w;
+    return (struct rect){from->y, from->x + from->w, from->h, w};
 }
 
 static void put_lists(struct layout *l, struct rect area, const struct layout_needs *n)
@@ -69,39 +73,79 @@ static void put_lists(struct layout *l, struct rect area, const struct layout_ne
     l->pane[PANE_2] = area;
 }
 
+/* Returns the lines that a table needs for its titles and rows, up to `most`. */
+static int lines_for(size_t rows, int most)
+{
+    return rows < (size_t)most ? (int)rows + 1 : most;
+}
+
+/*
+ * Each table gets its share of the lines, if it can fill them. Spare lines go to the one in focus
+ * first. A finished download keeps its row, so the edges stand still during a run.
+ */
+static void put_tables(struct layout *l, struct rect area, const struct layout_needs *n)
+{
+    const int lines = area.h - TABLES - 1;
+    /* At 80 by 24 that is five peers, and five downloads with a line of uploads. */
+    const int peers = clamp(lines * 3 / 8, 2, 6 + lines / 8), transfers = (lines - peers) * 3 / 5;
+    const int share[TABLES] = {peers, lines - peers - transfers, transfers};
+    const size_t rows[TABLES] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
+                                 n->downloads + n->uploads};
+    const enum pane takers[] = {n->focus < TABLES ? n->focus : PANE_2, PANE_3, PANE_2, PANE_1};
+    int h[TABLES], spare = lines;
+
+    for (int p = 0; p < TABLES; p++) {
+        h[p] = lines_for(rows[p], share[p]);
+        spare -= h[p];
+    }
+    for (size_t i = 0; i < sizeof(takers) / sizeof(takers[0]); i++) {
+        const enum pane p = takers[i];
+        const int more = lines_for(rows[p], h[p] + spare) - h[p];
+
+        h[p] += more;
+        spare -= more;
+    }
+    h[takers[0]] += spare;
+    for (int p = 0; p < TABLES; p++) {
+        l->pane[p] = cut_top(&area, h[p] + 1);
+        l->pane[p].h++;
+    }
+    l->joined = true;
+}
+
+static void put_alone(struct layout *l, struct rect body, const struct layout_needs *n)
+{
+    l->alone = true;
+    if (n->working && n->focus != PANE_3 && body.h >= 3)
+        l->summary = cut_bottom(&body, 1);
+    if (n->focus == PANE_3 && l->framed && body.h >= 16)
+        l->pane[PANE_PLOT] = cut_bottom(&body, clamp(body.h / 3, 7, 16));
+    l->pane[n->focus] = body;
+}
+
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n)
 {
     struct rect body = begin(l, rows, cols);
-    bool small = cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY;
+    const bool below = rows >= ROWS_FOR_BELOW;
+    const bool beside = cols >= (below ? COLS_FOR_BESIDE : COLS_FOR_BESIDE_LOW);
 
-    if (n->alone || small) {
-        l->alone = true;
-        if (n->working && n->ended && n->focus != PANE_3 && !n->alone && body.h > 2 * TIMER_ROWS)
-            l->pane[PANE_3] = cut_bottom(&body, TIMER_ROWS);
-        else if (n->working && n->focus != PANE_3 && body.h >= 3)
-            l->summary = cut_bottom(&body, 1);
-        if (n->focus == PANE_3 && !n->alone && l->framed)
-            put_transfers(l, body);
-        else
-            l->pane[n->focus] = body;
+    if (rows >= ROWS_FOR_LOAD)
+        l->load = cut_top(&body, 1);
+    if (n->alone || cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY ||
+        (n->focus == PANE_4 && !below && !beside)) {
+        put_alone(l, body, n);
         return;
     }
-    if (rows >= ROWS_FOR_LOG || n->focus == PANE_4)
-        l->pane[PANE_4] = cut_bottom(&body, rows >= ROWS_FOR_LOG ? LOG_ROWS : body.h / 3);
-    if (!n->working && n->focus != PANE_3) {
-        put_lists(l, body, n);
-    } else if (cols >= COLS_FOR_TWO) {
-        struct rect left = body;
-
-        left.w = cols * 2 / 5;
-        body.x += left.w;
-        body.w -= left.w;
-        put_lists(l, left, n);
-        put_transfers(l, body);
-    } else {
-        l->pane[n->focus == PANE_1 ? PANE_1 : PANE_2] = cut_top(&body, body.h / 3);
-        put_transfers(l, body);
+    l->last_line = cut_bottom(&body, 1);
+    if (beside) {
+        l->pane[PANE_4] = cut_right(&body, clamp(cols * 2 / 5, 0, cols - TABLES_COLS));
+        l->pane[PANE_PLOT] = cut_top(&l->pane[PANE_4], body.h * 2 / 5);
+    } else if (below) {
+        l->pane[PANE_4] = cut_bottom(&body, n->focus == PANE_4 ? body.h / 2 : body.h * 3 / 10);
+        if (cols >= COLS_FOR_BOTH)
+            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_4], cols * 2 / 5);
     }
+    put_tables(l, body, n);
 }
 
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n)
@@ -109,6 +153,8 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *
     struct rect body = begin(l, rows, cols);
     bool log = rows >= ROWS_FOR_LOG;
 
+    if (rows >= ROWS_FOR_LOAD)
+        l->load = cut_top(&body, 1);
     if (n->alone || cols < 40 || body.h < 14) {
         l->pane[n->focus] = body;
         l->alone = true;

@@ -15,20 +15,22 @@ enum pane { PANE_1, PANE_2, PANE_3, PANE_4, PANE_PLOT, PANES };
 
 struct layout {
     struct rect header, footer;
+    struct rect load;        /* the line about threads and rates; h == 0: there is none */
+    struct rect last_line;   /* for a message, or the last request; h == 0 */
     struct rect summary;     /* a line about the downloads, while their pane is hidden; h == 0 */
     struct rect pane[PANES]; /* with their frames; h == 0: hidden */
     bool framed;             /* is there room for frames and titles? */
+    bool joined;             /* panes 2 and 3 begin on the lower edge of the one before */
     bool alone;              /* the panes are one behind the other */
 };
 
 /* What a layout depends on besides the size. */
 struct layout_needs {
     enum pane focus;
-    bool alone;   /* the user wants to see only that pane */
-    bool working; /* downloads are under way: they get room */
-    bool ended;   /* they are over, and keep their room until the next key */
-    size_t peers; /* rows */
-    bool has_log; /* from outside: the log has lines */
+    bool alone;                             /* the user wants to see only that pane */
+    bool working;                           /* downloads are under way */
+    size_t peers, rfcs, downloads, uploads; /* rows */
+    bool has_log;                           /* from outside: the log has lines */
 };
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);

@@ -1,6 +1,7 @@
 /* See totals.h. */
 #include "totals.h"
 
+#include "curves.h"
 #include "p2pdi/ui/widget/grid.h"
 #include "p2pdi/ui/widget/parts.h"
 
@@ -9,7 +10,7 @@
 #include <stdio.h>
 
 #define LISTS_LONG 65536 /* bytes of indexes: fewer are here in a moment */
-#define ROWS_LEAST 6     /* of the pane: with fewer, the table has them all */
+#define DOWNLOAD_ROWS 5  /* uploads leave so many lines to downloads, and half of the others */
 
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 {
@@ -27,8 +28,9 @@ void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 /* ---- all downloads --------------------------------------------------------------------------- */
 
 /* Adds what is known about the documents that are still to come. */
-static void add_left(struct parts *p, const struct snap_peer_status *s, const char *dot)
+static void add_left(struct parts *p, const struct moment *m, const char *dot)
 {
+    const struct snap_peer_status *s = &m->content->peer;
     const char *least = "at least ";
     char text[WHOLE_SIZE];
 
@@ -36,15 +38,15 @@ static void add_left(struct parts *p, const struct snap_peer_status *s, const ch
               s->run_total);
     if (s->run_failed > 0)
         parts_add(p, 60, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
+    if (s->run_start_us != 0 && s->run_end_us == 0) {
+        text_human_duration_us(curves_total_us(m), text);
+        parts_add(p, 85, STYLE_TEXT, "%s%s", dot, text);
+    }
     if (s->left_bytes > 0) {
         text_human_bytes(s->left_bytes, text);
         parts_add(p, 70, STYLE_TEXT, "%s%s%s left", dot, s->more_left ? least : "", text);
     }
-    if (s->down_bps > 0) {
-        text_human_bytes(s->down_bps, text);
-        parts_add(p, 65, STYLE_TEXT, "%s%s/s", dot, text);
-    }
-    if (s->down_bps > 0 && s->left_bytes > 0 && !s->more_left) {
+    if (s->down_bps > 0 && s->left_bytes > 0 && !s->more_left && !s->load.paused) {
         whole_format_left((s->left_bytes + s->down_bps - 1) / s->down_bps, text);
         parts_add(p, 80, STYLE_TEXT | STYLE_BOLD, "%sabout %s", dot, text);
     }
@@ -75,80 +77,109 @@ static void add_lists(struct parts *p, const struct snap_peer_status *s, const c
     parts_add(p, 75, STYLE_DIM, "%sreading indexes: %s of %s", dot, here, all);
 }
 
-void whole_draw_line(struct rect line, const struct snap_peer_status *s)
+void whole_draw_line(struct rect line, const struct moment *m)
 {
+    const struct snap_peer_status *s = &m->content->peer;
     const char *dot = cells_glyphs()->utf8 ? "· " : "- ";
     struct parts p = {0};
 
     if (s->run_done + s->run_failed < s->run_total)
-        add_left(&p, s, dot);
+        add_left(&p, m, dot);
     else if (s->run_total > 0)
         add_result(&p, s, dot);
     if (s->list_bytes >= LISTS_LONG)
         add_lists(&p, s, s->run_total > 0 ? dot : "");
+    int cells = 0;
+    for (size_t i = 0; i < p.count; i++)
+        cells += text_cells(p.part[i].text) + 1;
+    if (cells > 0 && line.x > 0)
+        draw_blank(line.y, line.x - 1, 1 + (cells <= line.w ? cells : line.w + 1), STYLE_TEXT);
     parts_draw(&p, line, 1);
 }
 
 /* ---- uploads --------------------------------------------------------------------------------- */
 
-static void draw_client(const void *row, int y, int x, int w, unsigned style)
+static void sign_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s%5u", cells_glyphs()->up, ((const struct snap_upload *)row)->rfc);
+}
+
+static void draw_client(const struct moment *m, const void *row, struct rect cell, unsigned style)
 {
     const struct snap_upload *u = row;
-    char host[CELL_SIZE];
+    const int n = draw_text(cell.y, cell.x, cell.w, style, "to ");
+    char name[CELL_SIZE];
 
-    host_format(u->name, &u->addr, w, host);
-    draw_field(y, x, w, style, host, false, NULL);
+    (void)m;
+    peer_format(u->peer, u->name, &u->addr, cell.w - n, name);
+    draw_text(cell.y, cell.x + n, cell.w - n, style, name);
+}
+
+static void time_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_upload *u = row;
+
+    text_human_duration_us((u->bps > 0 ? m->now_us : u->moved_us) - u->start_us, out);
+}
+
+static unsigned upload_style(const void *row)
+{
+    return ((const struct snap_upload *)row)->bps > 0 ? STYLE_CURVE_1 : STYLE_DIM;
 }
 
 static const struct column columns[] = {
-    {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_upload, rfc)},
-    {"title", COLUMN_FLEX_MIN, .most = COLUMN_ALL, .rank = 4, FIELD(TEXT, snap_upload, title)},
-    {"to", 15, .most = 36, .rank = 8, .draw = draw_client},
+    {"rfc", 6, .rank = 9, .format = sign_format},
+    {"title", COLUMN_FLEX_MIN, .most = COLUMN_TITLE, .rank = 4, FIELD(TEXT, snap_upload, title)},
+    {"to", 20, .rank = 8, .draw = draw_client},
     {"sent", 6, .rank = 2, .right = true, FIELD(BYTES, snap_upload, bytes)},
     {"rate", 8, .rank = 7, .right = true, FIELD(RATE, snap_upload, bps)},
+    {"time", 7, .rank = 6, .right = true, .format = time_format},
 };
 
-static const struct table_type uploads = {
-    .columns = TABLE_COLUMNS(columns), .sort = COLUMN_NONE, .hint = "", .headless = true};
+static const struct table_type uploads = {.columns = TABLE_COLUMNS(columns),
+                                          .sort = COLUMN_NONE,
+                                          .hint = "",
+                                          .headless = true,
+                                          .style = upload_style};
 
-/* Draws a heading and the rows that fit. */
-static void draw_uploads(struct rect r, const struct moment *m)
+/* Sums up in one line the uploads from `first` on. */
+static void draw_more(struct rect line, const struct rows *rows, size_t first)
 {
-    const struct rows *rows = &m->content->uploads;
-    uint64_t bps = 0;
-    char rate[TEXT_HUMAN_SIZE], text[128];
-    struct grid t;
+    struct parts p = {0};
+    char name[CELL_SIZE];
 
-    for (size_t i = 0; i < rows->count; i++)
-        bps += ((const struct snap_upload *)rows_at(rows, i))->bps;
-    text_human_bytes(bps, rate);
-    snprintf(text, sizeof(text), "Uploads to %zu%s%s%s", rows->count, bps > 0 ? ": " : "",
-             bps > 0 ? rate : "", bps > 0 ? "/s" : "");
-    draw_text(r.y, r.x + 1, r.w - 1, STYLE_DIM, text);
-    grid_init(&t, &uploads);
-    grid_update(&t, rows, m->now_us);
-    grid_draw(&t, (struct rect){r.y + 1, r.x, r.h - 1, r.w}, false, m);
-    grid_fini(&t);
+    parts_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up, rows->count - first,
+              first > 0 ? "more" : "uploads");
+    for (size_t i = first; i < rows->count; i++) {
+        const struct snap_upload *u = rows_at(rows, i);
+
+        peer_format(u->peer, NULL, &u->addr, line.w, name);
+        parts_add(&p, 80, upload_style(u), "%u to %s", u->rfc, name);
+    }
+    parts_draw(&p, line, 2);
 }
 
-struct rect whole_draw(struct rect r, const struct moment *m)
+struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment *m)
 {
-    const struct snap_peer_status *s = &m->content->peer;
-    int clients = (int)m->content->uploads.count;
+    const struct snap_content *c = m->content;
+    const int count = (int)c->uploads.count;
+    int kept = (r.h + DOWNLOAD_ROWS) / 2;
+    struct grid t;
 
-    if (r.h < ROWS_LEAST)
+    if (!focused && c->peer.active + c->peer.queued == 0)
+        kept = 1;
+    if (c->transfers.count < (size_t)kept)
+        kept = (int)c->transfers.count;
+    const int h = count < r.h - kept ? count : r.h - kept, whole = h < count ? h - 1 : h;
+    if (h <= 0)
         return r;
-    if (s->run_total > 0 || s->list_bytes >= LISTS_LONG) {
-        whole_draw_line((struct rect){r.y, r.x + 1, 1, r.w - 1}, s);
-        r.y++;
-        r.h--;
-    }
-    if (clients > 0) {
-        int most = m->content->transfers.count > 0 ? r.h / 4 : r.h / 2;
-        int h = 1 + (clients < most ? clients : most);
-
-        r.h -= h;
-        draw_uploads((struct rect){r.y + r.h, r.x, h, r.w}, m);
-    }
+    r.h -= h;
+    grid_init(&t, &uploads);
+    grid_update(&t, &c->uploads, m->now_us);
+    grid_draw(&t, (struct rect){r.y + r.h, r.x, whole, r.w}, false, m);
+    grid_fini(&t);
+    if (whole < count)
+        draw_more((struct rect){r.y + r.h + whole, r.x, 1, r.w}, &c->uploads, (size_t)whole);
     return r;
 }

@@ -7,11 +7,11 @@
 
 #include "p2pdi/ui/widget/column.h"
 
-/* Draws both at the ends of r, as far as there is room. Returns what is left for the table. */
-struct rect whole_draw(struct rect r, const struct moment *m);
+/* Draws the uploads at the end of r. Returns what is left for the downloads. */
+struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment *m);
 
-/* Draws only the line about all downloads. */
-void whole_draw_line(struct rect line, const struct snap_peer_status *s);
+/* Draws the line about all downloads. It may lie on the edge of a frame. */
+void whole_draw_line(struct rect line, const struct moment *m);
 
 #define WHOLE_SIZE 64
 /* "45 s", "3 min", "1 h 20 min": no more exactly than one can know it. */

@@ -228,7 +228,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     reader_init(&a->reader);
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
-    a->dash.key_us = a->moment.now_us = now_us(a);
+    a->moment.now_us = now_us(a);
     screen_fit();
     if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
         app_say(a, "%s has several RFCs: q lists them", cfg->title);

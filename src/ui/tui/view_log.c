@@ -3,26 +3,24 @@
 
 #include <stdio.h>
 
-static const char *const levels[] = {[SNAP_ERROR] = "E",
-                                     [SNAP_WARN] = "W",
-                                     [SNAP_ANSWER] = "I",
-                                     [SNAP_INFO] = "I",
-                                     [SNAP_DEBUG] = "D"};
+static const char *const levels[] = {[SNAP_ERROR] = "E", [SNAP_WARN] = "W",    [SNAP_ANSWER] = "I",
+                                     [SNAP_INFO] = "I",  [SNAP_MESSAGE] = "M", [SNAP_DEBUG] = "D"};
 
 static unsigned level_style(const void *row)
 {
-    static const unsigned styles[] = {[SNAP_ERROR] = STYLE_BAD,
-                                      [SNAP_WARN] = STYLE_BUSY,
-                                      [SNAP_ANSWER] = STYLE_TEXT,
-                                      [SNAP_INFO] = STYLE_TEXT,
-                                      [SNAP_DEBUG] = STYLE_DIM};
+    static const unsigned styles[] = {
+        [SNAP_ERROR] = STYLE_BAD, [SNAP_WARN] = STYLE_BUSY,   [SNAP_ANSWER] = STYLE_TEXT,
+        [SNAP_INFO] = STYLE_TEXT, [SNAP_MESSAGE] = STYLE_DIM, [SNAP_DEBUG] = STYLE_DIM};
 
     return styles[((const struct snap_line *)row)->level];
 }
 
 static void describe(const void *row, char out[ROW_TEXT_SIZE])
 {
-    snprintf(out, ROW_TEXT_SIZE, "%s", shared_text_str(((const struct snap_line *)row)->text));
+    const struct snap_line *line = row;
+
+    snprintf(out, ROW_TEXT_SIZE, "%s%s", line->level <= SNAP_WARN ? "problem " : "",
+             shared_text_str(line->text));
 }
 
 static const struct column columns[] = {
@@ -31,11 +29,13 @@ static const struct column columns[] = {
     {"message", COLUMN_FLEX_MIN, .most = COLUMN_ALL, .rank = 3, FIELD(TEXT, snap_line, text)},
 };
 
-static const struct legend signs[] = {{"E", 0, "an error"},
-                                      {"W", 0, "a warning"},
-                                      {"I", 0, "what happened"},
-                                      {"D", 0, "details, with --verbose"},
-                                      {0}};
+static const struct legend signs[] = {
+    {"E", 0, "an error"},
+    {"W", 0, "a warning"},
+    {"I", 0, "what happened"},
+    {"M", 0, "a request that was sent (->) or received (<-), and its answer"},
+    {"D", 0, "details, with --verbose"},
+    {0}};
 
 const struct table_type view_log = {
     .columns = TABLE_COLUMNS(columns),

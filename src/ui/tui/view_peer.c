@@ -36,6 +36,21 @@ static unsigned peer_style(const void *row)
     return p->reachable == SNAP_REACHABLE_NO || p->failed ? STYLE_DIM : STYLE_TEXT;
 }
 
+static void in_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_peer *p = row;
+
+    if (p->is_silent && !m->content->peer.load.paused)
+        snprintf(out, CELL_SIZE, "no answer");
+    else
+        format_rate(out, p->down_bps);
+}
+
+static unsigned in_style(const void *row)
+{
+    return ((const struct snap_peer *)row)->is_silent ? STYLE_BAD : STYLE_CURVE_2;
+}
+
 static void describe_peer(const void *row, char out[ROW_TEXT_SIZE])
 {
     const struct snap_peer *p = row;
@@ -57,9 +72,11 @@ static const struct column peer_columns[] = {
     {"rfcs", 5, .rank = 6, .right = true, .falling = true, .format = documents_format,
      .key = documents_key,
      .about = "RFCs that it holds; -: it was not asked; fails: it does not answer"},
-    {"in/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, down_bps),
-     .about = "bytes a second that come from it"},
-    {"sent", 6, .rank = 5, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
+    {"in/s", 9, .rank = 5, .right = true, .falling = true, FIELD(RATE, snap_peer, down_bps),
+     .format = in_format, .style = in_style, .about = "bytes a second that come from it"},
+    {"out/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, up_bps),
+     .about = "bytes a second that go to it"},
+    {"sent", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
      .about = "bytes of RFCs that it got from here"},
 };
 
@@ -193,9 +210,24 @@ static bool is_held_by(const void *row, uint64_t peer)
     return peer == 0;
 }
 
+#define IDS_CELLS 9
+
+/* "1 2 5", or how many they are if their ids do not fit. */
+static void holders_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_rfc *r = row;
+    size_t n = 0, i = 0;
+
+    (void)m;
+    for (; i < SNAP_HOLDERS_MAX && r->holder[i] != 0; i++)
+        n += (size_t)snprintf(out + n, CELL_SIZE - n, "%s%u", i > 0 ? " " : "", r->holder[i]);
+    if (n > IDS_CELLS || i < r->holders)
+        snprintf(out, CELL_SIZE, "%u peer%s", r->holders, r->holders == 1 ? "" : "s");
+}
+
 #define HOLDER_CELLS 60
 
-/* "held by ash 192.168.1.47:40007, 192.168.1.49:40009, and 3 more". */
+/* "held by peer 7 ash 192.168.1.47:40007, peer 9 192.168.1.49:40009, and 3 more". */
 static void who_holds(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_rfc *r = row;
@@ -209,8 +241,8 @@ static void who_holds(const struct moment *m, const void *row, char out[CELL_SIZ
         if (p->peer == 0 || !is_held_by(row, p->peer))
             continue;
         host_format(p->name, &p->addr, HOLDER_CELLS, host);
-        n +=
-            (size_t)snprintf(out + n, CELL_SIZE - n, "%s%s", named++ > 0 ? ", " : "held by ", host);
+        n += (size_t)snprintf(out + n, CELL_SIZE - n, "%speer %u %s",
+                              named++ > 0 ? ", " : "held by ", p->peer, host);
     }
     if (named > 0 && named < r->holders)
         snprintf(out + n, CELL_SIZE - n, ", and %zu more", r->holders - named);
@@ -261,8 +293,8 @@ static const struct column rfc_columns[] = {
     RFC_COLUMNS,
     {"size", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
      .about = "1 kB is 1,000 bytes"},
-    {"peers", 6, .rank = 1, .right = true, .falling = true, FIELD(NUMBER, snap_rfc, holders),
-     .about = "how many others hold it; the selected row names them"},
+    {"peers", IDS_CELLS, .rank = 1, .falling = true, FIELD(NUMBER, snap_rfc, holders),
+     .format = holders_format, .about = "the ids of the others that hold it"},
 };
 
 static const struct legend rfc_states[] = {

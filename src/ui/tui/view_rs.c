@@ -161,7 +161,7 @@ static const struct legend rates[] = {
     {"13/s", 0, "requests of that kind in the last second; the bars are the seconds before"},
     {"errors", 0, "requests that were answered with an error"},
     {"361/h", 0, "registrations in the last hour; the bars are minutes"},
-    {"open", 0, "connections; then how large the records are, and where"},
+    {"store", 0, "how large the records are, and where"},
     {0}};
 
 const struct table_type view_rates = {.legend = rates};

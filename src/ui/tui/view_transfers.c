@@ -3,6 +3,7 @@
 
 #include "p2pdi/ui/widget/plot.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/rfc/cite/pattern.h"
 
 #include <stdio.h>
@@ -22,14 +23,36 @@ static uint64_t bytes_here(const struct snap_transfer *t)
     return t->state == SNAP_TRANSFER_DONE ? t->size_bytes : t->have_bytes;
 }
 
-static void draw_holder(const void *row, int y, int x, int w, unsigned style)
+static unsigned percent_of(const struct snap_transfer *t)
+{
+    return t->have_bytes < t->size_bytes ? (unsigned)(t->have_bytes * 100 / t->size_bytes) : 100;
+}
+
+static bool is_coming(const struct snap_transfer *t)
+{
+    return t->state == SNAP_TRANSFER_ACTIVE && !t->is_behind;
+}
+
+static void rfc_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_transfer *t = row;
-    char host[CELL_SIZE] = "";
 
-    if (t->addr.port != 0)
-        host_format(t->name, &t->addr, w, host);
-    draw_field(y, x, w, style, host, false, NULL);
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s%5u", is_coming(t) && t->rfc < 100000 ? cells_glyphs()->down : "",
+             t->rfc);
+}
+
+static void draw_holder(const struct moment *m, const void *row, struct rect cell, unsigned style)
+{
+    const struct snap_transfer *t = row;
+    char name[CELL_SIZE] = "";
+
+    (void)m;
+    if (t->state == SNAP_TRANSFER_QUEUED && t->holders > 1)
+        snprintf(name, sizeof(name), "%u peers", t->holders);
+    else if (t->addr.port != 0)
+        peer_format(t->from, t->name, &t->addr, cell.w, name);
+    draw_field(cell.y, cell.x, cell.w, style, name, false, NULL);
 }
 
 /* The whole reason, or one word for it if there is no room. */
@@ -42,42 +65,92 @@ static void failed_format(const struct snap_transfer *t, int w, char out[CELL_SI
         snprintf(out, CELL_SIZE, "%s", shared_text_str(t->word));
 }
 
-/* What stands in place of a bar. false: the bar says more. */
-static bool state_format(const struct snap_transfer *t, int w, char out[CELL_SIZE])
+static bool is_at_limit(const struct stats_load *load)
 {
-    const char *word = t->state == SNAP_TRANSFER_QUEUED                         ? "queued"
-                       : t->state == SNAP_TRANSFER_SAVING                       ? "saving"
-                       : t->state == SNAP_TRANSFER_ACTIVE && t->have_bytes == 0 ? "requested"
-                                                                                : "";
+    return load->down_limit_bps > 0 && load->down_bps >= load->down_limit_bps / 4 * 3;
+}
 
-    snprintf(out, CELL_SIZE, "%s", word);
+/* Returns the RFC that comes from the same holder before it; 0: none. */
+static uint32_t rfc_ahead(const struct moment *m, const struct snap_transfer *t)
+{
+    for (size_t i = 0; i < m->content->peers.count; i++) {
+        const struct snap_peer *p = rows_at(&m->content->peers, i);
+
+        if (addr_equal(&p->addr, &t->addr) && p->rfc != t->rfc)
+            return p->rfc;
+    }
+    return 0;
+}
+
+/* Says why it waits, and returns the style of these words. */
+static unsigned wait_format(const struct moment *m, const struct snap_transfer *t,
+                            char out[CELL_SIZE])
+{
+    const struct stats_load *load = &m->content->peer.load;
+    const char *word = t->state == SNAP_TRANSFER_QUEUED ? "queued" : "requested";
+    const uint32_t ahead = is_coming(t) ? 0 : rfc_ahead(m, t);
+    char limit[FORMAT_SIZE];
+
+    format_rate(limit, load->down_limit_bps);
+    if (load->paused && t->have_bytes > 0)
+        snprintf(out, CELL_SIZE, "paused at %u%%", percent_of(t));
+    else if (load->paused)
+        snprintf(out, CELL_SIZE, "paused");
+    else if (t->wait == SNAP_WAIT_HOLDER)
+        snprintf(out, CELL_SIZE, "seeking a holder");
+    else if (t->wait == SNAP_WAIT_SILENT && t->silent_us != 0)
+        snprintf(out, CELL_SIZE, "no answer for %lld s",
+                 (long long)((m->now_us - t->silent_us) / CLOCK_US_PER_S));
+    else if (t->wait == SNAP_WAIT_SILENT)
+        snprintf(out, CELL_SIZE, "no answer");
+    else if (t->wait == SNAP_WAIT_BUSY)
+        snprintf(out, CELL_SIZE, "holder is busy");
+    else if (t->wait == SNAP_WAIT_LINK && load->downloaders_busy >= load->downloaders)
+        snprintf(out, CELL_SIZE, "no free downloader");
+    else if (is_at_limit(load))
+        snprintf(out, CELL_SIZE, "limit %s", limit);
+    else if (ahead != 0)
+        snprintf(out, CELL_SIZE, "%s after %u", t->state == SNAP_TRANSFER_QUEUED ? word : "asked,",
+                 ahead);
+    else
+        snprintf(out, CELL_SIZE, "%s", word);
+    return t->wait == SNAP_WAIT_SILENT && !load->paused ? STYLE_BAD : STYLE_DIM;
+}
+
+/* Writes what stands in place of a bar, and returns its style. Writes nothing if the bar says more. */
+static unsigned state_format(const struct moment *m, const struct snap_transfer *t, int w,
+                             char out[CELL_SIZE])
+{
+    const bool moves = is_coming(t) && t->have_bytes > 0 && t->wait != SNAP_WAIT_SILENT &&
+                       !m->content->peer.load.paused;
+
     if (t->state == SNAP_TRANSFER_FAILED)
         failed_format(t, w, out);
-    return *out != '\0';
+    else if (t->state == SNAP_TRANSFER_SAVING)
+        snprintf(out, CELL_SIZE, "saving");
+    else if (t->state != SNAP_TRANSFER_DONE && !moves)
+        return wait_format(m, t, out);
+    return t->state == SNAP_TRANSFER_FAILED ? STYLE_BAD : STYLE_BUSY;
 }
 
 #define PERCENT_CELLS 5
 
-static void draw_progress(const void *row, int y, int x, int w, unsigned style)
+static void draw_progress(const struct moment *m, const void *row, struct rect cell, unsigned style)
 {
     const struct snap_transfer *t = row;
-    unsigned reverse = style & STYLE_REVERSE;
-    char text[CELL_SIZE];
+    const int y = cell.y, x = cell.x, w = cell.w;
+    char text[CELL_SIZE] = "";
+    const unsigned reverse = style & STYLE_REVERSE, as = state_format(m, t, w, text);
 
-    if (state_format(t, w, text)) {
-        unsigned as = t->state == SNAP_TRANSFER_FAILED   ? STYLE_BAD
-                      : t->state == SNAP_TRANSFER_SAVING ? STYLE_BUSY
-                                                         : STYLE_DIM;
-
+    if (text[0] != '\0') {
         draw_field(y, x, w, as | reverse, text, false, NULL);
         return;
     }
 
     bool done = t->state == SNAP_TRANSFER_DONE;
-    uint64_t percent = t->size_bytes > 0 ? t->have_bytes * 100 / t->size_bytes : 0;
     int bar = w - PERCENT_CELLS >= 4 ? w - PERCENT_CELLS : 0;
 
-    snprintf(text, sizeof(text), "%u%%", (unsigned)(percent < 100 ? percent : 100));
+    snprintf(text, sizeof(text), "%u%%", percent_of(t));
     /* The bar keeps its colours in the selected row: in reverse, a full one would look empty. */
     draw_bar(y, x, bar, done ? STYLE_GOOD : STYLE_BUSY, done ? 1 : t->have_bytes,
              done ? 1 : t->size_bytes);
@@ -85,8 +158,8 @@ static void draw_progress(const void *row, int y, int x, int w, unsigned style)
 }
 
 /*
- * The order of the list: active ones that have bytes, active ones that have none, queued, failed,
- * done. Within each the latest comes first; queued ones go by number.
+ * The order of the list: those that come, by holder, so that each holder keeps its line. Then those
+ * that are requested, the queue, and those that have ended, the latest first.
  */
 static uint64_t progress_key(const void *row)
 {
@@ -96,9 +169,11 @@ static uint64_t progress_key(const void *row)
     uint64_t at = (uint64_t)(t->end_us != 0 ? t->end_us : t->start_us);
 
     if (t->state == SNAP_TRANSFER_QUEUED)
-        return state | t->rfc;
-    if (t->state == SNAP_TRANSFER_ACTIVE && t->have_bytes == 0)
-        state |= UINT64_C(1) << 59;
+        return state | t->place;
+    if (t->state == SNAP_TRANSFER_ACTIVE)
+        return is_coming(t) ? t->from : UINT64_C(1) << 59 | at;
+    if (t->state == SNAP_TRANSFER_SAVING) /* where it will stay */
+        return (uint64_t)SNAP_TRANSFER_DONE << 60;
     return state | (latest - (at & latest));
 }
 
@@ -118,22 +193,21 @@ static uint64_t wire_key(const void *row)
     return t->wire_bytes > 0 ? t->have_bytes * 1000 / t->wire_bytes : 0;
 }
 
-static uint64_t rate_of(const struct snap_transfer *t, int64_t now_us)
-{
-    int64_t us = duration_us(t, now_us);
-
-    return us > 0 ? (uint64_t)((double)bytes_here(t) * 1e6 / (double)us) : 0;
-}
-
 static void rate_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
-    format_rate(out, rate_of(row, m->now_us));
+    const struct snap_transfer *t = row;
+
+    (void)m;
+    if (t->state != SNAP_TRANSFER_QUEUED && t->state != SNAP_TRANSFER_FAILED)
+        format_rate(out, t->bps);
 }
 
 /* Only finished ones are sorted by rate and time: the others would change places all the time. */
 static uint64_t rate_key(const void *row)
 {
-    return ((const struct snap_transfer *)row)->end_us != 0 ? rate_of(row, 0) : 0;
+    const struct snap_transfer *t = row;
+
+    return t->state == SNAP_TRANSFER_DONE ? t->bps : 0;
 }
 
 static void time_format(const struct moment *m, const void *row, char out[CELL_SIZE])
@@ -171,8 +245,8 @@ static void describe(const void *row, char out[ROW_TEXT_SIZE])
     char host[CELL_SIZE];
 
     host_format(t->name, &t->addr, CELL_SIZE, host);
-    snprintf(out, ROW_TEXT_SIZE, "%u %s %s %s %s", t->rfc, shared_text_str(t->title),
-             states[t->state], host, shared_text_str(t->why));
+    snprintf(out, ROW_TEXT_SIZE, "%u %s %s peer %u %s %s", t->rfc, shared_text_str(t->title),
+             states[t->state], t->from, host, shared_text_str(t->why));
 }
 
 static bool fits(const void *row, struct slice filter)
@@ -183,19 +257,18 @@ static bool fits(const void *row, struct slice filter)
 }
 
 static const struct column columns[] = {
-    {"rfc", 5, .rank = 9, .right = true, FIELD(NUMBER, snap_transfer, rfc)},
-    {"title", 18, .most = COLUMN_TITLE, .rank = 7, .whole = true,
+    {"rfc", 6, .rank = 9, .right = true, FIELD(NUMBER, snap_transfer, rfc), .format = rfc_format},
+    {"title", 20, .most = COLUMN_TITLE, .rank = 5, .whole = true,
      FIELD(TEXT, snap_transfer, title)},
-    {"progress", COLUMN_FLEX_MIN, .most = 16, .rank = 8, .draw = draw_progress,
-     .key = progress_key},
-    {"from", 15, .most = 27, .rank = 5, FIELD(ADDR, snap_transfer, addr), .draw = draw_holder,
+    {"progress", 18, .most = 20, .rank = 8, .draw = draw_progress, .key = progress_key},
+    {"from", 8, .most = 18, .rank = 6, FIELD(ADDR, snap_transfer, addr), .draw = draw_holder,
      .about = "the peer that it comes from"},
     {"size", 6, .rank = 3, .right = true, .falling = true, FIELD(BYTES, snap_transfer, size_bytes)},
     {"wire", 5, .rank = 1, .right = true, .falling = true, .format = wire_format, .key = wire_key,
      .about = "3.0x: compressed to a third; 1.0x: not compressed"},
     {"rate", 8, .rank = 4, .right = true, .falling = true, .format = rate_format, .key = rate_key,
-     .about = "bytes a second"},
-    {"time", 7, .rank = 6, .right = true, .format = time_format, .key = time_key,
+     .about = "bytes a second on the wire: at present, or while it came"},
+    {"time", 7, .rank = 7, .right = true, .format = time_format, .key = time_key,
      .about = "from its first request to its last byte"},
     {"total", 7, .rank = 2, .right = true, FIELD(NUMBER, snap_transfer, end_us),
      .format = total_format, .about = "from the start of all downloads until this one was saved"},
@@ -205,6 +278,8 @@ static const struct legend states[] = {
     {"requested", 0, "a peer was asked for it, and nothing has come yet"},
     {"saving", 0, "all of it is here and is being written to the disk"},
     {"queued", 0, "it waits until other downloads end"},
+    {"after 8600", 0, "the same peer sends that RFC first"},
+    {"no answer", 0, "nothing comes from the peer; it is tried again, and so are others"},
     {"failed", 0, "nobody could send it: Enter says why"},
     {"5 of 60", 0, "the last get, or all that overlap; the log has each by itself"},
     {"sum", 0, "the times of all documents, added up"},
@@ -216,6 +291,7 @@ const struct table_type view_transfers = {
     .identity = &columns[0],
     .of_rfcs = true,
     .hint = "no downloads yet: d gets an RFC, D all",
+    .rows_first = 5,
     .describe = describe,
     .fits = fits,
     .legend = states,

@@ -39,10 +39,11 @@ static const struct {
 
 #define ASCII_LINES                                                                                \
     .horizontal = "-", .vertical = "|", .top_left = "+", .top_right = "+", .bottom_left = "+",     \
-    .bottom_right = "+", .up = "^", .down = "v"
+    .bottom_right = "+", .tee_left = "+", .tee_right = "+", .up = "^", .down = "v"
 #define UTF8_LINES                                                                                 \
     .utf8 = true, .horizontal = "─", .vertical = "│", .top_left = "┌", .top_right = "┐",           \
-    .bottom_left = "└", .bottom_right = "┘", .up = "↑", .down = "↓"
+    .bottom_left = "└", .bottom_right = "┘", .tee_left = "├", .tee_right = "┤", .up = "↑",         \
+    .down = "↓"
 #define ASCII_BLOCKS                                                                               \
     .ellipsis = "~", .held = "H", .wanted = "W", .known = "K", .mark = "*",                        \
     .bar = {".", ".", ".", ".", "-", "-", "-", "-", "#"},                                          \

@@ -51,6 +51,21 @@ void host_format(const struct shared_text *name, const struct addr *a, int w, ch
         snprintf(out, CELL_SIZE, "%s", name->str);
 }
 
+void peer_format(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
+                 char out[CELL_SIZE])
+{
+    if (id != 0)
+        snprintf(out, CELL_SIZE, "peer %u %s", id, shared_text_str(name));
+    else
+        snap_format_host(NULL, a, out);
+    if (id != 0 && (name == NULL || text_cells(out) > w))
+        snprintf(out, CELL_SIZE, "peer %u", id);
+    if (text_cells(out) > w && id != 0)
+        snprintf(out, CELL_SIZE, "%u", id);
+    else if (text_cells(out) > w && a->port != 0)
+        snprintf(out, CELL_SIZE, ":%u", a->port);
+}
+
 /* Reads an unsigned number of any size. */
 static uint64_t read_number(const struct column *c, const void *row)
 {

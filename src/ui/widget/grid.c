@@ -10,8 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Sorting takes at most one part in this many of the time. */
-#define ORDER_SHARE 10
+#define PAGE_SMALL 6 /* fewer lines have no room for a row of several */
 
 void grid_init(struct grid *t, const struct table_type *type)
 {
@@ -51,7 +50,7 @@ static size_t last_of(const struct grid *t)
 
 static bool has_titles(const struct grid *t, struct rect r)
 {
-    return !t->type->headless && r.h >= 2;
+    return !t->type->headless && r.h >= 2 && (r.h > t->type->rows_first || t->shown < (size_t)r.h);
 }
 
 /* ---- cursor and order ------------------------------------------------------------------------ */
@@ -104,7 +103,7 @@ void grid_update(struct grid *t, const struct rows *rows, int64_t now_us)
     if (!t->stale && !changed)
         return;
     if (!t->stale && !shrunk && t->order != NULL &&
-        now_us - t->ordered_at_us < ORDER_SHARE * t->order_cost_us)
+        !rows_are_due(rows->count, now_us - t->ordered_at_us, t->order_cost_us))
         return;
 
     int64_t begin_us = clock_mono_us();
@@ -453,7 +452,7 @@ static int draw_rest(const struct grid *t, int y, const struct moment *m)
     char text[CELL_SIZE], detail[CELL_SIZE] = "";
     int x = t->drawn.x + 1, most = t->page / 2, lines;
 
-    if (whole == COLUMN_NONE || row == NULL || most < 1)
+    if (whole == COLUMN_NONE || row == NULL || t->page < PAGE_SMALL)
         return 0;
     for (size_t c = 0; c < whole; c++)
         x += t->widths[c] > 0 ? t->widths[c] + 1 : 0;
@@ -502,7 +501,7 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
         if (w <= 0)
             continue;
         if (column->draw != NULL) {
-            column->draw(row, y, x, w, as);
+            column->draw(m, row, (struct rect){y, x, 1, w}, as);
         } else {
             column_format(column, m, row, text);
             if (c == whole && t->extra > 0)

@@ -21,6 +21,11 @@ static const struct hint {
     int rank; /* where it is narrow, the lowest goes first */
     const char *word;
 } hints[] = {
+    {KEY_DO_REGISTER, 0, PEER_TABLES, 92, "register"},
+    {KEY_DO_PQUERY, 0, PEER_TABLES, 92, "pquery"},
+    {KEY_DO_RFCQUERY, 0, PEER_TABLES, 92, "indexes"},
+    {KEY_DO_GET, 0, PEER_TABLES, 94, "download"},
+    {KEY_DO_GET_ALL, 0, HINTS_PEERS | HINTS_INDEX, 91, "all"},
     {KEY_DO_PANE_NEXT, 0, PEER_PANES | RS_PANES, 55, "next pane"},
     {KEY_DO_OPEN, 0, HINTS_INDEX | HINTS_TRANSFERS | HINTS_HITS | HINTS_LIBRARY, 88, "read"},
     {KEY_DO_OPEN, 0, HINTS_PEERS, 88, "its index"},
@@ -28,17 +33,20 @@ static const struct hint {
     {KEY_DO_OPEN, 0, HINTS_RECORDS, 88, "details"},
     {KEY_DO_OPEN, 0, HINTS_OUTSIDE, 88, "open"},
     {KEY_DO_BACK, 0, HINTS_REQUESTS, 88, "all peers"},
-    {KEY_DO_GET, 0, PEER_TABLES | HINTS_DOWNLOAD, 86, "download"},
+    {KEY_DO_GET, 0, HINTS_DOWNLOAD, 86, "download"},
+    {KEY_DO_PAUSE, 0, HINTS_WORKING, 87, "Pause"},
+    {KEY_DO_PAUSE, 0, HINTS_PAUSED, 93, "resume"},
     {KEY_DO_CANCEL, 0, HINTS_TRANSFERS, 84, "cancel"},
     {KEY_DO_CANCEL_ALL, 0, HINTS_TRANSFERS, 70, "cancel all"},
-    {KEY_DO_GET_ALL, 0, HINTS_INDEX | HINTS_DOWNLOAD, 76, "Download all"},
+    {KEY_DO_GET_ALL, 0, HINTS_DOWNLOAD, 76, "Download all"},
     {KEY_DO_FIND, 0, HINTS_INDEX | HINTS_HITS, 80, "find"},
     {KEY_DO_FIND, 0, HINTS_FIND, 87, "find in the texts"},
     {KEY_DO_FILTER, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 78, "filter"},
     {KEY_DO_SEARCH, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 74, "search"},
     {KEY_DO_MARK, 0, HINTS_INDEX, 60, "mark"},
     {KEY_DO_SORT_LEFT, KEY_DO_SORT_RIGHT, PEER_TABLES | RS_TABLES | HINTS_LIBRARY, 50, "sort"},
-    {KEY_DO_ZOOM, 0, PEER_PANES | RS_PANES, 40, "zoom"},
+    {KEY_DO_ZOOM, 0, PEER_PANES, 79, "zoom"},
+    {KEY_DO_ZOOM, 0, RS_PANES, 40, "zoom"},
     {KEY_DO_COMMAND, 0, PEER_PANES, 30, "command"},
     {KEY_DO_CLOSE, 0, HINTS_READER | HINTS_HITS, 85, "close"},
     {KEY_DO_RIGHT, 0, HINTS_HITS, 78, "next section"},
@@ -59,7 +67,8 @@ static const struct hint {
     {KEY_DO_REPAINT, 0, HINTS_DEMO, 30, "repaint"},
     {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "shell"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
-    {KEY_DO_HELP, 0, PEER_PANES | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
+    {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"}, /* the first line names it, too */
+    {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
     {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
 };
 #define HINT_COUNT (sizeof(hints) / sizeof(hints[0]))

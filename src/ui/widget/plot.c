@@ -73,13 +73,13 @@ static void put_canvas(struct rect r, const struct canvas *c)
         }
 }
 
-/* Moves the label down until it covers none of the earlier ones. false: there is no room. */
+/* Moves the label down until it touches none of the earlier ones. false: there is no room. */
 static bool find_room(struct rect *label, const struct rect *others, size_t count, int end_y)
 {
     for (size_t i = 0; i < count; i++) {
         const struct rect *o = &others[i];
 
-        if (label->y != o->y || label->x >= o->x + o->w || o->x >= label->x + label->w)
+        if (label->y != o->y || label->x > o->x + o->w || o->x > label->x + label->w)
             continue;
         label->y++;
         i = SIZE_MAX; /* from the first one again */
@@ -116,6 +116,8 @@ static void put_labels(struct rect r, const struct canvas *c, const struct plot_
             at.x = r.x + r.w - at.w;
         if (at.x < r.x || !find_room(&at, placed, n, r.y + c->h))
             continue;
+        if (at.x > r.x) /* curves keep clear of it */
+            draw_blank(at.y, at.x - 1, at.x + at.w < r.x + r.w ? at.w + 2 : at.w + 1, STYLE_TEXT);
         draw_text(at.y, at.x, at.w, (STYLE_CURVE_1 + (unsigned)(i % STYLE_CURVES)) | STYLE_BOLD,
                   label);
         placed[n++] = at;

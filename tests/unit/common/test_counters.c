@@ -55,6 +55,6 @@ TEST(text_has_help_type_and_value_of_each)
 #undef X
     for (const char *c = text; *c != '\0'; c++)
         lines += *c == '\n';
-    assert_int_equal(lines, 3 * names);
+    assert_int_equal(lines, 3 * (names + 3)); /* busy workers and both rates */
     buf_fini(&out);
 }

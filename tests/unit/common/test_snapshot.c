@@ -207,3 +207,25 @@ TEST(a_version_changes_with_every_change)
     snapshot_unref(NULL);
     snap_board_fini(&b);
 }
+
+TEST(a_flood_pushes_no_warning_out_of_the_log)
+{
+    struct snap_board b;
+    int64_t before_s = -1;
+    int warnings = 0;
+
+    snap_board_init(&b);
+    for (int i = 0; i < 10000; i++)
+        snap_board_log(&b, i % 100 == 0 ? SNAP_WARN : SNAP_MESSAGE, i, SLICE("a line"));
+    assert_true(b.content.log.count < SNAP_LOG_MAX + ROWS_PER_CHUNK);
+    for (size_t i = 0; i < b.content.log.count; i++) {
+        const struct snap_line *line = rows_at(&b.content.log, i);
+
+        assert_true(line->at_s > before_s);
+        before_s = line->at_s;
+        if (line->level == SNAP_WARN)
+            warnings++;
+    }
+    assert_int_equal(warnings, 100);
+    snap_board_fini(&b);
+}

@@ -310,17 +310,16 @@ VIEW_TEST(nothing_is_kept_for_a_screen_that_nobody_opens)
     assert_int_equal(s->done, 0);
 }
 
-VIEW_TEST(the_log_names_machines_by_name_and_address)
+VIEW_TEST(the_log_names_peers_as_the_peer_index_does)
 {
     static const char *const lines[][2] = {
-        {"RFC 1 from 127.0.0.1:40000: 71K in 1.2s",
-         "RFC 1 from thinkpad 127.0.0.1:40000: 71K in 1.2s"},
-        {"127.0.0.1:40000: connection refused", "thinkpad 127.0.0.1:40000: connection refused"},
+        {"RFC 1 from 127.0.0.1:40000: 71K in 1.2s", "RFC 1 from peer 7: 71K in 1.2s"},
+        {"127.0.0.1:40000: connection refused", "peer 7: connection refused"},
         {"RFC 2 from 127.0.0.1:40001: 5K", "RFC 2 from 127.0.0.1:40001: 5K"},
         {"at 12:30: peers, and : nothing", "at 12:30: peers, and : nothing"},
     };
     struct addr a = addr_ipv4(127, 0, 0, 1, 40000);
-    view_holder(v, &a)->name = shared_text_new(SLICE("thinkpad"));
+    view_holder(v, &a)->peer = 7;
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         peer_view_log(v, SNAP_INFO, slice_of(lines[i][0]));
     for (int again = 0; again < 2; again++) {

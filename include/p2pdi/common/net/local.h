@@ -7,6 +7,8 @@
 
 #include "p2pdi/common/base/err.h"
 
+#define NET_LOCAL_TOP "top" /* the name of the socket for `p2pdi top`, in a state directory */
+
 /*
  * Makes dir/name (mode 0600) and listens there; what an earlier process left there is replaced. This
  * process gets SIGIO when somebody connects. DI_ACCESS, DI_READ_ONLY, DI_NO_SPACE, DI_NOT_FOUND …

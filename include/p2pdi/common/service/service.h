@@ -21,9 +21,10 @@ struct service_request {
     struct wire_request *wire;
     struct slice message; /* as it came */
     int64_t now_us;
-    /* For the RS's screen: which peer sent it (0: unknown), how it was answered. */
+    /* For screens: which peer sent it (0: unknown), how it was answered. */
     uint32_t peer;
     int status;
+    bool waits; /* service_wait has parked it */
 };
 
 /* In what the two servers differ. */
@@ -37,7 +38,7 @@ struct service_role {
      * NULL.
      */
     void (*fault)(struct wire_fault *fault, enum di_err err);
-    /* Worker, after each request; understood: its method is known. May be NULL. */
+    /* Worker, after each request but a good poll; understood: its method is known. May be NULL. */
     void (*served)(const struct service_request *q, bool understood);
     /* Listener, once a second and after net_server_wake. May be NULL. */
     void (*tick)(struct service *s, int64_t now_us);
@@ -80,6 +81,15 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
 
 /* ---- traces ---------------------------------------------------------------------------------- */
 
+/* A request and what came of it. */
+struct service_exchange {
+    bool is_received;
+    struct addr remote; /* where the other side listens; port 0: it did not say */
+    const struct wire_request *request;
+    int status; /* 0: no answer came, and err says why */
+    enum di_err err;
+};
+
 /* Shows each message that is received or sent, with the values of Cookie fields masked. */
 struct service_tracer {
     /* NULL: messages are not traced, and nothing is copied. */
@@ -87,7 +97,13 @@ struct service_tracer {
                   size_t len);
     void *arg;
     struct lock lock; /* held during the callback, so that it is called once at a time */
+    /* For a screen's log; NULL: nobody looks. Several threads may call it at once. */
+    _Atomic(void (*)(void *watcher, const struct service_exchange *x)) watch;
+    _Atomic(void *) watcher;
+    _Atomic(uint64_t) polls; /* automatic requests for changes, sent or received */
 };
+/* Any thread. Tells the watcher of the exchange. Only counts a poll. */
+void service_tell(struct service_tracer *t, struct service_exchange x);
 /* Any thread. A message: its head and its body (may be NULL). t may be NULL, too. */
 void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
                    const char *head, size_t head_len, const char *body, size_t body_len);

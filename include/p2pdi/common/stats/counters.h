@@ -23,6 +23,7 @@
     X(handshakes_failed_total, counter, "TLS handshakes that failed, mostly for an unknown key")   \
     X(outsiders_refused_total, counter, "Requests without a key that got 403")                     \
     X(accept_paused_total, counter, "Times accepting paused for lack of descriptors")              \
+    X(workers, gauge, "Threads that answer requests")                                              \
     X(requests_total, counter, "Requests served")                                                  \
     X(request_errors_total, counter, "Requests answered with 4xx or 5xx")                          \
     X(bytes_received_total, counter, "Bytes received by the server")                               \
@@ -44,17 +45,41 @@
     X(index_age_seconds, gauge,                                                                    \
       "Age of this peer's rfc-index.txt by its own date; -1 without one")                          \
     X(documents_held, gauge, "RFCs in the library")                                                \
+    X(downloaders, gauge, "Threads that may download")                                             \
+    X(downloaders_busy, gauge, "Of these, connected to a holder")                                  \
+    X(downloads_paused, gauge, "1 while downloads are paused")                                     \
+    X(down_limit_bytes, gauge, "Bytes a second that may be downloaded; 0: no limit")               \
+    X(up_limit_bytes, gauge, "Bytes a second that may be sent; 0: no limit")                       \
     X(downloads_done_total, counter, "Documents downloaded, verified and published")               \
     X(downloads_failed_total, counter, "Documents that no holder could deliver")                   \
     X(download_bytes_total, counter, "Document bytes downloaded")                                  \
     X(download_unused_bytes_total, counter, "Document bytes that came twice, from two holders")    \
     X(mismatches_total, counter, "Documents received that did not match their SHA-256")
 
+/* A sum or a maximum for each second of the clock. At the turn of a second it may be a little off. */
+struct stats_window {
+    _Atomic(int64_t) second;
+    _Atomic(uint64_t) current, previous;
+};
+void stats_window_add(struct stats_window *w, uint64_t n);
+void stats_window_raise(struct stats_window *w, uint64_t n);
+
 struct stats_counters {
 #define X(name, kind, help) _Atomic(int64_t) name;
     STATS_MAP(X)
 #undef X
+    struct stats_window workers_busy, sent, downloaded;
 };
+
+/* How busy a peer or RS is. Rates are bytes on the wire in the last whole second. */
+struct stats_load {
+    uint64_t connections, workers;
+    uint64_t workers_busy; /* the most at one time, since the last whole second began */
+    uint64_t downloaders, downloaders_busy, paused;
+    uint64_t down_bps, up_bps;
+    uint64_t down_limit_bps, up_limit_bps; /* 0: none */
+};
+struct stats_load stats_load(const struct stats_counters *s);
 
 #define STATS_ADD(stats, name, n)                                                                  \
     atomic_fetch_add_explicit(&(stats)->name, (n), memory_order_relaxed)

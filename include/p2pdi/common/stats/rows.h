@@ -79,5 +79,10 @@ void rows_clear(struct rows *r);
 void rows_drop_front(struct rows *r, size_t max);
 /* Shares all chunks with *out (uninitialised before). DI_NOMEM. */
 enum di_err rows_share(const struct rows *r, struct rows *out) DI_MUST_CHECK;
+/*
+ * Is it time to go through a table of so many rows again? The last pass was age_us ago, and took
+ * cost_us. Small tables are always due; large ones get a small share of the time.
+ */
+bool rows_are_due(size_t count, int64_t age_us, int64_t cost_us);
 
 #endif

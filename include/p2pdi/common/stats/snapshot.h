@@ -10,6 +10,7 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/common/stats/rows.h"
 
@@ -71,6 +72,9 @@ struct snap_peer {
     int64_t expires_us;  /* monotonic */
     uint64_t down_bps;   /* bytes a second that come from it now */
     uint64_t sent_bytes; /* of documents, to it */
+    uint64_t up_bps;
+    uint32_t rfc;   /* that comes from it; 0: none */
+    bool is_silent; /* downloads wait for it */
 };
 
 /* "thinkpad 192.168.1.47:40007", or the address alone if no name is known. Leaves out port 0. */
@@ -102,7 +106,16 @@ enum snap_transfer_state {
     SNAP_TRANSFER_DONE
 };
 
-/* Peer: a download: running, ended, or one of the next in the queue. */
+/* What a download waits for, as in sched/queue.h. */
+enum snap_wait {
+    SNAP_WAIT_TURN,
+    SNAP_WAIT_LINK,
+    SNAP_WAIT_BUSY,
+    SNAP_WAIT_SILENT,
+    SNAP_WAIT_HOLDER
+};
+
+/* Peer: a download: running, ended, or in the queue. */
 struct snap_transfer {
     uint32_t rfc;
     uint32_t from; /* peer id, 0: not known */
@@ -118,6 +131,12 @@ struct snap_transfer {
     struct shared_text *why;  /* failed */
     struct shared_text *word; /* the same in a word; NULL: none */
     bool cancelled;           /* it only failed because the user cancelled it */
+    bool is_behind;           /* it is requested, and the holder answers another request first */
+    enum snap_wait wait;
+    int64_t silent_us; /* SNAP_WAIT_SILENT: since then; 0: unknown */
+    uint32_t holders;  /* that a queued one may come from */
+    uint32_t place;    /* orders the queue */
+    uint64_t bps;      /* on the wire: at present, or while its answer came */
 };
 
 /* Peer: another one, or a browser, that takes documents from this peer. */
@@ -125,15 +144,16 @@ struct snap_upload {
     struct addr addr;
     uint32_t peer;            /* 0: not known */
     struct shared_text *name; /* of its machine; NULL: unknown */
-    uint32_t rfc;             /* the latest document that it asked for */
+    uint32_t rfc;             /* that is being sent, or else the last one */
     struct shared_text *title;
-    uint32_t documents; /* that it asked for since it came */
-    uint64_t bytes;     /* that it took since then */
-    uint64_t bps;       /* a second, at present */
+    uint32_t documents;         /* that it asked for since it came */
+    uint64_t bytes;             /* that it took since then */
+    uint64_t bps;               /* a second, at present */
+    int64_t start_us, moved_us; /* when it began to take documents, and when it took bytes last */
 };
 
-/* SNAP_ANSWER: what came of a command of the user's. */
-enum snap_level { SNAP_ERROR, SNAP_WARN, SNAP_ANSWER, SNAP_INFO, SNAP_DEBUG };
+/* SNAP_ANSWER: what came of a command of the user's. SNAP_MESSAGE: a request and its status. */
+enum snap_level { SNAP_ERROR, SNAP_WARN, SNAP_ANSWER, SNAP_INFO, SNAP_MESSAGE, SNAP_DEBUG };
 
 /* A line for the log pane. */
 struct snap_line {
@@ -178,8 +198,10 @@ struct snap_peer_status {
     uint64_t down_bps;                      /* average of the last seconds; 0: nothing came yet */
     bool grows; /* more documents may be wanted: holders still tell what they have */
     uint64_t list_bytes, list_here; /* how long their lists are; how much has come */
-    struct snap_history down, up;   /* bytes a second */
-    bool sending;                   /* documents, in the last second */
+    struct snap_history down, up;   /* bytes a second, on the wire */
+    struct stats_load load;
+    uint64_t polls;    /* automatic requests, which the log leaves out */
+    bool sending;      /* documents, in the last second */
     bool from_outside; /* only addr, known and held are known: it is seen as others see it */
 };
 
@@ -190,7 +212,8 @@ struct snap_rs_status {
     size_t active, known;
     int64_t requests[SNAP_REQUEST_KINDS]; /* since the start */
     int64_t errors, refused;              /* since the start */
-    int64_t connections;                  /* open now */
+    uint64_t polls;                       /* automatic requests, which the table leaves out */
+    struct stats_load load;
     uint64_t store_bytes;
     struct shared_text *store;                    /* "sqlite /var/lib/..." */
     struct snap_history rate[SNAP_REQUEST_KINDS]; /* a second */
@@ -274,7 +297,7 @@ void snap_board_init(struct snap_board *b);
 void snap_board_fini(struct snap_board *b);
 /* Call it after changing a value outside the tables. */
 void snap_board_touch(struct snap_board *b);
-/* Appends a line (cleaned here) to the log; lack of memory loses the line. */
+/* Appends a line (cleaned here) to the log, or loses it without memory. Warnings go last. */
 void snap_board_log(struct snap_board *b, enum snap_level level, int64_t at_s, struct slice text);
 /* A snapshot with one reference, the caller's; NULL: no memory. Costs a pointer for 256 rows. */
 struct snapshot *snap_board_snapshot(const struct snap_board *b);

@@ -86,12 +86,18 @@
       M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
     X(status, peer_status,                                                                         \
       "This is the answer to `status`. `servers` lists each registration server with rs, "         \
-      "registered and peer.",                                                                      \
+      "registered and peer. Rates and limits are bytes a second; a limit of 0 is none.",           \
       M(bool, "registered", o->registered), M(u64, "peer", o->peer_id), M(addr, "rs", &o->rs),     \
       M(known_text, "rs_version", o->rs_version), M(u64, "ttl", o->ttl_s),                         \
       M(reachable, "reachable", o->reachable), M(u64, "peers", o->peers),                          \
       M(u64, "rfcs", o->documents), M(u64, "held", o->held), M(u64, "pending", o->pending),        \
-      M(bool, "scanned", o->scanned), M(servers, "servers", o))                                    \
+      M(bool, "scanned", o->scanned), M(servers, "servers", o),                                    \
+      M(u64, "connections", o->load.connections), M(u64, "workers", o->load.workers),              \
+      M(u64, "workers_busy", o->load.workers_busy), M(u64, "downloaders", o->load.downloaders),    \
+      M(u64, "downloaders_busy", o->load.downloaders_busy),                                        \
+      M(bool, "paused", o->load.paused != 0), M(u64, "down_rate", o->load.down_bps),               \
+      M(u64, "down_limit", o->load.down_limit_bps), M(u64, "up_rate", o->load.up_bps),             \
+      M(u64, "up_limit", o->load.up_limit_bps))                                                    \
     X(missing, rfc_range,                                                                          \
       "`verify` has found that others have these RFCs, and this library has not.",                 \
       M(u64, "first", o->first), M(u64, "last", o->last))                                          \

@@ -40,7 +40,8 @@ struct events {
     void *line_arg;
     size_t peers, rfcs; /* the numbers printed last; SIZE_MAX: none yet */
     struct event_failures failures;
-    bool json; /* the rest is constant */
+    _Atomic(size_t) polls; /* that the trace has left out since its last message */
+    bool json;             /* the rest is constant */
     enum events_level level;
     int64_t start_us;
     bool

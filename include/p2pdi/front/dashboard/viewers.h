@@ -13,13 +13,14 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/net/local.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/tui/tui.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VIEWERS_SOCKET "top"
+#define VIEWERS_SOCKET NET_LOCAL_TOP
 #define VIEWERS_GREETING "p2pdi-top"
 #define VIEWERS_GREETING_MAX 8192
 

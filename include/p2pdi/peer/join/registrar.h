@@ -89,6 +89,8 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
 void registrar_want_whole_lists(struct registrar *r);
 /* Tells how many dead peers the last list has left out, and the address of one. */
 size_t registrar_dead(struct registrar *r, struct addr *one);
+/* Makes the next request to each server ask for its list, not for the changes. */
+void registrar_forget_versions(struct registrar *r);
 /* Does a server list that peer, in an answer that has come since then? */
 bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us);
 /*

@@ -47,7 +47,7 @@ void serve_on_change(struct serve *s);
 struct serve_client {
     struct addr
         addr;     /* where a peer listens; with port 0 it is another client, such as a browser */
-    uint32_t rfc; /* the document that it asked for last */
+    uint32_t rfc; /* the document that is being sent, or else the last one */
     uint32_t documents;  /* that it asked for; 0: this place is free */
     uint64_t sent_bytes; /* on the connections that carried them */
 };
@@ -57,5 +57,7 @@ struct serve_client {
  * first call starts the counting, so a peer without a screen does none. Any thread.
  */
 void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX]);
+/* Returns what sees the messages of this peer, as a server and as a client. */
+struct service_tracer *serve_tracer(struct serve *s);
 
 #endif

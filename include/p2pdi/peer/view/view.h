@@ -22,6 +22,8 @@ void peer_view_free(struct peer_view *v);
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 /* Adds a line to the log; level: enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
+/* Turns the lines about requests on or off. They are off at the start, and cost nothing then. */
+void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on);
 /* The caller owns one reference. NULL: no memory. For one thread, at least once a second. */
 struct snapshot *peer_view_snapshot(struct peer_view *v, struct peer *p);
 /* Documents name this holder even if they have many others. For the thread of snapshots. */

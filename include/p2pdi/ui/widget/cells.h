@@ -45,6 +45,7 @@ struct glyphs {
     /* Can the terminal show UTF-8 letters, lines and arrows? */
     bool utf8;
     const char *horizontal, *vertical, *top_left, *top_right, *bottom_left, *bottom_right;
+    const char *tee_left, *tee_right;
     const char *up, *down;
     /* Does its font also have blocks, braille, circles and combining accents? */
     bool fine;

@@ -51,7 +51,7 @@ struct column {
     void (*format)(const struct moment *m, const void *row, char out[CELL_SIZE]); /* out is "" */
     uint64_t (*key)(const void *row);   /* sorts by this number */
     unsigned (*style)(const void *row); /* NULL: the row's */
-    void (*draw)(const void *row, int y, int x, int w, unsigned style);
+    void (*draw)(const struct moment *m, const void *row, struct rect cell, unsigned style);
     bool (*is_unused)(void); /* is it left out, since no row has anything for it? NULL: never */
     const char *about;       /* for the help; NULL: its title says enough */
 };
@@ -76,6 +76,7 @@ struct table_type {
     const char *hint; /* says why there are no rows */
     bool needs_rs;    /* it may be that the RS does not answer */
     bool headless;    /* has no row of titles */
+    int rows_first;   /* so many rows get a line before the titles do */
     bool at_bottom;   /* starts at the end, and stays there */
     /* Writes what search and filter look at. */
     void (*describe)(const void *row, char out[ROW_TEXT_SIZE]);
@@ -122,5 +123,8 @@ void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date);
  * less of the address, or the address alone. Without a port it is no peer but a browser, for example.
  */
 void host_format(const struct shared_text *name, const struct addr *a, int w, char out[CELL_SIZE]);
+/* Names a peer as the peer index does: "peer 2", with its machine if that fits. id 0: by its address. */
+void peer_format(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
+                 char out[CELL_SIZE]);
 
 #endif

@@ -24,7 +24,9 @@ enum hints_place {
     HINTS_HITS = 32768,
     HINTS_DOWNLOAD = 65536, /* a peer can download them */
     HINTS_LIBRARY = 131072,
-    HINTS_FIND = 262144 /* its texts can be searched */
+    HINTS_FIND = 262144,    /* its texts can be searched */
+    HINTS_WORKING = 524288, /* a peer downloads */
+    HINTS_PAUSED = 1048576
 };
 
 /*

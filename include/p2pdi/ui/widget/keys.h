@@ -52,10 +52,10 @@ enum key_context {
     X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move a row up")                               \
     X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "move a row down")                       \
     X(LEFT, MOVE, ANY_OR_HITS, 'h', KEY_LEFT, 0, "Left h",                                         \
-      "scroll left, or go to the pane on the left. In what f has found, choose the section "       \
+      "scroll left, or go to the pane before. In what f has found, choose the section "            \
       "before")                                                                                    \
     X(RIGHT, MOVE, ANY_OR_HITS, 'l', KEY_RIGHT, 0, "Right l",                                      \
-      "scroll right, or go to the pane on the right. In what f has found, choose the next "        \
+      "scroll right, or go to the next pane. In what f has found, choose the next "                \
       "section")                                                                                   \
     X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "move a page up")         \
     X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "move a page down")     \
@@ -95,11 +95,13 @@ enum key_context {
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i", "get the indexes of the marked peers, or of all")      \
     X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
       "download the marked RFCs or this one; on a peer, all that it has. Directly after `x` or "   \
-      "`X` it undoes that. It asks before it gets more than 100 RFCs or 100 MB")                   \
+      "`X` it undoes that. An RFC that waits moves to the front. It asks before it gets more "     \
+      "than 100 RFCs or 100 MB")                                                                   \
     X(GET_ALL, PEER, PEER_OR_HITS, 'D', 0, 0, "D",                                                 \
       "download every RFC that pane 2 shows, or that f has found")                                 \
     X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x", "cancel the marked downloads, or this one")    \
     X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
+    X(PAUSE, PEER, PEER, 'P', 0, 0, "P", "pause all downloads, or resume them")                    \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
       "turn sync on or off; it downloads each RFC as soon as it is known")                         \

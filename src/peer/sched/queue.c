@@ -1,0 +1,61 @@
+/* Finds out what each wanted document waits for. Pure, under the caller's lock. */
+#include "p2pdi/peer/sched/queue.h"
+
+#include "link.h"
+
+#define SILENT_US INT64_C(3000000) /* a shorter pause is not worth a word */
+
+static enum sched_wait wait_at(const struct sched *s, const struct holder *h, int64_t now_us,
+                               int64_t *silent_us)
+{
+    *silent_us = h->heard_us;
+    if (h->busy_until_us > now_us)
+        return SCHED_WAIT_BUSY;
+    if (h->links == 0)
+        return h->failures > 0 ? SCHED_WAIT_SILENT : SCHED_WAIT_LINK;
+    /* A holder that has not failed was only idle before its link was opened. */
+    for (const struct link *l = s->links; l != NULL && h->failures == 0; l = l->hh.next)
+        if (l->holder == h && l->useful_us > *silent_us)
+            *silent_us = l->useful_us;
+    return now_us - *silent_us >= SILENT_US ? SCHED_WAIT_SILENT : SCHED_WAIT_TURN;
+}
+
+static void consider(const struct sched *s, const struct holder *h, int64_t now_us,
+                     struct sched_queued *q)
+{
+    int64_t silent_us = 0;
+
+    q->holders++;
+    if (q->wait == SCHED_WAIT_TURN)
+        return;
+    const enum sched_wait wait = wait_at(s, h, now_us, &silent_us);
+    if (wait >= q->wait)
+        return;
+    q->wait = wait;
+    q->holder = h->addr;
+    q->silent_us = wait == SCHED_WAIT_SILENT ? silent_us : 0;
+}
+
+static struct sched_queued explain(const struct sched *s, const struct wanted_doc *d,
+                                   int64_t now_us)
+{
+    struct sched_queued q = {.rfc = d->rfc, .wait = SCHED_WAIT_HOLDER};
+
+    for (const struct link *l = s->links; l != NULL && d->request != NULL; l = l->hh.next)
+        if (link_request(l, d->request->id) != NULL)
+            consider(s, l->holder, now_us, &q);
+    for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
+        if (ready_has(&o->ready))
+            consider(s, o->holder, now_us, &q);
+    return q;
+}
+
+void sched_queue(const struct sched *s, int64_t now_us, struct sched_queued *out)
+{
+    for (const struct wanted_doc *d = s->front; d != NULL; d = d->front_next)
+        if (!d->is_dropped)
+            *out++ = explain(s, d, now_us);
+    for (const struct wanted_doc *d = s->docs; d != NULL; d = d->hh.next)
+        if (!d->is_dropped && d->front_prev == NULL)
+            *out++ = explain(s, d, now_us);
+}

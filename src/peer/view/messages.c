@@ -1,0 +1,35 @@
+/* Writes a line into the log for each request that this peer sends or answers. Any thread. */
+#include "view_impl.h"
+
+#include <stdio.h>
+
+/* The messages that have a line, by the names that the batch language has for them. */
+static const struct {
+    const char *name;
+    bool is_for_rs;
+} messages[WIRE_METHOD_COUNT] = {
+    [WIRE_REGISTER] = {"REGISTER", true},     [WIRE_LEAVE] = {"LEAVE", true},
+    [WIRE_KEEP_ALIVE] = {"KEEP-ALIVE", true}, [WIRE_PQUERY] = {"PQUERY", true},
+    [WIRE_GET_INDEX] = {"RFCQUERY", false},   [WIRE_GET_RFC] = {"GET RFC ", false},
+};
+
+static void log_exchange(void *view, const struct service_exchange *x)
+{
+    const enum wire_method method = x->request->method;
+    char remote[SNAP_HOST_SIZE], line[2 * SNAP_HOST_SIZE];
+    if (messages[method].name == NULL)
+        return;
+    snap_format_host(NULL, &x->remote, remote);
+    snprintf(line, sizeof(line), "%s %s%s  %s%.0u  %.0d%s%s", x->is_received ? "<-" : "->",
+             messages[method].is_for_rs && !x->is_received ? "RS " : "", remote,
+             messages[method].name, x->request->rfc, x->status, x->status != 0 ? " " : "",
+             x->status != 0 ? wire_status_phrase(x->status) : di_err_text(x->err));
+    peer_view_log(view, SNAP_MESSAGE, slice_of(line));
+}
+
+void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on)
+{
+    struct service_tracer *t = serve_tracer(peer_modules(p).serve);
+    t->watcher = v;
+    t->watch = on ? log_exchange : NULL;
+}
