@@ -6,18 +6,15 @@
 #include "../caller.h"
 #include "../canned.h"
 #include "../peer_world.h"
+#include "rs_fixture.h"
 
 #include "p2pdi/common/wire/line.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SOON (clock_mono_us() + 20 * CLOCK_US_PER_S)
-
-static char dir[64];
-static struct rs *rs;
 
 /* How far somebody has set the clock. */
 static _Atomic(int64_t) clock_set_s;
@@ -27,92 +24,6 @@ int64_t __wrap_clock_wall_s(void);
 int64_t __wrap_clock_wall_s(void)
 {
     return __real_clock_wall_s() + clock_set_s;
-}
-
-static void restart(size_t records_max)
-{
-    struct rs_config cfg = {.listen = addr_ipv4(127, 0, 0, 1, 0),
-                            .state = dir,
-                            .workers = 2,
-                            .dead_after_us = 20 * CLOCK_US_PER_MS,
-                            .records_max = records_max};
-    char why[256] = "";
-    rs_stop(rs);
-    if (rs_start(&cfg, &rs, why) != DI_OK)
-        fail_msg("rs_start: %s", why);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    snprintf(dir, sizeof(dir), "/tmp/test_rs.XXXXXX");
-    assert_non_null(mkdtemp(dir));
-    restart(0);
-    return 0;
-}
-
-static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *ftw)
-{
-    (void)st;
-    (void)flag;
-    (void)ftw;
-    return remove(path);
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    rs_stop(rs);
-    rs = NULL;
-    nftw(dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-    return 0;
-}
-
-#define TEST_RS(name) TEST_WITH(name, setup, teardown)
-
-/* ---- a client -------------------------------------------------------------------------------- */
-
-/* A cookie of 0 is not sent. */
-static int ask(struct caller *c, const char *method, uint64_t cookie, const char *fields)
-{
-    char with[40] = "";
-    if (cookie != 0)
-        snprintf(with, sizeof(with), "Cookie: %llu\r\n", (unsigned long long)cookie);
-    caller_send(c, "%s P2P-DI/1.0\r\n%s%s\r\n", method, with, fields);
-    return caller_wait(c);
-}
-
-static uint64_t enter(struct caller *c, unsigned port)
-{
-    char field[40];
-    snprintf(field, sizeof(field), "Port: %u\r\n", port);
-    assert_int_equal(ask(c, "REGISTER", 0, field), 200);
-    return c->r.cookie;
-}
-
-static size_t rows(const struct caller *c, struct wire_peer_row *last)
-{
-    const struct slice body = {buf_bytes(&c->body), c->body.len};
-    struct wire_rows cursor = {0};
-    size_t n = 0;
-    while (wire_peer_rows_next(&cursor, body, last))
-        n++;
-    assert_string_equal(cursor.fault, "");
-    return n;
-}
-
-/* How many are active. */
-static size_t count_active(struct caller *c)
-{
-    struct wire_peer_row row;
-    int status = ask(c, "PQUERY", 0, "");
-    assert_true(status == 200 || status == 204);
-    return status == 204 ? 0 : rows(c, &row);
-}
-
-static void since(const struct caller *c, const char *also, char out[120])
-{
-    snprintf(out, 120, "Since: %s\r\n%s", c->version, also);
 }
 
 /* ---- records --------------------------------------------------------------------------------- */
@@ -295,63 +206,6 @@ TEST_RS(others_are_told_that_a_peer_is_reached_but_never_that_it_is_not)
     assert_listed(&c, WIRE_REACHABLE_UNKNOWN);
     caller_close(&c);
     canned_stop(&peer);
-}
-
-static void open_tether(struct caller *tether, uint64_t cookie)
-{
-    caller_open(tether, rs_addr(rs));
-    assert_int_equal(ask(tether, "KEEP-ALIVE", cookie, "Nonce: 1\r\n"), 200);
-}
-
-/* Waits for the changes since the last answer, and returns their only row. */
-static struct wire_peer_row next_change(struct caller *c)
-{
-    struct wire_peer_row row;
-    char fields[120];
-    since(c, "Wait: 20\r\n", fields);
-    assert_int_equal(ask(c, "PQUERY", 0, fields), 200);
-    assert_int_equal(rows(c, &row), 1);
-    return row;
-}
-
-TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_refuses)
-{
-    enum { LISTENS, HOLDS_TETHER, KILLED, PEERS };
-    struct canned peers[PEERS];
-    struct caller c, other, tethers[PEERS];
-    struct wire_peer_row row;
-    uint64_t cookie = 0;
-    caller_open(&c, rs_addr(rs));
-    open_tether(&other, enter(&c, 1024)); /* was never reached */
-    caller_close(&other);
-    for (size_t i = 0; i < PEERS; i++) {
-        canned_start(&peers[i]);
-        cookie = enter(&c, peers[i].addr.port);
-        open_tether(&tethers[i], cookie);
-    }
-    const unsigned port = peers[KILLED].addr.port;
-    assert_int_equal(count_active(&c), PEERS + 1);
-    caller_close(&tethers[LISTENS]);
-    canned_stop(&peers[HOLDS_TETHER]);
-    canned_stop(&peers[KILLED]);
-    caller_close(&tethers[KILLED]);
-    row = next_change(&c);
-    assert_int_equal(row.addr.port, port);
-    assert_true(row.dead && row.active && row.ttl_s > 0 && row.reachable == WIRE_REACHABLE_YES);
-
-    caller_open(&other, rs_addr(rs));
-    for (int i = 0; i < 20; i++) { /* it comes last in a sample */
-        assert_int_equal(ask(&other, "PQUERY", 0, i % 2 ? "Limit: 4\r\n" : "Limit: 3\r\n"), 200);
-        assert_int_equal(rows(&other, &row), 3 + i % 2);
-        assert_int_equal(row.dead, i % 2);
-    }
-    assert_int_equal(ask(&other, "KEEP-ALIVE", cookie, ""), 200);
-    assert_false(next_change(&c).dead);
-    canned_stop(&peers[LISTENS]); /* its port is tried again */
-    assert_true(next_change(&c).dead);
-    caller_close(&tethers[HOLDS_TETHER]);
-    caller_close(&other);
-    caller_close(&c);
 }
 
 TEST_RS(a_peer_that_another_replaced_does_not_come_back_by_a_restart)

@@ -1,0 +1,60 @@
+/* Which peers the registration server marks as dead. */
+#include "../canned.h"
+#include "rs_fixture.h"
+
+static void open_tether(struct caller *tether, uint64_t cookie)
+{
+    caller_open(tether, rs_addr(rs));
+    assert_int_equal(ask(tether, "KEEP-ALIVE", cookie, "Nonce: 1\r\n"), 200);
+}
+
+/* Waits for the changes since the last answer, and returns their only row. */
+static struct wire_peer_row next_change(struct caller *c)
+{
+    struct wire_peer_row row;
+    char fields[120];
+    since(c, "Wait: 20\r\n", fields);
+    assert_int_equal(ask(c, "PQUERY", 0, fields), 200);
+    assert_int_equal(rows(c, &row), 1);
+    return row;
+}
+
+TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_refuses)
+{
+    enum { LISTENS, HOLDS_TETHER, KILLED, PEERS };
+    struct canned peers[PEERS];
+    struct caller c, other, tethers[PEERS];
+    struct wire_peer_row row;
+    uint64_t cookie = 0;
+    caller_open(&c, rs_addr(rs));
+    open_tether(&other, enter(&c, 1024)); /* was never reached */
+    caller_close(&other);
+    for (size_t i = 0; i < PEERS; i++) {
+        canned_start(&peers[i]);
+        cookie = enter(&c, peers[i].addr.port);
+        open_tether(&tethers[i], cookie);
+    }
+    const unsigned port = peers[KILLED].addr.port;
+    assert_int_equal(count_active(&c), PEERS + 1);
+    caller_close(&tethers[LISTENS]);
+    canned_stop(&peers[HOLDS_TETHER]);
+    canned_stop(&peers[KILLED]);
+    caller_close(&tethers[KILLED]);
+    row = next_change(&c);
+    assert_int_equal(row.addr.port, port);
+    assert_true(row.dead && row.active && row.ttl_s > 0 && row.reachable == WIRE_REACHABLE_YES);
+
+    caller_open(&other, rs_addr(rs));
+    for (int i = 0; i < 20; i++) { /* it comes last in a sample */
+        assert_int_equal(ask(&other, "PQUERY", 0, i % 2 ? "Limit: 4\r\n" : "Limit: 3\r\n"), 200);
+        assert_int_equal(rows(&other, &row), 3 + i % 2);
+        assert_int_equal(row.dead, i % 2);
+    }
+    assert_int_equal(ask(&other, "KEEP-ALIVE", cookie, ""), 200);
+    assert_false(next_change(&c).dead);
+    canned_stop(&peers[LISTENS]); /* its port is tried again */
+    assert_true(next_change(&c).dead);
+    caller_close(&tethers[HOLDS_TETHER]);
+    caller_close(&other);
+    caller_close(&c);
+}
