@@ -198,9 +198,9 @@ static void write_grammar(struct answer *a)
 {
     const char *rule = a->call->rule;
     if (a->doc.grammar.abnf.len == 0)
-        a->code = events_fail(a->in->events, CLI_EXIT_NOBODY, "the tool search", "",
-                              "RFC %u has no rule %s", a->doc.rfc,
-                              rule[0] != '\0' ? rule : "in ABNF at that place");
+        a->code = events_fail(a->in->events, CLI_EXIT_NOBODY, "the tool search",
+                              buf_bytes(&a->doc.grammar.left_out), "RFC %u has no rule %s",
+                              a->doc.rfc, rule[0] != '\0' ? rule : "in ABNF at that place");
     write_paged(a, &a->doc.grammar.abnf);
 }
 

@@ -35,9 +35,10 @@ struct source {
 struct item {
     struct source *source;
     struct slice name;
-    const struct grammar_rule *rule; /* NULL: that text has none */
-    struct item *import;             /* what it stands for in another text */
-    struct item *same;               /* the item whose rule is printed for it, often itself */
+    const struct grammar_rule *rule;   /* NULL: that text has none */
+    const struct grammar_rule *chosen; /* says the same; its names mean the rules beside it */
+    struct item *import;               /* what it stands for in another text */
+    struct item *same;                 /* the item whose rule is printed for it, often itself */
     bool is_renamed;
 };
 
@@ -96,33 +97,70 @@ static bool is_within(const struct grammar_rule *r, const struct rfc_section *s)
     return s != NULL && r->line >= s->line && r->line < s->end;
 }
 
-/*
- * Chooses among the rules of that name. The one in the section with the most rules decides, since
- * the others may be examples. If an earlier one says the same, that is the place that explains it.
- */
-static const struct grammar_rule *find_rule(struct collection *c, const struct source *s,
+/* Takes the next name that a rule refers to, or an empty one. *rest begins as the rule's body. */
+static struct slice next_name(const char **rest)
+{
+    const char *mark = strchr(*rest, GRAMMAR_MARK);
+    const struct slice name = grammar_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
+    *rest = name.p + name.n;
+    return name;
+}
+
+static const char *body_of(const struct source *s, const struct grammar_rule *r)
+{
+    return buf_bytes(&s->rules.bodies) + r->at;
+}
+
+static bool defines(const struct grammar_rule *r, struct slice name)
+{
+    return !r->adds && !r->is_broken && slice_equal_nocase(r->name, name);
+}
+
+/* Returns the first rule that refers to a name, or NULL. Those with "::=" may be ASN.1. */
+static const struct grammar_rule *find_user(struct collection *c, const struct source *s,
                                             struct slice name)
+{
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end && may_work(c, r->len); r++)
+        for (const char *rest = body_of(s, r); !r->is_broken && *rest != '\0';)
+            if (slice_equal_nocase(next_name(&rest), name) && strstr(r->name.p, "::=") == NULL)
+                return r;
+    return NULL;
+}
+
+/* Best is a rule near its user, then one in that chapter. Sections with few rules may be examples. */
+static size_t rank_rule(const struct grammar_rule *r, const struct grammar_rule *user)
+{
+    if (user != NULL && r->section == user->section)
+        return SIZE_MAX - (size_t)(r > user ? r - user : user - r);
+    if (user == NULL || r->section == NULL || user->section == NULL)
+        return r->neighbours;
+    const char *a = r->section->number, *b = user->section->number;
+    const size_t n = strcspn(a, ".");
+    return r->neighbours + (n == strcspn(b, ".") && strncmp(a, b, n) == 0 ? SIZE_MAX / 2 : 0);
+}
+
+/* Returns the rule that `user` means by a name. Without a user, the first one decides. */
+static const struct grammar_rule *find_rule(struct collection *c, const struct source *s,
+                                            struct slice name, const struct grammar_rule *user)
 {
     const struct grammar_rule *best = NULL;
     if (s == NULL || !may_work(c, 2 * s->rules.count))
         return NULL;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
-        if (r->adds || !slice_equal_nocase(r->name, name))
+        if (!defines(r, name))
             continue;
         if (is_within(r, s->preferred))
             return r;
-        best = best == NULL || r->neighbours > best->neighbours ? r : best;
+        user = best != NULL && user == NULL ? find_user(c, s, name) : user;
+        best = best == NULL || rank_rule(r, user) > rank_rule(best, user) ? r : best;
     }
-    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
-        if (best != NULL && !r->adds && r->sum == best->sum && slice_equal_nocase(r->name, name))
-            return r;
-    return NULL;
+    return best;
 }
 
 static struct source *find_core(struct collection *c, struct slice name)
 {
     struct source *s = open_source(c, CORE_RFC);
-    const struct grammar_rule *r = find_rule(c, s, name);
+    const struct grammar_rule *r = find_rule(c, s, name, NULL);
     return r != NULL && is_within(r, s->preferred) ? s : NULL;
 }
 
@@ -167,7 +205,7 @@ static struct source *find_cited(struct collection *c, const struct source *s, s
         }
     }
     for (size_t k = 0; k < CITED_MAX && near[k].rfc != 0; k++)
-        if (find_rule(c, open_source(c, near[k].rfc), name) != NULL)
+        if (find_rule(c, open_source(c, near[k].rfc), name, NULL) != NULL)
             return open_source(c, near[k].rfc);
     return NULL;
 }
@@ -195,13 +233,14 @@ static struct source *find_import(struct collection *c, const struct item *it, s
         for (size_t k = 0; k < count && s == NULL; k++)
             s = links[k].rfc != 0 ? open_source(c, links[k].rfc) : NULL;
     }
-    if (find_rule(c, s, grammar_name(r->prose.p)) != NULL) /* "<host, see [URI]>" */
+    if (find_rule(c, s, grammar_name(r->prose.p), NULL) != NULL) /* "<host, see [URI]>" */
         *name = grammar_name(r->prose.p);
-    return find_rule(c, s, *name) != NULL ? s : NULL;
+    return find_rule(c, s, *name, NULL) != NULL ? s : NULL;
 }
 
 /* Finds or adds the item for a name. NULL: the collection has failed. */
-static struct item *resolve(struct collection *c, struct source *s, struct slice name)
+static struct item *resolve(struct collection *c, struct source *s, struct slice name,
+                            const struct grammar_rule *user)
 {
     struct item *it = c->items;
     if (!may_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
@@ -210,10 +249,14 @@ static struct item *resolve(struct collection *c, struct source *s, struct slice
         if (it->source == s && slice_equal_nocase(it->name, name))
             return it;
     c->item_count++;
-    *it = (struct item){s, name, .rule = find_rule(c, s, name)};
+    *it = (struct item){s, name, .chosen = find_rule(c, s, name, user)};
+    /* If an earlier rule says the same, that is the place that explains it. */
+    it->rule = it->chosen == NULL || is_within(it->chosen, s->preferred) ? it->chosen : s->rules.at;
+    while (it->rule != it->chosen && (it->rule->sum != it->chosen->sum || !defines(it->rule, name)))
+        it->rule++;
     struct source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
     c->depth++;
-    struct item *import = from != NULL ? resolve(c, from, name) : NULL;
+    struct item *import = from != NULL ? resolve(c, from, name, NULL) : NULL;
     c->depth--;
     it->import = import != NULL && import->same != NULL ? import : NULL; /* else it is a circle */
     it->same = it->import != NULL && slice_equal_nocase(name, it->name) ? it->import->same : it;
@@ -221,24 +264,11 @@ static struct item *resolve(struct collection *c, struct source *s, struct slice
     return it;
 }
 
-/* Takes the next name that a rule refers to, or an empty one. *rest begins as the rule's body. */
-static struct slice next_name(const char **rest)
-{
-    const char *mark = strchr(*rest, GRAMMAR_MARK);
-    const struct slice name = grammar_name(mark != NULL ? mark + 1 : *rest + strlen(*rest));
-    *rest = name.p + name.n;
-    return name;
-}
-
-static const char *body_of(const struct source *s, const struct grammar_rule *r)
-{
-    return buf_bytes(&s->rules.bodies) + r->at;
-}
-
 /* Is it the rule of an item, or one that adds to it? */
 static bool is_of(const struct item *it, const struct grammar_rule *r)
 {
-    return r->adds ? slice_equal_nocase(r->name, it->name) : r == it->rule && it->import == NULL;
+    return r->adds ? !r->is_broken && slice_equal_nocase(r->name, it->name)
+                   : r == it->rule && it->import == NULL;
 }
 
 /* Adds all that the items refer to, and renames those whose name an earlier text has. */
@@ -250,7 +280,7 @@ static void close_over(struct collection *c)
             for (const char *rest = is_of(it, r) ? body_of(it->source, r) : ""; *rest != '\0';) {
                 const struct slice name = next_name(&rest);
                 if (name.n > 0)
-                    (void)resolve(c, it->source, name);
+                    (void)resolve(c, it->source, name, r->adds ? r : it->chosen);
             }
     }
     for (struct item *it = c->items; it < c->items + c->item_count; it++)
@@ -266,9 +296,11 @@ static bool is_surely_rule(struct collection *c, const struct grammar_rule *r)
     size_t known = 0, all = 0;
     for (struct slice name; !r->has_literal && (name = next_name(&rest)).n > 0; all++)
         if (!slice_equal_nocase(name, r->name) &&
-            (find_rule(c, c->sources, name) != NULL || find_core(c, name) != NULL))
+            (find_rule(c, c->sources, name, NULL) != NULL || find_core(c, name) != NULL))
             known++;
-    return r->has_literal || r->adds || 3 * known > all;
+    if (r->prose.n > 0) /* "<host, see [URI]>" */
+        (void)rfc_text_links(c->sources->text, r->line, &known);
+    return r->has_literal || r->is_typical || r->adds || 3 * known > all;
 }
 
 static bool has_word(const struct rfc_text *t, struct slice word)
@@ -279,20 +311,31 @@ static bool has_word(const struct rfc_text *t, struct slice word)
     return false;
 }
 
+/* Programs, ASN.1 and CDDL have lines that parse as ABNF by chance. */
+static bool has_grammar(const struct source *s)
+{
+    const bool has_cddl = has_word(s->text, SLICE("CDDL"));
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
+        if (r->is_typical && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl)
+            return true;
+    return has_word(s->text, SLICE("ABNF")) || has_word(s->text, SLICE("BNF"));
+}
+
 static void add_roots(struct collection *c, const struct rfc_grammar *g)
 {
     const struct rfc_text *t = c->sources->text;
     if (g->rule != NULL && g->rule[0] != '\0') {
         const struct item *it =
-            has_word(t, slice_of(g->rule)) ? resolve(c, c->sources, slice_of(g->rule)) : NULL;
+            has_word(t, slice_of(g->rule)) ? resolve(c, c->sources, slice_of(g->rule), NULL) : NULL;
         bool is_found = it != NULL && (it->rule != NULL || it->import != NULL);
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
             is_found |= it != NULL && is_of(it, r);
         c->item_count = is_found ? c->item_count : 0;
-    } else if (has_word(t, SLICE("ABNF")) || has_word(t, SLICE("BNF"))) {
+    } else if (has_grammar(c->sources)) {
         for (const struct grammar_rule *r = c->sources->rules.at; r != c->sources->rules.end; r++)
-            if ((g->within == NULL || is_within(r, g->within)) && is_surely_rule(c, r))
-                (void)resolve(c, c->sources, r->name);
+            if ((g->within == NULL || is_within(r, g->within)) && !r->is_broken &&
+                is_surely_rule(c, r))
+                (void)resolve(c, c->sources, r->name, NULL);
     }
 }
 
@@ -319,15 +362,20 @@ static bool corrects(const struct source *s, const struct rfc_erratum_place *p, 
     return false;
 }
 
+static void write_place(struct buf *out, const struct source *s, const struct grammar_rule *r)
+{
+    grammar_append_ascii(out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
+    buf_printf(out, "#%s ", r->section != NULL ? r->section->number : "");
+    grammar_append_ascii(out, r->section != NULL ? r->section->title : "");
+    buf_append_char(out, '\n');
+}
+
 static void write_rule(struct collection *c, const struct item *it, const struct grammar_rule *r)
 {
     struct source *s = it->source;
     if (c->last == NULL || c->last->section != r->section) {
         buf_append_str(c->out, c->out->len > 0 ? "\n; " : "; ");
-        grammar_append_ascii(c->out, s->rfc != 0 ? rfc_label(s->rfc).text : "");
-        buf_printf(c->out, "#%s ", r->section != NULL ? r->section->number : "");
-        grammar_append_ascii(c->out, r->section != NULL ? r->section->title : "");
-        buf_append_char(c->out, '\n');
+        write_place(c->out, s, r);
     }
     c->last = r;
     for (const struct rfc_erratum_place *p = s->places; p < s->places + s->notes->errata_count; p++)
@@ -345,9 +393,34 @@ static void write_rule(struct collection *c, const struct item *it, const struct
     for (const char *rest = is_of(it, r) ? body_of(s, r) : ""; *rest != '\0';) {
         buf_append(c->out, rest, strcspn(rest, (char[]){GRAMMAR_MARK, '\0'}));
         const struct slice name = next_name(&rest);
-        write_name(c->out, name.n > 0 ? resolve(c, s, name) : NULL);
+        write_name(c->out, name.n > 0 ? resolve(c, s, name, r) : NULL);
+    }
+    if (r->rest != NULL) {
+        buf_append_str(c->out, "\n; this line follows in the text, and is left out: ");
+        grammar_append_ascii(c->out, r->rest);
     }
     buf_append_char(c->out, '\n');
+}
+
+/* Writes what an item's text adds to its rule, and names the other rules that it has for the name. */
+static void write_namesakes(struct collection *c, const struct item *it)
+{
+    const struct source *s = it->source;
+    const struct grammar_rule *told = NULL;
+    for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
+        if (!slice_equal_nocase(r->name, it->name) ||
+            (s != c->sources && s->preferred != NULL && !is_within(r, s->preferred)))
+            continue;
+        if (r->adds && !r->is_broken) {
+            write_rule(c, it, r);
+        } else if ((r->is_broken || it->rule == NULL || r->sum != it->rule->sum) &&
+                   (told == NULL || told->section != r->section)) {
+            buf_printf(c->out, "; %.*s has %s in ", (int)r->name.n, r->name.p,
+                       r->is_broken ? "a rule that does not parse" : "another rule");
+            write_place(c->out, s, r);
+            told = r;
+        }
+    }
 }
 
 /* Writes an item's rule, and then what any text adds to it. */
@@ -363,10 +436,29 @@ static void write_item(struct collection *c, const struct item *it, struct buf *
     }
     for (const struct item *user = c->items; user < c->items + c->item_count; user++)
         if (user->same == it && may_work(c, user->source->rules.count))
-            for (const struct grammar_rule *r = user->source->rules.at;
-                 r != user->source->rules.end; r++)
-                if (r->adds && is_of(user, r))
-                    write_rule(c, user, r);
+            write_namesakes(c, user);
+}
+
+/* Names what was asked for and looks like a rule, but is not in the result. */
+static void list_left_out(struct collection *c, struct rfc_grammar *g)
+{
+    const struct grammar_rules *all = &c->sources->rules;
+    const bool is_named = g->rule != NULL && g->rule[0] != '\0';
+    size_t count = c->item_count; /* the items behind these keep a name from coming twice */
+    for (const struct grammar_rule *r = all->at; r != all->end && may_work(c, count); r++) {
+        bool is_new = is_named ? slice_equal_nocase(r->name, slice_of(g->rule))
+                               : g->within == NULL || is_within(r, g->within);
+        for (const struct item *it = c->items; is_new && it < c->items + count; it++)
+            is_new = it->source != c->sources || !slice_equal_nocase(it->name, r->name);
+        if (is_new && count < ITEMS_MAX)
+            c->items[count++] = (struct item){c->sources, .name = r->name};
+        if (is_new)
+            buf_printf(&g->left_out, "%s%.*s",
+                       g->left_out.len > 0 ? ", " : "left out, as perhaps no ABNF: ",
+                       (int)r->name.n, r->name.p);
+    }
+    buf_append_char(&g->left_out, '\0');
+    c->err = c->err != DI_OK ? c->err : buf_status(&g->left_out);
 }
 
 static void write_remarks(struct collection *c, const struct rfc_grammar *g)
@@ -390,6 +482,8 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
             buf_append_char(c->out, '\n');
         }
     }
+    if (g->left_out.len > 1)
+        buf_printf(c->out, "; %s\n", buf_bytes(&g->left_out));
     if (g->missing.len > 0)
         buf_printf(c->out, "; Not found: %.*s\n", (int)g->missing.len, buf_bytes(&g->missing));
 }
@@ -418,6 +512,7 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
         return DI_NOMEM;
     buf_init(&g->abnf, SIZE_MAX / 2);
     buf_init(&g->missing, SIZE_MAX / 2);
+    buf_init(&g->left_out, SIZE_MAX / 2);
     c->open = open;
     c->arg = arg;
     c->out = &g->abnf;
@@ -425,6 +520,7 @@ enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *n
     prepare(c, c->sources);
     add_roots(c, g);
     close_over(c);
+    list_left_out(c, g);
     if (c->err == DI_OK && c->item_count > 0)
         write_all(c, g);
     const enum di_err err = c->err != DI_OK ? c->err : buf_status(&g->abnf);
@@ -443,4 +539,5 @@ void rfc_grammar_fini(struct rfc_grammar *g)
 {
     buf_fini(&g->abnf);
     buf_fini(&g->missing);
+    buf_fini(&g->left_out);
 }

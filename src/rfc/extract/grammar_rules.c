@@ -5,6 +5,7 @@
 #include "grammar_rules.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/text/parse.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,8 @@ static void end_element(struct scan *s)
 {
     s->wants_element = false;
     s->elements++;
+    s->rule.sum = s->rule.sum * 131 + s->fewest + s->most;
+    s->rule.is_typical |= s->rule.has_literal && s->elements > 1;
     if (!s->is_in_list || s->depth != s->list_depth)
         return;
     const size_t len = s->out->len - s->list_at;
@@ -128,6 +131,7 @@ static const char *read_element(struct scan *s, const char *p)
         buf_append_char(s->out, ' ');
     if (*p == '<' && s->elements == 0)
         s->rule.prose = slice_of(p + 1);
+    s->rule.is_typical |= scan_word(p, "1*|1#|%x") > 0;
     if ((p = read_repeat(s, p)) == NULL)
         return NULL;
     s->wants_element = true;
@@ -172,11 +176,18 @@ static bool read_line(struct scan *s, const char *p)
     return p != NULL;
 }
 
+/* ABNF forbids "_" in a name, but a rule with it is worth a comment. */
+static struct slice name_of(const struct rfc_line *l)
+{
+    const char *p = line_words(l);
+    return (struct slice){p, grammar_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
+}
+
 /* Returns the "=" if a rule begins in that line, else NULL. It may stand in the next line. */
 static const char *find_sign(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *l = &t->lines[i];
-    const struct slice name = grammar_name(l->text + l->indent);
+    const struct slice name = name_of(l);
     const char *p = name.p + name.n;
     if (name.n == 0 || name.n > NAME_MAX_BYTES || l->note != RFC_NOTE_NONE)
         return NULL;
@@ -184,8 +195,7 @@ static const char *find_sign(const struct rfc_text *t, size_t i)
         p = l[1].text;
     const char *sign = p + strspn(p, " ");
     sign += strspn(sign, ":");
-    /* An example such as realm="x" has no blank. */
-    return *sign == '=' && (sign > p || sign[1] == ' ' || sign[1] == '/') ? sign : NULL;
+    return *sign == '=' && sign[1] != '=' ? sign : NULL;
 }
 
 static bool is_open(const struct scan *s)
@@ -193,47 +203,75 @@ static bool is_open(const struct scan *s)
     return s->wants_element || s->is_in_prose || s->depth > 0;
 }
 
-/* Reads the rule that begins in that line. Is it one? */
+/* Returns the words of a line behind a rule, unless they look like a sentence or a caption. */
+static const char *doubtful_rest(const struct rfc_line *l)
+{
+    const char *p = line_words(l);
+    const bool is_near = l[-1].len > 0 || l[-1].source > l[-2].source + 1;
+    const bool is_prose =
+        (l[-1].len == 0 && is_alnum(*p) && !is_lower(*p)) || l->text[l->len - 1] == '.';
+    return scan_word(p, "\"|*(|1*|%x") > 0 || (is_near && !is_prose) ? p : NULL;
+}
+
+/* Reads the lines behind the first. column: of the "=". Are they ABNF? */
+static bool read_further(struct scan *s, const struct rfc_text *t, size_t column)
+{
+    const size_t indent = t->lines[s->rule.line].indent;
+    struct scan before = {0}; /* the last gap, if the rule may end there */
+    size_t len = 0, least = indent;
+    for (size_t i = s->rule.end; i < t->count && find_sign(t, i) == NULL; i++) {
+        const struct rfc_line *l = &t->lines[i];
+        const char *p = line_words(l);
+        const bool may_end = !is_open(s) && *p != '/' && *p != '|';
+        /* Behind an empty line that is no page break, an indented paragraph may follow. */
+        if (l->len == 0 && (l->source == l[-1].source + 1 || l[-1].len == 0))
+            least = column;
+        if (l->len == 0 || (*p == ';' && l->indent <= least))
+            continue;
+        if (may_end && (l->indent <= least || l->part == RFC_PART_HEADING)) {
+            s->rule.rest = l->indent >= indent ? doubtful_rest(l) : NULL;
+            break;
+        }
+        if (i > s->rule.end) {
+            before = may_end ? *s : (struct scan){0};
+            before.rule.rest = doubtful_rest(l);
+            len = s->out->len;
+        }
+        if (s->is_in_prose)
+            buf_append_char(s->out, ' ');
+        else
+            buf_printf(s->out, "\n%*s", l->indent > indent ? (int)(l->indent - indent) : 1, "");
+        if (!read_line(s, p)) {
+            if (before.out == NULL)
+                return false;
+            *s = before; /* a paragraph follows, or a figure's caption */
+            s->out->len = len;
+            break;
+        }
+        s->rule.end = i + 1;
+        least = indent;
+    }
+    return !is_open(s);
+}
+
+/* Reads the rule that begins in that line. May it be meant as one? */
 static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, const char *sign)
 {
     const struct rfc_line *head = &t->lines[first];
     struct grammar_rule *r = &s->rule;
-    r->name = grammar_name(head->text + head->indent);
+    r->name = name_of(head);
     const bool is_below = r->name.p[r->name.n] == '\0';
     const size_t column = (size_t)(sign - head[is_below ? 1 : 0].text);
     r->end = first + (is_below ? 2 : 1);
     r->adds = sign[1] == '/';
     buf_printf(s->out, "%*s%s", (int)strspn(r->name.p + r->name.n, " "), "", r->adds ? "=/" : "=");
-    bool is_good = read_line(s, sign + (r->adds ? 2 : 1));
-    for (size_t i = r->end; is_good && i < t->count && find_sign(t, i) == NULL; i++) {
-        const struct rfc_line *l = &t->lines[i];
-        const char *p = l->text + l->indent;
-        /* Behind an empty line, a paragraph may be indented more than the name. */
-        const bool is_indented = l->indent > (i == r->end ? head->indent : column);
-        if (l->len == 0 || (*p == ';' && !is_indented))
-            continue;
-        if (!is_indented && !is_open(s) && *p != '/' && *p != '|')
-            break;
-        const struct scan before = *s;
-        const size_t len = s->out->len;
-        if (s->is_in_prose)
-            buf_append_char(s->out, ' ');
-        else
-            buf_printf(s->out, "\n%*s", l->indent > head->indent ? l->indent - head->indent : 1,
-                       "");
-        is_good = read_line(s, p);
-        if (!is_good && i > r->end && *p != '/' && *p != '|') { /* such as a figure's caption */
-            *s = before;
-            s->out->len = len;
-            is_good = true;
-            break;
-        }
-        r->end = i + 1;
-    }
+    const bool is_good = read_line(s, sign + (r->adds ? 2 : 1)) && read_further(s, t, column);
+    r->is_broken = !is_good || r->name.n != grammar_name(r->name.p).n;
     r->len = s->out->len - r->at;
     r->prose.n = s->elements == 1 ? r->prose.n : 0;
     buf_append_char(s->out, '\0');
-    return is_good && !is_open(s);
+    /* An example such as realm="x" has no blank. */
+    return sign != r->name.p + r->name.n || sign[1] == ' ' || r->adds || (is_good && r->is_typical);
 }
 
 enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out)
@@ -253,10 +291,11 @@ enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *o
         out->end = out->at + out->count;
     }
     for (size_t first = 0, end = 0; first < out->count; first = end) {
-        while (end < out->count && out->at[end].section == out->at[first].section)
-            end++;
+        size_t good = 0;
+        for (; end < out->count && out->at[end].section == out->at[first].section; end++)
+            good += out->at[end].is_broken ? 0 : 1;
         for (size_t i = first; i < end; i++)
-            out->at[i].neighbours = end - first;
+            out->at[i].neighbours = good;
     }
     return buf_status(&out->bodies);
 }

@@ -17,6 +17,9 @@ struct grammar_rule {
     struct slice prose; /* if it is one prose value: the rest of the line from there */
     bool adds;          /* with "=/" */
     bool has_literal, has_list;
+    bool is_typical;  /* it has what formulas and settings lack: 1*x, %x41, or "a" among others */
+    bool is_broken;   /* it does not parse, so only its name and place count */
+    const char *rest; /* the line behind it, if that may belong to it; else NULL */
 };
 
 struct grammar_rules {
@@ -25,7 +28,7 @@ struct grammar_rules {
     struct buf bodies;
 };
 
-/* Leaves out what does not parse. The caller frees at and bodies in any case. DI_NOMEM, DI_CANCELLED. */
+/* The caller frees at and bodies in any case. DI_NOMEM, DI_CANCELLED. */
 enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out) DI_MUST_CHECK;
 /* Returns the name that begins at p, which may be empty. */
 struct slice grammar_name(const char *p);

@@ -80,7 +80,7 @@ TEST(a_rule_is_read_to_its_end_and_written_as_abnf)
         {"   a = \"x\" /\n", "a", NULL, NULL},
         {"   a=\"x\"\n", "a", NULL, NULL},
         {"   a = \"x\"\n", "b", NULL, NULL},
-        {"   a = b\n   b = \"x\"\n   speed = way / time\n", "", "a = b\nb = \"x\"\n", "speed"},
+        {"   a = b\n   b = \"x\"\n   speed = way / time\n", "", "a = b\nb = \"x\"\n", "speed ="},
     };
     expect(examples, COUNT(examples), &(struct rfc_notes){0});
 }
@@ -105,14 +105,32 @@ TEST(names_lead_to_their_rules)
     expect(examples, COUNT(examples), &(struct rfc_notes){0});
 }
 
+#define PAGE "\n\nBird    Informational    [Page 1]\n\f\nRFC 100    Lamps    May 2001\n\n\n"
+#define RIVALS "   b = \"near\"\n   a = b\n\n2.  Oil\n\n   b = \"far\"\n   c = b\n   d = c\n"
+
+TEST(a_grammar_is_whole_or_says_what_it_left_out)
+{
+    static const struct example examples[] = {
+        {"   wick = \"x\"\n" PAGE "     \"y\"\n", "wick", "\"x\"\n  \"y\"\n", NULL},
+        {"   wick = \"x\"\n" PAGE "     So it is\n     written.\n", "wick", "\"x\"\n", "So"},
+        {"   a = \"x\"\n   \"y\"\n", "a", "left out: \"y\"\n", NULL},
+        {RIVALS, "a", "b = \"near\"\n; b has another rule in #2 Oil\n", "far"},
+        {RIVALS, "", "b = \"near\"\n; b has another rule in #2 Oil\n", "far"},
+        {RIVALS, "c", "b = \"far\"\n; b has another rule in #1 Wicks\n", "near"},
+        {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has a rule that does not parse in #1", NULL},
+        {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "no ABNF: c, d_e, f\n", NULL},
+    };
+    expect(examples, COUNT(examples), &(struct rfc_notes){0});
+}
+
 TEST(a_section_gives_its_own_rules_and_what_they_need)
 {
     struct buf seen;
     assert_int_equal(collect("   a = \"a\"\n   b = \"b\"\n   c = \"x\"\n\n2.  Oil\n\n   c = b\n",
                              NULL, "2", &(struct rfc_notes){0}, &seen),
                      DI_OK);
-    assert_string_equal(buf_bytes(&seen),
-                        "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n\n; End of the grammar\n");
+    assert_string_equal(buf_bytes(&seen), "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n; c has "
+                                          "another rule in #1 Wicks\n\n; End of the grammar\n");
     buf_fini(&seen);
 }
 

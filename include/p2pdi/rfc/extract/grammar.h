@@ -10,7 +10,8 @@ struct rfc_grammar {
     const struct rfc_section *within; /* where to take them from; NULL: the whole text */
 
     struct buf abnf; /* printable ASCII in lines that end with LF; empty: there is no such rule */
-    struct buf missing; /* the names that were not found, with ", " between them */
+    struct buf missing;  /* the names that were not found, with ", " between them */
+    struct buf left_out; /* a string, often empty, that names the lines that only look like rules */
 };
 
 /* Fills *text and the empty notes, which the caller frees. *text stays NULL if there is none. */
