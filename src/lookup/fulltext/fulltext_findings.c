@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define NOTE_COMPARED "compared" /* for which cards and signed list all findings are kept */
-#define RULES 1           /* in each stamp. Count it up when the same texts give other findings. */
+#define RULES 2           /* in each stamp. Count it up when the same texts give other findings. */
 #define RANK_SHIFT 8      /* the column `kind` has the rank above the kind */
 #define TEXTS_READ_MAX 16 /* for the updates of one hit */
 

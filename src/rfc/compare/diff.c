@@ -6,7 +6,6 @@
  */
 #include "diff_impl.h"
 
-#include "moves.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/compare/change_list.h"
 #include "p2pdi/rfc/text/anchor.h"
@@ -17,8 +16,7 @@
 
 #define WORK_MAX INT64_C(1000000000) /* pairs of words; that takes about two seconds */
 #define WORK_PER_BYTE 64             /* of the sides, which limits the result to 16 MB */
-#define KEPT_MIN                                                                                   \
-    0.4 /* of the shorter side's words. With fewer, marks are harder to read than both. */
+#define KEPT_MIN 0.4 /* of the shorter side's words. With fewer, marks are hard to read. */
 
 #define FAIL(d, ...) (void)snprintf((d)->out->failure, sizeof((d)->out->failure), __VA_ARGS__)
 
@@ -35,10 +33,8 @@ static void add_text(struct diff *d, struct rfc_text *text)
 {
     struct diff_text *t = &d->texts[d->text_count++];
 
-    *t = (struct diff_text){.text = text,
-                            .takers = calloc(text->section_count + 1, sizeof(*t->takers)),
-                            .pairs = calloc(text->section_count + 1, sizeof(*t->pairs))};
-    d->err = t->takers == NULL || t->pairs == NULL ? DI_NOMEM : diff_find_paragraphs(t);
+    *t = (struct diff_text){.text = text};
+    d->err = diff_find_parts(t);
 }
 
 static void drop_last_text(struct diff *d)
@@ -48,17 +44,7 @@ static void drop_last_text(struct diff *d)
     if (d->text_count > 0)
         rfc_text_free(t->text);
     free(t->flows);
-    free(t->takers);
-    free(t->pairs);
-}
-
-/* Returns NULL if it is no later text. */
-static struct diff_text *later_text(struct diff *d, uint32_t rfc)
-{
-    for (size_t i = 1; i < d->text_count; i++)
-        if (d->texts[i].text->rfc == rfc)
-            return &d->texts[i];
-    return NULL;
+    free(t->parts);
 }
 
 /* Returns whether it has added the text. */
@@ -73,37 +59,14 @@ static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *ar
     return text != NULL;
 }
 
-static size_t index_of(const struct diff_text *t, const struct rfc_finding *place)
+/* Returns the first part behind that one and its subsections. */
+static struct diff_part *end_of(struct diff_part *p)
 {
-    return (size_t)(rfc_text_section(t->text, place->section) - t->text->sections);
-}
+    struct diff_part *end = p + 1;
 
-/* Returns the first section behind that one and its subsections. */
-static size_t end_of(const struct rfc_text *t, size_t section)
-{
-    size_t end = section + 1;
-
-    while (end < t->section_count && t->sections[end].line < t->sections[section].end)
+    while (end < p->in->end && end->section->line < p->section->end)
         end++;
     return end;
-}
-
-static void find_successors(struct diff *d, bool is_whole, struct rfc_notes *found)
-{
-    struct moves *m = moves_new(d->texts[0].text->rfc);
-    enum di_err err = m == NULL ? DI_NOMEM : d->err;
-
-    for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
-        err = moves_add(m, d->texts[i].text);
-    if (err == DI_OK)
-        err = moves_find(m, is_whole, found);
-    moves_free(m);
-    d->err = err == DI_LIMIT ? DI_OK : err;
-    for (size_t i = 0; i < found->finding_count; i++) {
-        struct diff_text *t = later_text(d, found->findings[i].rfc);
-
-        t->takers[index_of(t, &found->findings[i])]++;
-    }
 }
 
 /* ---- a pair ---------------------------------------------------------------------------------- */
@@ -111,6 +74,7 @@ static void find_successors(struct diff *d, bool is_whole, struct rfc_notes *fou
 struct pair {
     struct rfc_diff_item head; /* its places */
     struct buf sides[2];       /* the old one, and the later one */
+    uint64_t headings[2], drawings[2];
 };
 
 static struct pair begin_pair(struct diff *d)
@@ -118,29 +82,33 @@ static struct pair begin_pair(struct diff *d)
     struct pair p = {.head.change = ""};
 
     d->pair++;
+    d->member_count = 0;
     buf_init(&p.sides[0], SIZE_MAX / 2);
     buf_init(&p.sides[1], SIZE_MAX / 2);
     return p;
 }
 
 /* Adds a section to its side, with the subsections up to `end` that are not taken. */
-static void add_side(struct diff *d, struct pair *p, struct diff_text *t, size_t section,
-                     size_t end)
+static void add_side(struct diff *d, struct pair *p, struct diff_part *first,
+                     const struct diff_part *end)
 {
-    const struct rfc_finding place = rfc_finding_of(t->text, &t->text->sections[section], 0, 0);
-    struct buf *side = &p->sides[t != d->texts];
-    const size_t len = side->len;
+    const struct rfc_finding place = rfc_finding_of(first->in->text, first->section, 0, 0);
+    const size_t side = first->in == d->texts ? 0 : 1, len = p->sides[side].len;
 
-    if (t == d->texts)
+    if (side == 0)
         p->head.old = place;
     else
         p->head.later[p->head.later_count++] = place;
-    for (size_t i = section; i<end; i = i> section && t->takers[i] > 0 ? end_of(t->text, i) : i + 1)
-        if (i == section || t->takers[i] == 0) {
-            diff_append_section(side, t, i, i > section);
-            t->pairs[i] = d->pair;
+    p->headings[side] += first->heading;
+    for (struct diff_part *at = first; at < end; at = at->pair == d->pair ? at + 1 : end_of(at))
+        if (at->pair != d->pair && (at == first || at->takers == 0)) {
+            diff_append_part(&p->sides[side], at, at > first);
+            p->drawings[side] += at->drawings;
+            at->pair = d->pair;
+            for (size_t i = 0; i < at->rule_count; i++)
+                d->members[d->member_count++] = (uint16_t)(at->first_rule + i);
         }
-    d->work -= (int64_t)(side->len - len + end - section) * WORK_PER_BYTE;
+    d->work -= ((int64_t)(p->sides[side].len - len) + (end - first)) * WORK_PER_BYTE;
 }
 
 static void end_pair(struct diff *d, struct pair *p)
@@ -157,8 +125,10 @@ static struct slice side_of(const struct pair *p, size_t i)
 }
 
 /* Sets the change and the summary. Returns whether the marked words are worth reading. */
-static bool judge(struct rfc_diff_item *head, struct diff_words w)
+static bool judge(struct pair *p, struct diff_words w)
 {
+    struct rfc_diff_item *head = &p->head;
+    const bool has_same_words = w.kept == w.before && w.kept == w.after;
     const size_t shorter = w.before < w.after ? w.before : w.after;
     const bool is_alike = !w.is_too_long && (double)w.kept >= KEPT_MIN * (double)shorter;
 
@@ -168,7 +138,12 @@ static bool judge(struct rfc_diff_item *head, struct diff_words w)
         SAY(head, "no known successor");
     } else if (w.is_too_long) {
         SAY(head, "too long to compare: the limit is %d words on each side", DIFF_WORDS_MAX);
-    } else if (w.kept == w.before && w.kept == w.after) {
+    } else if (has_same_words && p->drawings[0] != p->drawings[1]) {
+        SAY(head, "in the columns of a drawing");
+        return false;
+    } else if (has_same_words && p->headings[0] != p->headings[1]) {
+        SAY(head, "in its heading");
+    } else if (has_same_words) {
         head->change = "same";
     } else if (is_alike) {
         SAY(head, "%zu of %zu words went, %zu came", w.before - w.kept, w.before, w.after - w.kept);
@@ -198,8 +173,7 @@ static void add_row(struct diff *d, struct pair *p)
     if (diff_rules(d, false, &counts))
         (void)snprintf(p->head.summary + len, sizeof(p->head.summary) - len, "%srequirements: %.*s",
                        len > 0 ? "; " : "", (int)counts.len, buf_bytes(&counts));
-    if (p->head.old.rfc != 0 || counts.len > 0)
-        (void)add_head(d, RFC_DIFF_ROW, p, NULL);
+    (void)add_head(d, RFC_DIFF_ROW, p, NULL);
     buf_fini(&counts);
 }
 
@@ -237,7 +211,7 @@ static void compare(struct diff *d, struct pair *p, bool is_row)
     buf_init(&marked, SIZE_MAX / 2);
 
     const bool is_marked =
-        judge(&p->head, diff_words(d, side_of(p, 0), side_of(p, 1), is_row ? NULL : &marked));
+        judge(p, diff_words(d, side_of(p, 0), side_of(p, 1), is_row ? NULL : &marked));
 
     if (is_row) {
         add_row(d, p);
@@ -260,96 +234,48 @@ static bool goes_on(struct diff *d)
     return d->err == DI_OK && d->work > 0;
 }
 
-/* "4.9" comes before "4.10". */
-static int compare_numbers(const char *a, const char *b)
-{
-    for (;; a++, b++) {
-        const size_t a_digits = strspn(a, "0123456789"), b_digits = strspn(b, "0123456789");
-
-        if (a_digits > 0 && b_digits > 0 && a_digits != b_digits)
-            return a_digits < b_digits ? -1 : 1;
-        if (*a != *b || *a == '\0')
-            return *a - *b;
-    }
-}
-
-static int compare_places(const void *x, const void *y)
-{
-    const struct rfc_finding *a = x, *b = y;
-
-    return a->rfc != b->rfc ? (a->rfc > b->rfc) - (a->rfc < b->rfc)
-                            : compare_numbers(a->section, b->section);
-}
-
-/* The parts of a split section are joined in the order of their text. */
-static void add_successors(struct diff *d, struct pair *p, const struct rfc_finding *all,
-                           size_t count)
-{
-    struct rfc_finding parts[RFC_SUCCESSORS_MAX] = {0};
-
-    for (size_t i = 0; i < count; i++)
-        parts[i] = all[i];
-    qsort(parts, count, sizeof(*parts), compare_places);
-    for (size_t i = 0; i < count; i++) {
-        struct diff_text *t = later_text(d, parts[i].rfc);
-        const size_t section = index_of(t, &parts[i]);
-        /* A bare heading leaves the text to the section that has the same successor. */
-        const bool is_left = p->sides[0].len == 0 && t->takers[section] > 1;
-
-        add_side(d, p, t, section, is_left ? section : end_of(t->text, section));
-    }
-}
-
 /* Compares a section and then its subsections. It is the same only if they all are. */
-static void compare_sections(struct diff *d, const struct rfc_notes *found, size_t first,
-                             size_t end, bool are_rows)
+static void compare_sections(struct diff *d, struct diff_part *first, const struct diff_part *end,
+                             bool are_rows)
 {
-    const struct rfc_text *old = d->texts[0].text;
-    size_t *heads = calloc(old->section_count + 1, sizeof(*heads)), i = first; /* items, from 1 */
+    struct diff_part *old = first;
 
-    d->err = heads == NULL ? DI_NOMEM : d->err;
-    for (; heads != NULL && i < end && goes_on(d); i++) {
-        const struct rfc_section *s = &old->sections[i];
-        size_t count = 0;
-        const struct rfc_finding *all = rfc_notes_findings(found, i, &count);
-
-        if (are_rows && s->number[0] == '\0' && old->lines[s->line].part != RFC_PART_HEADING)
-            continue;
-
+    for (; old < end && goes_on(d); old++) {
         struct pair p = begin_pair(d);
 
-        add_side(d, &p, d->texts, i, i + 1);
-        add_successors(d, &p, all, count);
-        heads[i] = d->out->count + 1;
+        add_side(d, &p, old, old + 1);
+        /* A bare heading leaves the text to the section that has the same successor. */
+        for (struct diff_part **s = old->successors; s < old->successors + old->successor_count;
+             s++)
+            add_side(d, &p, *s, old->words == 0 && (*s)->takes_words ? *s : end_of(*s));
+        old->item = d->out->count;
         compare(d, &p, are_rows);
     }
-    for (size_t differing = SIZE_MAX; heads != NULL && d->err == DI_OK && i-- > first;) {
-        struct rfc_diff_item *head = heads[i] != 0 ? &d->out->items[heads[i] - 1] : NULL;
+    for (size_t differing = SIZE_MAX; d->err == DI_OK && old > first;) {
+        struct rfc_diff_item *head = &d->out->items[(--old)->item];
 
-        if (head != NULL && strcmp(head->change, "same") != 0) {
-            differing = old->sections[i].line;
-        } else if (head != NULL && differing < old->sections[i].end) {
+        if (strcmp(head->change, "same") != 0) {
+            differing = old->section->line;
+        } else if (differing < old->section->end) {
             head->change = "changed";
             SAY(head, "only in its subsections");
         }
     }
-    free(heads);
 }
 
-/* Adds a row for each later section that was in no pair, if requirements came with it. */
+/* Adds a row for each later section that is no successor. Its requirements count only once. */
 static void add_new_sections(struct diff *d)
 {
     const size_t note = d->out->count;
 
-    add_note(d, "No section leads to these, and they have new requirements. They may be from other "
-                "RFCs that were replaced, too.");
+    add_note(d, "No section leads to these. They may have words of other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
-        for (size_t i = 0; i < t->text->section_count && goes_on(d); i++)
-            if (t->pairs[i] == 0) {
+        for (struct diff_part *at = t->parts; at < t->end && goes_on(d); at++)
+            if (at->takers == 0) {
                 struct pair p = begin_pair(d);
 
                 p.head.change = "new";
-                add_side(d, &p, t, i, i + 1);
+                add_side(d, &p, at, at->pair == 0 ? at + 1 : at);
                 add_row(d, &p);
                 end_pair(d, &p);
             }
@@ -370,8 +296,9 @@ static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_
     if (best.grade < least)
         return false;
     buf_init(&text, SIZE_MAX / 2);
-    for (size_t i = best.section, end = end_of(later, i); i < end && has_text; i++)
-        diff_append_section(&text, t, i, i > best.section);
+    for (struct diff_part *first = &t->parts[best.section + 1], *end = end_of(first), *p = first;
+         p < end && has_text; p++)
+        diff_append_part(&text, p, p > first);
 
     struct rfc_diff_item *item = diff_add(d, RFC_DIFF_CHANGES, &text);
 
@@ -387,7 +314,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
     bool has_any = false;
 
     for (size_t i = 0; i < replacers->count && read != NULL; i++)
-        if (later_text(d, replacers->rfcs[i]) == NULL &&
+        if (diff_later_text(d, replacers->rfcs[i]) == NULL &&
             read_later(d, replacers->rfcs[i], read, arg)) {
             if (d->err == DI_OK &&
                 add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
@@ -409,7 +336,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
         add_note(d, "p2pdi has found no section in which the authors list their changes.");
 }
 
-static void add_legend(struct diff *d, bool is_named)
+static void add_legend(struct diff *d)
 {
     struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
@@ -417,35 +344,36 @@ static void add_legend(struct diff *d, bool is_named)
         "%s are paired " RFC_COMPARED
         ", which can be wrong. A requirement that went may live on in "
         "other words.",
-        is_named ? "Requirements" : "Sections and requirements");
+        d->is_named ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)
         add_note(d, "The older text has no key words such as MUST in capitals. So each requirement "
                     "counts as one that came, though the rule may be old.");
 }
 
-/* Returns false if the anchor is not empty and the text lacks it. */
-static bool find_section(struct diff *d, const struct rfc_text *t, const char *anchor, size_t *out)
+/* Returns false if the text lacks the anchor. *out is NULL for the top, and for no anchor. */
+static bool find_section(struct diff *d, const struct rfc_text *t, const char *anchor,
+                         const struct rfc_section **out)
 {
-    const struct rfc_section *s = rfc_anchor_find(t, anchor);
-
-    *out = s != NULL ? (size_t)(s - t->sections) : 0;
-    if (s == NULL && anchor[0] != '\0')
-        FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
-    return s != NULL || anchor[0] == '\0';
+    *out = rfc_anchor_find(t, anchor);
+    if (*out != NULL || anchor[0] == '\0' || slice_equal_nocase(slice_of(anchor), SLICE(DIFF_TOP)))
+        return true;
+    FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
+    return false;
 }
 
-static void compare_named(struct diff *d, size_t section, const char *anchor)
+static void compare_named(struct diff *d, struct diff_part *old, const char *anchor)
 {
-    size_t other = 0;
+    const struct rfc_section *other = NULL;
 
     if (!find_section(d, d->texts[1].text, anchor, &other))
         return;
-    add_legend(d, true);
+    add_legend(d);
 
+    struct diff_part *later = diff_part_of(&d->texts[1], other);
     struct pair p = begin_pair(d);
 
-    add_side(d, &p, &d->texts[0], section, end_of(d->texts[0].text, section));
-    add_side(d, &p, &d->texts[1], other, end_of(d->texts[1].text, other));
+    add_side(d, &p, old, end_of(old));
+    add_side(d, &p, later, end_of(later));
     compare(d, &p, false);
 }
 
@@ -477,9 +405,8 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
     const struct rfc_relatives *later = q->against != 0 ? &named : &notes->current;
     const bool is_overview = q->anchor[0] == '\0';
     struct rfc_text own = *old;
-    struct diff d = {.out = out, .work = WORK_MAX};
-    struct rfc_notes found = {0};
-    size_t section = 0;
+    struct diff d = {.out = out, .work = WORK_MAX, .is_named = q->against_anchor[0] != '\0'};
+    const struct rfc_section *section = NULL;
 
     if (!find_section(&d, old, q->anchor, &section) || !check_question(&d, q, old, notes))
         return d.err;
@@ -490,22 +417,22 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
     out->lacks_text = d.text_count == 1;
     if (out->lacks_text) {
         FAIL(&d, "the text of RFC %u is not at hand", later->rfcs[0]);
-    } else if (d.err == DI_OK && q->against_anchor[0] != '\0') {
-        compare_named(&d, section, q->against_anchor);
-    } else {
-        find_successors(&d, d.text_count > later->count, &found);
+    } else if (d.err == DI_OK && d.is_named) {
+        compare_named(&d, diff_part_of(d.texts, section), q->against_anchor);
+    } else if (d.err == DI_OK) {
+        struct diff_part *first = diff_part_of(d.texts, section);
+
+        diff_find_successors(&d, d.text_count > later->count);
         add_change_lists(&d, replacers, is_overview, is_overview && q->against == 0 ? read : NULL,
                          arg);
-        add_legend(&d, false);
-        compare_sections(&d, &found, section,
-                         is_overview ? old->section_count : end_of(old, section), is_overview);
+        add_legend(&d);
+        compare_sections(&d, first, is_overview ? d.texts->end : end_of(first), is_overview);
         if (is_overview)
             add_new_sections(&d);
     }
     if (d.work <= 0)
         add_note(&d, "The texts are too large: p2pdi has given up here, at its limit of 16 MB of "
                      "sections, 8000 requirements or a thousand million pairs of words.");
-    rfc_notes_fini(&found);
     diff_free_rules(&d);
     while (d.text_count > 0)
         drop_last_text(&d);

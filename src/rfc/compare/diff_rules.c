@@ -1,7 +1,7 @@
 /*
  * Pairs the requirements of two sides by the words that they share. A requirement that is not found
  * on the other side is looked for in the whole other RFC, so that a move does not look like a loss.
- * Pure.
+ * *Twins* are requirements with the very same sentence; they are paired first. Pure.
  */
 #include "diff_impl.h"
 
@@ -14,13 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RULES_MAX 8000 /* of all texts; RFC 8881 has about 1,400 */
-#define SET_WORDS 8    /* of 64 bits */
-#define WORD_MIN 3     /* bytes; shorter words are left out, but for numbers */
+#define SET_WORDS 8 /* of 64 bits */
+#define WORD_MIN 3  /* bytes; shorter words are left out, but for numbers */
 
 /* These are shares of the words that two sentences have in common. */
 #define ALIKE 0.5F       /* within the pair */
 #define ALIKE_MOVED 0.7F /* elsewhere */
+#define ALIKE_SURE 0.8F  /* within the pair; then no sentence elsewhere is tried */
 #define RIVAL_LEAD 0.1F  /* by so much another old sentence may be more like the new one */
 
 static const struct {
@@ -30,6 +30,8 @@ static const struct {
               {"MUST", "MUST|SHALL|REQUIRED"},
               {"SHOULD", "SHOULD|RECOMMENDED"},
               {"MAY", "MAY|OPTIONAL"}};
+
+#define BANS 3U /* the bits of the first two levels */
 
 enum change { CAME, WENT, LEVEL, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_COUNT };
 
@@ -44,9 +46,13 @@ static const struct {
                [FROM_ELSEWHERE] = {NULL, "from other sections"}};
 
 struct diff_rule {
-    const struct diff_text *in;
-    const struct rfc_section *section;
+    struct diff_part *part;
     char *text;
+    uint64_t hash;
+    bool is_old;
+    uint16_t before;         /* in its bucket, from 1 */
+    int surplus;             /* how much more often its side has the sentence than the other side */
+    unsigned matched;        /* the last pair in which it had a twin of its own */
     unsigned levels;         /* a bit for each that it has */
     uint64_t set[SET_WORDS]; /* a bit for each of its other words */
     int set_count;
@@ -93,19 +99,30 @@ static void add_rule(void *arg, const struct rfc_requirement *found)
 {
     const struct text_reader *reader = arg;
     struct diff *d = reader->d;
-    struct diff_rule r = {.in = reader->in, .section = found->section};
+    struct diff_rule r = {diff_part_of(reader->in, found->section), .surplus = 1,
+                          .is_old = reader->in == d->texts,
+                          .hash = diff_hash(0, slice_of(found->text))};
 
-    if (d->rule_count == RULES_MAX)
+    if (d->rule_count == DIFF_RULES_MAX) {
         d->work = 0;
-    if (d->rule_count == RULES_MAX || found->section == NULL)
         return;
+    }
     if (!ARRAY_ROOM(d->rules, d->rule_count, d->rule_cap) ||
         (r.text = strdup(found->text)) == NULL) {
         d->err = DI_NOMEM;
         return;
     }
     read_words(&r);
+    if (r.part->rule_count++ == 0)
+        r.part->first_rule = d->rule_count;
+    r.before = d->buckets[r.hash % DIFF_BUCKETS];
+    for (size_t i = r.before; i > 0; i = d->rules[i - 1].before)
+        if (d->rules[i - 1].hash == r.hash) {
+            d->rules[i - 1].surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
+            r.surplus += d->rules[i - 1].is_old == r.is_old ? 1 : -1;
+        }
     d->rules[d->rule_count++] = r;
+    d->buckets[r.hash % DIFF_BUCKETS] = (uint16_t)d->rule_count;
 }
 
 void diff_read_rules(struct diff *d)
@@ -132,7 +149,7 @@ void diff_free_rules(struct diff *d)
 
 static bool is_in_pair(const struct diff *d, const struct diff_rule *r)
 {
-    return r->in->pairs[r->section - r->in->text->sections] == d->pair;
+    return r->part->pair == d->pair;
 }
 
 static float likeness(const struct diff_rule *a, const struct diff_rule *b)
@@ -149,7 +166,45 @@ static float likeness(const struct diff_rule *a, const struct diff_rule *b)
 /* Within one RFC each sentence would only find itself. */
 static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
 {
-    return a->in->text->rfc != b->in->text->rfc || (is_in_pair(d, a) && is_in_pair(d, b));
+    return a->part->in->text->rfc != b->part->in->text->rfc ||
+           (is_in_pair(d, a) && is_in_pair(d, b));
+}
+
+/* Returns a twin on the other side, or NULL. Best is an unmatched one in the pair, then any there. */
+static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule *r)
+{
+    struct diff_rule *best = NULL;
+
+    for (size_t i = d->buckets[r->hash % DIFF_BUCKETS]; i > 0; i = d->rules[i - 1].before) {
+        struct diff_rule *t = &d->rules[i - 1];
+
+        if (t->hash != r->hash || t->is_old == r->is_old || !may_pair(d, r, t))
+            continue;
+        if (is_in_pair(d, t) && t->matched != d->pair)
+            return t;
+        best = best == NULL || is_in_pair(d, t) ? t : best;
+    }
+    return best;
+}
+
+static bool has_changed(const struct diff *d, const struct diff_rule *r)
+{
+    return (r->surplus > 0 || d->is_named) && r->matched != d->pair;
+}
+
+/* Returns the changed requirement on the pair's other side that is most like it, if any is close. */
+static struct diff_rule *find_close(const struct diff *d, const struct diff_rule *r)
+{
+    struct diff_rule *best = NULL;
+
+    for (size_t i = 0; i < d->member_count; i++) {
+        struct diff_rule *m = &d->rules[d->members[i]];
+
+        if (m->is_old != r->is_old && has_changed(d, m) &&
+            likeness(r, m) > (best != NULL ? likeness(r, best) : ALIKE_SURE))
+            best = m;
+    }
+    return best;
 }
 
 /* Returns how much the most similar old requirement is like a new one. */
@@ -160,7 +215,7 @@ static float best_likeness(const struct diff *d, struct diff_rule *later)
     if (later->origin != NULL)
         return likeness(later->origin, later);
     for (const struct diff_rule *r = d->rules; r < d->rules + d->old_rule_count; r++)
-        if (may_pair(d, r, later) && likeness(r, later) > best) {
+        if (has_changed(d, r) && may_pair(d, r, later) && likeness(r, later) > best) {
             best = likeness(r, later);
             later->origin = r;
         }
@@ -170,11 +225,14 @@ static float best_likeness(const struct diff *d, struct diff_rule *later)
 /* Returns what an old requirement has become; NULL: it went. */
 static struct diff_rule *find_later(const struct diff *d, const struct diff_rule *old)
 {
-    struct diff_rule *best = NULL;
+    struct diff_rule *best = has_changed(d, old) ? find_close(d, old) : NULL;
     float most = 0; /* above what is needed */
 
+    if ((best != NULL && find_close(d, best) == old) || (best = find_twin(d, old)) != NULL)
+        return best;
     for (struct diff_rule *r = d->rules + d->old_rule_count; r < d->rules + d->rule_count; r++) {
-        const float like = likeness(old, r), lead = like - (is_in_pair(d, r) ? ALIKE : ALIKE_MOVED);
+        const float like = has_changed(d, r) ? likeness(old, r) : 0;
+        const float lead = like - (is_in_pair(d, r) ? ALIKE : ALIKE_MOVED);
 
         if (lead > most && may_pair(d, old, r) && like + RIVAL_LEAD >= best_likeness(d, r)) {
             most = lead;
@@ -193,7 +251,7 @@ static enum change change_of(const struct diff *d, const struct diff_rule *old,
         return LEVEL;
     if (!is_in_pair(d, later))
         return MOVED;
-    return strcmp(old->text, later->text) == 0 ? SAME : REWORDED;
+    return old->hash == later->hash ? SAME : REWORDED;
 }
 
 /* ---- items ----------------------------------------------------------------------------------- */
@@ -209,7 +267,7 @@ static void name_levels(char *out, size_t size, const char *before, unsigned set
 
 static struct rfc_finding place_of(const struct diff_rule *r)
 {
-    struct rfc_finding place = rfc_finding_of(r->in->text, r->section, 0, 0);
+    struct rfc_finding place = rfc_finding_of(r->part->in->text, r->part->section, 0, 0);
 
     if (place.section[0] != '\0')
         place.title[0] = '\0';
@@ -219,11 +277,18 @@ static struct rfc_finding place_of(const struct diff_rule *r)
 static void add_item(struct diff *d, enum change change, const struct diff_rule *old,
                      const struct diff_rule *later)
 {
+    const unsigned both = old != NULL && later != NULL ? old->levels | later->levels : 0;
+    /* A duty and a ban with like words mostly have opposite conditions, and agree. */
+    const bool is_opposed = change == LEVEL && (both & BANS) != 0 && (both & ~BANS) != 0;
     struct buf text;
 
     buf_init(&text, SIZE_MAX / 2);
-    (void)diff_words(d, slice_of(old != NULL ? old->text : ""),
-                     slice_of(later != NULL ? later->text : ""), &text);
+    if (is_opposed)
+        buf_printf(&text, "%c%s%c\n%c%s%c", RFC_DIFF_WENT, old->text, RFC_DIFF_END, RFC_DIFF_CAME,
+                   later->text, RFC_DIFF_END);
+    else
+        (void)diff_words(d, slice_of(old != NULL ? old->text : ""),
+                         slice_of(later != NULL ? later->text : ""), &text);
 
     struct rfc_diff_item *item = diff_add(d, RFC_DIFF_REQUIREMENT, &text);
 
@@ -232,7 +297,9 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
         item->old = place_of(old);
     if (later != NULL)
         item->later[item->later_count++] = place_of(later);
-    if (old != NULL && later != NULL && change == LEVEL) {
+    if (is_opposed) {
+        SAY(item, "other key words; these may be two different rules");
+    } else if (change == LEVEL && both != 0) {
         name_levels(item->summary, sizeof(item->summary), "", old->levels);
         name_levels(item->summary, sizeof(item->summary), " became ", later->levels);
     }
@@ -242,17 +309,25 @@ bool diff_rules(struct diff *d, bool adds_items, struct buf *counts)
 {
     size_t count[CHANGE_COUNT] = {0};
 
-    for (size_t i = 0; i < d->rule_count && d->err == DI_OK; i++) {
-        const struct diff_rule *old = i < d->old_rule_count ? &d->rules[i] : NULL;
-        struct diff_rule *later = &d->rules[i];
+    for (size_t i = 0; i < d->member_count && d->members[i] < d->old_rule_count; i++) {
+        struct diff_rule *old = &d->rules[d->members[i]], *twin = find_twin(d, old);
+
+        if (twin != NULL && is_in_pair(d, twin) && twin->matched != d->pair)
+            old->matched = twin->matched = twin->paired = d->pair;
+    }
+    for (size_t i = 0; i < d->member_count && d->err == DI_OK; i++) {
+        struct diff_rule *later = &d->rules[d->members[i]];
+        const struct diff_rule *old = later->is_old ? later : NULL;
         enum change change = CAME;
 
-        if (!is_in_pair(d, &d->rules[i]) || later->paired == d->pair)
+        if (later->paired == d->pair)
             continue;
         d->work -= (int64_t)d->rule_count * SET_WORDS;
         if (old != NULL) {
             later = find_later(d, old);
             change = change_of(d, old, later);
+        } else if (find_twin(d, later) != NULL) {
+            change = is_in_pair(d, find_twin(d, later)) ? SAME : FROM_ELSEWHERE;
         } else if (best_likeness(d, later) > ALIKE_MOVED && !is_in_pair(d, later->origin)) {
             old = later->origin;
             change = old->levels == later->levels ? FROM_ELSEWHERE : LEVEL;

@@ -37,19 +37,22 @@ enum di_err diff_find_paragraphs(struct diff_text *t)
     return err;
 }
 
-void diff_append_section(struct buf *out, const struct diff_text *t, size_t section,
-                         bool has_heading)
+void diff_append_part(struct buf *out, const struct diff_part *p, bool has_heading)
 {
-    const struct rfc_section *s = &t->text->sections[section];
+    const struct diff_text *t = p->in;
+    const struct rfc_section *s = p->section;
     const struct rfc_line *lines = t->text->lines;
     const size_t first = s->line + (has_heading || s->text_at > 0 ? 0 : s->heading_lines);
-    size_t end = section + 1 < t->text->section_count ? s[1].line : s->end;
+    size_t end = p->end;
 
     while (end > first && lines[end - 1].len == 0)
         end--;
     for (size_t i = first; i < end; i++) {
         const char *text = lines[i].text + (i == s->line && !has_heading ? s->text_at : 0);
 
+        if (lines[i].part == RFC_PART_CONTENTS && s->number[0] == '\0' &&
+            (is_contents_row(&lines[i]) || text_is_digit(*line_words(&lines[i]))))
+            continue;
         if (i > first && t->flows[i]) {
             buf_append_str(out, rfc_line_joins_next(&lines[i - 1]) ? "" : " ");
             text += strspn(text, " |");

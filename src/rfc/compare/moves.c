@@ -364,6 +364,18 @@ static float lack_of_subject(const struct moves *m, size_t old, size_t new)
     return lacking > 0 ? lacking / all : 0;
 }
 
+/* Does the new section have the title of another old one, though ours has a namesake, too? */
+static bool has_sisters_title(const struct moves *m, const struct choice *c, size_t new)
+{
+    const char *title = m->sections[new].title;
+
+    if (c->has_namesake && strcasecmp(m->sections[c->old].title, title) != 0)
+        for (size_t i = 0; i < m->old_count; i++)
+            if (strcasecmp(m->sections[i].title, title) == 0 && !is_same_place(m, i, c->old))
+                return true;
+    return false;
+}
+
 /* Is the new section only like ours because both are like its origin? */
 static bool is_of_sister(const struct moves *m, const struct choice *c, size_t new)
 {
@@ -374,12 +386,9 @@ static bool is_of_sister(const struct moves *m, const struct choice *c, size_t n
 
     const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
     const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
-    const bool has_sisters_title =
-        c->has_namesake && c->titles[new] <= SAME_TITLE &&
-        strcasecmp(m->sections[origin].title, m->sections[new].title) == 0;
 
     return own.found < OWN_WORDS_MIN * own.all &&
-           (is_far || has_sisters_title || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
+           (is_far || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
 }
 
 static bool is_further_part(const struct moves *m, const struct choice *c, size_t new)
@@ -403,7 +412,7 @@ static void choose(const struct moves *m, struct choice *c, bool is_whole)
     size_t next = best_other(m, c);
     float rival = 0;
 
-    if (next != 0 && is_of_sister(m, c, next)) {
+    if (next != 0 && (has_sisters_title(m, c, next) || is_of_sister(m, c, next))) {
         /* Only a section with our title remains. It may say that ours is withdrawn. */
         for (size_t i = m->old_count; i < m->count; i++)
             c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;

@@ -85,7 +85,11 @@ TEST(words_and_requirements_are_marked)
         {FOOD, FOOD " " WASH, "came     7002#1\n         {+" WASH "+}\n"},
         {FOOD " " WASH, FOOD, "went     7001#1\n         [-" WASH "-]\n"},
         {WASH, "Keepers SHOULD wash every perch weekly.", "MUST became SHOULD\n"},
-        {WASH, "Keepers MUST NOT wash every perch weekly.", "MUST became MUST NOT\n"},
+        {WASH, "Keepers MUST NOT wash every perch weekly.",
+         "rules\n         [-" WASH "-]\n         {+Keepers MUST NOT wash every perch weekly.+}\n"},
+        {WASH, WASH " Keepers MAY wash every perch weekly.", "Requirements: 1 came, 1 same.\n"},
+        {WASH " Keepers MAY wash every perch weekly.", WASH, "Requirements: 1 went, 1 same.\n"},
+        {"| ring   | leg |", "| ring | leg   |", "changed: in the columns of a drawing\n"},
         {WASH, "Keepers SHALL wash every perch weekly.", "Requirements: 1 reworded.\n"},
         {WASH " Owners MAY sing. ", "Owners MAY sing. " WASH, "Requirements: 2 same.\n"},
     };
@@ -139,6 +143,24 @@ TEST(a_requirement_in_another_section_has_moved_and_is_not_lost)
 
     assert_has(text, "Requirements: 1 moved.\n\nmoved    7001#1 -> 7002#3\n");
     assert_has(text, "by p2pdi's comparison");
+}
+
+TEST(what_is_new_or_still_stands_is_named)
+{
+    static const char old[] = "Top\n\n" SECTION("1.  Feeding", FOOD " " WASH);
+    static const char *const cases[][3] = {
+        {"Top\n\n" SECTION("1.  Feeding", FOOD " " WASH) SECTION("1.1.  Rings", RING), "",
+         "new      7002#1.1 Rings\n"},
+        {"Top\n\n" SECTION("1.  Diet", FOOD " " WASH), "", "Diet\n         in its heading\n"},
+        {"Top two\n\n" SECTION("1.  Feeding", FOOD), "top", "Top {+two+}"},
+        {"Top\n\n" SECTION("1.  Feeding", FOOD " Keepers MAY wash every perch weekly.")
+             SECTION("2.  Rings", RING "\n   " CAPSULE "\n   " WASH),
+         "1", "Requirements: 1 came, 1 "},
+    };
+
+    for (size_t i = 0; i < COUNT(cases); i++)
+        assert_has(diff(old, cases[i][0], (struct rfc_diff_question){cases[i][1], 0, ""}, WIDE),
+                   cases[i][2]);
 }
 
 TEST(a_question_that_has_no_answer_gets_the_reason)

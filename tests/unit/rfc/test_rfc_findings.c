@@ -139,6 +139,9 @@ TEST(a_dropped_section_is_not_sent_to_its_sister)
                  RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>4 ");
     assert_leads(old, COMMON SECTION("3.  Wax as a Seal", "A wax or tar " SEAL),
                  RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>3 ");
+    assert_leads(COMMON SECTION("3.  Non-Wax Seals", "A non-wax " SEAL) SECTION("4.  Wax Seals", "A wax " SEAL),
+                 COMMON SECTION("3.  Non-Wax Seals", "A non-wax " SEAL) SECTION("4.  Wax Seals", "Wax is withdrawn."),
+                 RFC_FINDING_SUCCESSOR, "1>1 2>2 3>3 4>4 ");
 }
 
 static enum di_err read_all_but_3(void *text, uint32_t rfc, struct buf *out)

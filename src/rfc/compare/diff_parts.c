@@ -1,0 +1,138 @@
+/* Divides the texts of a diff into parts, and finds the successors of the old ones. Pure. */
+#include "diff_impl.h"
+
+#include "moves.h"
+#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FNV_PRIME UINT64_C(0x100000001b3)
+
+uint64_t diff_hash(uint64_t hash, struct slice text)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if ((uint8_t)text.p[i] > ' ')
+            hash = (hash ^ (uint8_t)text.p[i]) * FNV_PRIME;
+    return hash;
+}
+
+static void hash_part(struct diff_part *p)
+{
+    const struct rfc_section *s = p->section;
+
+    for (size_t i = s->line; i < p->end; i++) {
+        const struct rfc_line *l = &p->in->text->lines[i];
+        const char *at = line_words(l), *body = at;
+
+        if (i == s->line && s->text_at > 0)
+            body = l->text + s->text_at;
+        else if (i < s->line + s->heading_lines)
+            body = l->text + l->len;
+        if (i == s->line && s->number[0] != '\0') {
+            at += scan_word(at, "Appendix ");
+            at += scan_word(at, s->number);
+            at += strspn(at, ".");
+        }
+        p->heading = diff_hash(p->heading, (struct slice){at, body > at ? (size_t)(body - at) : 0});
+        p->words = diff_hash(p->words, slice_of(body));
+        /* In a box or between lifelines, the column of a bar has a meaning. */
+        if (strchr(body, '|') != strrchr(body, '|') && (*body == '|' || l->text[l->len - 1] == '|'))
+            p->drawings += rfc_changes_key(slice_of(body));
+    }
+}
+
+enum di_err diff_find_parts(struct diff_text *t)
+{
+    const struct rfc_text *text = t->text;
+
+    t->parts = t->end = calloc(text->section_count + 1, sizeof(*t->parts));
+    if (t->parts == NULL)
+        return DI_NOMEM;
+    t->top = (struct rfc_section){.title = DIFF_TOP};
+    for (size_t i = 0; i <= text->section_count; i++) {
+        *t->end = (struct diff_part){t, i > 0 ? &text->sections[i - 1] : &t->top,
+                                     .end = i < text->section_count ? text->sections[i].line
+                                                                    : text->count};
+        hash_part(t->end++);
+    }
+    return diff_find_paragraphs(t);
+}
+
+struct diff_part *diff_part_of(const struct diff_text *t, const struct rfc_section *s)
+{
+    return s != NULL ? &t->parts[s - t->text->sections + 1] : t->parts;
+}
+
+struct diff_text *diff_later_text(struct diff *d, uint32_t rfc)
+{
+    for (size_t i = 1; i < d->text_count; i++)
+        if (d->texts[i].text->rfc == rfc)
+            return &d->texts[i];
+    return NULL;
+}
+
+static void add_successor(struct diff_part *old, struct diff_part *later)
+{
+    struct diff_part **at = &old->successors[old->successor_count++];
+
+    for (; at > old->successors &&
+           (at[-1]->in != later->in ? at[-1]->in > later->in : at[-1] > later);
+         at--)
+        *at = at[-1];
+    *at = later;
+    later->takers++;
+    later->is_copy |= old->words != 0 && old->words == later->words;
+    later->takes_words |= old->words != 0;
+}
+
+enum trait { NUMBER = 1, HEADING = 2, WORDS = 4 };
+
+/* Pairs the single parts that agree in these traits. A bare heading needs its number. */
+static void pair_equals(struct diff *d, unsigned traits)
+{
+    for (struct diff_part *old = d->texts->parts; old < d->texts->end; old++)
+        for (const struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
+            for (struct diff_part *p = t->parts; p < t->end && old->successor_count == 0; p++)
+                if (p->takers == 0 && (!(traits & WORDS) || p->words == old->words) &&
+                    (!(traits & HEADING) || p->heading == old->heading) &&
+                    (traits & NUMBER ? strcmp(p->section->number, old->section->number) == 0
+                                     : p->words != 0))
+                    add_successor(old, p);
+}
+
+static void pair_similar(struct diff *d, bool is_whole)
+{
+    struct moves *m = moves_new(d->texts[0].text->rfc);
+    struct rfc_notes found = {0};
+    enum di_err err = m == NULL ? DI_NOMEM : DI_OK;
+    bool is_single = false;
+
+    for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
+        err = moves_add(m, d->texts[i].text);
+    if (err == DI_OK)
+        err = moves_find(m, is_whole, &found);
+    moves_free(m);
+    d->err = err == DI_LIMIT ? DI_OK : err;
+    for (size_t i = 0; i < found.finding_count; i++) {
+        const struct rfc_finding *f = &found.findings[i];
+        const struct diff_text *t = diff_later_text(d, f->rfc);
+        struct diff_part *old = &d->texts->parts[f->from + 1];
+        struct diff_part *later = diff_part_of(t, rfc_text_section(t->text, f->section));
+
+        is_single = f->rank == 0 ? old->successor_count == 0 : is_single;
+        if (is_single && !later->is_copy)
+            add_successor(old, later);
+    }
+    rfc_notes_fini(&found);
+}
+
+void diff_find_successors(struct diff *d, bool is_whole)
+{
+    pair_equals(d, NUMBER | HEADING | WORDS);
+    pair_equals(d, HEADING | WORDS);
+    pair_similar(d, is_whole);
+    pair_equals(d, NUMBER | HEADING);
+    pair_equals(d, WORDS);
+}
