@@ -43,13 +43,32 @@ echo "nothing of the file reaches a peer or the disk"
 has holder.err 8610
 ! grep -rqi 'quagga\|draft-0\|100000000' holder.err holder.state "$work/home" || fail "the draft has left its place"
 
-echo "an RFC comes before a file, and a bare word is no file"
-cp draft-04.txt rfc8610.txt
-cp draft-04.txt notes
-expect 0 rfc read rfc8610.txt
-has_not rfc.log quagga
+echo "a file stands for an RFC only if it has its text, and a bare word is no file"
+for name in rfc8610.txt 04.txt notes; do cp draft-04.txt "$name"; done
+expect 0 edited read rfc8610.txt
+has edited.log quagga
+has edited.err 'differs from RFC 8610, whose standing is unknown'
+expect 0 version info ./04.txt
+has version.log Quagga
+has_not version.err 'RFC 4'
+sed $'s/$/\r/' holder.rfcs/rfc8610.txt >rfc8610.txt
+expect 0 rfc read rfc8610.txt --json
+has rfc.log '"rfc":8610'
+expect 0 copy diff 8610 rfc8610.txt
+has copy.log 'same     8610#1'
+has_not copy.log changed
+expect 2 itself diff 8610 8610
 expect 2 bare read notes
 expect 2 number read 100000000
+
+echo "a grammar need not say ABNF, but CDDL is none"
+expect 0 grammar read draft-04.txt --grammar
+has grammar.log 'load = '
+printf '%s\n\n' 'This is CDDL.' '   food = "millet" / "barley"' >cddl.txt
+expect 4 cddl read cddl.txt --grammar
+has cddl.err food
+echo '   Food ::= TEXTUAL-CONVENTION DESCRIPTION "millet"' >mib.txt
+expect 4 mib read mib.txt --grammar
 
 echo "any name of a file stays text"
 cp draft-04.txt $'a#*b*\e[31m.txt'

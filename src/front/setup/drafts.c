@@ -2,7 +2,10 @@
 #include "p2pdi/front/setup/drafts.h"
 
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/text/parse.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -10,6 +13,9 @@
 #include <unistd.h>
 
 #define DRAFT_BYTES_MAX ((size_t)16 << 20)
+
+/* The arguments that are named like an RFC, but have another text. */
+static const char *differing[DRAFTS_MAX];
 
 static bool looks_like_file(struct slice path)
 {
@@ -21,14 +27,11 @@ static bool looks_like_file(struct slice path)
              slice_equal_nocase((struct slice){path.p + path.n - ending.n, ending.n}, ending)));
 }
 
-/* Returns the length of the path, or 0. A path may have a "#", so the longest one is tried first. */
-static size_t find_path(const char *argument)
+/* A path may have a "#", so the longest one is tried first. */
+size_t drafts_find_path(const char *argument)
 {
     char path[PATH_MAX];
-    struct rfc_place place;
 
-    if (rfc_place_parse(slice_of(argument), &place) == RFC_PLACE_SURE)
-        return 0;
     for (size_t n = strlen(argument); n > 0; n--) {
         if ((argument[n] != '\0' && argument[n] != '#') ||
             !looks_like_file((struct slice){argument, n}))
@@ -43,12 +46,72 @@ static size_t find_path(const char *argument)
 
 bool drafts_is_file(const char *argument)
 {
-    return find_path(argument) > 0;
+    return drafts_find_path(argument) > 0 &&
+           (argument == differing[0] || argument == differing[1] ||
+            rfc_place_parse(slice_of(argument), &(struct rfc_place){0}) != RFC_PLACE_SURE);
+}
+
+static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
+{
+    const enum rfc_standing standing = rfc_notes_standing(&doc->notes);
+    const struct rfc_notes *n = &doc->notes;
+    struct buf b;
+
+    buf_init(&b, EVENTS_RESULT_MAX);
+    buf_printf(&b, "the file %s RFC %u, whose standing is %s%s",
+               doc->text_err == DI_OK ? "differs from" : "could not be compared with", doc->rfc,
+               rfc_standing_word(standing), standing >= RFC_STANDING_UPDATED ? "; see " : "");
+    rfc_notes_list(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
+    buf_append_char(&b, '\0');
+    events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is no RFC");
+    buf_fini(&b);
+    inquiry_note(in, &doc->gaps);
+    inquiry_tell_gaps(in);
+}
+
+/* A folder, or another format such as rfc9110.html, stands for the RFC. */
+static enum di_err compare_file(struct inquiry *in, void *argument)
+{
+    char path[PATH_MAX] = "", *text = NULL;
+    struct rfc_place place;
+    struct buf b;
+
+    memcpy(path, argument, drafts_find_path(argument));
+    const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
+    if (rfc_place_parse(slice_of(argument), &place) != RFC_PLACE_SURE ||
+        (dot != NULL && scan_word(dot, ".htm|.xml|.json|.ps") > 0) ||
+        text_file_read(path, DRAFT_BYTES_MAX, &text) != DI_OK) {
+        events_gap(in->events, "the file cannot be read as plain text, so the RFC is taken");
+        return DI_OK;
+    }
+    struct consult_rfc doc = {.rfc = place.rfc};
+    const bool has_rfc = doc.rfc != 0 && consult_open(in->consult, CONSULT_BYTES, &doc) == DI_OK &&
+                         doc.text_err == DI_OK;
+
+    buf_init(&b, SIZE_MAX / 2);
+    (void)text_decode(&(struct text_decoder){0},
+                      (struct slice){buf_bytes(&doc.bytes), doc.bytes.len}, true, &b);
+    if (!has_rfc || !slice_equal(slice_of(text), (struct slice){buf_bytes(&b), b.len}))
+        differing[differing[0] == NULL ? 0 : 1] = argument;
+    if (drafts_is_file(argument) && scan_word(slash != NULL ? slash + 1 : path, "rfc") > 0 &&
+        consult_open(in->consult, CONSULT_NOTES, &doc) == DI_OK)
+        tell_difference(in, &doc);
+    buf_fini(&b);
+    free(text);
+    consult_close(&doc);
+    return DI_OK;
+}
+
+void drafts_compare(struct where *w, struct events *e)
+{
+    for (int i = 0; i < w->options->arg_count && signals_exit_code() == 0; i++)
+        if (drafts_find_path(w->options->args[i]) > 0 && !drafts_is_file(w->options->args[i]))
+            (void)!inquiry_run(w, e, compare_file, w->options->args[i]);
 }
 
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)
 {
-    const size_t n = find_path(argument);
+    const size_t n = drafts_find_path(argument);
     char *path = strndup(argument, n), *text = NULL;
     const enum di_err err = path != NULL ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_NOMEM;
 

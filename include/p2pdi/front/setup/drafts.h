@@ -3,12 +3,14 @@
 #define P2PDI_SETUP_DRAFTS_H
 
 #include "p2pdi/front/console/events.h"
+#include "p2pdi/front/setup/where.h"
 #include "p2pdi/rfc/cite/place.h"
 
-/*
- * Does it have a slash or the ending ".txt", name a file that exists, and name no RFC? It may end
- * with "#4.2".
- */
+/* Returns the length of a path that exists and has a slash or ".txt", or 0. "#4.2" may follow it. */
+size_t drafts_find_path(const char *argument);
+/* Compares each file that is named like an RFC with that RFC, and tells of those that differ. */
+void drafts_compare(struct where *w, struct events *e);
+/* Is it such a path, which stands for no RFC? Call drafts_compare first. */
 bool drafts_is_file(const char *argument);
 /* Reads such a file as a draft (rfc/cite/draft.h), or reports why it cannot. */
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)

@@ -132,6 +132,7 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
     struct places p = {0};
     struct buf text;
 
+    drafts_compare(w, e);
     buf_init(&text, EVENTS_RESULT_MAX);
 
     const struct slice words = options_words(w->options, &text);
@@ -143,6 +144,11 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
                            "diff takes one or two places in RFCs, or in files that exist",
                            "cannot compare `%.*s`",
                            (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
+    /* An RFC is not compared with itself, but with its copy. */
+    for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
+        if (p.old.rfc == p.against.rfc && p.against.anchor[0] == '\0' &&
+            drafts_find_path(w->options->args[i]) > 0)
+            code = drafts_read(e, w->options->args[i], i == 0 ? &p.old : &p.against);
     if (code == CLI_EXIT_OK)
         code = inquiry_run(w, e, compare, &p);
     buf_fini(&text);

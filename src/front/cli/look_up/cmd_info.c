@@ -362,6 +362,7 @@ enum cli_exit cmd_info(struct where *w, struct events *e)
     struct asked a = {0};
     struct buf text;
     buf_init(&text, EVENTS_RESULT_MAX);
+    drafts_compare(w, e);
     enum cli_exit code = w->options->arg_count > 0 && drafts_is_file(w->options->args[0])
                              ? read_draft(w->options, e, &a)
                              : read_arguments(options_words(w->options, &text), e, &a);

@@ -252,9 +252,10 @@ static enum cli_exit print_grammar(struct events *e, struct reading *r, const st
         return events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "cannot collect the grammar");
     if (g->abnf.len == 0)
         return events_fail(e, CLI_EXIT_NOBODY,
-                           is_all ? "" : "--grammar without a name, which prints all rules", "",
-                           "%s%s has no rule %s", s != NULL && is_all ? "this section of " : "",
-                           rfc_name(r->doc.rfc).text, is_all ? "in ABNF" : name);
+                           is_all ? "" : "--grammar without a name, which prints all rules",
+                           buf_bytes(&g->left_out), "%s%s has no rule %s",
+                           s != NULL && is_all ? "this section of " : "", rfc_name(r->doc.rfc).text,
+                           is_all ? "in ABNF" : name);
     buf_init(&event, EVENTS_RESULT_MAX);
     if (e->json)
         format_event(&event, r, s, &g->abnf);
@@ -483,6 +484,7 @@ static enum di_err read_any(struct inquiry *in, void *arg)
 enum cli_exit cmd_read(struct where *w, struct events *e)
 {
     struct reading r = {0};
+    drafts_compare(w, e);
     const enum di_err err = top_screen_init(&r.screen);
     enum cli_exit code =
         err == DI_OK ? parse(w->options, e, &r)
