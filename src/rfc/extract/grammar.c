@@ -316,7 +316,8 @@ static bool has_grammar(const struct source *s)
 {
     const bool has_cddl = has_word(s->text, SLICE("CDDL"));
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++)
-        if (r->is_typical && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl)
+        if (r->is_typical && !r->is_broken && strstr(r->name.p, "::=") == NULL && !has_cddl &&
+            (strpbrk(body_of(s, r), "/*[%") != NULL || strstr(body_of(s, r), "\" \"") != NULL))
             return true;
     return has_word(s->text, SLICE("ABNF")) || has_word(s->text, SLICE("BNF"));
 }
