@@ -62,11 +62,10 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
                doc->text_err == DI_OK ? "differs from" : "could not be compared with", doc->rfc,
                rfc_standing_word(standing), standing >= RFC_STANDING_UPDATED ? "; see " : "");
     rfc_notes_list(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
-    buf_append_char(&b, '\0');
+    buf_printf(&b, "%s%s%s%c", doc->gaps.old_index[0] != '\0' ? "; as of " : "",
+               doc->gaps.old_index, doc->gaps.is_unchecked ? " (unchecked)" : "", '\0');
     events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is no RFC");
     buf_fini(&b);
-    inquiry_note(in, &doc->gaps);
-    inquiry_tell_gaps(in);
 }
 
 /* A folder, or another format such as rfc9110.html, stands for the RFC. */
