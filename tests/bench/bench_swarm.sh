@@ -4,13 +4,15 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N] [--key yes] [--warm] [--leave first|last]
+#                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
 # --key yes gives our programs a key, so that they use TLS. The others stay as they are.
 # --warm adds the program ours-warm to task 1: P0 has compressed its library before the clock starts, as nginx-gzs has. For
 # all RFCs that takes minutes; PRECOMPRESSED may name a file that keeps the result for the next run.
+# --ours lists our programs, which take turns. After "ours" a name may have -never (--compress never), -other (the
+# program that OTHER names, such as a release) and -warm.
 # --leave kills one of our peers in task 1: P0 once each document has left it, or the last receiver once it has half.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
@@ -40,6 +42,7 @@ while [[ $# -gt 0 ]]; do
     --rate-first) first=$2 ;;
     --rate-last) last=$2 ;;
     --with) rivals=${2//,/ } ;;
+    --ours) programs=${2//,/ } ;;
     --rows) rows=$2 ;;
     --keep) keep=$2 ;;
     --key) key=$2 ;;
@@ -128,7 +131,7 @@ bound() {
 # peer HOST LIBRARY COMMANDS: starts it; its events go to $dir/hHOST.out.
 peer() {
     net_in "h$1" "$P2PDI" peer -q --json --rs "$(net_addr rs)" --listen ":$port" --share "$2" \
-        --state "$dir/state$1" -c "$3" </dev/null >"$dir/h$1.out" 2>"$dir/h$1.err" &
+        --compress "$compress" --state "$dir/state$1" -c "$3" </dev/null >"$dir/h$1.out" 2>"$dir/h$1.err" &
     pid_of[$1]=$!
     pids+=($!)
 }
@@ -191,6 +194,9 @@ let_leave() {
 
 ours() { # NAME
     local h t0 until_s lacking rs sent0 now cpu files=() todo=() pid_of=()
+    local P2PDI=$P2PDI compress=${P2PDI_COMPRESS:-auto}
+    [[ $1 != *-other* ]] || P2PDI=${OTHER:?must name a program}
+    [[ $1 != *-never* ]] || compress=never
     for h in "${clients[@]}"; do files+=("$dir/h$h.out"); done
     mkdir -p "$dir/rs"
     net_in rs "$P2PDI" rs -q --json --listen "0.0.0.0:65423" --state "$dir/rs" </dev/null >"$dir/rs.out" 2>"$dir/rs.err" &
@@ -198,10 +204,10 @@ ours() { # NAME
     pids+=("$rs")
     until_event "$dir/rs.out" listening "$rs"
     if [[ $task == 1 ]]; then
-        if [[ $1 == ours-warm ]]; then ln -s "$work/warm" "$dir/state0"; else hash_library 0 "$work/seed/h0"; fi
+        if [[ $1 == *-warm ]]; then ln -s "$work/warm" "$dir/state0"; else hash_library 0 "$work/seed/h0"; fi
         peer 0 "$work/seed/h0" "wait rfcs $count timeout 600; register; hold"
         until_event "$dir/h0.out" registered "${pid_of[0]}"
-        [[ $1 == ours ]] || await_rest "${pid_of[0]}"
+        [[ $1 != *-warm ]] || await_rest "${pid_of[0]}"
         for h in "${clients[@]}"; do
             mkdir "$dir/got$h"
             todo[h]='get all; hold'
@@ -236,6 +242,7 @@ ours() { # NAME
     now+=" $(machine)"
     cpu="rs $(cpu_of "$rs")"
     for h in "${!pid_of[@]}"; do cpu+=" P$h $(cpu_of "${pid_of[h]}")"; done
+    cpu+="; peak of P1: $(kilobytes "${pid_of[1]}" VmHWM) kB"
     for h in "${clients[@]}"; do
         grep -qF '"event":"complete"' "$dir/h$h.out" && complete_at "$dir/h$h.out" "$t0" >"$dir/at$h"
     done
@@ -352,7 +359,7 @@ for set in $sets; do
         echo "task $task, $count documents, $bytes bytes, $(<"$work/what"); links $(printf '%s\n' "${link[@]}" | uniq -c | awk '{printf "%s%d x %s", s, $1, $2; s = ", "}'); fluid bound $fluid s"
         net_up "$rate" $((receivers + 1))
         rm -f "$work"/result-*
-        [[ $programs == ours || $task == 2 ]] || precompress
+        [[ $programs != *-warm* || $task == 2 ]] || precompress
         for ((r = 1; r <= rounds; r++)); do
             for name in $programs $rivals; do
                 rival_for "$name" "$task" || continue

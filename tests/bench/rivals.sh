@@ -26,7 +26,7 @@ rival_need() {
 # Multicast has one sender, a torrent one first holder of the whole.
 rival_for() { # NAME TASK
     case $1 in
-    ours-warm | udpcast | aria2 | transmission) [[ $2 == 1 ]] ;;
+    ours*-warm | udpcast | aria2 | transmission) [[ $2 == 1 ]] ;;
     esac
 }
 

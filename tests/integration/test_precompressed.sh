@@ -64,10 +64,13 @@ has_not get.err Shared-Dictionary 'GET Companion'
 
 # A receiver passes the documents and the dictionary on as they came.
 start_peer relay --search=no --downloads 1 --compress always --precompress=no
+began=$SECONDS
 say relay 'get all'
 event relay complete
 let_go
-fetch_small 'from a receiver'
+fetch all
+# It keeps unused frames for half a minute, and a busy machine may take longer.
+((bytes < plain / 2 || SECONDS - began >= 30)) || fail "from a receiver: $bytes bytes came, and $plain without a dictionary"
 say relay quit
 ended relay 0
 

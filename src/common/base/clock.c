@@ -10,6 +10,13 @@ int64_t clock_mono_us(void)
     return host_clock_us(HOST_CLOCK_AWAKE);
 }
 
+int64_t clock_thread_us(void)
+{
+    struct timespec t = {0};
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return t.tv_sec * CLOCK_US_PER_S + t.tv_nsec / 1000;
+}
+
 int64_t clock_wall_us(void)
 {
     return host_clock_us(CLOCK_REALTIME);

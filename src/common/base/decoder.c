@@ -89,6 +89,13 @@ enum di_err decoder_begin(struct decoder *d, uint64_t max)
 
 enum di_err decoder_use(struct decoder *d, struct slice dictionary)
 {
+    static const unsigned char empty_frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0x20, 0, 1, 0, 0};
+    /*
+     * A dictionary is too large for the processor's cache. libzstd prefetches from it only if the
+     * last frame had another one.
+     */
+    if (dictionary.n > 0)
+        (void)ZSTD_decompressDCtx(d->context, d->out, 1, empty_frame, sizeof(empty_frame));
     d->dictionary = dictionary;
     size_t n = ZSTD_DCtx_refPrefix(d->context, dictionary.p, dictionary.n);
     return ZSTD_isError(n) ? DI_NOMEM : DI_OK;

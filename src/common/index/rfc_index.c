@@ -169,12 +169,29 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
 
 /* ---- learned --------------------------------------------------------------------------------- */
 
+static uint32_t left_s(const struct entry *e, int64_t now_us)
+{
+    const struct rfc_holder *h = e->of.holder;
+    const int64_t gone_s = now_us / CLOCK_US_PER_S - h->renewed_s;
+
+    if (!e->first_hand || e->renewals == h->renewals)
+        return expiry_left_s(&e->expiry, now_us);
+    return gone_s <= 0 ? RFC_TTL_S : gone_s < RFC_TTL_S ? (uint32_t)(RFC_TTL_S - gone_s) : 0;
+}
+
 void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
 {
     struct expiry_node *n;
 
-    while ((n = expiry_pop(&ix->expiry, now_us)) != NULL)
-        withdraw(ix, (struct entry *)(void *)((char *)n - offsetof(struct entry, expiry)));
+    while ((n = expiry_pop(&ix->expiry, now_us)) != NULL) {
+        struct entry *e = (struct entry *)(void *)((char *)n - offsetof(struct entry, expiry));
+        const uint32_t ttl_s = left_s(e, now_us);
+
+        if (ttl_s > 0)
+            expiry_set(&ix->expiry, n, ttl_s, now_us);
+        else
+            withdraw(ix, e);
+    }
 }
 
 /* The holder's entry for that document; NULL: none, or withdrawn. */
@@ -213,7 +230,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
             withdraw(ix, e);
         return DI_OK;
     }
-    if (e != NULL && !first_hand && expiry_left_s(&e->expiry, now_us) >= ttl_s)
+    if (e != NULL && !first_hand && left_s(e, now_us) >= ttl_s)
         return DI_OK;
     if (e == NULL && is_full(ix, h, first_hand))
         return DI_LIMIT;
@@ -233,7 +250,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
     count_hand(ix, e, true);
     if (first_hand) {
         e->round = e->of.holder->round;
-        e->of.holder->renewed = e->of.holder->renewed && ttl_s == RFC_TTL_S;
+        e->renewals = e->of.holder->renewals;
     }
     expiry_set(&ix->expiry, &e->expiry, ttl_s, now_us);
     if (is_other)
@@ -266,17 +283,12 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
     rfc_index_expire(ix, now_us);
 
     struct rfc_holder *h = table_find(&ix->table.holders, holder);
-    int64_t now_s = now_us / CLOCK_US_PER_S;
-    struct entry *e;
 
-    /* A holder may send news many times a second, and have thousands of entries. */
-    if (h == NULL || (h->renewed && h->renewed_s == now_s))
+    /* A holder may send news many times a second, so its thousands of entries stay as they are. */
+    if (h == NULL)
         return;
-    h->renewed = true;
-    h->renewed_s = now_s;
-    DL_FOREACH (h->entries, e)
-        if (e->first_hand)
-            expiry_set(&ix->expiry, &e->expiry, RFC_TTL_S, now_us);
+    h->renewals++;
+    h->renewed_s = now_us / CLOCK_US_PER_S;
 }
 
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
@@ -350,7 +362,7 @@ static void copy_out(const struct entry *e, enum rfc_scope scope, int64_t now_us
     if (!own)
         out->holder = e->of.holder->addr;
     if (!e->withdrawn && is_text(e))
-        out->ttl_s = own ? RFC_TTL_S : expiry_left_s(&e->expiry, now_us);
+        out->ttl_s = own ? RFC_TTL_S : left_s(e, now_us);
 }
 
 static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,

@@ -31,8 +31,8 @@ struct rfc_holder {
     uint32_t first_hand;   /* of the live ones */
     uint32_t round;        /* of whole answers */
     struct entry *entries; /* not withdrawn */
-    bool renewed; /* all first-hand entries have had the whole TTL since second renewed_s */
-    int64_t renewed_s;
+    uint64_t renewals;     /* each gives all first-hand entries the whole TTL */
+    int64_t renewed_s;     /* when the last one was */
 };
 
 struct rfc_document {
@@ -50,7 +50,8 @@ struct entry {
     } of;
     struct rfc_edition *edition;
     struct change all;
-    struct expiry_node expiry;
+    struct expiry_node expiry;         /* too early, if the holder has had a renewal since */
+    uint64_t renewals;                 /* of the holder, when the entry was learned */
     struct entry *prev, *next;         /* of the same holder; once withdrawn, among the withdrawn */
     struct entry *doc_prev, *doc_next; /* of the same document */
     uint32_t round;                    /* the last whole answer that named it */

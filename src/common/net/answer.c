@@ -6,12 +6,6 @@
 
 #include <assert.h>
 
-/*
- * Traffic shapers let the first bytes after a pause pass at once. So a sample from the beginning
- * may be a hundred times too high, and so may the last one of a link that is idle now and then.
- */
-#define ENOUGH_BYTES (UINT64_C(128) << 10)
-
 const struct addr *net_conn_remote(const struct net_conn *c)
 {
     return &c->remote;
@@ -37,16 +31,14 @@ const struct addr *net_conn_local(struct net_conn *c)
     return &c->local;
 }
 
-uint64_t net_conn_rate(const struct net_conn *c)
+uint64_t net_conn_backlog(const struct net_conn *c)
 {
-    const struct tcp_facts facts = system_tcp_facts(c->link.fd);
+    return c->link.sent - net_link_taken(&c->link);
+}
 
-    if (facts.acked_bytes < ENOUGH_BYTES || facts.busy_us == 0)
-        return 0;
-
-    uint64_t so_far = facts.acked_bytes * CLOCK_US_PER_S / facts.busy_us;
-
-    return so_far < facts.rate ? so_far : facts.rate;
+int64_t *net_conn_note(struct net_conn *c)
+{
+    return &c->note;
 }
 
 int64_t net_conn_round_trip_us(const struct net_conn *c)

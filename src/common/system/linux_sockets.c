@@ -45,9 +45,6 @@ struct tcp_facts system_tcp_facts(int fd)
         .silent_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
                                                                   : i.tcpi_last_data_recv,
         .round_trip_us = i.tcpi_rtt,
-        .acked_bytes = i.tcpi_bytes_acked,
-        .busy_us = i.tcpi_busy_time,
-        .rate = i.tcpi_delivery_rate,
     };
 }
 

@@ -27,12 +27,6 @@
 #define WAIT_BYTES_MAX ((uint64_t)1 << 20)
 /* Decoding is worth its time if compression saves a sixteenth at least. */
 #define WORTH_MAX(size_bytes) ((size_bytes) / 16 * 15)
-/*
- * Level 3 makes RFCs 3.65 times smaller, at some 280 MB/s a core. Level 9 takes five times as long and
- * saves another 8%.
- */
-#define LEVEL 3
-#define COMPRESSOR_RATE UINT64_C(280000000) /* bytes a second */
 
 /* No padding: it is hashed as bytes. */
 struct compressed_key {
@@ -268,11 +262,6 @@ struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictio
 
 /* ---- compressing ----------------------------------------------------------------------------- */
 
-int compressed_level(uint64_t link_rate)
-{
-    return link_rate > COMPRESSOR_RATE ? 0 : LEVEL;
-}
-
 /* Length 0 if compressing saves too little. */
 static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
                             struct library_file *file, int level, const struct effort_turn *turn,
@@ -358,7 +347,7 @@ enum di_err compressed_make_against(struct compressed_cache *c, const struct lib
     struct compressed_key key = {.document = doc->sha256, .coding = CODING_ZSTD};
     if (turn.step != NULL)
         key = (struct compressed_key){doc->sha256, *name, CODING_DICTIONARY};
-    const enum di_err err = make(c, &key, doc, file, LEVEL, &turn, out);
+    const enum di_err err = make(c, &key, doc, file, COMPRESSED_LEVEL, &turn, out);
     effort_end(&turn);
     return err;
 }

@@ -3,8 +3,6 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#include <time.h>
-
 /* Of the time. The thread also has to read and send, and the link must not idle meanwhile. */
 #define SHARE_PERCENT 50
 #define WAIT_COSTS 2 /* times as much as running */
@@ -77,13 +75,6 @@ struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
     return t;
 }
 
-static int64_t thread_ran_us(void)
-{
-    struct timespec t = {0};
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return t.tv_sec * CLOCK_US_PER_S + t.tv_nsec / 1000;
-}
-
 static enum di_err encode_against(const struct effort_turn *t, struct slice text, struct buf *out)
 {
     struct effort_step *s = t->step;
@@ -98,12 +89,12 @@ static enum di_err encode_against(const struct effort_turn *t, struct slice text
 enum di_err effort_encode(const struct effort_turn *t, int level, struct slice text,
                           struct buf *out)
 {
-    int64_t ran_us = thread_ran_us(), took_us = clock_mono_us();
+    int64_t ran_us = clock_thread_us(), took_us = clock_mono_us();
     const enum di_err err = t->step != NULL
                                 ? encode_against(t, text, out)
                                 : coding_encode(CODING_ZSTD, level, text.p, text.n, out);
     took_us = clock_mono_us() - took_us;
-    ran_us = thread_ran_us() - ran_us;
+    ran_us = clock_thread_us() - ran_us;
     lock_acquire(&t->effort->lock);
     allowance_spend(&t->effort->allowance, took_us, ran_us);
     lock_release(&t->effort->lock);

@@ -2,17 +2,16 @@
  * Decides what is sent compressed. Worker threads.
  *
  * An HTTP client gets the coding that it asks for. For another peer, time counts: a document that
- * is compressed already is sent so, and another one is compressed first if that is faster than the
- * link. A peer on this machine gets plain bytes, because sending them costs less than decoding.
+ * is compressed already is sent so, and another one is compressed first if the link leaves time for it
+ * (stall.h). A peer on this machine gets plain bytes, because sending them costs less than decoding.
  */
 #include "internal.h"
+#include "stall.h"
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/library/store/prepared.h"
 
 #define LEVEL_GZIP 6 /* zlib's own scale */
-/* Bytes a second. On a faster link, the time to decode against a dictionary outweighs the bytes saved. */
-#define DICTIONARY_RATE_MAX UINT64_C(40000000)
 
 _Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WIRE_GZIP,
                "one is cast to the other");
@@ -33,7 +32,7 @@ static bool is_local(const struct service_request *q)
 
 enum coding coded_list(const struct service_request *q)
 {
-    if (!is_due(q) && (is_local(q) || compressed_level(net_conn_rate(q->conn)) == 0))
+    if (!is_due(q) && is_local(q))
         return CODING_IDENTITY;
     return service_coding(q->wire);
 }
@@ -87,17 +86,24 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
     struct compressed_cache *cache = serve_of(q)->compressed;
     if (c == CODING_IDENTITY)
         return c;
-    const uint64_t rate = is_due(q) ? 0 : net_conn_rate(q->conn);
-    const int level = c == CODING_GZIP ? LEVEL_GZIP : compressed_level(rate);
-    if (level == 0)
+    int64_t *paid_us = net_conn_note(q->conn);
+    const enum stall stall = is_due(q) ? STALL_NONE
+                                       : stall_judge(*paid_us, net_conn_backlog(q->conn),
+                                                     doc->size_bytes, clock_mono_us());
+    if (stall == STALL_REFUSED)
         return CODING_IDENTITY;
-    struct compressed *dictionary =
-        c == CODING_ZSTD && rate < DICTIONARY_RATE_MAX ? get_named_dictionary(q) : NULL;
+    const int level = c == CODING_GZIP ? LEVEL_GZIP : COMPRESSED_LEVEL;
+    const int64_t ran_us = clock_thread_us();
+    struct compressed *dictionary = c == CODING_ZSTD ? get_named_dictionary(q) : NULL;
     const enum di_err err = dictionary != NULL
                                 ? compressed_make_against(cache, doc, file, dictionary, out)
                                 : compressed_make(cache, doc, file, c, level, out);
     compressed_unref(dictionary);
-    return err == DI_OK ? compressed_coding(*out) : CODING_IDENTITY;
+    c = err == DI_OK ? compressed_coding(*out) : CODING_IDENTITY;
+    /* A dictionary is used only in spare time, and is given up before compressing is. */
+    if (stall == STALL_ALLOWED && c != CODING_DICTIONARY)
+        stall_count(paid_us, clock_thread_us() - ran_us, clock_mono_us());
+    return c;
 }
 
 static bool is_kept_against(const struct serve *s, const struct library_doc *doc,

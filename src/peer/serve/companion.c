@@ -127,7 +127,7 @@ static bool send_dictionary(struct service_request *q)
     const struct slice bytes = compressed_bytes(d);
     buf_init(&coded, bytes.n);
     if (coded_list(q) == CODING_ZSTD &&
-        coding_encode(CODING_ZSTD, compressed_level(0), bytes.p, bytes.n, &coded) == DI_OK) {
+        coding_encode(CODING_ZSTD, COMPRESSED_LEVEL, bytes.p, bytes.n, &coded) == DI_OK) {
         send_coded(q, &name, &coded, CODING_ZSTD);
         compressed_unref(d);
     } else {

@@ -264,11 +264,4 @@ TEST_CACHE(many_threads_compress_each_document_once)
     assert_int_equal(compressions, DOCUMENTS);
 }
 
-TEST(a_link_that_is_faster_than_the_compressor_gets_plain_bytes)
-{
-    assert_int_equal(compressed_level(UINT64_C(1000000000000)), 0);
-    assert_true(compressed_level(3000) > 0);
-    assert_true(compressed_level(0) > 0); /* not known */
-}
-
 TEST_GROUP(open_library, close_library)

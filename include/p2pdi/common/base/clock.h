@@ -9,6 +9,8 @@
 
 /* Monotonic time in microseconds. Any thread. */
 int64_t clock_mono_us(void);
+/* The processor time that the calling thread has used. */
+int64_t clock_thread_us(void);
 
 /* Time since 1970, UTC. Any thread. */
 int64_t clock_wall_us(void);

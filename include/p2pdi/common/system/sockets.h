@@ -26,8 +26,6 @@ struct tcp_facts {
     bool is_open;
     uint32_t silent_ms; /* since the last packet of the other machine */
     uint32_t round_trip_us;
-    uint64_t acked_bytes, busy_us; /* so far */
-    uint64_t rate;                 /* bytes a second, in the last sample */
 };
 struct tcp_facts system_tcp_facts(int fd);
 

@@ -13,6 +13,8 @@
 #include "p2pdi/library/store/library.h"
 
 #define COMPRESSED_DOCUMENT_MAX ((uint64_t)8 << 20) /* larger documents are sent as they are */
+/* It makes RFCs 3.65 times smaller. Level 9 takes five times as long and saves another 8%. */
+#define COMPRESSED_LEVEL 3
 
 struct compressed_cache;
 struct compressed;
@@ -92,11 +94,5 @@ void compressed_set_dictionary(struct compressed_cache *c, enum dictionary_sourc
                                struct compressed *d);
 /* A reference; NULL: there is none. */
 struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictionary_source source);
-
-/*
- * The level to compress with for a link that takes link_rate bytes a second (0: not known). 0: the link
- * is faster than the compressor, so send plain bytes.
- */
-int compressed_level(uint64_t link_rate);
 
 #endif
