@@ -170,14 +170,10 @@ endif
 run: all ## a peer with its dashboard: ./p2pdi peer
 	$(Q)./p2pdi peer
 
-demo: ## install what is missing, build, show the whole system on this machine, then search and read
+demo: ## install what is missing, build, show the whole system on this machine, then run a peer yourself
 	$(Q)contrib/deps build
 	$(Q)$(MAKE) $(AGAIN) all
-	$(Q)./p2pdi demo
-	$(Q)test -t 0 && test -t 1 || exit 0; \
-	printf '\nOpen the documents in ./rfcs? There f searches, Enter reads, q quits. [Y/n] '; \
-	read -r answer || exit 0; case $$answer in [nNqQ]*) exit 0;; esac; \
-	./p2pdi peer --manual --listen 127.0.0.1:0 --share rfcs --state build/demo
+	$(Q)./p2pdi demo --try
 
 check: ## install what is missing, build, and run all tests (T=unit/common/test_buf: one)
 	$(Q)contrib/deps build test

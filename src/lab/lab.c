@@ -18,6 +18,7 @@
 #define TIMEOUT_S_DEFAULT 600
 #define DEMO_FILES_EACH 20
 #define DEMO_CENTRALISED_S 8
+#define BY_HAND_S 25 /* that a holder needs for its share */
 
 void lab_config_init(struct lab_config *cfg)
 {
@@ -227,6 +228,28 @@ enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512])
         out->lost = lab->culprit;
         snprintf(out->failure, sizeof(out->failure), "%s", why);
     }
+    return err;
+}
+
+enum di_err lab_hand_over(struct lab *lab, char why[512])
+{
+    struct experiment alone = {0};
+    struct experiment_run *run = calloc(1, sizeof(*run));
+
+    if (run == NULL)
+        return DI_NOMEM;
+    why[0] = '\0';
+    lab->out = &alone;
+    lab->is_by_hand = true;
+    lab->up_bps = 1000 + lab->docs.bytes / lab->cfg.peers / BY_HAND_S;
+    lab->timeout_s = lab->cfg.timeout_s;
+    lab->cfg.peers--;
+    seat_computers(lab);
+
+    enum di_err err = run_task(lab, EXPERIMENT_BEST, run, why);
+
+    lab->out = NULL;
+    experiment_run_free(run);
     return err;
 }
 

@@ -230,6 +230,20 @@ static enum di_err go(struct run *r)
     return err == DI_OK ? end(r) : err;
 }
 
+static enum di_err go_by_hand(struct run *r)
+{
+    enum di_err err = start(r);
+
+    if (err == DI_OK)
+        err = order_peers(r, LAB_REGISTER, 0);
+    if (err == DI_OK)
+        err = run_wait_peers(r, LAB_EV_REGISTERED, 1, "registering");
+    if (err != DI_OK)
+        return err;
+    return station_host_user(&r->lab->station, r->told[RS].addr.port, r->lab->cfg.interrupt_fd,
+                             r->why);
+}
+
 static void name_child(struct run *r, size_t i)
 {
     const struct experiment *e = r->lab->out;
@@ -281,7 +295,7 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
     }
     if (err == DI_OK) {
         run_enter_phase(r, EXPERIMENT_PREPARING);
-        err = go(r);
+        err = lab->is_by_hand ? go_by_hand(r) : go(r);
     }
     remote_order_all(lab->remote, &(struct lab_message){.kind = LAB_RESET});
     station_reset(&lab->station);

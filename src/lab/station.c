@@ -4,6 +4,7 @@
 #include "tasks.h"
 #include "workplace.h"
 
+#include "p2pdi/common/base/program.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <errno.h>
@@ -279,4 +280,56 @@ enum di_err station_listen(struct station *s, struct pollfd others[2])
             err = hear(s, i, &fds[2 * i]);
     }
     return err;
+}
+
+/* ---- a peer by hand -------------------------------------------------------------------------- */
+
+static enum di_err ignore(void *arg, size_t computer, const struct lab_message *m)
+{
+    (void)arg;
+    (void)computer;
+    (void)m;
+    return DI_OK;
+}
+
+struct hosting {
+    struct station *station;
+    struct pollfd others[2];
+};
+
+static bool is_interrupted(void *arg)
+{
+    struct hosting *h = arg;
+
+    return station_listen(h->station, h->others) != DI_OK || h->others[0].revents != 0;
+}
+
+enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd, char why[512])
+{
+    char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE];
+    /* clang-format off */
+    const char *argv[] = {s->program, "peer", "--manual", "--rs", rs, "--listen", "127.0.0.1:0",
+                          "--share", library, "--state", state, "--up", "0", "--down", "0", "--trust=none",
+                          "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--json=no", NULL};
+    /* clang-format on */
+    struct hosting hosting = {s, {{.fd = interrupt_fd, .events = POLLIN}, {.fd = -1}}};
+    pid_t pid = 0;
+
+    snprintf(rs, sizeof(rs), "127.0.0.1:%u", (unsigned)rs_port);
+    snprintf(library, sizeof(library), "%s/yours", s->run_dir);
+    snprintf(state, sizeof(state), "%s/rs", s->run_dir); /* where its key S finds the server */
+    s->report = ignore;
+
+    enum di_err err = make_dir(library, why);
+    const int errnum = err == DI_OK ? program_start(argv, &(struct program_setup){0}, &pid) : 0;
+
+    if (err != DI_OK || errnum != 0)
+        return err != DI_OK ? err : di_err_from_errno(errnum);
+
+    const int code = program_wait(pid, is_interrupted, &hosting);
+
+    if (code == 0 || code > 128) /* as after ^C */
+        return DI_OK;
+    snprintf(why, 512, "your peer has ended with an error");
+    return DI_PROTOCOL;
 }

@@ -53,5 +53,11 @@ void station_end_rs(const struct station *s);
  * of the caller (-1: none), and sets their revents.
  */
 enum di_err station_listen(struct station *s, struct pollfd others[2]) DI_MUST_CHECK;
+/*
+ * Runs a peer with an empty library on the terminal, until it ends or interrupt_fd is readable. The
+ * children are not reported meanwhile, so the user may end one of them.
+ */
+enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd, char why[512])
+    DI_MUST_CHECK;
 
 #endif

@@ -14,6 +14,7 @@ struct lab {
     struct documents docs;
     char dir[512];          /* temporary */
     uint64_t up_bps;        /* each peer's --up; 0: no limit */
+    bool is_by_hand;        /* see lab_hand_over */
     struct station station; /* of this computer */
     struct remote *remote;  /* NULL: nobody can join */
     /* During lab_run: */

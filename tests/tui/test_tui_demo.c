@@ -119,3 +119,27 @@ TEST_WITH(a_signal_ends_the_demo, start, NULL)
     kill(v.child, SIGTERM);
     end(143);
 }
+
+TEST(enter_leads_to_a_peer_of_the_users_own)
+{
+    for (int by_signal = 0; by_signal < 2; by_signal++) {
+        program_run(&v, 24, 80, "demo --try --files 10");
+        vt_wait(&v, "run a peer yourself");
+        vt_send(&v, ENTER);
+        vt_wait(&v, "not registered");
+        vt_send(&v, "rpi");
+        vt_wait(&v, "10 known");
+        vt_send(&v, "S");
+        vt_wait(&v, "6 active");
+        if (by_signal) {
+            kill(v.child, SIGTERM);
+        } else {
+            vt_send(&v, "q");
+            vt_wait(&v, "10 known");
+            vt_send(&v, "D");
+            vt_wait(&v, "from peer 5");
+            vt_send(&v, "qy");
+        }
+        end(by_signal ? 143 : 0);
+    }
+}

@@ -65,6 +65,13 @@ void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress
  */
 enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512]) DI_MUST_CHECK;
 
+/*
+ * Starts an RS and all peers but one, each with its share of the documents behind a slow link. Then
+ * it runs the last peer on the terminal, with an empty library, until the user quits. No process is
+ * left on any path. Errors as for lab_run. Only lab_close may follow.
+ */
+enum di_err lab_hand_over(struct lab *lab, char why[512]) DI_MUST_CHECK;
+
 /* With several machines: what the guests need, "HOST:PORT/CODE". */
 const char *lab_invitation(const struct lab *lab);
 /* With several machines: copies the guests that are there, and returns how many they are. */

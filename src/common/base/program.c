@@ -1,12 +1,14 @@
 /* Starts other programs. Any thread. */
 #include "p2pdi/common/base/program.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/system/system.h"
 
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
@@ -40,4 +42,17 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
     return errnum;
+}
+
+int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)
+{
+    bool is_told = false; /* a second signal might cut its cleaning up short */
+    int status = 0;
+
+    while (waitpid(pid, &status, WNOHANG) == 0) {
+        if (should_stop(arg) && !is_told)
+            is_told = kill(pid, SIGTERM) == 0;
+        clock_nap();
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }

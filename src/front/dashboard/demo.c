@@ -178,7 +178,8 @@ static void on_signal(void *arg)
     lock_release(&d->screen.lock);
 }
 
-enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, char why[512])
+enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
+                      char why[512])
 {
     struct demo_run *d = calloc(1, sizeof(*d));
     struct tui_config tui = {.kind = TUI_DEMO};
@@ -190,6 +191,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
     d->kind = kind;
     d->out = out;
     d->why = why;
+    tui.goes_on = goes_on;
     (void)bell_open(&d->interrupt);
     lab_observe(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);

@@ -14,8 +14,10 @@
 #include "reading.h"
 #include "screen_commands.h"
 
+#include "p2pdi/common/base/program.h"
 #include "p2pdi/common/base/typed.h"
 #include "p2pdi/common/stats/snapshot.h"
+#include "p2pdi/common/system/host.h"
 #include "p2pdi/peer/view/view.h"
 #include "p2pdi/ui/tui/tui.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -29,6 +31,7 @@
 static const char unshown[] = "the dashboard cannot be shown";
 
 struct screen {
+    const char *key; /* from the command line, which a child does not see; may be NULL */
     struct events *events;
     struct peer_view *view; /* of a peer */
     struct peer *peer;      /* NULL: the dashboard of a server */
@@ -167,6 +170,28 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     fetches_look(((struct screen *)ctx)->fetches, rfc, out);
 }
 
+/* Runs `p2pdi top`. With a port alone, that shows more of a server on this machine. */
+static bool on_show_server(void *ctx)
+{
+    const struct screen *s = ctx;
+    char rs[ADDR_TEXT_SIZE];
+    struct peer_status status;
+    pid_t pid = 0;
+
+    peer_status(s->peer, &status);
+    addr_format(&status.rs, rs);
+    const char *argv[] = {host_program_path(),
+                          "top",
+                          addr_is_loopback(&status.rs) ? strrchr(rs, ':') + 1 : rs,
+                          "--state",
+                          s->root,
+                          s->key != NULL ? "--key" : NULL,
+                          s->key,
+                          NULL};
+    return program_start(argv, &(struct program_setup){0}, &pid) == 0 &&
+           program_wait(pid, is_stopping, ctx) == 0;
+}
+
 /* Words that the prompt completes. */
 static const char *const peer_commands[] = {
 #define X(ID, word, arguments, help) word,
@@ -183,6 +208,7 @@ static const struct tui_config peer_config = {.kind = TUI_PEER,
                                               .snapshot = peer_screen,
                                               .command = on_command,
                                               .cancel = on_cancel,
+                                              .show_server = on_show_server,
                                               .choose = on_choose,
                                               .open = on_open,
                                               .fetch = on_fetch,
@@ -435,6 +461,7 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         lock_init(&s->lines.lock);
         s->root = options_text(o, OPT_STATE);
         s->library = library;
+        s->key = o->set[OPT_KEY].source == SOURCE_LINE ? options_text(o, OPT_KEY) : NULL;
         s->has_index = options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
         s->log.fd = -1;

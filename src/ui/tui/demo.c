@@ -384,5 +384,8 @@ void demo_draw(struct demo *d, struct rect all, const struct curves *c, const st
         footer = (struct rect){all.y + --all.h, all.x, 1, all.w};
     more = over ? draw_comparison(all, demo, &d->top) : draw_progress(all, d->page, c, m, &d->top);
     if (footer.h > 0)
-        hints_draw(footer, more ? HINTS_DEMO | HINTS_DEMO_SCROLLS : HINTS_DEMO, NULL);
+        hints_draw(footer,
+                   HINTS_DEMO | (more ? HINTS_DEMO_SCROLLS : 0U) |
+                       (d->goes_on ? HINTS_DEMO_GOES_ON : 0U),
+                   NULL);
 }

@@ -7,8 +7,9 @@
 
 /* Zeroed at the start. */
 struct demo {
-    int top;  /* the first visible line of the table or, at the end, of the comparison */
-    int page; /* lines that a page key moves */
+    bool goes_on; /* Enter leads to a peer of the user's own */
+    int top;      /* the first visible line of the table or, at the end, of the comparison */
+    int page;     /* lines that a page key moves */
     bool over;
 };
 

@@ -419,6 +419,9 @@ void input_key(struct app *a, int key, uint32_t ch)
     case KEY_DO_SEARCH_PREV:
         search_again(a, action == KEY_DO_SEARCH_NEXT);
         break;
+    case KEY_DO_SERVER:
+        open_server(a);
+        break;
     case KEY_DO_MOUSE:
         mouse_switch(a);
         break;
@@ -440,6 +443,8 @@ void input_key(struct app *a, int key, uint32_t ch)
             document_key(a, document, action);
         else if (a->hits.is_open)
             hit_key(a, action);
+        else if (action == KEY_DO_OPEN && a->cfg->goes_on != NULL)
+            a->over = *a->cfg->goes_on = true;
         else if (a->cfg->kind == TUI_DEMO)
             demo_key(&a->demo, action);
         else

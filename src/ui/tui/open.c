@@ -346,6 +346,19 @@ void open_pager(struct app *a)
         app_say(a, "$PAGER could not be run");
 }
 
+void open_server(struct app *a)
+{
+    bool was_shown = false;
+
+    if (a->cfg->show_server != NULL) {
+        screen_leave();
+        was_shown = a->cfg->show_server(a->cfg->ctx);
+        screen_return();
+    }
+    if (!was_shown)
+        app_say(a, "the server cannot be shown from here; try p2pdi top HOST:PORT");
+}
+
 /* ---- a search of the texts ------------------------------------------------------------------- */
 
 static const struct hits no_hits = {.is_open = true, .is_typed = true, .found.is_over = true};

@@ -35,5 +35,7 @@ void open_hit(struct app *a);
 void open_help(struct app *a);
 /* Shows the open document in $PAGER. */
 void open_pager(struct app *a);
+/* Leaves the terminal to the server's dashboard for a while. */
+void open_server(struct app *a);
 
 #endif

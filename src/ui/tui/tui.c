@@ -217,6 +217,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
         return err;
     }
     a->cfg = cfg;
+    a->demo.goes_on = cfg->goes_on != NULL;
     sigemptyset(&note.sa_mask);
     for (size_t i = 0; i < CAUGHT; i++)
         sigaction(caught[i], &note, &before[i]);

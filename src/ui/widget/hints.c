@@ -66,6 +66,7 @@ static const struct hint {
     {KEY_DO_TOP, KEY_DO_BOTTOM, HINTS_DEMO_SCROLLS, 60, "ends"},
     {KEY_DO_REPAINT, 0, HINTS_DEMO, 30, "repaint"},
     {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "shell"},
+    {KEY_DO_OPEN, 0, HINTS_DEMO_GOES_ON, 95, "run a peer yourself"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
     {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"}, /* the first line names it, too */
     {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},

@@ -5,15 +5,10 @@
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
-
-#define LOOK_MS 50
 
 /* Returns a file without a name with the text, to be read from its start; NULL: no memory. */
 static FILE *text_file(const struct rfc_text *t)
@@ -55,7 +50,6 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
     FILE *text = text_file(t);
     char command[1024];
     pid_t pid;
-    int status = 0;
 
     if (text == NULL)
         return DI_IO;
@@ -73,10 +67,8 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
     fclose(text);
     if (!started)
         return DI_IO;
-    while (waitpid(pid, &status, WNOHANG) == 0) {
-        if (should_stop(arg))
-            kill(pid, SIGTERM);
-        (void)poll(NULL, 0, LOOK_MS);
-    }
-    return WIFEXITED(status) && WEXITSTATUS(status) != 127 ? DI_OK : DI_IO;
+
+    const int code = program_wait(pid, should_stop, arg);
+
+    return code >= 0 && code != 127 ? DI_OK : DI_IO;
 }

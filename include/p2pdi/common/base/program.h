@@ -18,5 +18,10 @@ struct program_setup {
  * signals nor that we ignore SIGPIPE. The caller waits for it. Returns 0, or an errno.
  */
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid);
+/*
+ * Waits for a program, and ends it once should_stop says so, which is asked many times a second.
+ * Returns its exit code; -1 after a signal.
+ */
+int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg);
 
 #endif

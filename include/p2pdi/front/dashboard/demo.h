@@ -13,9 +13,9 @@ enum demo_kind {
 /*
  * Calls lab_run while the screen shows it. Replaces what lab_observe sets. Returns what lab_run
  * returns, DI_CANCELLED if the user quit before the end, or DI_INVALID and why if the terminal
- * cannot show it. Main thread.
+ * cannot show it. goes_on (may be NULL) is set if the user leaves by Enter. Main thread.
  */
-enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, char why[512])
-    DI_MUST_CHECK;
+enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
+                      char why[512]) DI_MUST_CHECK;
 
 #endif

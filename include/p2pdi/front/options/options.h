@@ -70,7 +70,7 @@
     X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
       "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
     X(DEMO, demo, "", 0, 0, "Runs a server and six peers for you to watch.", "p2pdi demo",         \
-      "p2pdi demo --seed 7")                                                                       \
+      "p2pdi demo --try")                                                                          \
     X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
       "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")
 
@@ -230,6 +230,7 @@ enum option_kind {
     X(PEERS, 0, "peers", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "how many peers (6)")               \
     X(FILES, 0, "files", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "files that each peer gets")        \
     X(SEED, 0, "seed", SEED, "N", "1", ANYWHERE, ON_LAB, "for generated documents and order")      \
+    X(TRY, 0, "try", FLAG, NULL, "no", ANYWHERE, ON(DEMO), "then run a peer yourself")             \
     X(OUT, 0, "out", DIR, "DIR", NULL, ANYWHERE, ON(EXPERIMENT),                                   \
       "write report.html, CSV, JSON and plots there")                                              \
     X(JSON, 0, "json", FLAG, NULL, "no", ANYWHERE, ON_ALL, "one JSON object a line")               \

@@ -121,6 +121,11 @@ struct tui_config {
     /* Keeps a line of clean text; empty: the default. Is quick. */
     void (*keep)(void *keeper, const char *name, const char *value);
 
+    /* A peer: shows its RS on the terminal, until the user quits that. false: it cannot. May be NULL. */
+    bool (*show_server)(void *ctx);
+    /* The demo: Enter ends the screen, and sets this. NULL: nothing follows. */
+    bool *goes_on;
+
     /* Words that Tab completes after `:`: first words, and the others. NULL at the end. */
     const char *const *commands;
     const char *const *arguments;

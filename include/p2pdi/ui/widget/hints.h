@@ -18,6 +18,7 @@ enum hints_place {
     HINTS_CONTENTS = 512,
     HINTS_DEMO = 1024, /* has no help screen, so all its keys are here */
     HINTS_DEMO_SCROLLS = 2048,
+    HINTS_DEMO_GOES_ON = 1 << 24,
     HINTS_OUTSIDE = 4096,     /* panes of what is seen from outside */
     HINTS_ERRATA = 8192,      /* the reader shows some, */
     HINTS_UNVERIFIED = 16384, /* or could show more */

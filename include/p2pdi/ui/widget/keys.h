@@ -25,7 +25,7 @@ enum key_context {
 #define KEY_IN_ANY (KEY_IN_TABLE | KEY_IN_TEXT)
 #define KEY_IN_ANY_OR_HITS (KEY_IN_ANY | KEY_IN_HITS)
 #define KEY_IN_EVERYWHERE (KEY_IN_ANY_OR_HITS | KEY_IN_DEMO)
-#define KEY_IN_TABLE_OR_HITS (KEY_IN_TABLE | KEY_IN_HITS)
+#define KEY_IN_NO_TEXT (KEY_IN_TABLE | KEY_IN_HITS | KEY_IN_DEMO)
 #define KEY_IN_RFCS (KEY_IN_PEER | KEY_IN_LIBRARY | KEY_IN_HITS)
 #define KEY_IN_PEER_OR_HITS (KEY_IN_PEER | KEY_IN_HITS)
 #define KEY_IN_TEXT_OR_HITS (KEY_IN_TEXT | KEY_IN_HITS)
@@ -86,7 +86,7 @@ enum key_context {
     X(MARK_UP, TABLE, DASH, KEY_SR, 0, 0, "Shift-Up", "mark this row and the one above")           \
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
     X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark all rows that are shown, or unmark them")     \
-    X(OPEN, TABLE, TABLE_OR_HITS, '\r', '\n', KEY_ENTER, "Enter",                                  \
+    X(OPEN, TABLE, NO_TEXT, '\r', '\n', KEY_ENTER, "Enter",                                        \
       "open the row: an RFC, what a peer holds, or a whole line of log. On a server it shows the " \
       "last requests of that peer")                                                                \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
@@ -105,6 +105,7 @@ enum key_context {
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
       "turn sync on or off; it downloads each RFC as soon as it is known")                         \
+    X(SERVER, PEER, PEER, 'S', 0, 0, "S", "look at the server's dashboard; q comes back")          \
     X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "choose the next link to an RFC or a section") \
     X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "choose the link before")            \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \

@@ -27,6 +27,7 @@ struct session {
     char why[512];
     char step[REPORT_STEP_SIZE]; /* that was printed last */
     bool has_joined;
+    bool goes_on; /* from the demo to a peer of the user's own */
 };
 
 /* Shows a progress bar for each peer, as far as the terminal has lines. */
@@ -148,7 +149,8 @@ static enum di_err run(struct session *s, struct experiment *x)
     bool is_demo = s->o->command == COMMAND_DEMO;
 
     if ((is_demo || options_number(s->o, OPT_MACHINES) > 1) && is_shown(s->e))
-        return demo_show(s->lab, is_demo ? DEMO_ALONE : DEMO_LEADING, x, s->why);
+        return demo_show(s->lab, is_demo ? DEMO_ALONE : DEMO_LEADING, x,
+                         is_demo && options_flag(s->o, OPT_TRY) ? &s->goes_on : NULL, s->why);
     lab_observe(s->lab, signals_fd(), show_progress, s);
 
     enum di_err err = lab_run(s->lab, x, s->why);
@@ -409,11 +411,18 @@ enum cli_exit cmd_demo(struct where *w, struct events *e)
 
     if (code != CLI_EXIT_OK)
         return code;
-    code = conclude(&s, run(&s, &x), &x);
+
+    enum di_err err = run(&s, &x);
+
+    if (s.goes_on && (err == DI_OK || err == DI_CANCELLED)) {
+        lab_observe(s.lab, signals_fd(), NULL, NULL);
+        err = lab_hand_over(s.lab, s.why);
+    }
+    code = conclude(&s, err, &x);
     lab_close(s.lab, "");
     if (code == CLI_EXIT_OK && experiment_runs(&x) > 0)
         print_report(e, &x, true);
-    else
+    else if (!s.goes_on)
         print_rest(e, &x, true);
     experiment_fini(&x);
     return code;
