@@ -68,11 +68,19 @@ static const struct {
     {"top", "state key trust unlisted trace"},
     {"status", "share state key trust unlisted search"},
     {"library", "share state"},
+    /* 9f60b796 */
+    {"read",
+     "rs share state key trust unlisted search requirements grammar classic discover trace"},
+    {"open", "rs share state key trust unlisted search discover"},
+    {"ls", "rs share state key trust unlisted author since classic discover trace"},
+    {"check", "rs share state key trust unlisted search exclude no-ignore baseline format classic "
+              "discover trace"},
+    {"diff", "rs share state key trust unlisted search classic discover trace"},
 };
 
 static const char *const samples[] = {
-    "1",   "127.0.0.1:1", "1m",  "never",
-    "yes", "40001",       "all", "SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90"};
+    "1",     "127.0.0.1:1", "1m",   "never", "yes",
+    "40001", "all",         "2020", "text",  "SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90"};
 
 /* Does the command take the abbreviation for that option, with some value that suits it? */
 static bool means(const char *command, struct slice abbreviation, struct slice name)
