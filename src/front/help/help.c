@@ -46,9 +46,9 @@ static void explain_task(struct buf *out, const struct task *t)
 
 void help_program(struct buf *out)
 {
-    buf_append_str(out,
-                   "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-                   "An offline RFC library: from a question to the section that answers it.\n");
+    buf_append_str(
+        out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
+             "p2pdi shares RFCs peer to peer with a distributed index, for an offline library.\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
     buf_append_str(

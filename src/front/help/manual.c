@@ -271,9 +271,11 @@ struct section {
 
 static const struct section sections[] = {
     {"DESCRIPTION",
-     "p2pdi is an offline RFC library. It takes you from a question to the sentence that answers "
-     "it, and knows which RFC is in force. A team can share one library. Fill it once, then ask in "
-     "any directory:\n"
+     "p2pdi shares RFCs peer to peer with a distributed index, for an offline library. A "
+     "registration server knows which peers are there, and each peer downloads from all others at "
+     "once. `p2pdi demo --try` shows that on one machine.\n"
+     "The library takes you from a question to the section that answers it, and knows which RFC is "
+     "in force. Fill it once, then ask in any directory:\n"
      "\tp2pdi update --share ~/rfcs"
      "\tp2pdi search how long can a line in an email be"
      "\tp2pdi 5322#2.1.1",
@@ -518,7 +520,8 @@ void help_man(struct buf *out, const char *topic)
         buf_append_str(out, ".Sh SEE ALSO\n.Xr p2pdi 1\n");
         return;
     }
-    buf_append_str(out, " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd an offline RFC library\n.Sh SYNOPSIS\n"
+    buf_append_str(out, " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd share RFCs peer to peer, for an offline "
+                        "library\n.Sh SYNOPSIS\n"
                         ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n"
                         ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++)
