@@ -137,7 +137,7 @@ TEST(enter_leads_to_a_peer_of_the_users_own)
             vt_send(&v, "q");
             vt_wait(&v, "10 known");
             vt_send(&v, "D");
-            vt_wait(&v, "from peer 5");
+            vt_wait(&v, "GET RFC");
             vt_send(&v, "qy");
         }
         end(by_signal ? 143 : 0);
