@@ -19,7 +19,7 @@ results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
 settled() {
     local name=$1 until=$((SECONDS + patience))
     shift
-    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && ! grep -qv 'searched for:' "$name.err"; do
+    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && ! grep -qvE 'searched for:|standing unknown' "$name.err"; do
         ((SECONDS < until)) || fail "p2pdi $*: no whole answer"
     done
 }

@@ -167,8 +167,21 @@ TEST(a_series_opens_at_its_first_part_and_lists_the_others)
                                          {0, NULL, SHOWS, "BCP 7 has several RFCs"},
                                          {0, NULL, SHOWS, "status as of 2020-01-02"},
                                          {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
-                                         {0, "q", SHOWS, "RFCs (2 here)"},
+                                         {0, "q", SHOWS, "RFCs (2 here), as of 2020-01-02"},
                                          {0, NULL, SHOWS, "2020 BCP"},
+                                         {0}});
+    program_quit(&v);
+}
+
+TEST(the_list_the_hits_and_the_reader_say_that_there_is_no_index)
+{
+    struct vt v;
+
+    run(&v, 80, "long", "");
+    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "(1 here), standing unknown"},
+                                         {0, "fowls" ENTER, SHOWS, "library; standing unknown"},
+                                         {0, ENTER, SHOWS, "  standing unknown"},
+                                         {0, "qq", SHOWS, "RFCs (1 here)"},
                                          {0}});
     program_quit(&v);
 }

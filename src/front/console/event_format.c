@@ -170,6 +170,12 @@ static void json_obsolete(struct buf *out, const char *key, const struct listed 
         json_bool(out, key, lineage_is_obsolete(&l->briefs->lineage, l->entry->rfc));
 }
 
+static void json_standing(struct buf *out, const char *key, const struct listed *l)
+{
+    if (l->briefs != NULL)
+        json_text(out, key, rfc_standing_word(briefs_standing(l->briefs, l->entry->rfc)));
+}
+
 static void json_unchecked(struct buf *out, const char *key, const struct listed *l)
 {
     if (l->briefs != NULL && l->briefs->is_unchecked)

@@ -218,8 +218,11 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
                          bool is_short)
 {
     struct number_set current = {0};
+    const enum rfc_standing standing = briefs != NULL ? briefs_standing(briefs, e->rfc) : 0;
 
-    if (briefs != NULL && lineage_is_obsolete(&briefs->lineage, e->rfc)) {
+    if (standing == RFC_STANDING_UPDATED && output_columns() > 0) /* scripts read the titles */
+        buf_append_str(out, "[updated] ");
+    if (standing == RFC_STANDING_OBSOLETE) {
         lineage_current(&briefs->lineage, e->rfc, &current);
         if (is_short && current.count > 2)
             current.count = 0; /* they would leave no room for the title */
@@ -260,7 +263,7 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
                          struct buf *out)
 {
     const struct index_form *form = is_narrow(INDEX_WIDTH) ? &narrow_form : &wide_form;
-    const bool has_facts = t->briefs != NULL && !is_narrow(FACTS_WIDTH);
+    const bool has_facts = t->briefs != NULL && t->briefs->count > 0 && !is_narrow(FACTS_WIDTH);
     struct buf title;
 
     buf_init(&title, EVENTS_RESULT_MAX);

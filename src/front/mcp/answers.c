@@ -83,14 +83,14 @@ static void write_head(struct answer *a, const char *title)
     buf_printf(a->out, "# RFC %u: %s\nStatus: %s", a->doc.rfc, title, rfc_status_text(n->status));
     if (n->year != 0)
         buf_printf(a->out, ", %u", n->year);
-    if (n->current.count > 0)
+    if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
         write_rfcs(a, ". OBSOLETE. In force in its place: RFC ", n->current.rfcs, n->current.count);
-    else if (n->has_index && a->doc.gaps.old_index[0] != '\0')
+    else if (!n->has_index) /* the gaps say why */
+        buf_append_str(a->out, ". It may be obsolete.\n");
+    else if (a->doc.gaps.old_index[0] != '\0')
         buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index);
-    else if (n->has_index)
-        buf_append_str(a->out, ". Not obsolete.\n");
     else
-        buf_append_str(a->out, ". It may be obsolete: no rfc-index.txt that lists it was found.\n");
+        buf_append_str(a->out, ". Not obsolete.\n");
     write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
     if (a->doc.gaps.is_unchecked || a->doc.info.is_unchecked)
         buf_append_str(a->out, "UNCHECKED: the signed list does not vouch for all of this.\n");

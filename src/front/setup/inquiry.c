@@ -1,6 +1,7 @@
 /* See inquiry.h. */
 #include "p2pdi/front/setup/inquiry.h"
 
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/active_peers.h"
@@ -223,13 +224,13 @@ static const char *next_gap(const struct inquiry *q, const char *gap)
 
 void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps)
 {
-    size_t count = gaps->count;
     q->has_texts |= gaps->has_texts;
-    if (gaps->old_index[0] != '\0') {
+    q->lacks_standing |= gaps->lacks_standing;
+    if (gaps->old_index[0] != '\0')
         memcpy(q->old_index, gaps->old_index, sizeof q->old_index);
-        count--; /* the last sentence warns of it */
-    }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < gaps->count; i++) {
+        if (gaps->old_index[0] != '\0' && strstr(gaps->sentences[i], gaps->old_index) != NULL)
+            continue; /* a command says that more briefly */
         const char *same = next_gap(q, NULL);
         while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
             same = next_gap(q, same);
@@ -244,21 +245,44 @@ void inquiry_close(struct inquiry *q, struct consult_rfc *doc)
     consult_close(doc);
 }
 
+/* A caveat is no warning. But `check` and an assistant's answer have it even with -q. */
+static void tell_caveat(struct inquiry *q, const char *caveat)
+{
+    if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
+        events_gap(q->events, caveat);
+    else
+        events_say(q->events, "(%s)", caveat);
+}
+
 void inquiry_tell_gaps(struct inquiry *q)
 {
     for (const char *gap = NULL; !is_interrupted(NULL) && (gap = next_gap(q, gap)) != NULL;)
         events_gap(q->events, gap);
     buf_clear(&q->gaps);
-    if (q->old_index[0] == '\0' || is_interrupted(NULL))
+    if (is_interrupted(NULL))
         return;
-    /* The date is no warning. But a verdict or an assistant's answer has it even with -q. */
     char as_of[64];
     (void)snprintf(as_of, sizeof as_of, "status as of %s, the date of rfc-index.txt", q->old_index);
-    if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
-        events_gap(q->events, as_of);
-    else
-        events_say(q->events, "(%s)", as_of);
+    if (q->old_index[0] != '\0')
+        tell_caveat(q, as_of);
+    if (q->lacks_standing && !q->where->needs->judges) /* `check` has a warning of its own */
+        tell_caveat(q, RFC_UNKNOWN_SENTENCE);
+    q->lacks_standing = false;
     q->old_index[0] = '\0';
+}
+
+void inquiry_tell_updated(struct events *e, struct number_set *rfcs)
+{
+    struct buf names;
+    buf_init(&names, EVENTS_RESULT_MAX);
+    if (rfcs->count > SEARCH_LIMIT_DEFAULT)
+        buf_printf(&names, "%zu of these; --json tells which", rfcs->count);
+    else
+        number_set_format(rfcs, &names);
+    if (names.len > 0 && !e->json && output_columns() == 0)
+        events_say(e, "(updated by later RFCs: %.*s)", (int)names.len, buf_bytes(&names));
+    buf_fini(&names);
+    number_set_fini(rfcs);
 }
 
 /* Is there neither a text here nor a server that answers? */

@@ -10,6 +10,7 @@ void briefs_fini(struct briefs *b)
 {
     free(b->at);
     lineage_fini(&b->lineage);
+    number_set_fini(&b->updated);
     *b = (struct briefs){0};
 }
 
@@ -33,6 +34,12 @@ struct brief briefs_get(const struct briefs *b, uint32_t rfc)
     return i < b->count && b->at[i].rfc == rfc ? b->at[i] : (struct brief){0};
 }
 
+enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc)
+{
+    return rfc_standing_of(lineage_is_obsolete(&b->lineage, rfc), number_set_has(&b->updated, rfc),
+                           b->index_date_s != 0 && briefs_get(b, rfc).year != 0);
+}
+
 enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
 {
     bool is_vague = own == RFC_STATUS_UNKNOWN || own == RFC_STATUS_STANDARDS_TRACK;
@@ -52,11 +59,19 @@ void briefs_add(struct briefs *b, struct brief brief)
     }
 }
 
+void briefs_add_standings(struct briefs *b, const struct briefs *more)
+{
+    lineage_add_all(&b->lineage, &more->lineage);
+    number_set_add_all(&b->updated, &more->updated);
+    if (b->index_date_s == 0)
+        b->index_date_s = more->index_date_s;
+}
+
 void briefs_add_all(struct briefs *b, const struct briefs *more)
 {
     for (size_t i = 0; i < more->count; i++)
         briefs_add(b, more->at[i]);
-    lineage_add_all(&b->lineage, &more->lineage);
+    briefs_add_standings(b, more);
     b->is_unchecked |= more->is_unchecked;
     b->doubts_peers |= more->doubts_peers;
 }

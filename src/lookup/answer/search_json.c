@@ -274,6 +274,7 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
     json_bool(out, "obsolete", hit->is_obsolete);
     json_numbers(out, "current", hit->current, hit->current_count);
     write_updates(out, &hit->sections[0]);
+    json_text(out, "standing", rfc_standing_word(hit->standing));
     json_array_begin(out, "sections");
     for (const struct hit_section *s = hit->sections; s < hit->sections + hit->section_count; s++) {
         json_object_begin(out, NULL);
@@ -390,6 +391,7 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
         json_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
+    json_text(out, "standing", rfc_standing_word(info->standing));
     if (info->is_unchecked)
         json_bool(out, "unchecked", true);
     if (info->changes.count > 0) {
@@ -504,6 +506,10 @@ void search_json_briefs(struct buf *out, const struct briefs *b)
     }
     json_array_end(out);
     write_successors(out, &b->lineage);
+    write_index_date(out, b->index_date_s);
+    buf_append_str(out, ",\"updated\":\"");
+    number_set_format(&b->updated, out);
+    buf_append_char(out, '"');
 }
 
 bool search_json_read_briefs(struct slice json, struct briefs *to)
@@ -523,6 +529,11 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
         }
     }
     read_successors(json_object_get(root, "successors"), &to->lineage);
+    struct number_set updated = {0};
+    if (number_set_parse(&updated, text_at(root, "updated")))
+        read_index_date(root, &to->index_date_s);
+    number_set_add_all(&to->updated, &updated);
+    number_set_fini(&updated);
     json_decref(root);
     return is_good;
 }

@@ -149,7 +149,8 @@ int64_t cards_list_stamp(void)
 
 int64_t cards_index_date_s(struct cards *c)
 {
-    return cards_edition(c, CARDS_INDEX).is_read ? db_note(&c->db, NOTE_INDEX_DATE) : 0;
+    const struct cards_edition e = cards_edition(c, CARDS_INDEX);
+    return e.is_read && e.verdict == RFC_LIST_WHOLE ? db_note(&c->db, NOTE_INDEX_DATE) : 0;
 }
 
 /* Does a row of `relation` count? Only a signed text may add to what the signed index says. */
@@ -253,6 +254,15 @@ void cards_series(struct cards *c, enum rfc_series series, uint32_t number, stru
                db_ask(&c->db, "SELECT rfc FROM card WHERE series = ? AND series_number = ?", "uu",
                       series, number),
                out);
+}
+
+void cards_updated(struct cards *c, uint32_t first, uint32_t last, struct number_set *out)
+{
+    sqlite3_stmt *rows = db_ask(&c->db, RELATIONS " WHERE obsoletes = 0 AND older BETWEEN ? AND ?",
+                                "uu", first, last);
+    while (db_next(&c->db, rows))
+        if (relation_counts(c, rows))
+            (void)number_set_add(out, db_u32(rows, 0));
 }
 
 static void read_lineage(struct cards *c, bool takes_all, struct lineage *out)

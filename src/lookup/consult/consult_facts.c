@@ -166,10 +166,14 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
         cards_series(cards, q->series, q->series_number, &parts);
     else
         add_successors(b, cards_lineage(cards), q);
-    if (rfcs == NULL)
+    if (rfcs == NULL) {
         cards_each(cards, q->first, q->last, add_card, b);
-    else
+        cards_updated(cards, q->first, q->last, &b->updated);
+    } else if (rfcs->count > 0) {
         cards_each_of(cards, rfcs, add_card, b);
+        cards_updated(cards, rfcs->at[0], rfcs->at[rfcs->count - 1], &b->updated);
+    }
+    b->index_date_s = cards_index_date_s(cards);
     number_set_fini(&parts);
 }
 
@@ -214,9 +218,9 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
     }
 }
 
-static void add_peers_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
+void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
+                        struct briefs *to)
 {
-    struct others *o = consult_others(c, CONSULT_NEEDED);
     struct briefs heard = {0};
     struct buf path;
     if (o == NULL)
@@ -229,7 +233,9 @@ static void add_peers_briefs(struct consult *c, const struct briefs_question *q,
         if (p->state == OTHER_ANSWERED && !search_json_read_briefs(other_answer(p), &heard))
             p->state = OTHER_SILENT;
     if (!is_signed(c, CARDS_INDEX))
-        lineage_add_all(&to->lineage, &heard.lineage);
+        briefs_add_standings(to, &heard);
+    if (heard.index_date_s > c->lacks->told_date_s)
+        c->lacks->told_date_s = heard.index_date_s;
     for (const struct brief *b = heard.at; b != NULL && b < heard.at + heard.count; b++)
         if (q->rfcs == NULL || number_set_has(q->rfcs, b->rfc)) {
             briefs_add(to, *b);
@@ -255,9 +261,10 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
         if (is_for_peers || briefs_get(&b.own, q->rfcs->at[i]).rfc == 0)
             (void)number_set_add(&lacking, q->rfcs->at[i]);
     if (err != DI_CANCELLED && lacking.count > 0)
-        add_peers_briefs(c, &(struct briefs_question){.rfcs = &lacking}, to);
+        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED),
+                           &(struct briefs_question){.rfcs = &lacking}, to);
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
-        add_peers_briefs(c, q, to);
+        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED), q, to);
     to->is_unchecked |= b.own.is_unchecked;
     c->lacks->has_loose_facts |= to->is_unchecked;
     to->doubts_peers = c->is_trusting;
@@ -266,12 +273,32 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
+/* The years and statuses of first pages stay out: a list would gain columns, which scripts count. */
+void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to)
+{
+    struct briefs_request b = {.question = &(struct briefs_question){.rfcs = rfcs}};
+    c->cfg.skips_listing = false;
+    for (size_t i = 0; i <= CONSULT_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
+        c->at = &c->libraries[i];
+        consult_close_files(c->at);
+        if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b) == DI_OK &&
+            !b.own.is_unchecked)
+            briefs_add_standings(to, &b.own);
+    }
+    for (size_t i = 0; i < rfcs->count; i++)
+        consult_note_standing(c, briefs_standing(to, rfcs->at[i]), to->index_date_s != 0);
+    briefs_fini(&b.own);
+}
+
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
                            struct consult_gaps *gaps)
 {
     *gaps = (struct consult_gaps){0};
     consult_begin(c, gaps);
-    return consult_end(c, gaps, consult_find_briefs(c, q, to));
+    const enum di_err err = consult_find_briefs(c, q, to);
+    c->lacks->tells_standing = q->series == RFC_SERIES_NONE && to->count > 0;
+    c->lacks->lacks_standing = c->lacks->tells_standing && to->index_date_s == 0;
+    return consult_end(c, gaps, err);
 }
 
 /* ---- notes ----------------------------------------------------------------------------------- */
@@ -301,9 +328,8 @@ static enum di_err ask_notes(struct consult *c, void *arg)
     lineage_list_current(cards_lineage(cards), n->rfc, &out->current);
     for (size_t i = 0; i < out->current.count; i++)
         n->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
-    out->has_index = out->year != 0 && cards_have_index(cards_place(cards)->library) &&
-                     cards_trouble(cards, CARDS_INDEX) == NULL;
     out->index_date_s = cards_index_date_s(cards);
+    out->has_index = out->year != 0 && out->index_date_s != 0;
     out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&
                       cards_trouble(cards, CARDS_ERRATA) == NULL;
     n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
@@ -344,7 +370,6 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     (void)consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     c->lacks->has_loose_facts |= n.is_unchecked;
-    c->lacks->tells_standing = true;
     struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
                            ? NULL
                            : consult_others(c, CONSULT_MAY_ADD);

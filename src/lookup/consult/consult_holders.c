@@ -303,6 +303,7 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);
     if (rfcs.count > 0 && h->since == 0) /* the list is shown also without them */
         (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+    consult_judge_list(c, &rfcs, &h->briefs);
     err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
     if (has_loose_title && !h->briefs.is_unchecked)
         consult_say(&h->gaps, "titles are unchecked: the signed list does not vouch for them");

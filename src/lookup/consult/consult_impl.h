@@ -85,6 +85,8 @@ void consult_begin(struct consult *c, struct consult_gaps *gaps);
 /* Writes the sentences of that answer. Returns err. */
 enum di_err consult_end(struct consult *c, struct consult_gaps *gaps, enum di_err err)
     DI_MUST_CHECK;
+/* Notes that the answer gives this verdict, so that the gaps say how far it can be relied on. */
+void consult_note_standing(struct consult *c, enum rfc_standing standing, bool has_index);
 void consult_name(struct consult_named *to, uint32_t rfc);
 void consult_say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
@@ -138,6 +140,11 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
                                struct rfc_notes *out) DI_MUST_CHECK;
 enum di_err consult_find_briefs(struct consult *c, const struct briefs_question *q,
                                 struct briefs *to) DI_MUST_CHECK;
+/* Completes the standings of a list. Without an index it reads first pages, despite skips_listing. */
+void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to);
+/* Adds what these peers tell; o may be NULL. */
+void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
+                        struct briefs *to);
 /* Does what consult_title does without peers, within another answer. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 

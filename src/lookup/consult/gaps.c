@@ -22,6 +22,12 @@ void consult_name(struct consult_named *to, uint32_t rfc)
     to->count++;
 }
 
+void consult_note_standing(struct consult *c, enum rfc_standing standing, bool has_index)
+{
+    c->lacks->tells_standing = true;
+    c->lacks->lacks_standing |= !has_index && standing != RFC_STANDING_OBSOLETE;
+}
+
 /* What does not fit is the least important. */
 void consult_say(struct consult_gaps *g, const char *fmt, ...)
 {
@@ -149,6 +155,7 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     c->lacks = &c->unsaid;
     *g = (struct consult_gaps){.is_unchecked = lacks.has_loose_facts || lacks.unlisted != 0,
                                .lacks_later = lacks.uncompared.count > 0,
+                               .lacks_standing = lacks.lacks_standing,
                                .has_texts = c->has_texts,
                                .has_asked_peers = c->others != NULL,
                                .is_early = lacks.lacks_index && !is_stuck(c),

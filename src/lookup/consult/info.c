@@ -90,6 +90,7 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
 {
     (void)cards_get(s->cards, rfc, &info->card);
     info->absence = cards_absence(s->cards, rfc);
+    info->has_index = cards_index_date_s(s->cards) != 0;
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < info->card.relatives[r].count; i++) {
             (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
@@ -172,6 +173,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
             merge(s, info, &theirs, is_index_signed);
         else
             p->state = OTHER_SILENT;
+        info->has_index |= p->state == OTHER_ANSWERED && p->holdings.index_date_s != 0;
         rfc_info_fini(&theirs);
     }
     struct number_set own_current = info->lists[INFO_CURRENT];

@@ -65,6 +65,8 @@ static void ask_for_scores(struct searching *s, struct others *o)
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
         struct other *p = &o->at[i];
+        if (!is_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
+            lineage_add_all(&s->lineage, &p->holdings.lineage);
         if (p->state != OTHER_ANSWERED)
             continue;
         if (!search_json_read_scores(other_answer(p), &s->libraries[s->own_count + i])) {
@@ -72,8 +74,6 @@ static void ask_for_scores(struct searching *s, struct others *o)
             continue;
         }
         number_set_add_all(&s->libraries[s->own_count + i].held, &p->holdings.rfcs);
-        if (!is_signed)
-            lineage_add_all(&s->lineage, &p->holdings.lineage);
     }
     prefer_finished(s, o);
 }
@@ -105,6 +105,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
                 if (theirs.hits[h].rfc == hits[k].rfc) {
                     hits[k] = theirs.hits[h];
                     hits[k].is_unchecked = s->from->is_trusting;
+                    hits[k].has_index = o->at[i].holdings.index_date_s != 0;
                 }
         free(theirs.hits);
     }
@@ -137,11 +138,15 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
         const struct search *own = better_last[i];
         if (has_signed_index(own))
             hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
-        if (own != NULL && own->cards != NULL)
+        if (own != NULL && own->cards != NULL) {
             cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
+            hit->has_index |= cards_index_date_s(own->cards) != 0;
+        }
         add_updaters(own, hit);
     }
     hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
+    hit->standing = rfc_standing_of(hit->is_obsolete, hit->updaters.count > 0,
+                                    hit->has_index && hit->year != 0);
     lineage_current(lineage, hit->rfc, &current);
     for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
          hit->current_count++)

@@ -24,7 +24,8 @@ struct shelf {
         unsigned year;
         enum rfc_status status;
         enum pattern_grade grade;
-        bool is_obsolete, is_here;
+        enum rfc_standing standing;
+        bool is_here;
     } * books;
     size_t count, here;
     size_t dropped; /* their titles fit worse */
@@ -75,7 +76,7 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
         b->status = brief.status;
-        b->is_obsolete = lineage_is_obsolete(&briefs.lineage, b->rfc);
+        b->standing = briefs_standing(&briefs, b->rfc);
     }
     briefs_fini(&briefs);
     return err;
@@ -83,12 +84,15 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete)
+void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing)
 {
+    const bool is_obsolete = standing == RFC_STANDING_OBSOLETE;
     bool is_standard = !is_obsolete && (status == RFC_STATUS_INTERNET_STANDARD ||
                                         status == RFC_STATUS_BEST_CURRENT_PRACTICE);
     if (is_obsolete)
         html_put(out, "<span class=\"tag obsolete\">Obsolete</span> ");
+    else if (standing == RFC_STANDING_UPDATED)
+        html_put(out, "<span class=\"tag updated\">Updated</span> ");
     if (status != RFC_STATUS_UNKNOWN)
         html_put(out, "<span class=\"tag%s\">%s</span> ", is_standard ? " standard" : "",
                  rfc_status_text(status));
@@ -98,6 +102,8 @@ void put_gaps(struct buf *out, const struct consult_gaps *gaps)
 {
     for (size_t i = 0; i < gaps->count; i++)
         html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
+    if (gaps->lacks_standing)
+        html_put(out, "<p class=\"faint\">Note: %s.</p>\n", RFC_UNKNOWN_SENTENCE);
 }
 
 void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE_SIZE])
@@ -136,7 +142,7 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
         html_put(out, "at another peer ");
     else if (format != LIBRARY_TXT)
         html_put(out, "not here as text ");
-    put_tags(out, b->status, b->is_obsolete);
+    put_tags(out, b->status, b->standing);
     if (b->year != 0)
         html_put(out, "%u", b->year);
     html_put(out, "</span></li>\n");
@@ -391,15 +397,15 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
     html_put(out, ".</p>\n<ol class=\"rfcs\">\n");
     for (const struct brief *b = parts->at;
          b < parts->at + parts->count && b < parts->at + PAGE_ROWS; b++) {
-        const bool is_obsolete = lineage_is_obsolete(&parts->lineage, b->rfc);
-        if (is_obsolete && v->request.only_current)
+        const enum rfc_standing standing = briefs_standing(parts, b->rfc);
+        if (standing == RFC_STANDING_OBSOLETE && v->request.only_current)
             continue;
         html_put(out,
                  "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
                  "<span class=\"about\">",
                  b->rfc, b->rfc,
                  consult_title(from->consult, b->rfc, true, title) ? title : "Without a title");
-        put_tags(out, b->status, is_obsolete);
+        put_tags(out, b->status, standing);
         if (b->year != 0)
             html_put(out, "%u", b->year);
         html_put(out, "</span></li>\n");

@@ -9,8 +9,8 @@ enum di_err front_page(const struct visit *v, const struct page_source *from, st
 enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out);
 /* Lists the parts of the series that the query names. DI_NOT_FOUND: none is known, and out is as it was. */
 enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out);
-/* Writes an RFC's status, and a mark if it is obsolete. */
-void put_tags(struct buf *out, enum rfc_status status, bool is_obsolete);
+/* Writes an RFC's status, and a mark if it is obsolete or updated. */
+void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing);
 
 /* read_page.c */
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out);

@@ -23,7 +23,7 @@ struct reading {
 
 static bool is_obsolete(const struct reading *r)
 {
-    return r->doc->info.lists[INFO_OBSOLETED_BY].count > 0;
+    return r->doc->info.standing == RFC_STANDING_OBSOLETE;
 }
 
 static void put_numbers(struct buf *out, const struct reading *r, const struct number_set *rfcs)
@@ -126,12 +126,14 @@ static void put_standing(struct buf *out, const struct reading *r)
     const struct number_set *updates = &r->doc->info.lists[INFO_UPDATED_BY];
     html_put(out, "<div class=\"standing\"><a class=\"top\" href=\"#main\">RFC %u</a> ",
              r->doc->info.card.rfc);
-    put_tags(out, r->doc->info.card.status, is_obsolete(r));
+    /* Here the tag "Updated" is a link. */
+    put_tags(out, r->doc->info.card.status,
+             is_obsolete(r) ? RFC_STANDING_OBSOLETE : RFC_STANDING_UNKNOWN);
     if (is_obsolete(r) && current->count > 0) {
         html_put(out, "<span class=\"instead\">in force: ");
         put_numbers(out, r, current);
         html_put(out, "</span> ");
-    } else if (!is_obsolete(r) && updates->count > 0) {
+    } else if (r->doc->info.standing == RFC_STANDING_UPDATED) {
         html_put(out,
                  "<a class=\"tag updated\" href=\"#main\">Updated</a> <span class=\"instead\">by ");
         put_numbers(out, r, updates);
@@ -264,7 +266,7 @@ static bool is_held(struct library *library, uint32_t rfc)
 /* Only a visitor who asks for the comparison waits for it. */
 static enum di_err read_notes(struct reading *r, bool compares)
 {
-    const bool has_later = is_obsolete(r) || r->doc->info.lists[INFO_UPDATED_BY].count > 0;
+    const bool has_later = r->doc->info.standing >= RFC_STANDING_UPDATED;
     unsigned parts = r->doc->info.erratum_count > 0 ? CONSULT_NOTES : 0;
     if (has_later)
         parts |= compares ? CONSULT_FINDINGS : CONSULT_KEPT;

@@ -181,9 +181,9 @@ static void draw_header(const struct reader *r, struct rect header)
                          : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
                                                                : rfc_status_text(d->notes.status);
 
-    snprintf(text, sizeof(text), " %s%s%s%s%s%s", rfc_name(d->rfc).text, year,
+    snprintf(text, sizeof(text), " %s%s%s%s%s%s%s", rfc_name(d->rfc).text, year,
              *status != '\0' ? "  " : "", status, d->is_unchecked ? "  (unchecked)" : "",
-             r->contents ? "  contents" : "");
+             r->contents ? "  contents" : "", d->lacks_standing ? "  " RFC_UNKNOWN_BRIEF : "");
 
     int n = draw_text(header.y, header.x, header.w, style, text);
     const struct rfc_section *s = reader_section(r);
@@ -203,7 +203,7 @@ static void draw_header(const struct reader *r, struct rect header)
 static void draw_standing(const struct document *d, struct rect line)
 {
     const struct rfc_notes *notes = &d->notes;
-    const bool is_obsolete = notes->current.count > 0;
+    const bool is_obsolete = rfc_notes_standing(notes) == RFC_STANDING_OBSOLETE;
     const unsigned style = (is_obsolete ? STYLE_BAD | STYLE_BOLD : STYLE_BUSY) | STYLE_REVERSE;
     const char *words = is_obsolete ? " OBSOLETE: replaced by " : " UPDATED by ";
     char date[48];
@@ -214,7 +214,7 @@ static void draw_standing(const struct document *d, struct rect line)
         line.w -= text_cells(date);
         draw_text(line.y, line.x + line.w, text_cells(date), STYLE_DIM, date);
     }
-    if (!is_obsolete && notes->updated_by.count == 0)
+    if (rfc_notes_standing(notes) < RFC_STANDING_UPDATED)
         return;
     buf_init(&text, 4096);
     buf_append_str(&text, words);
@@ -242,7 +242,7 @@ void reader_draw(struct reader *r, struct rect all)
     const struct document *d = r->document;
     bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
-    bool has_notice = all.h >= 5 && (d->notes.current.count + d->notes.updated_by.count > 0 ||
+    bool has_notice = all.h >= 5 && (rfc_notes_standing(&d->notes) >= RFC_STANDING_UPDATED ||
                                      d->old_index[0] != '\0');
     int above = has_header + has_notice;
 

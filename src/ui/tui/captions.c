@@ -120,7 +120,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
     if (t != NULL)
         table_state(t, m, table);
     if (kind == TUI_LIBRARY)
-        snprintf(out, TITLE_SIZE, "RFCs%s (%zu here)", table, m->content->rfcs.count);
+        view_library_title(table, m->content->rfcs.count, out, TITLE_SIZE);
     else if (p == PANE_1)
         snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)", table, peers);
     else if (p == PANE_4)

@@ -195,6 +195,8 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
                           hit->current[i]);
         x += draw_text(y, x, end - x, STYLE_BAD, text) + 2;
     }
+    if (hit->standing == RFC_STANDING_UPDATED)
+        x += draw_text(y, x, end - x, STYLE_BUSY, "updated") + 2;
     if (status != RFC_STATUS_UNKNOWN)
         x += draw_text(y, x, end - x, STYLE_DIM, rfc_status_text(status)) + 2;
     snprintf(text, sizeof(text), "%u", hit->year);

@@ -37,6 +37,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U)) /* the last tells that date */
         app_say(a, "%s", doc.gaps.sentences[0]);
     memcpy((*out)->old_index, doc.gaps.old_index, RFC_INDEX_DATE_SIZE);
+    (*out)->lacks_standing = doc.gaps.lacks_standing;
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken them */

@@ -1,8 +1,10 @@
 /* The peers that a peer knows, its index of documents, and the list of a library. */
 #include "views.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/lookup/answer/briefs.h"
 #include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdio.h>
 
@@ -123,14 +125,23 @@ const struct snap_rfc *view_index_row(const struct moment *m, uint32_t rfc)
     return NULL;
 }
 
+void view_library_title(const char *table, size_t count, char *out, size_t size)
+{
+    char date[RFC_INDEX_DATE_SIZE];
+    const bool is_old = rfc_index_is_old(briefs->index_date_s, clock_wall_s(), date);
+
+    snprintf(out, size, "RFCs%s (%zu here)%s%s%s", table, count, is_old ? ", as of " : "", date,
+             briefs->count > 0 && briefs->index_date_s == 0 ? ", " RFC_UNKNOWN_BRIEF : "");
+}
+
 static bool knows_nothing(void)
 {
     return briefs->count == 0;
 }
 
-static bool is_obsolete(const void *row)
+static enum rfc_standing standing_of(const void *row)
 {
-    return lineage_is_obsolete(&briefs->lineage, ((const struct snap_rfc *)row)->rfc);
+    return briefs_standing(briefs, ((const struct snap_rfc *)row)->rfc);
 }
 
 static uint64_t year_key(const void *row)
@@ -149,7 +160,7 @@ static uint64_t status_key(const void *row)
 {
     enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
 
-    if (is_obsolete(row))
+    if (standing_of(row) == RFC_STANDING_OBSOLETE)
         return RFC_STATUS_COUNT + 1;
     return status == RFC_STATUS_UNKNOWN ? RFC_STATUS_COUNT : status;
 }
@@ -157,18 +168,19 @@ static uint64_t status_key(const void *row)
 static void status_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     enum rfc_status status = briefs_get(briefs, ((const struct snap_rfc *)row)->rfc).status;
-    const char *text = is_obsolete(row) ? "obsol." : rfc_status_brief(status);
+    const char *text =
+        standing_of(row) == RFC_STANDING_OBSOLETE ? "obsol." : rfc_status_brief(status);
 
     (void)m;
     if (briefs->is_unchecked && *text != '\0')
         snprintf(out, CELL_SIZE, "%.5s?", text);
     else
-        snprintf(out, CELL_SIZE, "%s", text);
+        snprintf(out, CELL_SIZE, "%s%s", text, standing_of(row) == RFC_STANDING_UPDATED ? "+" : "");
 }
 
 static unsigned status_style(const void *row)
 {
-    return is_obsolete(row) ? STYLE_BAD : STYLE_TEXT;
+    return standing_of(row) == RFC_STANDING_OBSOLETE ? STYLE_BAD : STYLE_TEXT;
 }
 
 static void state_format(const struct moment *m, const void *row, char out[CELL_SIZE])
@@ -284,7 +296,7 @@ static bool fits(const void *row, struct slice filter)
     {                                                                                              \
         "status", 7, .rank = 4, .format = status_format, .key = status_key, .style = status_style, \
                      .is_unused = knows_nothing,                                                   \
-                     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; obsol.: replaced"  \
+                     .about = "STD, DS, PS: Internet, Draft, Proposed Standard; +: updated"        \
     }
 
 static const struct column rfc_columns[] = {

@@ -15,6 +15,7 @@ extern const struct table_type view_peers_outside, view_records_outside;
 struct briefs;
 /* The index takes years and statuses from there, since snapshots have none. NULL: from nowhere. */
 void view_index_use(const struct briefs *briefs);
+void view_library_title(const char *table, size_t count, char *out, size_t size);
 /* The document's row in the index; NULL: it has none. */
 const struct snap_rfc *view_index_row(const struct moment *m, uint32_t rfc);
 

@@ -73,14 +73,14 @@
 /* X(name, type, more, members...): what commands print. o is the struct of that type. */
 #define RESULT_EVENT_MAP(X)                                                                        \
     X(entry, listed,                                                                               \
-      "This is a line of `index` or `ls`. Only `ls` tells year, status and obsolete. "             \
+      "This is a line of `index` or `ls`. Only `ls` tells year, status, obsolete and standing. "   \
       "With --trust it adds unchecked if the signed list does not vouch for all titles and "       \
       "facts.",                                                                                    \
       M(u64, "rfc", o->entry->rfc), M(text, "title", o->entry->title),                             \
       M(known_addr, "from", &o->entry->holder), M(bool, "own", o->entry->own),                     \
       M(u64, "ttl", o->entry->ttl_s), M(u64, "bytes", o->entry->size_bytes),                       \
       M(hash, "sha256", &o->entry->sha256), M(year, "year", o), M(status, "status", o),            \
-      M(obsolete, "obsolete", o), M(unchecked, "unchecked", o))                                    \
+      M(obsolete, "obsolete", o), M(standing, "standing", o), M(unchecked, "unchecked", o))        \
     X(transfer, peer_transfer, "This is a line of `transfers`.", M(u64, "rfc", o->rfc),            \
       M(addr, "from", &o->holder), M(u64, "bytes", o->size_bytes), M(u64, "have", o->have_bytes),  \
       M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
@@ -113,29 +113,31 @@
     X("key", "This is a line of `key`. Only `key new` and `key show` tell the key itself.",        \
       "name, key")                                                                                 \
     X("hit",                                                                                       \
-      "`search` has found this RFC. `current` lists the RFCs that are in force in place of an "    \
+      "`search` has found this RFC. `standing` is current, updated, obsolete or unknown. "         \
+      "`current` lists the RFCs that are in force in place of an "                                 \
       "obsolete one. `sections` has up to three, the best first, each with `section`, `title` "    \
       "and `text`. If a spelling was corrected, a further member `corrected` has the words that "  \
       "were searched. With `--trust`, a further member `unchecked` marks what the signed list "    \
       "does not vouch for, here and in the next six events.",                                      \
-      "rfc, title, status, year, obsolete, current, sections, section, section_title, text")       \
+      "rfc, title, status, year, obsolete, current, standing, sections, section, section_title, "  \
+      "text")                                                                                      \
     X("obsolete",                                                                                  \
       "`get` was asked for an obsolete RFC. `current` lists those that are in force in its "       \
       "place.",                                                                                    \
       "rfc, current")                                                                              \
     X("text", "`read` prints this text. For a whole RFC, section and title are empty.",            \
-      "rfc, section, title, text")                                                                 \
+      "rfc, section, title, text, standing, current, updated_by")                                  \
     X("info",                                                                                      \
       "`info` tells this about an RFC. Relatives and references are lists of numbers. Each "       \
       "section has number and title. Each erratum has id, state, type and section.",               \
       "rfc, title, authors, year, month, day, status, also, obsoletes, obsoleted_by, updates, "    \
-      "updated_by, current, normative, informative, undivided, cited_by, text_known, sections, "   \
-      "errata_known, errata")                                                                      \
+      "updated_by, current, normative, informative, undivided, cited_by, standing, text_known, "   \
+      "sections, errata_known, errata")                                                            \
     X("requirement",                                                                               \
       "`read --requirements` has found this sentence. `level` is its strongest key word. "         \
       "`errata` "                                                                                  \
       "lists the verified errata that quote it.",                                                  \
-      "rfc, section, level, text, errata")                                                         \
+      "rfc, section, level, text, errata, standing, current, updated_by")                          \
     X("bibtex", "`info --bibtex` prints this entry.", "rfc, entry")                                \
     X("finding",                                                                                   \
       "`check` has found a citation that needs attention. `kind` is obsolete, no_section or "      \

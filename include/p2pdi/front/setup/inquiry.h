@@ -36,6 +36,7 @@ struct inquiry {
     bool has_texts;         /* a library has some */
     struct buf gaps;        /* the sentences that are still to be said, each with a NUL */
     char old_index[RFC_INDEX_DATE_SIZE]; /* its date is still to be said; or "" */
+    bool lacks_standing;                 /* that is still to be said */
     bool is_waiting, is_given_up;        /* on the screen */
     int64_t draw_us;
     int64_t start_us; /* of the indexing; 0: it has not been announced */
@@ -58,6 +59,8 @@ void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps);
 void inquiry_close(struct inquiry *q, struct consult_rfc *doc);
 /* Says what the answers lack, each sentence once. */
 void inquiry_tell_gaps(struct inquiry *q);
+/* Names the updated RFCs of a list in a pipe, whose lines have no mark for that. Takes the set. */
+void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
 
 /* These report why there is no answer, and return the exit code. */
 

@@ -70,6 +70,8 @@ struct rfc_info {
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     enum rfc_absence absence;
     struct info_changes changes;
+    bool has_index; /* a whole rfc-index.txt has told its relatives */
+    enum rfc_standing standing;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
     } * sections;

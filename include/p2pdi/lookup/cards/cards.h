@@ -14,6 +14,7 @@
 #include "p2pdi/lookup/cards/lineage.h"
 #include "p2pdi/rfc/metadata/card.h"
 #include "p2pdi/rfc/metadata/errata_json.h"
+#include "p2pdi/rfc/metadata/standing.h"
 
 struct search_place {
     const char *state;   /* what --state names */
@@ -54,7 +55,7 @@ enum di_err cards_status(const struct cards *c) DI_MUST_CHECK;
 bool cards_are_stale(const struct cards *c);
 /* A sentence for people if the library's index, or its errata, cannot be used in full; else NULL. */
 const char *cards_trouble(struct cards *c, enum cards_part part);
-/* Returns the date of the rfc-index.txt that they were read from; 0: there is none. */
+/* Returns the date of the rfc-index.txt that they were read from; 0: there is no whole one. */
 int64_t cards_index_date_s(struct cards *c);
 
 /* Returns false if nothing is known about that RFC. */
@@ -78,6 +79,8 @@ void cards_each_of(struct cards *c, const struct number_set *rfcs,
                    bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
 /* Adds the RFCs that make up "BCP 14" or "STD 97". */
 void cards_series(struct cards *c, enum rfc_series series, uint32_t number, struct number_set *out);
+/* Adds the RFCs from first to last that a later one updates. */
+void cards_updated(struct cards *c, uint32_t first, uint32_t last, struct number_set *out);
 /* Valid until cards_close. */
 const struct lineage *cards_lineage(struct cards *c);
 /* Visits the errata of an RFC in the order of their ids. Returns false if there is no errata.json. */

@@ -25,6 +25,7 @@ struct consult_lacks {
     bool has_kept_words;  /* from peers that no server vouches for */
     bool has_loose_facts; /* the signed list does not vouch for them */
     bool tells_standing;  /* the answer says what is obsolete or updated, or implies it */
+    bool lacks_standing;  /* no index backs that */
     int64_t told_date_s;  /* of the index from which a peer has told that */
     uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
     struct consult_named differing, unread,
@@ -41,6 +42,8 @@ struct consult_gaps {
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
     bool lacks_later;  /* the findings did not get every later RFC */
     char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
+    bool
+        lacks_standing; /* the caller says RFC_UNKNOWN_SENTENCE, which is not among the sentences */
 
     /* These help to explain an empty answer. */
     bool has_texts;   /* a library has some */

@@ -40,6 +40,8 @@ struct search_hit {
     enum rfc_status status;
     unsigned year; /* 0: not known */
     bool is_obsolete;
+    bool has_index; /* a whole rfc-index.txt has told its updaters */
+    enum rfc_standing standing;
     uint32_t current[HIT_CURRENT_MAX]; /* the RFCs that are in force in its place */
     size_t current_count;
     struct rfc_relatives updaters;                 /* all RFCs that update it */

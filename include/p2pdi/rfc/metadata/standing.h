@@ -4,6 +4,11 @@
 
 #include <stdbool.h>
 
+/* An answer says one of these once if no index backs its verdicts. */
+#define RFC_UNKNOWN_BRIEF "standing unknown"
+#define RFC_UNKNOWN_SENTENCE                                                                       \
+    RFC_UNKNOWN_BRIEF ": no rfc-index.txt tells what later RFCs replace or update"
+
 /* If two libraries disagree, the later value comes from the one that knows more. */
 enum rfc_standing {
     RFC_STANDING_UNKNOWN,

@@ -13,6 +13,7 @@ struct document {
     struct rfc_notes notes;
     bool is_unchecked; /* with --trust: the signed list does not vouch for the notes */
     char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the notes, if that is long ago; or "" */
+    bool lacks_standing;                 /* no index backs the notes */
     char *styles;                        /* an enum style for each line; NULL: plain text */
 };
 

@@ -12,6 +12,7 @@
 struct checklist {
     struct events *events;
     struct buf out;
+    const struct rfc_notes *notes;
     bool is_unchecked;
 };
 
@@ -29,6 +30,7 @@ static void add(void *arg, const struct rfc_requirement *r)
     json_text(&c->out, "level", r->level);
     json_text(&c->out, "text", r->text);
     json_numbers(&c->out, "errata", r->errata, r->erratum_count);
+    rfc_notes_standing_json(&c->out, c->notes);
     if (c->is_unchecked)
         json_bool(&c->out, "unchecked", true);
     event_json_end(&c->out);
@@ -39,7 +41,8 @@ enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
 {
     const struct rfc_text *t = doc->text;
     const struct rfc_notes *notes = &doc->notes;
-    struct checklist c = {.events = in->events, .is_unchecked = doc->gaps.is_unchecked};
+    struct checklist c = {
+        .events = in->events, .notes = notes, .is_unchecked = doc->gaps.is_unchecked};
     char none[CONSULT_SENTENCE_SIZE + DRAFT_NAME_SIZE];
 
     buf_init(&c.out, EVENTS_RESULT_MAX);

@@ -110,7 +110,7 @@ static void add_citations(struct sheet *s, const char *label, const struct numbe
 static void add_successors(struct sheet *s, const struct rfc_info *info)
 {
     const struct number_set *current = &info->lists[INFO_CURRENT];
-    if (info->lists[INFO_OBSOLETED_BY].count == 0)
+    if (info->standing != RFC_STANDING_OBSOLETE)
         return;
     output_styled(&s->out, OUTPUT_BOLD, SLICE("This RFC is OBSOLETE."));
     buf_append_str(&s->out, current->count > 0 ? " In force in its place:\n" : "\n");

@@ -104,16 +104,21 @@ static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *
 static enum cli_exit print(struct inquiry *in, struct listing *l)
 {
     struct events *e = in->events;
+    struct number_set updated = {0};
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    l->table.briefs = e->json || l->holders.briefs.count > 0 ? &l->holders.briefs : NULL;
+    l->table.briefs = &l->holders.briefs;
 
     const size_t dropped = e->json ? 0 : index_table_grade(&l->table, l->holders.pattern);
     const size_t documents = index_table_format(&l->table, &in->peers, e, &out);
     const enum cli_exit code = events_table(e, &out, !l->table.failed && !in->peers.failed);
 
     buf_fini(&out);
+    for (size_t i = 0; i < l->table.count; i++)
+        if (briefs_standing(&l->holders.briefs, l->table.rows[i].entry.rfc) == RFC_STANDING_UPDATED)
+            (void)number_set_add(&updated, l->table.rows[i].entry.rfc);
+    inquiry_tell_updated(e, &updated);
     if (code == CLI_EXIT_OK && dropped > 0)
         events_say(
             e, "%zu more with these letters in a longer word; a `*` in the word lists them, too",
@@ -142,13 +147,13 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
     const enum di_err err =
         signals_exit_code() == 0 ? consult_holders(in->consult, &l->holders) : DI_CANCELLED;
 
-    inquiry_note(in, &l->holders.gaps);
-    inquiry_tell_gaps(in);
     if (err == DI_OK && (l->code == CLI_EXIT_OK || l->table.count > 0)) {
         const enum cli_exit code = print(in, l);
 
         l->code = l->code != CLI_EXIT_OK ? l->code : code;
     }
+    inquiry_note(in, &l->holders.gaps);
+    inquiry_tell_gaps(in);
     return err;
 }
 

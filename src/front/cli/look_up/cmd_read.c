@@ -175,24 +175,32 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
     json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
     if (s != NULL)
         rfc_notes_successors_json(out, &r->doc.notes, (size_t)(s - t->sections));
+    rfc_notes_standing_json(out, &r->doc.notes);
     if (r->doc.gaps.is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);
 }
 
-static void tell_successors(struct events *e, const struct rfc_text *t, const struct rfc_section *s,
-                            const struct rfc_notes *notes)
+/* Without a section it tells the findings of all. */
+static void tell_standing(struct events *e, const struct rfc_text *t, const struct rfc_section *s,
+                          const struct rfc_notes *notes)
 {
     struct buf said;
 
     buf_init(&said, EVENTS_RESULT_MAX);
-    if (notes->current.count > 0) {
-        buf_printf(&said, "RFC %u is obsolete. In force in its place: ", t->rfc);
-        rfc_notes_list(&said, &notes->current);
-        buf_append_char(&said, '\n');
-    }
+    rfc_notes_standing_text(&said, t->rfc, notes);
     if (s != NULL)
         rfc_notes_describe(&said, notes, t, s);
+    for (size_t i = 0; s == NULL && i < notes->finding_count; i++) {
+        const struct rfc_finding *f = &notes->findings[i];
+
+        if (i == 0)
+            buf_append_str(&said, "Its updates name these sections, and perhaps more:");
+        if (i == 0 || f[-1].from != f->from)
+            buf_printf(&said, "\n  %u#%s:", t->rfc, t->sections[f->from].number);
+        buf_printf(&said, " %u%s%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section,
+                   i + 1 == notes->finding_count ? "\n" : "");
+    }
     if (said.len > 0)
         events_say(e, "%.*s", (int)said.len - 1, buf_bytes(&said));
     buf_fini(&said);
@@ -227,8 +235,8 @@ static enum cli_exit print_checklist(struct inquiry *in, struct consult_rfc *doc
 {
     const enum cli_exit code = checklist_print(in, doc, s);
 
-    if (s != NULL && in->events->level != EVENTS_QUIET)
-        (void)!consult_open(in->consult, CONSULT_FINDINGS, doc);
+    if (in->events->level != EVENTS_QUIET)
+        (void)!consult_open(in->consult, s != NULL ? CONSULT_FINDINGS : CONSULT_UPDATES, doc);
     return code;
 }
 
@@ -416,7 +424,7 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
                                    ? print_checklist(r->inquiry, &r->doc, s)
                                    : print(e, r, s);
 
-    tell_successors(e, t, s, &r->doc.notes);
+    tell_standing(e, t, s, &r->doc.notes);
     if (r->place.anchor[0] != '\0' &&
         !rfc_anchor_lines(t, r->place.anchor, &(struct rfc_section){0}))
         events_say(e, "#%s names no section, so this is the whole %s", r->place.anchor,

@@ -89,6 +89,11 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
         }
     }
     enum cli_exit code = events_table(e, &out, true);
+    struct number_set updated = {0};
+    for (size_t i = 0; i < r->count; i++)
+        if (r->hits[i].standing == RFC_STANDING_UPDATED)
+            (void)number_set_add(&updated, r->hits[i].rfc);
+    inquiry_tell_updated(e, &updated);
     buf_fini(&out);
     return code;
 }
@@ -107,6 +112,7 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
     size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
     if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
+    taken += gaps->lacks_standing ? rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")")) : 0;
     for (size_t i = 0; i < gaps->count; i++)
         taken += rows_of(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
     return output_rows() > taken ? output_rows() - taken : 0;

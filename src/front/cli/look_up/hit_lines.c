@@ -108,6 +108,7 @@ static void put_facts(struct sheet *s, const struct search_hit *hit)
     s->room -= (int)strlen(GAP);
     put(s, GAP, OUTPUT_BAD, false, hit->is_unchecked ? "unchecked" : "");
     put(s, GAP, OUTPUT_BAD, false, text);
+    put(s, GAP, OUTPUT_DIM, false, hit->standing == RFC_STANDING_UPDATED ? "updated" : "");
     if (hit->status != RFC_STATUS_UNKNOWN)
         put(s, GAP, OUTPUT_DIM, false,
             is_wide ? rfc_status_text(hit->status) : rfc_status_brief(hit->status));
