@@ -34,7 +34,9 @@ struct peer_modules peer_modules(struct peer *p)
     return (struct peer_modules){.catalog = p->catalog,
                                  .neighbours = p->neighbours,
                                  .downloads = p->downloads,
-                                 .serve = p->serve};
+                                 .serve = p->serve,
+                                 .registrar = p->registrar,
+                                 .distance = &p->env.sink.distance};
 }
 
 /* Only if all servers are silent is the RS silent. */
@@ -213,7 +215,8 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 {
     bool changed = false;
     struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
-                                .waker = p->env.stop.waker};
+                                .waker = p->env.stop.waker,
+                                .stake = STAKE_MORE};
     registrar_forget_versions(p->registrar); /* a list of changes lacks renewed TTLs */
     enum di_err err = neighbours_refresh(p->neighbours, &patience, true, &changed);
     return rs_report(p->rs, "the peer list could not be had", err);
@@ -290,6 +293,9 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
 
 enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
 {
+    struct unheard_server unheard[PEER_RS_MAX];
+    if (neighbours_is_partial(p->neighbours) || registrar_unheard(p->registrar, unheard) > 0)
+        peer_hear_servers(p, STAKE_VERDICT);
     enum di_err err = catalog_wait_scanned(p->catalog);
     const struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
                                       .waker = p->env.stop.waker};

@@ -44,6 +44,14 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
     return neighbours_refresh(p->neighbours, &patience, false, &changed);
 }
 
+void peer_hear_servers(struct peer *p, enum stake stake)
+{
+    const struct patience patience = {
+        .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
+    bool changed = false;
+    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed);
+}
+
 /* If the network seems to be gone, it goes on trying for a while. */
 static enum di_err find_peers(struct peer *p, bool joining, bool once)
 {
@@ -119,6 +127,8 @@ static void await_list(struct peer *p)
 /* Gets the newest list that the neighbours have. Without any list it tries harder. */
 static void get_list(struct peer *p)
 {
+    if (neighbours_is_partial(p->neighbours))
+        peer_hear_servers(p, STAKE_MORE);
     ask_for_list(p, ASKED_ABOUT_HELD, PEER_PROMPT_US);
     if (trust_serial() == 0) {
         (void)ask_rs(p, false, PEER_PROMPT_US);
@@ -254,6 +264,15 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
     return err;
 }
 
+/* Are these copies few, and do they all end as a whole text does? */
+static bool look_whole(struct peer *p, const struct numbers *held)
+{
+    bool are_whole = held->count <= LOOKUP_MAX;
+    for (size_t i = 0; i < held->count && are_whole; i++)
+        are_whole = copies_look_whole(&p->env, held->n[i]);
+    return are_whole;
+}
+
 /*
  * How long a silent neighbour may delay a get of documents that are here. If they all look whole, only
  * a warning is at stake. joining_us tells how slow the network and the machine are; 0: not known.
@@ -261,9 +280,7 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
 static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
     const int64_t short_us = GLANCE_US + GLANCE_JOINS * joining_us;
-    bool is_short = joining_us > 0 && short_us < PEER_PROMPT_US && held->count <= LOOKUP_MAX;
-    for (size_t i = 0; i < held->count && is_short; i++)
-        is_short = copies_look_whole(&p->env, held->n[i]);
+    bool is_short = joining_us > 0 && short_us < PEER_PROMPT_US && look_whole(p, held);
     return is_short ? short_us : PEER_PROMPT_US;
 }
 
@@ -300,11 +317,23 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
         return DI_OK; /* nobody can be asked; the caller sees what is here */
     if (!what->all)   /* otherwise it gets the indexes anyway */
         select_held(p->catalog, what, &held);
+    const bool is_early = !what->all && neighbours_is_partial(p->neighbours);
+    /* A late vote may replace what this get has brought, but nothing that the user had. */
+    const enum copies_replace replace = is_early && held.count == 0 && held.err == DI_OK
+                                            ? COPIES_REPLACE_ALL
+                                            : COPIES_REPLACE_FLAWED;
     enum di_err err = get_documents(p, what, get);
     if (err == DI_OK && !what->has_from && !get->result.cancelled) {
+        /* The downloads began with one server's peers. Another's may have other editions. */
+        if (is_early && (get->result.done > 0 || !look_whole(p, &held))) {
+            numbers_fini(&held);
+            select_held(p->catalog, what, &held);
+            peer_hear_servers(p, look_whole(p, &held) ? STAKE_MORE : STAKE_VERDICT);
+            joining_us = 0;
+        }
         if (held.count > 0)
             ask_about_held(p, &held, joining_us);
-        err = copies_check(p->copies, what, COPIES_REPLACE_FLAWED, &checked);
+        err = copies_check(p->copies, what, replace, &checked);
         if (err != DI_OK && err != DI_CANCELLED)
             emit_trouble(&p->env, "the copies here were not checked", err);
     }

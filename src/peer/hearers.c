@@ -10,8 +10,6 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
 
-#define SERVER_US (800 * CLOCK_US_PER_MS)
-
 struct hearers {
     struct peer *peer;
     int64_t since_us;
@@ -33,7 +31,7 @@ bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wir
                        void *arg)
 {
     struct hearers h = {p, clock_mono_us(), visit, arg, false};
-    const struct patience patience = {.deadline_us = h.since_us + SERVER_US,
+    const struct patience patience = {.deadline_us = h.since_us + timeout_for(NULL, STAKE_ANSWER),
                                       .waker = p->env.stop.waker};
     bool changed = false;
     if (p->env.cfg.keeps_words)

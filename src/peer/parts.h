@@ -55,4 +55,7 @@ struct peer {
     size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */
 };
 
+/* Asks the servers for peers once more, and waits for the slower ones as the stake says. */
+void peer_hear_servers(struct peer *p, enum stake stake);
+
 #endif

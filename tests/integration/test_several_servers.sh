@@ -1,6 +1,7 @@
 #!/bin/bash
 # A peer registers with every server that --rs names, and finds what peers of any of them offer. A server that hangs or is
-# gone delays nothing. The peer registers there when it is back, and leaves them all.
+# gone delays only an all-clear, and is named.
+# The peer registers there when it is back, and leaves them all.
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -65,12 +66,27 @@ kill -TERM "${pid[e]}"
 ended e 143
 expect 0 ls ls --rs "$both"
 has ls.log 8601 8602
+has ls.err "no answer from the server $first"
 in_time "$SECONDS" 10 'all this beside a server that hangs'
 listed 2 "$second"
+# all_clear STATUS: of the commands that need every server.
+all_clear() {
+    local options=(-q --json --rs "$both" --share d.rfcs --state "$work/d.state") name
+    expect "$1" "all$1" get all --listen 127.0.0.1:0 "${options[@]}"
+    expect "$1" "verify$1" verify "${options[@]}"
+    for name in "all$1" "verify$1"; do
+        has "$name.err" "no answer from the server $first"
+        has "$name.log" "\"role\":\"server\",\"address\":\"$first\""
+    done
+}
+document d.rfcs 8605
+all_clear 1
+has verify1.log '"uncompared":1'
 
 # It dies, and another one takes its place, which has no records.
 kill -KILL "${pid[first]}"
 ended first 137
+all_clear 0
 expect 0 again get 8602 --rs "$both" --listen 127.0.0.1:0 --share again.rfcs --state "$work/again.state"
 [[ $(grep -c 'registering failed' again.err) == 1 ]] || fail "the failure is not told once: $(<again.err)"
 start first rs --listen "$first" --state "$work/new.state" --json

@@ -169,8 +169,6 @@ def readable(team, new, rfc):
     here = new.library.get(rfc)
     if not new.trusts:
         return {here} if here in TEXTS else best_of(team, new, rfc) & TEXTS
-    if not new.has_list and here in TEXTS:  # it is marked as unchecked
-        return {here}
     if team.gets_list(new) and rfc in team.listed:
         return {RIGHT} & (team.offered(rfc) | {here})
-    return {here} & TEXTS  # the user's own copy of an RFC that is not listed
+    return {here} & TEXTS  # the user's own copy of an RFC that no list names; it is marked as unchecked

@@ -3,10 +3,12 @@
 
 Team i has the seed SEED + i. $P2PDI is the program, $P2PDI_MODES the same without root's right to read everything,
 and $RELEASED, if set, released ones between colons. A further feature joins by a function in ACTIONS.
+With $FAR_MS each program has a host of its own, with a round trip of up to so many milliseconds.
 """
 import collections
 import json
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -15,9 +17,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import far_network
 import team_model as model
 
-PATIENCE_S = 60
+FAR_MS = int(os.environ.get("FAR_MS", 0))
+LISTEN = ":0" if FAR_MS else "127.0.0.1:0"
+PATIENCE_S = 120 if FAR_MS else 60
 NEWCOMERS = 3
 LIST_FILES = ("SHA256SUMS", "SHA256SUMS.sig")
 INDEX = ("\n   (CREATED ON: 01/02/2020.)\n\n8601 The Life of the Walrus. A. Author. May 2019. (Format: TXT) (Status:\n"
@@ -56,29 +61,55 @@ def numbers_in(text):
             for n in range(int(first), int(last or first) + 1)}
 
 
+def draw_trips(seed):
+    """They have dice of their own, so a seed gives the same team near and far."""
+    r = random.Random(f"trips {seed}")
+    while True:
+        yield r.choice([0, 0, r.randint(0, FAR_MS // 6), r.randint(0, FAR_MS), FAR_MS])
+
+
 class Lab:
     """The files and processes of one team."""
 
     def __init__(self, seed, signer):
         self.team, self.signer, self.top = model.Team(seed), signer, Path(f"team{seed}").absolute()
         self.processes, self.addresses, self.story = [], [], []
-        self.env = dict(os.environ, P2PDI_KEY=str(self.top / "key") if self.team.has_key else "none")
+        self.network, self.trips = far_network.Network() if FAR_MS else None, draw_trips(seed)
+        self.newcomer = None  # the host of commands
+        self.files = {}  # for a folder, those that the model does not know
         self.top.mkdir()
+
+    @property
+    def env(self):
+        return dict(os.environ, P2PDI_KEY=str(self.top / "key") if self.team.has_key else "none")
+
+    def add_host(self, name):
+        if not self.network:
+            return None
+        host = self.network.add(next(self.trips))
+        self.story.append(f"{name} is {host.ip}, {host.trip_ms} ms away")
+        return host
+
+    def command(self, program, args, host=None):
+        host = host or self.newcomer
+        return [*(host.enter if host else []), program, *args]
 
     def close(self):
         for process in self.processes:
             with process:
                 process.kill()
+        if self.network:
+            self.network.close()
         shutil.rmtree(self.top)
 
-    def start(self, *args, program=os.environ["P2PDI_MODES"]):
-        self.processes.append(subprocess.Popen([program, *args], cwd=self.top, env=self.env, text=True,
+    def start(self, *args, program=os.environ["P2PDI_MODES"], host=None):
+        self.processes.append(subprocess.Popen(self.command(program, args, host), cwd=self.top, env=self.env, text=True,
                                                stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                stderr=subprocess.DEVNULL))
         return self.processes[-1]
 
     def run(self, *args):
-        done = subprocess.run([os.environ["P2PDI_MODES"], *args], cwd=self.top, env=self.env, text=True,
+        done = subprocess.run(self.command(os.environ["P2PDI_MODES"], args), cwd=self.top, env=self.env, text=True,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_S, check=False)
         self.story.append(f"$ p2pdi {' '.join(args)}\n{done.stdout[:1000]}{done.stderr}status {done.returncode}")
         return done
@@ -94,6 +125,8 @@ class Lab:
             shutil.copy(self.top / "master" / file, folder)
         if machine.has_index:
             (folder / "rfc-index.txt").write_text(INDEX)
+        for file, content in self.files.get(name, {}).items():
+            (folder / file).write_bytes(content)
         self.story.append(f"{name}: {machine}")
 
     def library(self, name):
@@ -124,8 +157,8 @@ class Lab:
         self.fill(name, holder)
         releases = os.environ.get("RELEASED", "").split(":")
         program = holder.is_released and releases[len(holder.library) % len(releases)] or os.environ["P2PDI"]
-        process = self.start("peer", "--batch", "--json", "--listen", "127.0.0.1:0", "--workers", "2",
-                             *self.options(name, holder), program=program)
+        process = self.start("peer", "--batch", "--json", "--listen", LISTEN, "--workers", "2",
+                             *self.options(name, holder), program=program, host=self.add_host(name))
         await_event(process, "library")
         print("register", file=process.stdin, flush=True)
         for _ in holder.servers:
@@ -141,8 +174,9 @@ class Lab:
             self.fill("master", model.Machine(whole, False, team.has_index, False, []))
             require(self.run("sign", "--yes", "--with", str(LIBRARIAN), "--share", "master").returncode == 0, "no list")
         for i in team.servers:
-            server = self.start("rs", "--json", "--listen", "127.0.0.1:0", "--state", f"rs{i}.state")
-            self.addresses.append(f"127.0.0.1:{await_event(server, 'listening')['port']}")
+            host = self.add_host(f"rs{i}")
+            server = self.start("rs", "--json", "--listen", LISTEN, "--state", f"rs{i}.state", host=host)
+            self.addresses.append(f"{host.ip if host else '127.0.0.1'}:{await_event(server, 'listening')['port']}")
         for i, holder in enumerate(team.holders):
             self.start_holder(f"holder{i}", holder)
 
@@ -180,7 +214,7 @@ def get(lab, name, new):
     rfcs, kind, words = draw_wish(lab.team)
     outcome = model.after_get(lab.team, new, rfcs, kind)
     for _ in range(2):  # a repeat says the same
-        done = lab.run("get", *words, *quiet(lab), "--listen", "127.0.0.1:0", *lab.options(name, new))
+        done = lab.run("get", *words, *quiet(lab), "--listen", LISTEN, *lab.options(name, new))
         lab.check(name, done, outcome)
     if kind == "all":
         check_index(lab, name, done)
@@ -189,7 +223,7 @@ def get(lab, name, new):
 def batch(lab, name, new):
     """What the peer has heard before does not cut a get short."""
     before = lab.team.random.choice(["pquery", "-rfcquery", f"-get {model.FIRST}", f"-get {model.FIRST}-8602"])
-    done = lab.run("peer", "-c", f"{before}; get all", "--listen", "127.0.0.1:0", *lab.options(name, new))
+    done = lab.run("peer", "-c", f"{before}; get all", "--listen", LISTEN, *lab.options(name, new))
     done.stderr = done.stderr.replace("it is here already", "").replace("of these is here already", "")
     lab.check(name, done, model.after_get(lab.team, new, lab.team.rfcs, "all"))
     check_index(lab, name, done)
@@ -197,7 +231,7 @@ def batch(lab, name, new):
 
 def batch_with_latecomer(lab, name, new):
     """A holder comes between two gets."""
-    peer = lab.start("peer", "--batch", "--json", "--listen", "127.0.0.1:0", *lab.options(name, new))
+    peer = lab.start("peer", "--batch", "--json", "--listen", LISTEN, *lab.options(name, new))
     print("-get all", file=peer.stdin, flush=True)
     await_event(peer, "complete")
     lab.team.holders.append(lab.team.draw_holder())
@@ -210,7 +244,7 @@ def batch_with_latecomer(lab, name, new):
 
 def mirror(lab, name, new):
     outcome = model.after_get(lab.team, new, lab.team.rfcs, "all")
-    peer = lab.start("mirror", "--json", "--listen", "127.0.0.1:0", *lab.options(name, new))
+    peer = lab.start("mirror", "--json", "--listen", LISTEN, *lab.options(name, new))
     await_event(peer, "registered")
     wait_for(lambda: lab.has_library(name, outcome))
     peer.terminate()
@@ -239,7 +273,7 @@ def read(lab, name, new):
     rfc = lab.team.random.choice(lab.team.rfcs)
     versions = model.readable(lab.team, new, rfc)
     done = lab.run("read", str(rfc), *lab.options(name, new))
-    if new.trusts and not new.has_list and done.returncode == 0 and new.library.get(rfc) in model.TEXTS:
+    if new.trusts and done.returncode == 0 and not (lab.team.gets_list(new) and rfc in lab.team.listed):
         require("unchecked" in done.stderr, "a copy that no list has checked is not marked")
     require((done.returncode == 0) == bool(versions) == bool(done.stdout), f"it should show one of {versions}")
     require(not versions or model.CUT in versions or f"End of {rfc}." in done.stdout, "the text is cut off")
@@ -276,6 +310,7 @@ def try_team(seed, signer):
             new, action = lab.team.draw_newcomer(), lab.team.random.choice(ACTIONS)
             did.append(action.__name__)
             lab.fill(f"new{i}", new)
+            lab.newcomer = lab.add_host(f"new{i}")
             action(lab, f"new{i}", new)
         return did, None
     except (Wrong, subprocess.TimeoutExpired) as wrong:
@@ -284,12 +319,15 @@ def try_team(seed, signer):
         lab.close()
 
 
-def main():
-    seed, count = int(sys.argv[1]), int(sys.argv[2])
+def make_signer():
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", LIBRARIAN], check=True)
-    signer = subprocess.check_output(["ssh-keygen", "-l", "-f", LIBRARIAN], text=True).split()[1]
+    return subprocess.check_output(["ssh-keygen", "-l", "-f", LIBRARIAN], text=True).split()[1]
+
+
+def main():
+    seed, count, signer = int(sys.argv[1]), int(sys.argv[2]), make_signer()
     counts, wrong = collections.Counter(), 0
-    with ThreadPoolExecutor(6) as pool:
+    with ThreadPoolExecutor(24 if FAR_MS else 6) as pool:  # far teams mostly wait
         for did, story in pool.map(lambda s: try_team(s, signer), range(seed, seed + count)):
             counts.update(did)
             if story:

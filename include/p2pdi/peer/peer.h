@@ -20,6 +20,7 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
+#include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/sched/sched.h"
 
 #include <stdbool.h>
@@ -193,6 +194,8 @@ struct peer_modules {
     struct neighbours *neighbours;
     struct downloads *downloads;
     struct serve *serve;
+    struct registrar *registrar;
+    const struct distance *distance; /* of the other peers */
 };
 struct peer_modules peer_modules(struct peer *p);
 

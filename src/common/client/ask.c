@@ -68,6 +68,11 @@ void asker_note_peer(struct asker *a, const struct wire_peer_row *row)
     originals_note(a->sink.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
 }
 
+const struct distance *asker_distance(const struct asker *a)
+{
+    return &a->sink.distance;
+}
+
 void asker_cancel(struct asker *a)
 {
     net_waker_wake(a->waker);
@@ -278,11 +283,11 @@ enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice pa
     buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
     enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
-        err = client_send(c, &request, deadline_us);
+        err = client_send(c, &request, client_extend(c, deadline_us));
     while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
         const char *bytes = NULL;
         size_t len = 0;
-        err = client_bytes(c, CALL_BUFFER, &bytes, &len, deadline_us);
+        err = client_bytes(c, CALL_BUFFER, &bytes, &len, client_extend(c, deadline_us));
         if (err == DI_OK)
             buf_append(out, bytes, len);
     }

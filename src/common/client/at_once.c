@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #define THREADS_MAX 64 /* that many peers may be silent before others have to wait */
-#define LOOK_US (20 * CLOCK_US_PER_MS) /* between two calls of is_cancelled */
 
 static void ask_next(void *arg)
 {
@@ -26,13 +25,11 @@ static void ask_next(void *arg)
 /* Waits for the answers until they are late, or for a moment. Returns whether some are missing. */
 static bool wait_for_answers(struct at_once *a, bool *are_late)
 {
-    const int64_t look_us = a->is_cancelled != NULL ? clock_mono_us() + LOOK_US : INT64_MAX;
     lock_acquire(&a->lock);
-    while (a->ended < a->count &&
-           cond_wait_until(&a->changed, &a->lock, a->cancel_us < look_us ? a->cancel_us : look_us))
-        continue;
+    const int64_t until_us =
+        a->enough_us == INT64_MAX ? INT64_MAX : a->enough_us + timeout_for(a->distance, a->stake);
+    *are_late = a->ended < a->count && !timeout_wait(&a->changed, &a->lock, until_us);
     const bool any_left = a->ended < a->count;
-    *are_late = a->cancel_us <= look_us;
     lock_release(&a->lock);
     return any_left;
 }
@@ -69,7 +66,7 @@ void at_once_run(struct at_once *a)
     lock_init(&a->lock);
     cond_init(&a->changed);
     a->begun = a->ended = 0;
-    a->cancel_us = INT64_MAX;
+    a->enough_us = INT64_MAX;
     if (!is_busy || thread_start(&first, "ask 0", ask_all, a) != DI_OK)
         ask_all(a);
     else if (a->meanwhile != NULL)
@@ -84,8 +81,8 @@ void at_once_run(struct at_once *a)
 void at_once_enough(struct at_once *a)
 {
     lock_acquire(&a->lock);
-    if (a->cancel_us == INT64_MAX) {
-        a->cancel_us = clock_mono_us() + a->late_us;
+    if (a->enough_us == INT64_MAX) {
+        a->enough_us = clock_mono_us();
         cond_broadcast(&a->changed);
     }
     lock_release(&a->lock);

@@ -40,8 +40,9 @@ struct client {
     char data[];
 };
 
-enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
-                        struct net_waker *waker, int64_t deadline_us, struct client **out)
+static enum di_err open_measured(struct sink *sink, struct distance *d, const struct addr *to,
+                                 size_t cap, struct net_waker *waker, int64_t deadline_us,
+                                 struct client **out)
 {
     struct client *c = malloc(sizeof(*c) + cap);
     if (c == NULL)
@@ -54,13 +55,24 @@ enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
         *out = c;
         return DI_OK;
     }
-    enum di_err err = net_stream_open(to, deadline_us, waker, &c->stream);
+    enum di_err err = net_stream_open_measured(to, deadline_us, waker, d, &c->stream);
     if (err != DI_OK) {
         free(c);
         return err;
     }
     *out = c;
     return DI_OK;
+}
+
+enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
+                        struct net_waker *waker, int64_t deadline_us, struct client **out)
+{
+    return open_measured(sink, &sink->distance, to, cap, waker, deadline_us, out);
+}
+
+int64_t client_extend(const struct client *c, int64_t deadline_us)
+{
+    return c->stream != NULL ? net_stream_extend(c->stream, deadline_us) : deadline_us;
 }
 
 void client_limit(struct client *c, struct net_limit *limit)
@@ -342,7 +354,7 @@ static int64_t first_by_us(const struct patience *patience)
 static enum di_err exchange(struct client *c, const struct buf *message,
                             const struct patience *patience, struct reply *out)
 {
-    int64_t first_us = first_by_us(patience);
+    int64_t first_us = client_extend(c, first_by_us(patience));
     enum di_err err = client_send(c, message, first_us);
     if (err != DI_OK)
         return err;
@@ -352,7 +364,7 @@ static enum di_err exchange(struct client *c, const struct buf *message,
     c->link.waker = NULL;
     if (c->stream != NULL)
         net_stream_uncancel(c->stream);
-    return client_head(c, &out->head, clock_mono_us() + patience->linger_us);
+    return client_head(c, &out->head, client_extend(c, clock_mono_us() + patience->linger_us));
 }
 
 enum di_err client_call(struct sink *sink, const struct addr *to,
@@ -376,8 +388,9 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     else
         client_close(old);
     if (out->client == NULL)
-        err = client_open(sink, to, kept != NULL ? CLIENT_BUFFER : CALL_BUFFER, patience->waker,
-                          first_by_us(patience), &out->client);
+        err = open_measured(sink, patience->distance != NULL ? patience->distance : &sink->distance,
+                            to, kept != NULL ? CLIENT_BUFFER : CALL_BUFFER, patience->waker,
+                            first_by_us(patience), &out->client);
     if (err == DI_OK)
         err = exchange(out->client, &message, patience, out);
     service_tell(&sink->tracer,

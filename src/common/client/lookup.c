@@ -72,7 +72,7 @@ static enum di_err hear(struct client *c, const struct lookup *l, uint32_t rfc, 
 enum di_err client_look_up(struct client *c, const struct lookup *l, int64_t deadline_us,
                            size_t *answers)
 {
-    struct pace pace = {.deadline_us = deadline_us};
+    struct pace pace = {.deadline_us = client_extend(c, deadline_us)};
     enum di_err err = DI_OK, refusal = DI_OK;
     for (*answers = 0; *answers < l->count && err == DI_OK; *answers += err == DI_OK) {
         if (*answers % AT_ONCE == 0)

@@ -19,6 +19,7 @@ struct net_stream {
     struct net_waker *cancel;
     struct net_limit *limit; /* NULL: none */
     int64_t resume_us;       /* when the limit lets it receive again */
+    int64_t extra_us;        /* see net_stream_extend */
     bool joined;             /* in the limit */
 };
 
@@ -65,13 +66,29 @@ static bool is_cancelled(const struct net_stream *s)
     return s->cancel != NULL && net_waker_is_awake(s->cancel);
 }
 
+int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us)
+{
+    return deadline_us < INT64_MAX - s->extra_us ? deadline_us + s->extra_us : deadline_us;
+}
+
+static enum di_err connect_measured(struct net_stream *s, const struct addr *to, struct distance *d,
+                                    int64_t deadline_us)
+{
+    const int64_t began_us = distance_begin(d);
+    const enum di_err err =
+        connect_one(to, net_stream_extend(s, deadline_us), s->cancel, &s->link.fd);
+
+    s->extra_us += distance_end(d, began_us, err); /* each key that is tried takes its time */
+    return err;
+}
+
 /* Makes a new connection, and does the handshake with that key. */
 static enum di_err try_key(struct net_stream *s, const struct addr *to, const struct key *key,
-                           int64_t deadline_us)
+                           struct distance *d, int64_t deadline_us)
 {
     net_link_close(&s->link);
 
-    enum di_err err = connect_one(to, deadline_us, s->cancel, &s->link.fd);
+    enum di_err err = connect_measured(s, to, d, deadline_us);
 
     if (err == DI_OK && !net_link_offer(&s->link, key))
         err = DI_NOMEM;
@@ -82,20 +99,21 @@ static enum di_err try_key(struct net_stream *s, const struct addr *to, const st
             break;
         err = result == NET_IO_ENDED || result == NET_IO_BROKEN
                   ? tls_refusal(s->link.tls)
-                  : wait_or_fail(s, result, deadline_us);
+                  : wait_or_fail(s, result, net_stream_extend(s, deadline_us));
     }
     return err;
 }
 
 /* OpenSSL offers one key in a handshake. So each key takes a connection of its own. */
-static enum di_err try_keys(struct net_stream *s, const struct addr *to, int64_t deadline_us)
+static enum di_err try_keys(struct net_stream *s, const struct addr *to, struct distance *d,
+                            int64_t deadline_us)
 {
     struct key_list keys;
     enum di_err err = DI_KEY_UNKNOWN;
 
     net_keys_to_try(&keys);
     for (size_t i = 0; i < keys.count && err == DI_KEY_UNKNOWN; i++) {
-        err = try_key(s, to, &keys.key[i], deadline_us);
+        err = try_key(s, to, &keys.key[i], d, deadline_us);
         if (err == DI_OK && i > 0)
             net_keys_prefer(keys.key[i].name);
     }
@@ -104,6 +122,13 @@ static enum di_err try_keys(struct net_stream *s, const struct addr *to, int64_t
 
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out)
+{
+    return net_stream_open_measured(to, deadline_us, cancel, &(struct distance){0}, out);
+}
+
+enum di_err net_stream_open_measured(const struct addr *to, int64_t deadline_us,
+                                     struct net_waker *cancel, struct distance *d,
+                                     struct net_stream **out)
 {
     struct net_stream *s;
     enum di_err err;
@@ -115,8 +140,8 @@ enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct n
     if (s == NULL)
         return DI_NOMEM;
     *s = (struct net_stream){.link.fd = -1, .cancel = cancel};
-    err = net_keys_are_used() ? try_keys(s, to, deadline_us)
-                              : connect_one(to, deadline_us, cancel, &s->link.fd);
+    err = net_keys_are_used() ? try_keys(s, to, d, deadline_us)
+                              : connect_measured(s, to, d, deadline_us);
     if (err != DI_OK) {
         net_stream_close(s);
         return err;

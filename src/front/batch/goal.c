@@ -5,6 +5,7 @@
 #include "p2pdi/front/batch/batch_run.h"
 
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/console/unheard.h"
 
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -305,11 +306,18 @@ static enum cli_exit check_dead(const struct goal *g)
 /* Peers that have come since the server last answered may have more. */
 static enum cli_exit check_server(const struct goal *g)
 {
-    if (g->session->no_server == NULL || select_is_final(g->catalog, g->get))
+    const bool is_final = select_is_final(g->catalog, g->get);
+    const char *what = NULL;
+
+    if (g->session->no_server != NULL)
+        what = "only the peers of an earlier list were asked";
+    else if (!g->get->has_from && (!is_final || g->result->failed > 0) &&
+             unheard_tell_servers(g->events, g->session->peer))
+        what = UNHEARD_SERVER_HANGS;
+    if (what == NULL || is_final)
         return CLI_EXIT_OK;
     return tell_unheard(g, "the same command again, when the server answers",
-                        "other peers may have more",
-                        SLICE("only the peers of an earlier list were asked"));
+                        "other peers may have more", slice_of(what));
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */

@@ -13,8 +13,7 @@
 #include <stdlib.h>
 
 #define HITS 50
-#define AGAIN_US (3 * CLOCK_US_PER_S)    /* between two looks at the cards, while documents come */
-#define NOTES_US (500 * CLOCK_US_PER_MS) /* so long the screen waits for the notes of others */
+#define AGAIN_US (3 * CLOCK_US_PER_S) /* between two looks at the cards, while documents come */
 
 struct librarian {
     struct librarian_config with;
@@ -288,7 +287,7 @@ static void on_look_up(void *arg, unsigned parts, struct consult_rfc *doc)
     struct consult_config cfg = config_of(arg);
     struct consult *c = NULL;
     cfg.takes_earlier = true;
-    cfg.late_us = NOTES_US;
+    cfg.stake = STAKE_HINT;
     if (doc->shown == NULL) /* the download that follows asks the peers, and can be ended */
         cfg.walk_peers = NULL;
     if (consult_new(&cfg, &c) == DI_OK)

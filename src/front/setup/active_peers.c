@@ -2,6 +2,7 @@
 #include "p2pdi/front/setup/active_peers.h"
 
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/console/unheard.h"
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -10,13 +11,13 @@
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/recent_peers.h"
+#include "p2pdi/lookup/consult/consult.h"
 #include "p2pdi/peer/join/registrar.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define MOMENT_US (50 * CLOCK_US_PER_MS)   /* for the other servers, once one has answered */
 #define PROMPT_US (1500 * CLOCK_US_PER_MS) /* then the remembered peers are asked, too */
 #define NAME_SIZE 300
 
@@ -43,13 +44,17 @@ struct asking {
         struct addr addr;     /* a server with several addresses has an entry for each */
         struct peer_table peers;
         enum di_err err;
+        size_t word; /* its place in --rs */
     } servers[PEER_RS_MAX];
     size_t count;
+    struct slice words[PEER_RS_MAX]; /* of --rs */
+    size_t word_count;
     struct peer_table remembered;
 
     struct lock lock; /* guards all below */
     struct cond changed;
-    size_t failed; /* servers */
+    size_t failed;              /* servers */
+    bool is_heard[PEER_RS_MAX]; /* for each word: at one of its addresses */
     bool has_list;
     bool is_refused; /* a server has turned the key down, so it is not down itself */
     bool has_peer;   /* a remembered one has answered */
@@ -103,13 +108,14 @@ static void list_servers(struct asking *a, struct problem *p)
     const bool is_found = w->source == SERVERS_FOUND;
     struct slice rest = {w->servers, w->servers != NULL ? strlen(w->servers) : 0};
 
-    while (rest.p != NULL && a->count < PEER_RS_MAX) {
+    while (rest.p != NULL && a->count < PEER_RS_MAX && a->word_count < PEER_RS_MAX) {
         const struct slice word = slice_trim(slice_split(rest, ',', &rest));
-        struct server s = {.name = FIND_ANY};
+        struct server s = {.name = FIND_ANY, .word = a->word_count};
         struct addr found[PEER_RS_MAX];
         struct slice host = {0};
         uint16_t port = PEER_RS_PORT;
 
+        a->words[a->word_count++] = word;
         if (!is_found && addr_split(word, &host, &port) && !slice_equal(host, SLICE(FIND_ANY)))
             snprintf(s.name, sizeof(s.name), "%.*s:%u", (int)host.n, host.p, port);
         if (may_recall(a))
@@ -140,6 +146,9 @@ static void ask_server(struct asking *a, struct server *s)
     a->has_list |= s->err == DI_OK;
     a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
     a->failed += s->err != DI_OK;
+    a->is_heard[s->word] |= s->err == DI_OK;
+    if (memchr(a->is_heard, false, a->word_count) == NULL)
+        a->all.stake = STAKE_NOTHING;
     cond_signal(&a->changed);
     lock_release(&a->lock);
     if (s->err == DI_OK)
@@ -161,20 +170,25 @@ static void ask_peer(void *arg, size_t i)
         return;
     lock_acquire(&a->lock);
     a->has_peer = true;
+    const bool has_list = a->has_list;
     lock_release(&a->lock);
-    cancel(a);
+    if (!has_list)
+        cancel(a);
 }
 
 /* The servers are still awaited meanwhile: on a slow line they answer before any peer does. */
 static void ask_remembered(struct asking *a)
 {
+    const struct distance *d = asker_distance(a->asker);
+
     lock_acquire(&a->lock);
     while (!a->has_list && a->failed < a->count &&
-           cond_wait_until(&a->changed, &a->lock, a->start_us + PROMPT_US))
+           timeout_wait(&a->changed, &a->lock, a->start_us + PROMPT_US + timeout_extra_us(d)))
         continue;
     const bool asks = !a->has_list && !a->is_refused;
     lock_release(&a->lock);
-    a->peers_until_us = clock_mono_us() + a->limits->peers_ms * CLOCK_US_PER_MS;
+    a->peers_until_us =
+        clock_mono_us() + a->limits->peers_ms * CLOCK_US_PER_MS + timeout_extra_us(d);
     if (asks)
         at_once_run(&(struct at_once){.count = a->remembered.count, .ask = ask_peer, .arg = a});
 }
@@ -189,6 +203,15 @@ static void ask(void *arg, size_t i)
         ask_remembered(a);
 }
 
+/* Returns what depends on the other servers, once one has answered. */
+static enum stake stake_of(const struct asking *a, const struct peers_question *q)
+{
+    if (q->purpose == PEERS_FOR_DOWNLOAD || a->word_count < 2 ||
+        (q->purpose == PEERS_FOR_EXTRAS && q->consult != NULL && consult_is_whole(q->consult)))
+        return STAKE_NOTHING;
+    return STAKE_MORE;
+}
+
 static void ask_all(struct asking *a, const struct peers_question *q)
 {
     asker_set_classic(a->asker, options_flag(a->options, OPT_CLASSIC));
@@ -196,7 +219,8 @@ static void ask_all(struct asking *a, const struct peers_question *q)
     a->all = (struct at_once){.count = a->count + (a->remembered.count > 0),
                               .ask = ask,
                               .cancel = cancel,
-                              .late_us = MOMENT_US,
+                              .stake = stake_of(a, q),
+                              .distance = asker_distance(a->asker),
                               .arg = a,
                               .is_cancelled = q->is_cancelled,
                               .cancelled_arg = q->cancelled_arg};
@@ -227,6 +251,20 @@ static void merge_lists(const struct asking *a, struct peer_table *out)
     }
     if (lists > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
+}
+
+static void name_unheard(const struct asking *a, struct events *e)
+{
+    for (size_t word = 0; word < a->word_count; word++) {
+        enum di_err err = DI_NOT_FOUND; /* its name does not resolve */
+        char name[NAME_SIZE];
+
+        for (const struct server *s = a->servers; s < a->servers + a->count; s++)
+            err = s->word == word ? s->err : err;
+        snprintf(name, sizeof(name), "%.*s", (int)a->words[word].n, a->words[word].p);
+        if (!a->is_heard[word])
+            unheard_tell_server(e, name, err == DI_CANCELLED ? DI_TIMEOUT : err);
+    }
 }
 
 static void explain(const struct server *s, enum di_err err, struct problem *p)
@@ -277,6 +315,8 @@ enum peers_source active_peers(const struct where *w, struct events *e,
         explain(&a.servers[a.count - 1], err == DI_OK ? a.servers[a.count - 1].err : err, p);
     if (a.has_list) {
         merge_lists(&a, out);
+        if (q->purpose != PEERS_FOR_DOWNLOAD && signals_exit_code() == 0)
+            name_unheard(&a, e);
         source = PEERS_OF_SERVER;
     } else if (signals_exit_code() == 0) {
         source = do_without_server(&a, e, out, p);

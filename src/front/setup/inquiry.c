@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/console/unheard.h"
 #include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/setup.h"
 
@@ -16,9 +17,8 @@
 #include <unistd.h>
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define MANY_TEXTS 300                     /* indexing so many takes about a second */
-#define CHECK_LATE_US (5 * CLOCK_US_PER_S) /* for check, notes are no extras but the answer */
-#define ABSENT_MAX 8                       /* of more numbers, none is looked up */
+#define MANY_TEXTS 300 /* indexing so many takes about a second */
+#define ABSENT_MAX 8   /* of more numbers, none is looked up */
 
 static bool is_interrupted(void *arg)
 {
@@ -88,7 +88,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
         nearby_server(q->where, q->events);
     const struct peers_question question = {need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
                                                                    : PEERS_FOR_EXTRAS,
-                                            q->is_cancelled, q->cancelled_arg};
+                                            q->is_cancelled, q->cancelled_arg, q->consult};
     const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     q->has_failed_server = source == PEERS_UNKNOWN;
@@ -122,7 +122,7 @@ static enum di_err begin(struct inquiry *q)
                                        .skips_listing = w->needs->skips_texts,
                                        .walk_peers = walk_peers,
                                        .walk_hearers = w->may_send_words ? walk_peers : NULL,
-                                       .late_us = w->needs->judges ? CHECK_LATE_US : 0,
+                                       .stake = w->needs->judges ? STAKE_VERDICT : STAKE_ANSWER,
                                        .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
                                        .trace_arg = q->events,
                                        .may_borrow = true,
@@ -176,6 +176,9 @@ enum cli_exit inquiry_run(struct where *w, struct events *e,
         err = ask(&q, arg);
     if (q.start_us != 0)
         events_bar(e, SLICE(""));
+    char name[ADDR_TEXT_SIZE];
+    for (size_t i = 0; err == DI_OK && consult_next_unheard(q.consult, &i, name); i++)
+        unheard_print_event(e, "peer", name);
     consult_free(q.consult);
     peer_table_fini(&q.peers);
     buf_fini(&q.gaps);

@@ -14,10 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FEW 32                          /* of more RFCs nobody reads the successors */
-#define ASKED_MAX 8                     /* peers that are asked for them */
-#define LATE_US (50 * CLOCK_US_PER_MS)  /* for the others, once one of them has answered */
-#define WAIT_US (500 * CLOCK_US_PER_MS) /* for the first answer, after the download */
+#define FEW 32      /* of more RFCs nobody reads the successors */
+#define ASKED_MAX 8 /* peers that are asked for them */
 
 /* ---- series ---------------------------------------------------------------------------------- */
 
@@ -228,7 +226,7 @@ static void find_successors(void *arg)
                                        .arg = s,
                                        .skips_listing = true,
                                        .walk_peers = walk_peers,
-                                       .late_us = LATE_US,
+                                       .stake = STAKE_MORE,
                                        .is_cancelled = is_stopped};
     struct consult *c = NULL;
     struct consult_gaps gaps;
@@ -275,7 +273,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
 
 void successors_tell(struct successors *s, struct peer *peer, struct events *e)
 {
-    int64_t until_us = clock_mono_us() + WAIT_US;
+    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).distance, STAKE_HINT);
     if (signals_exit_code() == 0)
         successors_start(s, peer);
     lock_acquire(&s->lock);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #define LONG_US CLOCK_US_PER_S
+#define WHOLE_TEXTS 9000
 #define FILES 4 /* the cards and the index of two libraries */
 
 void consult_step(struct consult *c, const char *sentence)
@@ -119,6 +120,17 @@ enum di_err consult_ask(struct consult *c, unsigned parts, consult_ask_fn *ask, 
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
+bool consult_is_whole(struct consult *c)
+{
+    struct number_set texts = {0};
+    for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
+        if (c->libraries[i].from.cards != NULL)
+            cards_texts(c->libraries[i].from.cards, &texts);
+    const bool is_whole = texts.count >= WHOLE_TEXTS;
+    number_set_fini(&texts);
+    return is_whole;
+}
+
 /* ---- other peers ----------------------------------------------------------------------------- */
 
 static bool add_peer(void *arg, const struct wire_peer_row *row)
@@ -158,6 +170,16 @@ struct others *consult_hearers(struct consult *c, enum consult_need need)
     return o;
 }
 
+bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TEXT_SIZE])
+{
+    for (; c->others != NULL && !c->is_cancelled && *at < c->others->count; ++*at) {
+        addr_format(&c->others->at[*at].addr, name);
+        if (c->others->at[*at].state == OTHER_SILENT || c->others->at[*at].has_kept_index)
+            return true;
+    }
+    return false;
+}
+
 static void cancel_round(void *arg)
 {
     asker_cancel(((struct consult_round *)arg)->asker);
@@ -172,7 +194,8 @@ enum di_err consult_run_round(struct consult *c, struct consult_round *r)
     for (size_t i = 0; i < c->peer_count; i++)
         asker_note_peer(r->asker, &c->peers[i]);
     r->asking.cancel = cancel_round;
-    r->asking.late_us = r->asking.late_us != 0 ? r->asking.late_us : OTHERS_LATE_US;
+    r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
+    r->asking.distance = asker_distance(r->asker);
     r->asking.arg = r;
     r->asking.is_cancelled = is_cancelled;
     r->asking.cancelled_arg = c;

@@ -9,20 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/*
- * A peer that has just started needs so long to read errata.json. The notes wait for it only after a
- * text was borrowed, since the silent peers are known by then and are not asked again.
- */
-#define PATIENT_US (3 * CLOCK_US_PER_S)
-
 static bool is_signed(const struct consult *c, enum cards_part part)
 {
     return c->at->from.cards != NULL && cards_are_signed(c->at->from.cards, part);
-}
-
-static int64_t late_us(const struct consult *c)
-{
-    return c->cfg.late_us != 0 ? c->cfg.late_us : OTHERS_LATE_US;
 }
 
 /* ---- info ------------------------------------------------------------------------------------ */
@@ -227,7 +216,7 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
         return;
     buf_init(&path, WIRE_HEAD_MAX);
     append_briefs_path(&path, q);
-    others_ask_all(o, false, (struct slice){buf_bytes(&path), path.len}, late_us(c));
+    others_ask_all(o, false, (struct slice){buf_bytes(&path), path.len}, c->cfg.stake);
     buf_fini(&path);
     for (struct other *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED && !search_json_read_briefs(other_answer(p), &heard))
@@ -376,7 +365,8 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
-    others_ask_all(o, true, slice_of(path), is_patient ? PATIENT_US : late_us(c));
+    /* A peer that has just started needs seconds to read errata.json. */
+    others_ask_all(o, true, slice_of(path), is_patient ? STAKE_VERDICT : c->cfg.stake);
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_ANSWERED && !search_json_read_notes(other_answer(p), rfc, &heard))
             p->state = OTHER_SILENT;

@@ -18,8 +18,6 @@
 #define ASK_US (10 * CLOCK_US_PER_S)
 /* A few documents are asked for one by one: an index may take minutes on a slow line. */
 #define FEW 32
-/* Once they are found, the other answers get that long. */
-#define OTHERS_US CLOCK_US_PER_S
 #define SILENT_NAMED_MAX 8
 
 struct offers {
@@ -171,8 +169,7 @@ static void ask_peer(void *arg, size_t i)
 static enum di_err ask_peers(struct survey *s)
 {
     struct consult *c = s->consult;
-    s->round.asking =
-        (struct at_once){.count = c->peer_count, .ask = ask_peer, .late_us = OTHERS_US};
+    s->round.asking = (struct at_once){.count = c->peer_count, .ask = ask_peer};
     lock_init(&s->lock);
     const enum di_err err = consult_run_round(c, &s->round);
     lock_fini(&s->lock);
@@ -181,8 +178,10 @@ static enum di_err ask_peers(struct survey *s)
             (void)add_offer(s, &s->all, &o->entry);
     /* Only the peers that have answered are asked for years and statuses. */
     for (size_t i = 0; i < c->others->count; i++)
-        if (!s->asked[i].has_answered)
+        if (!s->asked[i].has_answered) {
             c->others->at[i].state = OTHER_UNABLE;
+            c->others->at[i].has_kept_index = true;
+        }
     return err;
 }
 
@@ -190,7 +189,9 @@ static void name_silent(const struct survey *s, struct consult_holders *h)
 {
     char name[ADDR_TEXT_SIZE];
     for (size_t i = 0; i < s->consult->peer_count; i++) {
-        const enum di_err err = s->asked[i].err;
+        enum di_err err = s->asked[i].err;
+        if (err == DI_CANCELLED && !s->asked[i].has_answered)
+            err = DI_TIMEOUT;
         addr_format(&s->consult->peers[i].addr, name);
         if (err != DI_OK && err != DI_CANCELLED && h->silent++ < SILENT_NAMED_MAX)
             consult_say(&h->gaps, "%s does not tell what it has: %s", name, di_err_text(err));

@@ -72,7 +72,7 @@ struct others *consult_hearers(struct consult *c, enum consult_need need);
 
 /* One question to many peers, in the threads "ask N". */
 struct consult_round {
-    struct at_once asking; /* the caller sets count, ask and perhaps late_us */
+    struct at_once asking; /* the caller sets count, ask and perhaps stake */
     struct asker *asker;
 };
 /* The argument of ask is r, so the caller makes it the first member of its own struct. */
@@ -116,8 +116,10 @@ enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
 /* Reads a text from the first library from that one on that has it. parts: of the cards to open. */
 enum di_err consult_own_text(struct consult *c, enum consult_which first, unsigned parts,
                              uint32_t rfc, struct buf *out) DI_MUST_CHECK;
-/* Downloads a text. is_hurried: it does not wait for slow or starting peers. Errors as text_err. */
-enum di_err consult_fetch(struct consult *c, uint32_t rfc, bool is_hurried, struct buf *out)
+/* Downloads a text. Errors as text_err. */
+enum di_err consult_fetch(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
+/* Downloads them all at once, and waits for no starting peer. What does not come is empty in out. */
+enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)
     DI_MUST_CHECK;
 /*
  * Asks one holder after another until the deadline. All offers are of one RFC. If they differ, the

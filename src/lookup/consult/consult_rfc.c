@@ -1,12 +1,9 @@
 /* Puts together one RFC: text, facts, errata and findings. Run by the thread that asks. */
 #include "consult_impl.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/rfc/cite/draft.h"
 
 #include <stdlib.h>
-
-#define UPDATES_US CLOCK_US_PER_S /* after so long, no further text is downloaded for a hint */
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
@@ -21,9 +18,13 @@ static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
     const unsigned parts = doc->parts & CONSULT_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
     doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    if (doc->text_err == DI_OK && c->cfg.may_keep_signed && !cards_is_listed(doc->rfc)) {
+        (void)consult_turn_to_facts(c, doc->rfc); /* may bring a list, which judges the text */
+        doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    }
     if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
         buf_clear(&doc->bytes);
-        const enum di_err err = consult_fetch(c, doc->rfc, false, &doc->bytes);
+        const enum di_err err = consult_fetch(c, doc->rfc, &doc->bytes);
         doc->is_borrowed = err == DI_OK;
         doc->text_err = err == DI_NOT_FOUND ? doc->text_err : err;
     } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
@@ -138,26 +139,45 @@ static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
 
 struct later_texts {
     struct consult *consult;
-    const struct rfc_relatives *needed; /* NULL: all; the others give only hints */
-    int64_t waited_us;                  /* for updating RFCs */
+    struct rfc_relatives hinting;        /* they give only hints, and were not here */
+    struct buf texts[RFC_RELATIVES_MAX]; /* what has come of them */
 };
+
+/* Far away, one text after another would take minutes. */
+static enum di_err borrow_updates(struct later_texts *f, const struct rfc_notes *notes)
+{
+    for (size_t i = 0; i < notes->updated_by.count; i++) {
+        const uint32_t rfc = notes->updated_by.rfcs[i];
+        struct buf *text = &f->texts[f->hinting.count];
+        buf_init(text, CONSULT_BORROW_MAX);
+        if (!rfc_relatives_has(&notes->current, rfc) &&
+            consult_own_text(f->consult, CONSULT_FIRST, CARDS_ALL, rfc, text) != DI_OK)
+            f->hinting.rfcs[f->hinting.count++] = rfc;
+        else
+            buf_fini(text);
+    }
+    return consult_fetch_many(f->consult, &f->hinting, f->texts);
+}
 
 static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
     struct consult *c = f->consult;
-    const bool is_needed = f->needed == NULL || rfc_relatives_has(f->needed, rfc);
+    size_t at = 0;
+    while (at < f->hinting.count && f->hinting.rfcs[at] != rfc)
+        at++;
+    const bool is_needed = at == f->hinting.count;
     if (draft_text(rfc) != NULL) {
         buf_append_str(out, draft_text(rfc));
         return buf_status(out);
     }
     enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
-    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->waited_us < UPDATES_US) &&
+    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->texts[at].len > 0) &&
         consult_others(c, CONSULT_MAY_ADD) != NULL) {
-        const int64_t began_us = clock_mono_us();
         buf_clear(out);
-        err = consult_fetch(c, rfc, !is_needed, out);
-        f->waited_us += is_needed ? 0 : clock_mono_us() - began_us;
+        if (!is_needed)
+            buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
+        err = is_needed ? consult_fetch(c, rfc, out) : buf_status(out);
     }
     consult_step(c, NULL);
     if (err != DI_OK && is_needed)
@@ -171,10 +191,16 @@ static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
 {
     const unsigned kinds = (doc->parts & CONSULT_SUCCESSORS ? RFC_FINDING_SUCCESSOR : 0U) |
                            (doc->parts & CONSULT_UPDATES ? RFC_FINDING_UPDATE : 0U);
-    struct later_texts f = {.consult = c, .needed = &doc->notes.current};
+    struct later_texts f = {.consult = c};
     doc->notes.finding_count = 0;
-    return doc->shown == NULL ? DI_OK
-                              : rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
+    if (doc->shown == NULL || doc->shown->section_count == 0)
+        return DI_OK;
+    enum di_err err = kinds & RFC_FINDING_UPDATE ? borrow_updates(&f, &doc->notes) : DI_OK;
+    if (err == DI_OK)
+        err = rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
+    for (size_t i = 0; i < f.hinting.count; i++)
+        buf_fini(&f.texts[i]);
+    return err;
 }
 
 static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)

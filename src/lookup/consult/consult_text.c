@@ -11,25 +11,25 @@
 
 /* A holder that is reading its library keeps a request for five seconds before it answers 503. */
 #define LOOK_US (6 * CLOCK_US_PER_S)
-#define HURRIED_LOOK_US CLOCK_US_PER_S
 #define BUSY_US (30 * CLOCK_US_PER_S) /* so long a holder may say "not now" */
 #define TEXT_US (60 * CLOCK_US_PER_S)
 #define PAGE_TEXT_US (4 * CLOCK_US_PER_S) /* so that a peer's page can still say what it lacks */
 #define AGAIN_NAPS 10
+#define TEXTS_AT_ONCE 16
 
 struct text_request {
     struct consult_round round;
     struct consult *consult;
-    uint32_t rfc;
+    const uint32_t *rfcs;
+    size_t count;
     bool is_hurried;
     int64_t until_us;
-    /* One of each for each peer. */
-    struct wire_index_row *rows; /* rfc 0: it has no offer */
-    enum di_err *errs;
-    size_t offer_count; /* once all are asked, the offers are at the front of rows */
-
+    struct wire_index_row *rows; /* for each RFC one of each peer; rfc 0: it has no offer */
+    enum di_err *errs;           /* of each peer */
+    /* For each RFC. Once all are asked, its offers are at the front of its rows. */
+    size_t offer_counts[RFC_RELATIVES_MAX];
     struct buf *text;
-    enum di_err text_err;
+    enum di_err text_errs[RFC_RELATIVES_MAX];
 };
 
 static bool tries_again(const struct text_request *l, enum di_err err)
@@ -41,23 +41,34 @@ static bool tries_again(const struct text_request *l, enum di_err err)
     return true;
 }
 
+struct offerer {
+    const struct text_request *request;
+    size_t peer;
+};
+
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)
 {
+    const struct offerer *o = arg;
+    const struct text_request *l = o->request;
     (void)head;
-    *(struct wire_index_row *)arg = *row;
+    for (size_t i = 0; i < l->count; i++)
+        if (l->rfcs[i] == row->rfc)
+            l->rows[i * l->consult->peer_count + o->peer] = *row;
 }
 
 static void ask_for_offer(void *arg, size_t i)
 {
     struct text_request *l = arg;
     const struct addr *peer = &l->consult->peers[i].addr;
+    struct offerer o = {l, i};
     const struct lookup lookup = {
-        .rfcs = &l->rfc, .count = 1, .head_bytes = 1, .found = on_found, .arg = &l->rows[i]};
+        .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .found = on_found, .arg = &o};
+    if (l->is_hurried)
+        at_once_enough(&l->round.asking);
     if (i < OTHERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
     do
-        l->errs[i] = asker_look_up(l->round.asker, peer, &lookup,
-                                   clock_mono_us() + (l->is_hurried ? HURRIED_LOOK_US : LOOK_US));
+        l->errs[i] = asker_look_up(l->round.asker, peer, &lookup, clock_mono_us() + LOOK_US);
     while (tries_again(l, l->errs[i]));
     /* A "no" is no reason to hurry: the holder may still be reading its library. */
     if (l->rows[i].rfc != 0 && consult_allows_after_asking(l->round.asker, &l->rows[i]))
@@ -70,9 +81,9 @@ static void download(void *arg, size_t i)
     const int64_t time_us = l->consult->cfg.list_offers != NULL ? PAGE_TEXT_US : TEXT_US;
     (void)i;
     do
-        l->text_err = borrow_text(l->round.asker, l->rows, l->offer_count,
-                                  clock_mono_us() + time_us, l->text);
-    while (l->consult->cfg.list_offers == NULL && tries_again(l, l->text_err));
+        l->text_errs[0] = borrow_text(l->round.asker, l->rows, l->offer_counts[0],
+                                      clock_mono_us() + time_us, l->text);
+    while (l->consult->cfg.list_offers == NULL && tries_again(l, l->text_errs[0]));
 }
 
 static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(void *arg, size_t i))
@@ -86,7 +97,7 @@ static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(vo
 static enum di_err find_offers(struct text_request *l)
 {
     struct consult *c = l->consult;
-    l->rows = calloc(c->peer_count, sizeof *l->rows);
+    l->rows = calloc(l->count * c->peer_count, sizeof *l->rows);
     l->errs = calloc(c->peer_count, sizeof *l->errs);
     if (l->rows == NULL || l->errs == NULL)
         return DI_NOMEM;
@@ -95,18 +106,18 @@ static enum di_err find_offers(struct text_request *l)
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
         c->lacks->starting += l->errs[i] == DI_BUSY;
-        if (i < OTHERS_MAX &&
-            (l->errs[i] == DI_CANCELLED || (l->errs[i] == DI_TIMEOUT && !l->is_hurried)))
+        if (i < OTHERS_MAX && (l->errs[i] == DI_CANCELLED || l->errs[i] == DI_TIMEOUT))
             c->others->at[i].state = OTHER_SILENT;
-        if (l->rows[i].rfc != 0)
-            l->rows[l->offer_count++] = l->rows[i];
+        for (size_t k = 0, first = 0; k < l->count; k++, first += c->peer_count)
+            if (l->rows[first + i].rfc != 0)
+                l->rows[first + l->offer_counts[k]++] = l->rows[first + i];
     }
-    return err == DI_OK && l->offer_count == 0 ? DI_NOT_FOUND : err;
+    return err;
 }
 
 static bool are_too_large(const struct text_request *l)
 {
-    for (size_t i = 0; i < l->offer_count; i++)
+    for (size_t i = 0; i < l->offer_counts[0]; i++)
         if (l->rows[i].size_bytes <= CONSULT_BORROW_MAX)
             return false;
     return true;
@@ -116,12 +127,12 @@ static bool are_too_large(const struct text_request *l)
 static enum di_err fetch_offered(struct text_request *l)
 {
     const struct consult_config *cfg = &l->consult->cfg;
-    enum di_err err = cfg->list_offers(cfg->arg, l->rfc, &l->rows, &l->offer_count);
+    enum di_err err = cfg->list_offers(cfg->arg, l->rfcs[0], &l->rows, &l->offer_counts[0]);
     if (err == DI_OK)
         err = run_step(l, 1, download);
     if (err != DI_OK)
         return err;
-    return l->text_err == DI_OK || l->text_err == DI_NOMEM ? l->text_err : DI_NOT_FOUND;
+    return l->text_errs[0] == DI_OK || l->text_errs[0] == DI_NOMEM ? l->text_errs[0] : DI_NOT_FOUND;
 }
 
 static enum di_err fetch_from_peers(struct text_request *l)
@@ -129,25 +140,58 @@ static enum di_err fetch_from_peers(struct text_request *l)
     enum di_err err = find_offers(l);
     if (err != DI_OK)
         return err;
+    if (l->offer_counts[0] == 0)
+        return DI_NOT_FOUND;
     if (are_too_large(l))
         return DI_LIMIT;
     /* No holder of the text has a list. Any other peer may have one. */
-    if (consult_listing_of(l->rfc) == CONSULT_NO_LIST)
+    if (consult_listing_of(l->rfcs[0]) == CONSULT_NO_LIST)
         consult_fetch_list(l->consult, CONSULT_NEEDED);
     consult_step(l->consult, "waiting for a holder to send the text");
     err = run_step(l, 1, download);
-    return err == DI_OK ? l->text_err : err;
+    return err == DI_OK ? l->text_errs[0] : err;
 }
 
-enum di_err consult_fetch(struct consult *c, uint32_t rfc, bool is_hurried, struct buf *out)
+enum di_err consult_fetch(struct consult *c, uint32_t rfc, struct buf *out)
 {
-    struct text_request l = {.consult = c, .rfc = rfc, .is_hurried = is_hurried, .text = out};
+    struct text_request l = {.consult = c, .rfcs = &rfc, .count = 1, .text = out};
     enum di_err err = DI_NOT_FOUND;
     const bool has_peers = c->cfg.may_borrow && consult_others(c, CONSULT_NEEDED) != NULL;
     if (c->cfg.may_borrow && c->cfg.list_offers != NULL)
         err = fetch_offered(&l);
     else if (has_peers)
         err = fetch_from_peers(&l);
+    free(l.errs);
+    free(l.rows);
+    return err;
+}
+
+static void download_share(void *arg, size_t first)
+{
+    struct text_request *l = arg;
+    at_once_enough(&l->round.asking);
+    for (size_t i = first; i < l->count; i += TEXTS_AT_ONCE)
+        l->text_errs[i] =
+            borrow_text(l->round.asker, l->rows + i * l->consult->peer_count, l->offer_counts[i],
+                        clock_mono_us() + PAGE_TEXT_US, &l->text[i]);
+}
+
+enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)
+{
+    struct text_request l = {
+        .consult = c, .rfcs = rfcs->rfcs, .count = rfcs->count, .is_hurried = true, .text = out};
+    for (size_t i = 0; i < l.count; i++)
+        buf_clear(&out[i]);
+    if (l.count == 0 || !c->cfg.may_borrow || consult_others(c, CONSULT_MAY_ADD) == NULL)
+        return DI_OK;
+    enum di_err err = find_offers(&l);
+    l.round.asking =
+        (struct at_once){.count = TEXTS_AT_ONCE, .ask = download_share, .stake = STAKE_VERDICT};
+    if (err == DI_OK)
+        err = consult_run_round(c, &l.round);
+    for (size_t i = 0; i < l.count; i++)
+        if (l.text_errs[i] != DI_OK && l.text_errs[i] != DI_NOT_FOUND)
+            consult_name(&c->lacks->uncompared, l.rfcs[i]);
     free(l.errs);
     free(l.rows);
     return err;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #define MISSING "something may be missing: "
+#define SILENT_NAMED_MAX 3
 
 void consult_begin(struct consult *c, struct consult_gaps *gaps)
 {
@@ -65,14 +66,23 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
 {
     const struct others *o = c->others;
     size_t silent = 0, busy = 0, indexing = 0;
+    struct buf names;
+    buf_init(&names, CONSULT_SENTENCE_SIZE);
     for (const struct other *p = o->at; p < o->at + o->count; p++) {
-        silent += p->state == OTHER_SILENT;
+        char name[ADDR_TEXT_SIZE];
+        addr_format(&p->addr, name);
+        if (p->state == OTHER_SILENT && ++silent <= SILENT_NAMED_MAX)
+            buf_printf(&names, "%s%s", silent > 1 ? ", " : "", name);
         busy += p->state == OTHER_BUSY || p->was_busy;
         indexing += p->holdings.is_indexing || p->was_indexing;
         g->has_unable |= p->state == OTHER_UNABLE;
     }
     g->is_early |= indexing + g->lacks.starting > 0;
-    say_count(g, silent, "peer did not answer in time", "peers did not answer in time");
+    if (silent > 0)
+        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s", silent,
+                    silent == 1 ? "" : "s", (int)names.len, buf_bytes(&names),
+                    silent > SILENT_NAMED_MAX ? " and more" : "");
+    buf_fini(&names);
     say_count(g, busy, "peer has too many questions", "peers have too many questions");
     say_count(g, indexing, "peer is still indexing", "peers are still indexing");
     say_count(g, g->lacks.starting, "peer is still reading its library",

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #define ANSWER_MAX ((size_t)1 << 20)
-#define ASK_US (4 * CLOCK_US_PER_S)
 #define AGAIN_US (400 * CLOCK_US_PER_MS) /* so long a peer that is busy or indexes is asked again */
 #define AGAIN_NAPS 4
 #define HOLDERS_ENOUGH 2 /* of each RFC: if one of them fails, the other answers */
@@ -20,7 +19,7 @@ struct round {
     const struct number_set *held; /* by this library; NULL: nobody is asked what it holds */
     bool has_answer;               /* this library has one, so nobody is waited for long */
     bool is_any_reply_enough;      /* also a 404 */
-    int64_t late_us;
+    enum stake stake;
 
     struct at_once asking;
     struct asker *asker;
@@ -81,13 +80,18 @@ static bool tries_again(int64_t began_us)
     return true;
 }
 
+static int64_t request_ends_us(void)
+{
+    return clock_mono_us() + timeout_for(NULL, STAKE_VERDICT);
+}
+
 static enum di_err fetch(const struct round *r, struct other *p, struct slice path,
                          int64_t began_us)
 {
     enum di_err err = DI_OK;
     do {
         buf_clear(&p->answer);
-        err = asker_page(r->asker, &p->addr, path, began_us + ASK_US, &p->answer);
+        err = asker_page(r->asker, &p->addr, path, request_ends_us(), &p->answer);
     } while (err == DI_BUSY && tries_again(began_us));
     return err;
 }
@@ -142,7 +146,7 @@ static bool has_words(const struct buf *b, const char *words)
 }
 
 /* The notes of version 1.0.0 do not say whether the peer has errata.json. Its info does. */
-static void ask_for_errata(const struct round *r, struct other *p, int64_t began_us)
+static void ask_for_errata(const struct round *r, struct other *p)
 {
     char path[64];
     struct buf info;
@@ -153,7 +157,7 @@ static void ask_for_errata(const struct round *r, struct other *p, int64_t began
                    buf_bytes(&p->question) + 7);
     buf_init(&info, ANSWER_MAX);
     p->has_told_info =
-        asker_page(r->asker, &p->addr, slice_of(path), began_us + ASK_US, &info) == DI_OK;
+        asker_page(r->asker, &p->addr, slice_of(path), request_ends_us(), &info) == DI_OK;
     p->has_errata = has_words(&info, ",\"errata_known\":true");
     buf_fini(&info);
 }
@@ -170,7 +174,7 @@ static void ask_one(void *arg, size_t i)
     const enum di_err err =
         fetch(r, p, (struct slice){buf_bytes(&p->question), p->question.len}, began_us);
     if (err == DI_OK)
-        ask_for_errata(r, p, began_us);
+        ask_for_errata(r, p);
     lock_acquire(&r->others->lock);
     p->state = err == DI_NOT_FOUND ? OTHER_NEEDLESS : state_after(err);
     lock_release(&r->others->lock);
@@ -194,7 +198,8 @@ static void run_round(struct round *r)
     r->asking = (struct at_once){.count = o->count,
                                  .ask = ask_one,
                                  .cancel = cancel_round,
-                                 .late_us = r->late_us != 0 ? r->late_us : OTHERS_LATE_US,
+                                 .stake = r->stake != STAKE_NOTHING ? r->stake : STAKE_ANSWER,
+                                 .distance = asker_distance(r->asker),
                                  .arg = r,
                                  .is_cancelled = o->place->is_cancelled,
                                  .cancelled_arg = o->place->arg};
@@ -226,9 +231,9 @@ void others_ask_again(struct others *o)
     run_round(&(struct round){.others = o});
 }
 
-void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us)
+void others_ask_all(struct others *o, bool has_answer, struct slice path, enum stake stake)
 {
     write_questions(o, path);
     run_round(&(struct round){
-        .others = o, .has_answer = has_answer, .is_any_reply_enough = true, .late_us = late_us});
+        .others = o, .has_answer = has_answer, .is_any_reply_enough = true, .stake = stake});
 }

@@ -14,7 +14,6 @@
 #include "p2pdi/lookup/consult/consult.h"
 
 #define OTHERS_MAX 64
-#define OTHERS_LATE_US INT64_C(800000) /* what the others get once there is any answer */
 
 struct other {
     struct addr addr;
@@ -28,6 +27,7 @@ struct other {
         OTHER_UNABLE
     } state;
     bool was_busy, was_indexing; /* in an earlier round */
+    bool has_kept_index;         /* `ls` has asked it in vain */
     struct holdings holdings;
     bool has_told_info, has_errata; /* only of a peer whose notes do not tell of errata.json */
     struct buf question;            /* a path with its query */
@@ -56,10 +56,10 @@ void others_ask(struct others *o, const struct number_set *held, bool has_answer
 /* Asks each of those again whose question the caller has written anew; the others' is empty. */
 void others_ask_again(struct others *o);
 /*
- * Asks all for the path, whatever they hold. They have late_us: from now on if has_answer, else from
+ * Asks all for the path, whatever they hold. Their time runs from now on if has_answer, else from
  * the first reply on.
  */
-void others_ask_all(struct others *o, bool has_answer, struct slice path, int64_t late_us);
+void others_ask_all(struct others *o, bool has_answer, struct slice path, enum stake stake);
 /* Have the peers that answered the last question indexed all these RFCs, and finished indexing? */
 bool others_cover(const struct others *o, const struct number_set *rfcs);
 

@@ -80,6 +80,8 @@ static void ask_rs(struct holder_search *s)
     bool changed = false;
     const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
                                       .first_us = now_us + PEER_PROMPT_US,
+                                      .stake =
+                                          s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
                                       .waker = s->with->env->stop.waker};
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);
@@ -107,8 +109,6 @@ enum di_err holder_search_for_get(struct queries *with, const struct peer_get *w
         if (step == POLICY_LIST) {
             tell_news(&s); /* the last answer must not wait for the RS */
             ask_rs(&s);
-            if (neighbours_is_partial(with->neighbours))
-                ask_rs(&s); /* this time it waits for the slower server */
         } else if (step == POLICY_PAUSE) {
             pause_search(&s);
         } else if (step == POLICY_AWAIT) {

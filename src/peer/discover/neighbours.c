@@ -1,6 +1,8 @@
 /* The table of neighbours, and which of them may be asked and downloaded from. Any thread. */
 #include "neighbours_impl.h"
 
+#include "p2pdi/common/net/surroundings.h"
+
 #include <stdlib.h>
 
 enum di_err neighbours_new(struct peer_env *env, const struct neighbours_parts *parts,
@@ -82,7 +84,8 @@ bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a)
     for (size_t i = 0; i < n->self_count; i++)
         if (addr_same_host(a, &n->self[i]))
             return true;
-    return false;
+    struct addr source; /* a far server may list this peer before any request has come here */
+    return addr_is_any(&n->env->addr) && net_source(a, &source) && addr_same_host(a, &source);
 }
 
 bool neighbours_is_self(struct neighbours *n, const struct addr *a)

@@ -230,41 +230,37 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
     return any;
 }
 
-/*
- * Is there a neighbour that has yet to answer for the first time? Sets *since_us back to when the
- * first of them was asked.
- */
-static bool is_any_new(struct neighbours *n, int64_t *since_us)
+/* Returns until when a neighbour that has yet to answer for the first time may vote; 0: none. */
+static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
+    int64_t first_us = start_us, last_us = 0; /* when they were asked */
     bool any = false;
-    struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
-    HASH_ITER (hh, n->table, e, next) {
-        bool is_being_asked = neighbour_is_being_asked(e);
-        if (!neighbour_is_new(e) || e->heard_us != 0 || !neighbour_is_usable(e) ||
-            !(e->partner || is_being_asked))
+    const struct neighbour *e = neighbours_find_locked(n, holder);
+    const int64_t heard_us = e != NULL && e->first_heard_us != 0 ? e->first_heard_us : start_us;
+    for (e = n->table; e != NULL; e = e->hh.next) {
+        const bool sends_index = neighbour_is_being_asked(e);
+        if (!neighbour_is_new(e) || e->heard_us != 0 || !neighbour_is_usable(e))
             continue;
-        any = true;
-        if (is_being_asked && e->asked_us < *since_us)
-            *since_us = e->asked_us;
+        any = any || e->partner || sends_index;
+        if (sends_index && e->asked_us < first_us)
+            first_us = e->asked_us;
+        /* In a class, long round trips come from full links. No download waits them out. */
+        if ((!sends_index || n->active < SCHED_CLASS_MIN) && e->asked_us > last_us)
+            last_us = e->asked_us;
     }
     lock_release(&n->lock);
-    return any;
+    const int64_t slow_us = any ? policy_await_others_until_us(first_us, heard_us, start_us) : 0;
+    const int64_t far_us = last_us + timeout_for(&n->env->sink.distance, STAKE_MORE);
+    return last_us != 0 && far_us > slow_us ? far_us : slow_us;
 }
 
 void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
-    uint64_t news = 0;
-    int64_t since_us = 0, until_us = 0;
-    lock_acquire(&n->lock);
-    const struct neighbour *e = neighbours_find_locked(n, holder);
-    const int64_t heard_us = e != NULL && e->first_heard_us != 0 ? e->first_heard_us : start_us;
-    lock_release(&n->lock);
-    do {
-        since_us = start_us;
+    uint64_t news = neighbours_news(n);
+    while (clock_mono_us() < votes_until_us(n, holder, start_us) &&
+           !stop_is_requested(&n->env->stop)) {
+        (void)neighbours_wait_news(n, news, clock_mono_us() + TIMEOUT_LOOK_US);
         news = neighbours_news(n);
-        if (!is_any_new(n, &since_us) || stop_is_requested(&n->env->stop))
-            return;
-        until_us = policy_await_others_until_us(since_us, heard_us, start_us);
-    } while (neighbours_wait_news(n, news, until_us));
+    }
 }

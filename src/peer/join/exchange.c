@@ -7,9 +7,6 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/join/rs_client.h"
 
-#define LINGER_US (CLOCK_US_PER_S / 2)
-#define LINGER_SHORT_US (CLOCK_US_PER_S / 10) /* if there are other servers */
-
 void registrar_tell_locked(struct membership *m)
 {
     lock_assert_held(&m->all->lock);
@@ -69,9 +66,10 @@ static enum di_err call(struct membership *m, struct wire_request *q, int64_t de
 {
     /* The RS may carry out a REGISTER that was sent: without its answer there would be a record that
      * nobody can take back. */
-    struct patience patience = {.deadline_us = deadline_us, .waker = m->waker};
+    struct patience patience = {
+        .deadline_us = deadline_us, .waker = m->waker, .distance = &m->distance};
     if (q->method == WIRE_REGISTER)
-        patience.linger_us = m->all->count > 1 ? LINGER_SHORT_US : LINGER_US;
+        patience.linger_us = timeout_for(NULL, m->all->count > 1 ? STAKE_MORE : STAKE_HINT);
     return rs_call(m->all->rs, m->server, q, &patience, out);
 }
 

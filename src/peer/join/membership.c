@@ -174,7 +174,8 @@ static void end_locked(struct membership *m)
     if (m->leaving) {
         net_waker_reset(m->waker);
         lock_release(&r->lock);
-        enum di_err err = exchange_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US);
+        enum di_err err = exchange_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
+                                                timeout_extra_us(&m->distance));
         (void)rs_report_one(r->rs, m->server, "leaving failed", err);
         lock_acquire(&r->lock);
     }

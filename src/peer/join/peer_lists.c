@@ -196,45 +196,61 @@ static void run(void *arg)
     enum di_err err = ask(m, l->limit, &l->patience);
     lock_acquire(&m->all->lock);
     l->err = err;
-    l->is_running = false;
+    l->is_running = l->is_overdue = false;
     cond_broadcast(&m->all->changed);
     lock_release(&m->all->lock);
 }
 
-/* Starts the threads of those servers that are not being asked. */
-static void begin_locked(struct registrar *r, uint64_t limit, const struct patience *patience)
+/*
+ * Starts the threads of those servers that are not being asked. only_hurried: of those that have failed
+ * because an earlier caller gave them little time.
+ */
+static void begin_locked(struct registrar *r, uint64_t limit, const struct patience *patience,
+                         bool only_hurried)
 {
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         struct roster *l = &r->with[i].roster;
-        if (l->is_running)
+        if (l->is_running || (only_hurried && (l->err != DI_TIMEOUT || l->patience.first_us == 0)))
             continue;
         thread_join(&l->thread); /* has ended */
         int64_t now_us = clock_mono_us();
-        l->patience = (struct patience){.deadline_us = now_us + PEER_CALL_US,
-                                        .first_us = patience->first_us,
-                                        .waker = r->env->stop.waker};
+        l->patience =
+            (struct patience){.deadline_us = now_us + PEER_CALL_US,
+                              .first_us = patience->stake == STAKE_VERDICT ? 0 : patience->first_us,
+                              .distance = &r->with[i].distance,
+                              .waker = r->env->stop.waker};
         l->limit = limit;
-        l->prompt_us = l->err == DI_OK ? now_us + PEER_PROMPT_US : 0;
+        l->asked_us = now_us;
         enum di_err err = thread_start(&l->thread, "list", run, &r->with[i]);
         l->is_running = err == DI_OK;
         l->err = err == DI_OK ? l->err : err;
     }
 }
 
-/* all: those that answered last time get a second for it. So they do if no peer is known yet. */
-static struct progress look_locked(struct registrar *r, bool all)
+static int64_t later(int64_t a_us, int64_t b_us)
+{
+    return a_us > b_us ? a_us : b_us;
+}
+
+/* all: those that answered last time get more time. So they do if no peer is known yet. */
+static struct progress look_locked(struct registrar *r, bool all, enum stake stake)
 {
     struct progress p = {.first = DI_OK};
-    int64_t now_us = clock_mono_us();
+    int64_t now_us = clock_mono_us(), likely_us = 0;
     bool has_peers = false;
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
+        const struct distance *d = &r->with[i].distance;
         if (l->is_running) {
+            const int64_t own_us = l->err == DI_OK ? l->asked_us + timeout_for(d, STAKE_ANSWER) : 0;
+            const int64_t due_us = stake != STAKE_NOTHING ? l->asked_us + timeout_for(d, stake) : 0;
             p.busy++;
-            p.hopeful += now_us < l->prompt_us;
-            p.prompt_us = l->prompt_us > p.prompt_us ? l->prompt_us : p.prompt_us;
+            p.hopeful += now_us < later(own_us, due_us);
+            p.prompt_us = later(p.prompt_us, due_us);
+            p.extra_us = later(p.extra_us, timeout_extra_us(d));
+            likely_us = later(likely_us, own_us);
         } else if (l->err == DI_OK) {
             p.good++;
             has_peers = has_peers || l->active > 0;
@@ -242,8 +258,8 @@ static struct progress look_locked(struct registrar *r, bool all)
             p.first = l->err;
         }
     }
-    if (has_peers && !all)
-        p.prompt_us = 0;
+    if (all || !has_peers)
+        p.prompt_us = later(p.prompt_us, likely_us);
     return p;
 }
 
@@ -256,10 +272,14 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct pat
     lock_acquire(&r->lock);
     const bool all = limit == 0 || r->wants_all;
     r->wants_all = false;
-    begin_locked(r, limit, patience);
-    do
-        p = look_locked(r, all);
-    while (registrar_wait_more_locked(r, &p, &good_us, patience->deadline_us));
+    begin_locked(r, limit, patience, false);
+    do {
+        if (patience->stake == STAKE_VERDICT)
+            begin_locked(r, limit, patience, true);
+        p = look_locked(r, all, patience->stake);
+    } while (registrar_wait_more_locked(r, &p, &good_us, patience->deadline_us));
+    for (size_t i = 0; i < r->count && patience->stake != STAKE_NOTHING; i++)
+        r->with[i].roster.is_overdue = r->with[i].roster.is_running;
     lock_release(&r->lock);
     *is_partial = p.hopeful > 0;
     if (p.good > 0)
@@ -456,6 +476,24 @@ void registrar_forget_versions(struct registrar *r)
     for (size_t i = 0; i < r->count; i++)
         r->with[i].roster.version[0] = '\0';
     lock_release(&r->lock);
+}
+
+size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < r->count; i++) {
+        const struct membership *m = &r->with[i];
+        lock_acquire(&r->lock);
+        const enum di_err err = m->roster.is_overdue ? DI_TIMEOUT : m->roster.err;
+        lock_release(&r->lock);
+        if (err == DI_OK || err == DI_CANCELLED)
+            continue;
+        rs_client_name(r->rs, i, out[count].name, sizeof(out[count].name));
+        out[count].why = err;
+        out[count++].hangs =
+            m->distance.has_accepted && (err == DI_TIMEOUT || err == DI_CLOSED || err == DI_BUSY);
+    }
+    return count;
 }
 
 void registrar_want_whole_lists(struct registrar *r)

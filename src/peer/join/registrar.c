@@ -15,10 +15,7 @@
 #include <string.h>
 
 #define SOON_US CLOCK_US_PER_S
-/* How long a caller still waits for the other servers once one has answered; and the peer's end. */
-#define MOMENT_US (50 * CLOCK_US_PER_MS)
 #define REGISTERING_US (1200 * CLOCK_US_PER_MS)
-#define LAST_MOMENT_US (500 * CLOCK_US_PER_MS)
 
 /* ---- the RS client's events ------------------------------------------------------------------ */
 
@@ -122,7 +119,7 @@ static void ask_one_locked(struct membership *m, enum wish wish, int64_t deadlin
     /* A server may take a second to find out whether it reaches a peer that registers. */
     bool registers = m->all->wanted && wish != WISH_RENEWED;
     if (m->answered == m->asked)
-        m->prompt_us = clock_mono_us() + (registers ? REGISTERING_US : MOMENT_US);
+        m->prompt_us = clock_mono_us() + (registers ? REGISTERING_US : 0);
     m->asked++;
     m->wish = wish > m->wish ? wish : m->wish;
     m->patience_us = deadline_us > m->patience_us ? deadline_us : m->patience_us;
@@ -147,6 +144,8 @@ static struct progress look_locked(struct registrar *r, const uint64_t asked[PEE
         if (m->answered < asked[i]) {
             p.busy++;
             p.hopeful++;
+            if (p.extra_us < timeout_extra_us(&m->distance))
+                p.extra_us = timeout_extra_us(&m->distance);
             if (rs_client_is_heard(r->rs, i) && p.prompt_us < m->prompt_us)
                 p.prompt_us = m->prompt_us;
         } else if (m->result == DI_OK) {
@@ -161,15 +160,17 @@ static struct progress look_locked(struct registrar *r, const uint64_t asked[PEE
 bool registrar_wait_more_locked(struct registrar *r, const struct progress *p, int64_t *good_us,
                                 int64_t deadline_us)
 {
-    int64_t until_us = deadline_us;
+    int64_t until_us = INT64_MAX;
     lock_assert_held(&r->lock);
     if (p->busy == 0 || (p->good > 0 && p->hopeful == 0))
         return false;
     if (p->good > 0) {
         *good_us = *good_us == 0 ? clock_mono_us() : *good_us;
-        until_us = *good_us + MOMENT_US > p->prompt_us ? *good_us + MOMENT_US : p->prompt_us;
+        until_us = *good_us + timeout_for(NULL, STAKE_NOTHING);
+        until_us = until_us > p->prompt_us ? until_us : p->prompt_us;
     }
-    return cond_wait_until(&r->changed, &r->lock, until_us < deadline_us ? until_us : deadline_us);
+    deadline_us += p->extra_us;
+    return timeout_wait(&r->changed, &r->lock, until_us < deadline_us ? until_us : deadline_us);
 }
 
 /* The user hears of each server that failed while another one did not. */
@@ -375,33 +376,35 @@ void registrar_wake(struct registrar *r)
     lock_release(&r->lock);
 }
 
-/* Is there a server that may still answer LEAVE? *left: another one does not list this peer. */
-static bool is_leaving_locked(struct registrar *r, bool *left)
+/*
+ * Returns until when a server may still answer LEAVE. *left_us: since when another one does not list
+ * this peer; 0 at first.
+ */
+static int64_t leaving_until_us_locked(struct registrar *r, int64_t *left_us)
 {
-    bool is_leaving = false, is_late = true;
+    int64_t wait_us = 0;
+    bool is_leaving = false;
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->with[i];
+        const int64_t own_us = timeout_for(&m->distance, STAKE_HINT);
         bool is_busy = m->thread.started && !m->is_over;
         is_leaving = is_leaving || is_busy;
-        is_late = is_late && (!is_busy || !rs_client_is_heard(r->rs, i));
-        *left = *left || (m->is_over && !m->registered && m->backoff_us == 0);
+        if (is_busy && rs_client_is_heard(r->rs, i) && own_us > wait_us)
+            wait_us = own_us;
+        if (*left_us == 0 && m->is_over && !m->registered && m->backoff_us == 0)
+            *left_us = clock_mono_us();
     }
-    return is_leaving && (!*left || !is_late);
+    return is_leaving && *left_us == 0 ? INT64_MAX : *left_us + wait_us;
 }
 
 /* A server that does not answer does not hold up the end for long once another one has. */
 static void await_leaves(struct registrar *r)
 {
-    int64_t until_us = INT64_MAX;
-    bool left = false;
+    int64_t left_us = 0;
     lock_acquire(&r->lock);
-    while (is_leaving_locked(r, &left)) {
-        if (left && until_us == INT64_MAX)
-            until_us = clock_mono_us() + LAST_MOMENT_US;
-        if (!cond_wait_until(&r->changed, &r->lock, until_us))
-            break;
-    }
+    while (timeout_wait(&r->changed, &r->lock, leaving_until_us_locked(r, &left_us)))
+        continue;
     for (size_t i = 0; i < r->count; i++)
         net_waker_wake(r->with[i].waker);
     lock_release(&r->lock);

@@ -37,8 +37,9 @@ struct roster {
     struct patience patience;
     uint64_t limit; /* asks for a random sample of so many peers if there are more; 0: for all */
     bool is_running;
-    int64_t prompt_us; /* by then it will probably have answered; 0: it did not last time */
-    enum di_err err;   /* how it ended last time */
+    int64_t asked_us; /* when the thread began */
+    bool is_overdue;  /* a caller with a stake has gone on without its answer */
+    enum di_err err;  /* how it ended last time */
 };
 
 /* What a caller may want of a thread at once. Each includes those before it. */
@@ -63,6 +64,7 @@ struct membership {
     struct registrar *all;
     size_t server; /* its number (rs_client.h) */
     struct thread thread;
+    struct distance distance;
 
     /* Guarded by the registrar's lock. */
     bool registered;     /* the RS lists this peer, as far as is known here */
@@ -135,6 +137,7 @@ struct progress {
     size_t good, busy;
     size_t hopeful;    /* of those that are busy: they have not been silent */
     int64_t prompt_us; /* until then, one that is busy will probably have done it; 0: none */
+    int64_t extra_us;  /* what the farthest busy one adds to the deadline */
     enum di_err first; /* failure */
 };
 /*

@@ -290,6 +290,13 @@ static void name_servers_locked(struct rs_client *c, size_t first, size_t last, 
     }
 }
 
+void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size)
+{
+    lock_acquire(&c->lock);
+    name_servers_locked(c, server, server, out, size);
+    lock_release(&c->lock);
+}
+
 /* Reports a failure of the servers from first to last. */
 static enum di_err report(struct rs_client *c, size_t first, size_t last, const char *what,
                           enum di_err err)

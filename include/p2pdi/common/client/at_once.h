@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLIENT_AT_ONCE_H
 #define P2PDI_CLIENT_AT_ONCE_H
 
-#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/timeout.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -14,7 +14,9 @@ struct at_once {
     void (*ask)(void *arg, size_t i);
     /* Makes all calls of ask return soon, also later ones. NULL: every answer is awaited. */
     void (*cancel)(void *arg);
-    int64_t late_us; /* how long the other answers may take after at_once_enough */
+    /* These decide how long the other answers may take after at_once_enough. ask may change stake. */
+    _Atomic(enum stake) stake;
+    const struct distance *distance;
     /* Runs once in the caller's thread while others ask; nothing is cancelled then. May be NULL. */
     void (*meanwhile)(void *arg);
     void *arg;
@@ -26,7 +28,7 @@ struct at_once {
     struct lock lock; /* guards all below */
     struct cond changed;
     size_t begun, ended;
-    int64_t cancel_us; /* INT64_MAX: the answers are not enough yet */
+    int64_t enough_us; /* INT64_MAX: the answers are not enough yet */
 };
 
 /*
@@ -35,7 +37,7 @@ struct at_once {
  */
 void at_once_run(struct at_once *a);
 /*
- * Says that the answers so far are enough: what has not ended late_us after the first call is
+ * Says that the answers so far are enough: what has not ended in time after the first call is
  * cancelled. For ask, which may call it in the middle of an answer.
  */
 void at_once_enough(struct at_once *a);

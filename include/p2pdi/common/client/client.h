@@ -20,7 +20,7 @@
 
 struct sink;
 
-/* How long a request may take. */
+/* How long a request may take nearby. A machine that accepts the connection gets round trips besides. */
 struct patience {
     int64_t deadline_us;
     int64_t first_us;        /* by then the answer must have begun; 0: by deadline_us */
@@ -29,6 +29,8 @@ struct patience {
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
     bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
+    struct distance *distance; /* learns the round trip; NULL: that of the sink */
+    enum stake stake; /* of a list of peers: if another server has answered, and this one not */
 };
 
 /* One thread at a time. */
@@ -42,6 +44,8 @@ enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
 void client_limit(struct client *c, struct net_limit *limit);
 void client_close(struct client *c);
 const struct addr *client_remote(const struct client *c);
+/* Returns the deadline, put off by the round trips of one request. */
+int64_t client_extend(const struct client *c, int64_t deadline_us);
 /* Is it still open, with nothing left to read? */
 bool client_is_idle_alive(struct client *c);
 /* Sends a message made by wire_request_format. */

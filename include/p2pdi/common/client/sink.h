@@ -3,6 +3,7 @@
 #define P2PDI_CLIENT_SINK_H
 
 #include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/service/service.h"
 
 #include <stdbool.h>
@@ -38,6 +39,7 @@ struct sink {
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
     void *arg;
     struct service_tracer tracer;
+    struct distance distance;
     struct originals *originals; /* servers that speak only the one-line form; may be NULL */
     /* Of the lists that are on their way: how long they are, and how much has come. */
     _Atomic(uint64_t) list_bytes, list_here;

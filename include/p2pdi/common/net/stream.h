@@ -7,6 +7,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/timeout.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -71,6 +72,12 @@ struct net_stream;
  */
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out) DI_MUST_CHECK;
+/* The same, and notes the round trip in d. */
+enum di_err net_stream_open_measured(const struct addr *to, int64_t deadline_us,
+                                     struct net_waker *cancel, struct distance *d,
+                                     struct net_stream **out) DI_MUST_CHECK;
+/* Returns the deadline, put off by the round trips of one request. The handshake gets that, too. */
+int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
 /* Finds out whether a connection is accepted there, and sends nothing. Errors as without keys. */
 enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
     DI_MUST_CHECK;

@@ -104,7 +104,7 @@
     X(verified, verified, "These are the totals of `verify`.", M(u64, "held", o->held),            \
       M(u64, "compared", o->copies.compared), M(u64, "differing", o->copies.differing),            \
       M(u64, "replaced", o->copies.replaced), M(u64, "undecided", o->copies.undecided),            \
-      M(u64, "missing", o->missing))                                                               \
+      M(u64, "missing", o->missing), M(u64, "uncompared", o->held - o->copies.compared))           \
     X(left_out, left_out, "`library` names a file that is not offered.", M(text, "file", o->file), \
       M(text, "why", o->why))
 /* X(name, more, members): the same, but their commands write the members. */
@@ -112,6 +112,8 @@
     X("check", "This is a line of `doctor`.", "name, result, what, hint")                          \
     X("key", "This is a line of `key`. Only `key new` and `key show` tell the key itself.",        \
       "name, key")                                                                                 \
+    X("unheard", "The answer may lack what this machine knows. `role` is server or peer.",         \
+      "role, address")                                                                             \
     X("hit",                                                                                       \
       "`search` has found this RFC. `standing` is current, updated, obsolete or unknown. "         \
       "`current` lists the RFCs that are in force in place of an "                                 \

@@ -8,6 +8,8 @@
 #include "p2pdi/front/console/table.h"
 #include "p2pdi/front/setup/nearby.h"
 
+struct consult;
+
 /* This decides how long the servers may take, and whether remembered peers will do. */
 enum peers_purpose {
     PEERS_FOR_LIST,     /* only the servers' answer will do */
@@ -20,10 +22,11 @@ struct peers_question {
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
     void *cancelled_arg;
+    struct consult *consult; /* tells whether the library is whole; may be NULL */
 };
 
 enum peers_source {
-    PEERS_OF_SERVER,  /* the merged lists of the servers that answered first */
+    PEERS_OF_SERVER,  /* the merged lists of the servers that answered; others are named */
     PEERS_REMEMBERED, /* no server answers, but one of these does. They may be strangers. */
     PEERS_ALONE,      /* there are none: no server is named, and none answers */
     PEERS_UNKNOWN     /* there are none: the server does not answer, or a signal came */

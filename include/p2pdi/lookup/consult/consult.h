@@ -62,7 +62,7 @@ struct consult_config {
 
     consult_walk_fn *walk_peers;   /* those that may be asked for numbers */
     consult_walk_fn *walk_hearers; /* those that may also hear what the user has typed */
-    int64_t late_us; /* how long slow peers may delay briefs and notes; 0: the default */
+    enum stake stake; /* if slow peers add nothing to briefs and notes; 0: STAKE_ANSWER */
     peer_trace_fn *trace;
     void *trace_arg;
     bool may_borrow; /* a text that is not here is downloaded into memory */

@@ -2,6 +2,7 @@
 #ifndef P2PDI_CONSULT_GAPS_H
 #define P2PDI_CONSULT_GAPS_H
 
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdbool.h>
@@ -55,5 +56,11 @@ struct consult_gaps {
 
     struct consult_lacks lacks;
 };
+
+struct consult;
+/* Do the libraries that a question has opened lack hardly any RFC? */
+bool consult_is_whole(struct consult *c);
+/* Has a peer from *at on left a question unanswered? Moves *at to it. */
+bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TEXT_SIZE]);
 
 #endif

@@ -76,8 +76,8 @@ struct merged_list {
 };
 /*
  * Asks all servers at once, and takes what the first ones answer, as above. A server that has more
- * than limit peers gives a random sample of so many. With limit 0 all give the whole list, and get a
- * second for it.
+ * than limit peers gives a random sample of so many. With limit 0 all give the whole list, and get
+ * more time for it. So they do if patience has a stake.
  *
  * With wait_s in patience it first waits until a server has news. If there are several servers, the
  * first answer wakes the waker. With the waker that ends the peer it does not wait for news then.
@@ -85,6 +85,13 @@ struct merged_list {
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct patience *patience, struct merged_list *out)
     DI_MUST_CHECK;
+struct unheard_server {
+    char name[300];
+    enum di_err why;
+    bool hangs; /* it accepts connections */
+};
+/* Lists those of several servers whose last list has failed or is overdue. Returns how many. */
+size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_MAX]);
 /* The next call waits for each server that is up, and gets true TTLs: a renewal is no news. */
 void registrar_want_whole_lists(struct registrar *r);
 /* Tells how many dead peers the last list has left out, and the address of one. */

@@ -44,6 +44,8 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent);
 /* Has it answered, and not been silent since? */
 bool rs_client_is_heard(struct rs_client *c, size_t server);
+/* Writes its address, or its name if that does not resolve. */
+void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
 /* Reports err as an event, unless it is DI_OK or DI_CANCELLED. Returns err. */
 enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
 /* The same about one of several servers. */

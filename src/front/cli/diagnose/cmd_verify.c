@@ -5,6 +5,7 @@
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/console/unheard.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/setup.h"
 #include "p2pdi/front/setup/vouched.h"
@@ -171,6 +172,8 @@ static enum cli_exit print_rest(const struct where *w, struct events *e, struct 
         events_say(e, "%zu of %zu RFCs here compared: %zu different, %zu replaced; %zu missing",
                    v->copies.compared, v->held, v->copies.differing, v->copies.replaced,
                    v->missing);
+    if (!e->json && v->copies.compared > 0 && v->copies.compared < v->held)
+        events_say(e, "%zu could be compared with nobody", v->held - v->copies.compared);
     buf_fini(&out);
     numbers_fini(&missing);
     numbers_fini(&lacking);
@@ -183,6 +186,7 @@ static enum cli_exit conclude(const struct where *w, struct events *e, struct pe
     struct sched_tried silent;
     char name[ADDR_TEXT_SIZE];
     const size_t unreadable = tell_unreadable(w, e);
+    const bool server_hangs = unheard_tell_servers(e, peer);
 
     if (v->copies.differing > 0)
         return events_fail(e, CLI_EXIT_MISMATCH,
@@ -201,6 +205,9 @@ static enum cli_exit conclude(const struct where *w, struct events *e, struct pe
         return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
                            sched_why_text(silent.why), "nothing was compared with %s", name);
     }
+    if (server_hangs)
+        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+                           "its peers may have other editions", UNHEARD_SERVER_HANGS);
     if (v->copies.compared == 0 && v->held > 0)
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers", "no other peer has any of these RFCs",
                            "nothing was compared");
@@ -398,6 +405,7 @@ static enum cli_exit repair_by_list(const struct where *w, struct events *e, str
         return CLI_EXIT_RS;
     if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
         return CLI_EXIT_INCOMPLETE;
+    (void)unheard_tell_servers(e, peer); /* the list decides the status */
     enum cli_exit code = compare(w, e, &c);
     if (code == CLI_EXIT_OK)
         code = verify_by_list(w, e, unlisted.replaced + replace(peer, &c.differing));

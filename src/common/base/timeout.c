@@ -1,0 +1,69 @@
+/* The one table of how long other machines may take. Any thread. */
+#include "p2pdi/common/base/timeout.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <stdatomic.h>
+
+#define TRIP_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
+#define TRIP_VALID_US (30 * CLOCK_US_PER_S)
+#define REQUEST_TRIPS 5 /* TCP, TLS, the request, and two for TCP's slow start */
+
+/*
+ * Until a machine accepts the connection, nobody knows whether it is far or gone: 800 ms are enough
+ * for a round trip of 600 ms. One that has accepted is there, and gets time to work, and round trips.
+ */
+static const struct {
+    int connect_ms, work_ms, trips;
+} waits[] = {
+    [STAKE_NOTHING] = {50, 50, 0},
+    [STAKE_MORE] = {800, 150, REQUEST_TRIPS},
+    [STAKE_HINT] = {800, 500, 2 * REQUEST_TRIPS},
+    [STAKE_ANSWER] = {800, 800, 2 * REQUEST_TRIPS},
+    [STAKE_VERDICT] = {4000, 4000, 3 * REQUEST_TRIPS},
+};
+
+int64_t distance_begin(struct distance *d)
+{
+    d->connecting++;
+    return clock_mono_us();
+}
+
+int64_t distance_end(struct distance *d, int64_t began_us, enum di_err outcome)
+{
+    const int64_t now_us = clock_mono_us();
+    const int64_t trip_us = now_us - began_us < TRIP_MAX_US ? now_us - began_us : TRIP_MAX_US;
+    const bool has_answered = outcome == DI_OK || outcome == DI_REFUSED;
+    int64_t known_us = d->trip_us;
+
+    while (has_answered && (trip_us > known_us || now_us - d->measured_us > TRIP_VALID_US))
+        if (atomic_compare_exchange_strong(&d->trip_us, &known_us, trip_us)) {
+            d->measured_us = now_us;
+            break;
+        }
+    if (outcome != DI_CANCELLED)
+        d->has_accepted = outcome == DI_OK;
+    d->connecting--;
+    return REQUEST_TRIPS * trip_us;
+}
+
+int64_t timeout_extra_us(const struct distance *d)
+{
+    return REQUEST_TRIPS * d->trip_us;
+}
+
+int64_t timeout_for(const struct distance *d, enum stake stake)
+{
+    const int ms = d != NULL && d->connecting > 0 ? waits[stake].connect_ms : waits[stake].work_ms;
+
+    return ms * CLOCK_US_PER_MS + (d != NULL ? waits[stake].trips * d->trip_us : 0);
+}
+
+bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)
+{
+    const int64_t now_us = clock_mono_us(), look_us = now_us + TIMEOUT_LOOK_US;
+
+    if (now_us < until_us)
+        (void)cond_wait_until(changed, held, until_us < look_us ? until_us : look_us);
+    return now_us < until_us;
+}

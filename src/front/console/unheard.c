@@ -1,0 +1,49 @@
+/* Prints the warning and the event `unheard`. Any thread. */
+#include "p2pdi/front/console/unheard.h"
+
+#include "p2pdi/front/console/event_format.h"
+
+#include "p2pdi/common/base/json.h"
+
+#include <stdio.h>
+
+void unheard_print_event(struct events *e, const char *role, const char *name)
+{
+    struct buf out;
+
+    if (!e->json)
+        return;
+    buf_init(&out, EVENTS_RESULT_MAX);
+    event_json_begin(&out, "unheard", events_since_start_us(e));
+    json_text(&out, "role", role);
+    json_text(&out, "address", name);
+    event_json_end(&out);
+    (void)!events_table(e, &out, true);
+    buf_fini(&out);
+}
+
+void unheard_tell_server(struct events *e, const char *name, enum di_err why)
+{
+    char sentence[512];
+
+    if (e->is_mute)
+        return;
+    (void)snprintf(sentence, sizeof sentence,
+                   "something may be missing: no answer from the server %.300s: %.100s", name,
+                   di_err_text(why));
+    events_gap(e, sentence);
+    unheard_print_event(e, "server", name);
+}
+
+bool unheard_tell_servers(struct events *e, struct peer *peer)
+{
+    struct unheard_server servers[PEER_RS_MAX];
+    const size_t count = registrar_unheard(peer_modules(peer).registrar, servers);
+    bool hangs = false;
+
+    for (size_t i = 0; i < count; i++) {
+        unheard_tell_server(e, servers[i].name, servers[i].why);
+        hangs = hangs || servers[i].hangs;
+    }
+    return hangs;
+}

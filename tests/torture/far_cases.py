@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""far_cases.py: teams in which the answer depends on a machine that is $FAR_MS away, each with and without a key."""
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import team_model as model
+import teams
+from team_model import CUT, RIGHT
+from teams import FAR_MS as FAR, require
+
+A, B = model.FIRST, model.FIRST + 1
+
+
+def machine(library, servers=(0,), has_list=False, trusts=False):
+    return model.Machine(library, has_list, False, trusts, list(servers))
+
+
+def begin(lab, servers, holders, library=None, trusts=False):
+    """servers: their round trips. holders: pairs of a round trip and a machine. Returns what runs a command."""
+    team = lab.team
+    team.rfcs, team.listed, team.is_signed, team.has_index = [A, B], {A, B}, trusts, False
+    team.servers, team.holders = range(len(servers)), [holder for _, holder in holders]
+    lab.trips = iter([*servers, *(ms for ms, _ in holders), 0])
+    lab.begin()
+    new = machine(library or {}, team.servers, trusts=trusts)
+    lab.fill("new", new)
+    lab.newcomer = lab.add_host("new")
+    return lambda *words: lab.run(*words, *(lab.servers(new) if words[0] == "peers" else lab.options("new", new)))
+
+
+def two_offices(lab, library=None, trusts=False):
+    far = machine({A: RIGHT, B: RIGHT}, [1], has_list=trusts)
+    return begin(lab, [0, FAR], [(0, machine({A: CUT})), (FAR, far)], library, trusts)
+
+
+def says_in_the_end(run, words, *command):
+    """A holder that has just started may still be indexing."""
+    def says():
+        done = run(*command)
+        return words in (done.stdout + done.stderr).replace(", section ", "#")
+
+    require(teams.wait_for(says), f"it does not say {words}")
+
+
+def second_server_is_heard(lab):
+    run = two_offices(lab, {A: CUT})
+    require("Giraffe" in run("ls").stdout, "ls lacks the far RFC")
+    require(run("verify").returncode == 5, "the cut copy passes")
+
+
+def search_beside_a_small_library(lab):
+    says_in_the_end(two_offices(lab, {A: RIGHT}), "Giraffe", "search", "giraffe")
+
+
+def get_all_asks_both_servers(lab):
+    require(two_offices(lab)("get", "all").returncode == 0 and lab.library("new") == {A: RIGHT, B: RIGHT}, "lacking")
+
+
+def get_replaces_a_cut_copy_and_leaves(lab):
+    run = two_offices(lab)
+    require(run("get", str(A)).returncode == 0 and lab.library("new")[A] == RIGHT, "the cut copy stays")
+    require(lab.newcomer.ip not in run("peers").stdout, "it stays listed")
+
+
+def far_list_is_found(lab):
+    require(two_offices(lab, trusts=True)("get", str(B)).returncode == 0, "it fails")
+
+
+def far_list_judges_the_copy_that_is_read(lab):
+    require(f"End of {A}" in two_offices(lab, {A: CUT}, trusts=True)("read", str(A)).stdout, "it is cut off")
+
+
+def far_holders_vote(lab):
+    lab.files["holder0"] = {f"rfc{A}.txt": model.content(A, RIGHT).replace(b"ends here", b"goes on")}
+    run = begin(lab, [0], [(ms, machine({A: RIGHT})) for ms in (0, FAR, FAR)])
+    require(run("get", str(A)).returncode == 0 and lab.library("new")[A] == RIGHT, "the rare edition wins")
+    require("10.9.0.4" in run("ls", str(A), "--json").stdout, "ls lacks a holder")
+
+
+def last_of_many_updates_is_named(lab):
+    later = range(8701, 8721)
+    entry = "{} A Text. A. Author. May 2019. (Format: TXT)\n     ({})\n     (Status: INFORMATIONAL)\n\n"
+    index = "(CREATED ON: 01/02/2020.)\n\n" + entry.format(A, "Updated by " + ", ".join(f"RFC{n}" for n in later))
+    files = {f"rfc{n}.txt": model.content(B, RIGHT).replace(b"%d" % B, b"%d" % n) for n in later}
+    files["rfc8720.txt"] += b"\n2.  Update to RFC %d\n\n   This document replaces Section 1 of RFC %d.\n" % (A, A)
+    files["rfc-index.txt"] = (index + "".join(entry.format(n, f"Updates RFC{A}") for n in later)).encode()
+    lab.files["holder0"] = files
+    says_in_the_end(begin(lab, [0], [(FAR, machine({A: RIGHT}))], {A: RIGHT}), "8720#2", "read", f"{A}#1")
+
+
+def remembered_peers_do_not_replace_a_far_server(lab):
+    run = begin(lab, [FAR], [(0, machine({A: RIGHT}))])
+    for _ in range(2):
+        require("does not answer" not in run("read", str(A)).stderr, "the server counts as gone")
+
+
+CASES = (second_server_is_heard, search_beside_a_small_library, get_all_asks_both_servers, far_list_is_found,
+         get_replaces_a_cut_copy_and_leaves, far_holders_vote, last_of_many_updates_is_named,
+         remembered_peers_do_not_replace_a_far_server, far_list_judges_the_copy_that_is_read)
+
+
+def try_case(number, signer):
+    case, lab = CASES[number // 2], teams.Lab(number, signer)
+    lab.team.has_key = number % 2 == 1
+    try:
+        case(lab)
+        return True
+    except (teams.Wrong, subprocess.TimeoutExpired) as wrong:
+        print("\n".join([*lab.story, f"WRONG in {case.__name__}: {wrong}"]), file=sys.stderr)
+        return False
+    finally:
+        lab.close()
+
+
+def main():
+    signer = teams.make_signer()
+    with ThreadPoolExecutor(2 * len(CASES)) as pool:
+        return 0 if all(list(pool.map(lambda n: try_case(n, signer), range(2 * len(CASES))))) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
