@@ -222,6 +222,14 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
     return rs_report(p->rs, "the peer list could not be had", err);
 }
 
+void peer_hear_servers(struct peer *p, enum stake stake)
+{
+    const struct patience patience = {
+        .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
+    bool changed = false;
+    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed);
+}
+
 static void report_no_index(struct peer *p, const struct addr *from, enum di_err err)
 {
     char name[ADDR_TEXT_SIZE] = "every known peer";

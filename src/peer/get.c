@@ -44,14 +44,6 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
     return neighbours_refresh(p->neighbours, &patience, false, &changed);
 }
 
-void peer_hear_servers(struct peer *p, enum stake stake)
-{
-    const struct patience patience = {
-        .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
-    bool changed = false;
-    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed);
-}
-
 /* If the network seems to be gone, it goes on trying for a while. */
 static enum di_err find_peers(struct peer *p, bool joining, bool once)
 {
