@@ -155,7 +155,7 @@ static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
     if (gaps->count == 1 && gaps->old_index[0] != '\0')
         (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index);
     else if (gaps->count == 0 && gaps->lacks_standing)
-        (void)snprintf(f->note, sizeof f->note, "%s%s" RFC_UNKNOWN_BRIEF, note,
+        (void)snprintf(f->note, sizeof f->note, "%.64s%s" RFC_UNKNOWN_BRIEF, note,
                        *note != '\0' ? "; " : "");
 }
 
