@@ -226,7 +226,7 @@ int main(void)
     vt_wait_for(shown, "downloads from all holders", is_midway, NULL);
     put_picture(shown);
     for (int i = 0; i <= HOLDERS; i++)
-        vt_stop(&peers[i]);
-    vt_stop(&rs);
+        program_quit(&peers[i]);
+    program_quit(&rs);
     return 0;
 }
