@@ -490,7 +490,7 @@ TEST(each_column_can_be_sorted_by)
         const char *pane, *columns[10];
     } tables[] = {
         {SCENE_PEER, "1", {"address", "name", "ttl", "reach", "rfcs", "in/s", "out/s", "sent"}},
-        {SCENE_PEER, "2", {"title", "size", "peers"}},
+        {SCENE_PEER, "2", {"title", "size", "held by"}},
         {SCENE_PEER,
          "3",
          {"from", "size", "wire", "rate", "time", "total", "rfc", "title", "progress"}},

@@ -6,14 +6,19 @@
 
 #include <string.h>
 
-/* The client's place: its own, or that of the one that asked longest ago. */
-static struct client_place *find_place_locked(struct serve_clients *c, const struct addr *client)
+/*
+ * The client's place: its own, or that of the one that asked longest ago. from_port, unless it is 0,
+ * tells clients with the same address apart.
+ */
+static struct client_place *find_place_locked(struct serve_clients *c, const struct addr *client,
+                                              uint16_t from_port)
 {
     struct client_place *oldest = &c->at[0];
 
     lock_assert_held(&c->lock);
     for (struct client_place *p = c->at; p < c->at + SERVE_CLIENTS_MAX; p++) {
-        if (p->documents > 0 && addr_equal(&p->addr, client))
+        if (p->documents > 0 && addr_equal(&p->addr, client) &&
+            (from_port == 0 || p->port == from_port))
             return p;
         if (p->asked < oldest->asked)
             oldest = p;
@@ -28,16 +33,19 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
 {
     struct serve_clients *c = &serve_of(q)->clients;
     struct addr client = *net_conn_remote(q->conn);
+    const uint16_t from_port = client.port;
+    /* A peer that must not be redirected does not say where it listens. */
+    const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
 
     if (!atomic_load_explicit(&c->watched, memory_order_relaxed))
         return;
     client.port = q->wire->has_port ? q->wire->port : 0;
     lock_acquire(&c->lock);
-    struct client_place *p = find_place_locked(c, &client);
+    struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
     p->rfc = rfc;
-    if (p->documents == 0 || p->port != net_conn_remote(q->conn)->port)
+    if (p->documents == 0 || p->port != from_port)
         memset(p->answers, 0, sizeof(p->answers));
-    p->port = net_conn_remote(q->conn)->port;
+    p->port = from_port;
     memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
     p->answers[0].rfc = rfc;
     p->answers[0].end = (p->answers[1].end > p->sent ? p->answers[1].end : p->sent) + answer_bytes;

@@ -50,9 +50,9 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
         struct client_rate *r = &v->clients[i];
         if (c->documents == 0)
             continue;
-        if (!addr_equal(&r->addr, &c->addr))
+        if (!addr_equal(&r->addr, &c->addr) || c->sent_bytes < r->sent_bytes)
             *r = (struct client_rate){.addr = c->addr};
-        uint64_t came = c->sent_bytes > r->sent_bytes ? c->sent_bytes - r->sent_bytes : 0;
+        uint64_t came = c->sent_bytes - r->sent_bytes;
         r->sent_bytes = c->sent_bytes;
         r->bps = came * CLOCK_US_PER_S / (uint64_t)us;
         if (came > 0 && (r->moved_us == 0 || now_us - r->moved_us >= STAYS_US))

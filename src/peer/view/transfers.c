@@ -254,6 +254,8 @@ static void end_badly_locked(struct peer_view *v, const struct peer_event *ev, c
     count_locked(v, t, -1);
     set_failed(t, ev->at_us, why, word);
     t->cancelled = ev->kind == PEER_EV_DROPPED;
+    if (!t->cancelled && ev->count > 0)
+        t->addr = ev->tried[ev->count - 1].holder;
     if (t->start_us == 0)
         t->start_us = ev->at_us;
     count_locked(v, t, 1);

@@ -30,9 +30,11 @@ _Static_assert(sizeof(settings) / sizeof(settings[0]) == KEPT_SETTINGS, "app.h h
 
 static const char *column_name(const struct table_type *type, size_t column)
 {
-    return column >= type->column_count             ? "none"
-           : type->columns[column].title[0] == '\0' ? "state"
-                                                    : type->columns[column].title;
+    const char *title = column < type->column_count ? type->columns[column].title : "none";
+
+    if (title[0] == '\0')
+        return "state";
+    return strcmp(title, "held by") == 0 ? "peers" : title;
 }
 
 static void format(const struct app *a, const struct grid *t, size_t setting,

@@ -1,6 +1,6 @@
 /*
- * What the screen remembers until the next start: order and filter of the tables, the pane that is
- * shown alone, colours, mouse. In the thread of tui_run.
+ * What the screen remembers until the next start: order and filter of the tables,
+ * colours, mouse. In the thread of tui_run.
  */
 #ifndef P2PDI_TUI_KEPT_H
 #define P2PDI_TUI_KEPT_H

@@ -86,7 +86,7 @@ const struct table_type view_peers = {
     .columns = TABLE_COLUMNS(peer_columns),
     .sort = 0,
     .identity = &peer_columns[0],
-    .hint = "no other peer is active yet",
+    .hint = "no other peer is known yet: r registers, p asks the RS",
     .needs_rs = true,
     .describe = describe_peer,
     .style = peer_style,
@@ -305,7 +305,7 @@ static const struct column rfc_columns[] = {
     RFC_COLUMNS,
     {"size", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_rfc, size_bytes),
      .about = "1 kB is 1,000 bytes"},
-    {"peers", IDS_CELLS, .rank = 1, .falling = true, FIELD(NUMBER, snap_rfc, holders),
+    {"held by", IDS_CELLS, .rank = 1, .falling = true, FIELD(NUMBER, snap_rfc, holders),
      .format = holders_format, .about = "the ids of the others that hold it"},
 };
 
@@ -320,7 +320,7 @@ const struct table_type view_index = {
     .sort = 1,
     .identity = &rfc_columns[1],
     .of_rfcs = true,
-    .hint = "no other peer has told yet what it holds; its RFCs appear here",
+    .hint = "no other peer has told yet what it holds: i asks them",
     .needs_rs = true,
     .describe = describe_rfc,
     .fits = fits,
