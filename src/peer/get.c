@@ -195,9 +195,8 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
 /* Plans what needs no question to anybody. A failure comes again later, and is reported then. */
 static void plan_at_once(struct peer *p, const struct peer_get *what, struct get_wait *get)
 {
-    struct peer_status status;
-    peer_status(p, &status);
-    if (status.scanned && status.peers > 0 && (!trust_is_on() || p->list_serial > 0))
+    if (catalog_is_scanned(p->catalog) && neighbours_active(p->neighbours) > 0 &&
+        (!trust_is_on() || p->list_serial > 0))
         (void)get_known(p, what, get, !trust_is_on() && select_is_final(p->catalog, what));
     what->on_planned(what->arg);
 }

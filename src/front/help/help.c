@@ -48,7 +48,7 @@ void help_program(struct buf *out)
 {
     buf_append_str(
         out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-             "p2pdi shares RFCs peer to peer with a distributed index, for an offline library.\n");
+             "p2pdi shares RFCs peer to peer, by a distributed index, for an offline library.\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
     buf_append_str(

@@ -106,6 +106,9 @@ const char *const manual_options[OPTION_COUNT] = {
                   "experiment with six peers, and 100 in the demo.",
     [OPT_SEED] = "Chooses the documents and who holds them. The same number gives the same choice. "
                  "The default is 1.",
+    [OPT_TRY] =
+        "Lets Enter lead from the demo to the dashboard of a peer with an empty temporary library, "
+        "among a server and the other peers. Press r, p, i and D there. It needs a terminal.",
     [OPT_OUT] = "Writes `report.html`, tables as CSV and JSON, and plots into this directory.",
     [OPT_JSON] =
         "Prints one JSON object a line in place of text. p2pdi-events(7) lists the objects.",
@@ -169,7 +172,7 @@ const char *const manual_examples[COMMAND_COUNT][2] = {
     [COMMAND_DOCTOR] = {"Find out why something does not work.",
                         "Check the settings of a peer, and whether the server reaches its port."},
     [COMMAND_DEMO] = {"Watch a server and six peers at work on this machine.",
-                      "Watch the same with other generated documents."},
+                      "Watch the same, then run one of the peers yourself."},
     [COMMAND_EXPERIMENT] = {"Run the experiment on this machine. Each peer sends 1 MB a second.",
                             "Lead it on six computers with real RFCs, and keep the report."},
 };

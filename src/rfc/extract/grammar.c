@@ -466,7 +466,7 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
 {
     buf_append_str(c->out, "\n; End of the grammar\n");
     for (const struct source *s = c->sources; s < c->sources + c->source_count; s++) {
-        const bool is_obsolete = s->notes->current.count > 0;
+        const bool is_obsolete = rfc_notes_standing(s->notes) == RFC_STANDING_OBSOLETE;
         bool is_used = false;
         for (const struct item *it = c->items; it < c->items + c->item_count; it++) {
             is_used |= it->source == s;
@@ -477,7 +477,7 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
         }
         if (s->text == NULL)
             buf_printf(c->out, "; RFC %u could not be read\n", s->rfc);
-        if (is_used && (is_obsolete || s->notes->updated_by.count > 0)) {
+        if (is_used && rfc_notes_standing(s->notes) >= RFC_STANDING_UPDATED) {
             buf_printf(c->out, "; RFC %u is %s by ", s->rfc, is_obsolete ? "replaced" : "updated");
             rfc_notes_list(c->out, is_obsolete ? &s->notes->current : &s->notes->updated_by);
             buf_append_char(c->out, '\n');

@@ -166,7 +166,7 @@ static void judge(struct known *k, const struct rfc_citation *at, struct finding
             p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(t, p->line) == s)
             (void)number_set_add(&v->errata, p->erratum->id);
     }
-    if (v->kind == FINDING_NONE && k->doc.notes.current.count > 0)
+    if (v->kind == FINDING_NONE && rfc_notes_standing(&k->doc.notes) == RFC_STANDING_OBSOLETE)
         v->kind = FINDING_OBSOLETE;
     else if (v->kind == FINDING_NONE && v->errata.count > 0)
         v->kind = FINDING_ERRATUM;
