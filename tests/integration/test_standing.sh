@@ -30,7 +30,7 @@ read N|is obsolete. In force|is updated by RFC 60
 read N --requirements|is obsolete. In force|is updated by RFC 60
 read N --grammar|is replaced by RFC 60|is updated by RFC 60
 search birdN -n 1|OBSOLETE, see RFC 60|updated by later RFCs
-ls N|[obsolete, see 60]
+ls N|[obsolete, see 60]|updated by later RFCs
 info N --json
 read N --json
 read N --requirements --json
@@ -93,8 +93,6 @@ only_if() { # IS WANTED TEXT: the answer has the text if these are equal, and on
 while read -r -u 3 library rfc standing caveat; do
     while IFS='|' read -r -u 4 front obsolete updated; do
         [[ $front != page* || -n ${site[$library]-} ]] || continue
-        # Of a text that is here, a search learns from peers only whether it is obsolete.
-        [[ $library != mixed || $front != search* || $standing == obsolete ]] || continue
         read -ra words <<<"${front//N/$rfc}"
         for _ in {1..20}; do # on a busy machine a peer may be late, and the answer says so
             ask "${words[@]}"
@@ -105,16 +103,12 @@ while read -r -u 3 library rfc standing caveat; do
             only_if json json "\"standing\":\"$standing\""
         else
             only_if "$standing" obsolete "$obsolete"
-            [[ -z $updated ]] || only_if "$standing" updated "$updated"
+            only_if "$standing" updated "$updated"
         fi
         only_if "$caveat" date 2020-01-02
         only_if "$caveat" unknown 'standing unknown'
     done 4<<<"${fronts:1}"
 done 3<<<"${facts:1}"
-
-library=mixed
-ask search bird20 -n 1 --json
-has told '"standing":"unknown"' 'standing unknown'
 
 # An answer about several RFCs has the caveat once.
 library=bare

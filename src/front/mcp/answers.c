@@ -368,7 +368,6 @@ static enum di_err answer_search(struct answer *a)
     struct search_results results = {0};
     struct consult_gaps gaps;
     enum di_err err = consult_search(a->in->consult, &a->call->search, &results, &gaps);
-    gaps.lacks_standing = false; /* the notes of each hit decide that */
     inquiry_note(a->in, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)

@@ -1,6 +1,7 @@
 /* See inquiry.h. */
 #include "p2pdi/front/setup/inquiry.h"
 
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/console/unheard.h"
@@ -271,6 +272,20 @@ void inquiry_tell_gaps(struct inquiry *q)
         tell_caveat(q, RFC_UNKNOWN_SENTENCE);
     q->lacks_standing = false;
     q->old_index[0] = '\0';
+}
+
+void inquiry_tell_updated(struct events *e, struct number_set *rfcs)
+{
+    struct buf names;
+    buf_init(&names, EVENTS_RESULT_MAX);
+    if (rfcs->count > SEARCH_LIMIT_DEFAULT)
+        buf_printf(&names, "%zu of these; --json tells which", rfcs->count);
+    else
+        number_set_format(rfcs, &names);
+    if (names.len > 0 && !e->json && output_columns() == 0)
+        events_say(e, "(updated by later RFCs: %.*s)", (int)names.len, buf_bytes(&names));
+    buf_fini(&names);
+    number_set_fini(rfcs);
 }
 
 /* Is there neither a text here nor a server that answers? */

@@ -207,9 +207,9 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
     }
 }
 
-static void add_peers_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to)
+void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
+                        struct briefs *to)
 {
-    struct others *o = consult_others(c, CONSULT_NEEDED);
     struct briefs heard = {0};
     struct buf path;
     if (o == NULL)
@@ -250,9 +250,10 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
         if (is_for_peers || briefs_get(&b.own, q->rfcs->at[i]).rfc == 0)
             (void)number_set_add(&lacking, q->rfcs->at[i]);
     if (err != DI_CANCELLED && lacking.count > 0)
-        add_peers_briefs(c, &(struct briefs_question){.rfcs = &lacking}, to);
+        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED),
+                           &(struct briefs_question){.rfcs = &lacking}, to);
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
-        add_peers_briefs(c, q, to);
+        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED), q, to);
     to->is_unchecked |= b.own.is_unchecked;
     c->lacks->has_loose_facts |= to->is_unchecked;
     to->doubts_peers = c->is_trusting;

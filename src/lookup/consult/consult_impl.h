@@ -144,6 +144,9 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
                                 struct briefs *to) DI_MUST_CHECK;
 /* Completes the standings of a list. Without an index it reads first pages, despite skips_listing. */
 void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to);
+/* Adds what these peers tell; o may be NULL. */
+void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
+                        struct briefs *to);
 /* Does what consult_title does without peers, within another answer. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 

@@ -51,8 +51,6 @@ static enum di_err add_text(struct consult *c, struct consult_rfc *doc)
 static enum di_err add_info(struct consult *c, struct consult_rfc *doc)
 {
     doc->info_err = consult_find_info(c, doc->rfc, doc->parts & CONSULT_CONTENTS, &doc->info);
-    if (doc->info_err == DI_OK)
-        consult_note_standing(c, doc->info.standing, doc->info.has_index);
     return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
 }
 
@@ -89,6 +87,39 @@ static enum di_err add_notes(struct consult *c, struct consult_rfc *doc)
     consult_note_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
     if ((doc->shown != NULL || (doc->parts & CONSULT_BYTES) != 0) && !cards_is_listed(doc->rfc))
         c->lacks->unlisted = doc->rfc;
+    return err;
+}
+
+static void add_relatives(struct number_set *to, const struct rfc_relatives *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        (void)number_set_add(to, more->rfcs[i]);
+}
+
+/* The info comes from the holders of texts. The notes come from any peer that has an index. */
+static enum di_err add_standing(struct consult *c, struct consult_rfc *doc)
+{
+    struct rfc_info *info = &doc->info;
+    struct number_set *lists = info->lists;
+    enum di_err err = DI_OK;
+    if (doc->info_err != DI_OK)
+        return DI_OK;
+    if (!info->has_index && c->others != NULL && (doc->parts & CONSULT_NOTES) == 0) {
+        doc->parts |= CONSULT_NOTES;
+        err = add_notes(c, doc);
+    }
+    if (!info->has_index && doc->notes.has_index) {
+        number_set_fini(&lists[INFO_CURRENT]);
+        add_relatives(&lists[INFO_CURRENT], &doc->notes.current);
+        add_relatives(&lists[INFO_UPDATED_BY], &doc->notes.updated_by);
+        info->has_index = true;
+        info->is_unchecked |= c->is_trusting;
+    }
+    const size_t successors = lists[INFO_OBSOLETED_BY].count + lists[INFO_CURRENT].count;
+    info->has_index &= info->card.year != 0;
+    info->standing =
+        rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_index);
+    consult_note_standing(c, info->standing, info->has_index);
     return err;
 }
 
@@ -295,6 +326,7 @@ static const struct step {
     {CONSULT_CITERS, CONSULT_INFO, add_citers, NULL},
     {CONSULT_ABSENCE, 0, add_absence, NULL},
     {CONSULT_NOTES, 0, add_notes, add_draft_notes},
+    {CONSULT_INFO | CONSULT_CONTENTS, 0, add_standing, NULL},
     {CONSULT_PLACES, CONSULT_NOTES, add_places, add_places},
     {CONSULT_FINDINGS, CONSULT_NOTES, add_findings, NULL},
     {CONSULT_KEPT, CONSULT_INFO, add_kept, NULL},

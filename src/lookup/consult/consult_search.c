@@ -90,6 +90,30 @@ static enum di_err find(struct consult *c, struct search_question *s)
     return search_find(&s->from, s->request, s->results);
 }
 
+/* The holder of a hit may have no index. The holdings of the others tell only what is obsolete. */
+static void add_standings(struct consult *c, struct others *o, struct search_results *r)
+{
+    struct number_set unsure = {0};
+    struct briefs told = {0};
+    bool has_index = false;
+    for (size_t i = 0; o != NULL && i < o->count; i++)
+        has_index |= o->at[i].holdings.index_date_s != 0;
+    for (size_t i = 0; i < r->count && has_index; i++)
+        if (!r->hits[i].has_index && !r->hits[i].is_obsolete)
+            (void)number_set_add(&unsure, r->hits[i].rfc);
+    if (unsure.count > 0)
+        consult_ask_briefs(c, o, &(struct briefs_question){.rfcs = &unsure}, &told);
+    for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
+        if (briefs_standing(&told, hit->rfc) > hit->standing) {
+            hit->standing = briefs_standing(&told, hit->rfc);
+            hit->is_unchecked |= c->is_trusting;
+        }
+        consult_note_standing(c, hit->standing, hit->has_index || told.index_date_s != 0);
+    }
+    briefs_fini(&told);
+    number_set_fini(&unsure);
+}
+
 static enum di_err ask_search(struct consult *c, void *arg)
 {
     struct search_question *s = arg;
@@ -109,8 +133,7 @@ static enum di_err ask_search(struct consult *c, void *arg)
     c->lacks->has_searched = true;
     c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > OTHERS_MAX;
     apply_list(c, &s->from, s->results);
-    for (size_t i = 0; i < s->results->count; i++)
-        consult_note_standing(c, s->results->hits[i].standing, s->results->hits[i].has_index);
+    add_standings(c, s->from.others, s->results);
     return s->results->has_searched ? DI_OK : s->own[0]->index_err;
 }
 

@@ -157,7 +157,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     char path[32];
     const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
     const size_t own_facts = count_facts(info);
-    if (info->has_index && !s->is_partial) /* else the peers also tell what updates or cites it */
+    if (s->cards != NULL && !s->is_partial) /* else the peers also tell which of them cite it */
         cards_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
@@ -203,9 +203,6 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
     if (err == DI_OK && s->others != NULL)
         add_others(s, out, &lineage);
     lineage_fini(&lineage);
-    out->has_index &= out->card.year != 0;
-    out->standing = rfc_standing_of(out->lists[INFO_OBSOLETED_BY].count > 0,
-                                    out->lists[INFO_UPDATED_BY].count > 0, out->has_index);
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         is_known |= out->lists[l].count > 0;

@@ -59,6 +59,8 @@ void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps);
 void inquiry_close(struct inquiry *q, struct consult_rfc *doc);
 /* Says what the answers lack, each sentence once. */
 void inquiry_tell_gaps(struct inquiry *q);
+/* Names the updated RFCs of a list in a pipe, whose lines have no mark for that. Takes the set. */
+void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
 
 /* These report why there is no answer, and return the exit code. */
 

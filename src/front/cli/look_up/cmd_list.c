@@ -104,6 +104,7 @@ static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *
 static enum cli_exit print(struct inquiry *in, struct listing *l)
 {
     struct events *e = in->events;
+    struct number_set updated = {0};
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
@@ -114,6 +115,10 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
     const enum cli_exit code = events_table(e, &out, !l->table.failed && !in->peers.failed);
 
     buf_fini(&out);
+    for (size_t i = 0; i < l->table.count; i++)
+        if (briefs_standing(&l->holders.briefs, l->table.rows[i].entry.rfc) == RFC_STANDING_UPDATED)
+            (void)number_set_add(&updated, l->table.rows[i].entry.rfc);
+    inquiry_tell_updated(e, &updated);
     if (code == CLI_EXIT_OK && dropped > 0)
         events_say(
             e, "%zu more with these letters in a longer word; a `*` in the word lists them, too",

@@ -89,12 +89,11 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
         }
     }
     enum cli_exit code = events_table(e, &out, true);
-    buf_clear(&out);
-    for (size_t i = 0; i < r->count && !e->json; i++)
+    struct number_set updated = {0};
+    for (size_t i = 0; i < r->count; i++)
         if (r->hits[i].standing == RFC_STANDING_UPDATED)
-            buf_printf(&out, "%s%u", out.len > 0 ? ", " : "", r->hits[i].rfc);
-    if (out.len > 0) /* on standard error, since scripts read the lines of a hit */
-        events_say(e, "(updated by later RFCs: %.*s)", (int)out.len, buf_bytes(&out));
+            (void)number_set_add(&updated, r->hits[i].rfc);
+    inquiry_tell_updated(e, &updated);
     buf_fini(&out);
     return code;
 }
