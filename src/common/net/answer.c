@@ -31,16 +31,6 @@ const struct addr *net_conn_local(struct net_conn *c)
     return &c->local;
 }
 
-uint64_t net_conn_backlog(const struct net_conn *c)
-{
-    return c->link.sent - net_link_taken(&c->link);
-}
-
-int64_t *net_conn_note(struct net_conn *c)
-{
-    return &c->note;
-}
-
 int64_t net_conn_round_trip_us(const struct net_conn *c)
 {
     return system_tcp_facts(c->link.fd).round_trip_us;

@@ -120,7 +120,6 @@ struct net_conn {
     struct net_frame frame;   /* message_len > 0: a whole message is at the front of in */
     uint64_t skip_left;       /* bytes to throw away: of a body or, lingering, at most */
     _Atomic(uint64_t) *count; /* see net_conn_count; NULL: nobody counts */
-    int64_t note;             /* see net_conn_note */
     uint64_t allowance;       /* bytes that the server's limit lets it send */
     bool sharing;             /* the limit counts it among those that send */
     enum net_phase phase;

@@ -2,12 +2,12 @@
  * Decides what is sent compressed. Worker threads.
  *
  * An HTTP client gets the coding that it asks for. For another peer, time counts: a document that
- * is compressed already is sent so, and another one is compressed first if the link leaves time for it
- * (stall.h). A peer on this machine gets plain bytes, because sending them costs less than decoding.
+ * is compressed already is sent so, and another one is compressed first unless that costs time
+ * (race.h). A peer on this machine gets plain bytes, because sending them costs less than decoding.
  */
 #include "internal.h"
-#include "stall.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/library/store/prepared.h"
 
@@ -80,17 +80,43 @@ static struct compressed *get_named_dictionary(const struct service_request *q)
     return NULL;
 }
 
+/* The client's own race, or a new one in place of the one that was used longest ago. */
+static struct race *find_race_locked(struct serve *s, const struct addr *client)
+{
+    struct serve_race *oldest = s->races;
+    lock_assert_held(&s->races_lock);
+    for (struct serve_race *r = s->races; r < s->races + RACES; r++) {
+        if (addr_same_host(&r->host, client))
+            return &r->race;
+        oldest = r->race.last_us < oldest->race.last_us ? r : oldest;
+    }
+    *oldest = (struct serve_race){.host = *client};
+    return &oldest->race;
+}
+
+static bool saves_time(const struct service_request *q, const struct library_doc *doc)
+{
+    struct serve *s = serve_of(q);
+    lock_acquire(&s->races_lock);
+    const bool saves = race_compresses(find_race_locked(s, net_conn_remote(q->conn)),
+                                       doc->size_bytes, clock_mono_us());
+    lock_release(&s->races_lock);
+    return saves;
+}
+
+static void count_busy(const struct service_request *q, int64_t us)
+{
+    struct serve *s = serve_of(q);
+    lock_acquire(&s->races_lock);
+    find_race_locked(s, net_conn_remote(q->conn))->busy_us += us;
+    lock_release(&s->races_lock);
+}
+
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out)
 {
     struct compressed_cache *cache = serve_of(q)->compressed;
-    if (c == CODING_IDENTITY)
-        return c;
-    int64_t *paid_us = net_conn_note(q->conn);
-    const enum stall stall = is_due(q) ? STALL_NONE
-                                       : stall_judge(*paid_us, net_conn_backlog(q->conn),
-                                                     doc->size_bytes, clock_mono_us());
-    if (stall == STALL_REFUSED)
+    if (c == CODING_IDENTITY || (!is_due(q) && !saves_time(q, doc)))
         return CODING_IDENTITY;
     const int level = c == CODING_GZIP ? LEVEL_GZIP : COMPRESSED_LEVEL;
     const int64_t ran_us = clock_thread_us();
@@ -101,8 +127,8 @@ enum coding coded_make(const struct service_request *q, const struct library_doc
     compressed_unref(dictionary);
     c = err == DI_OK ? compressed_coding(*out) : CODING_IDENTITY;
     /* A dictionary is used only in spare time, and is given up before compressing is. */
-    if (stall == STALL_ALLOWED && c != CODING_DICTIONARY)
-        stall_count(paid_us, clock_thread_us() - ran_us, clock_mono_us());
+    if (!is_due(q) && c != CODING_DICTIONARY)
+        count_busy(q, clock_thread_us() - ran_us);
     return c;
 }
 

@@ -29,6 +29,9 @@
 #include "p2pdi/peer/sched/slots.h"
 #include "p2pdi/peer/serve/serve.h"
 
+#include "race.h"
+
+#define RACES 16         /* among more clients than that, none keeps the compressor busy */
 #define CLIENT_ANSWERS 8 /* see struct client_place */
 
 /* See serve_look_at_clients. */
@@ -66,6 +69,12 @@ struct serve {
     struct prepared *prepared; /* may be NULL */
     struct serve_events events;
     _Atomic(bool) listening; /* the server runs */
+
+    struct lock races_lock;
+    struct serve_race {
+        struct addr host; /* its connections share one link */
+        struct race race;
+    } races[RACES];
 
     struct lock slots_lock;
     struct slots *slots; /* guarded by slots_lock, as the chains */

@@ -73,6 +73,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     s->prepared = prepared;
     s->events = *events;
     lock_init(&s->slots_lock);
+    lock_init(&s->races_lock);
     lock_init(&s->clients.lock);
     enum di_err err = slots_new(&s->slots);
     if (err == DI_OK)
@@ -118,6 +119,7 @@ void serve_free(struct serve *s)
     service_fini(&s->service);
     slots_free(s->slots);
     lock_fini(&s->slots_lock);
+    lock_fini(&s->races_lock);
     lock_fini(&s->clients.lock);
     free(s);
 }

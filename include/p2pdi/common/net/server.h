@@ -132,10 +132,6 @@ const struct addr *net_conn_remote(const struct net_conn *c);
 const struct addr *net_conn_local(struct net_conn *c);
 /* Has the client shown that it has one of our keys? */
 bool net_conn_has_key(const struct net_conn *c);
-/* The bytes that the system has taken, and that have not reached the client yet. */
-uint64_t net_conn_backlog(const struct net_conn *c);
-/* A number that the service keeps with the connection; 0 at first. */
-int64_t *net_conn_note(struct net_conn *c);
 /* How long a packet to the client and its answer take, as the system measures it. 0: not known. */
 int64_t net_conn_round_trip_us(const struct net_conn *c);
 /* Takes the buffer's memory (leaves it empty). A buffer that has failed closes the connection. */
