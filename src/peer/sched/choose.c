@@ -240,6 +240,12 @@ static void begin(const struct link *l, struct request *r)
     r->mark = ed->have;
 }
 
+/* Among a few peers a holder serves each of them (slots.h). */
+static bool may_redirect(const struct sched *s, const struct holder *h)
+{
+    return s->neighbours.count == 0 || plan_is_in_class(s) || h->is_first || h->redirects > 0;
+}
+
 bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_request *out)
 {
     struct link *l = link_find(s, link);
@@ -278,7 +284,7 @@ bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
         .edition = r->edition->sha256,
         .offset = r->offset,
         .len = r->edition->size_bytes - r->offset,
-        .is_pinned = r->doc->has_only && s->cfg.serial,
+        .is_pinned = r->doc->has_only && s->cfg.serial && may_redirect(s, h),
     };
     return true;
 }

@@ -483,3 +483,23 @@ TEST(a_second_link_is_due_when_the_first_cannot_keep_the_holder_busy)
     assert_false(is_another_link_due(4, 1, 4000));  /* no more are allowed */
     assert_true(is_another_link_due(16, 2, 1500));  /* one thread may be too slow */
 }
+
+/* A pinned request does not say who asks, so the holder's screen could not name this peer. */
+TEST(a_serial_request_is_pinned_only_where_holders_redirect)
+{
+    const struct addr only = addr_of(1);
+
+    for (size_t others = 0; others <= SCHED_CLASS_MIN; others++) {
+        struct sched *s = make_with(1, 1, true, 1);
+
+        sched_set_neighbours(s, &(struct sched_neighbours){.count = others});
+        assert_int_equal(sched_want(s, 1, &only), DI_OK);
+        offer(s, 1, 1);
+        struct opened o = up_at(s, 0);
+        struct sched_request q = next_at(s, o, 0);
+        assert_int_equal(q.is_pinned, others == 0 || others == SCHED_CLASS_MIN);
+        failed(s, o, q, SCHED_ELSEWHERE, 0, 0);
+        assert_true(next_at(s, o, S).is_pinned);
+        sched_free(s);
+    }
+}

@@ -143,7 +143,7 @@ struct sched_request {
     struct sha256 edition;
     uint64_t offset; /* where to go on; delete stored bytes from there on */
     uint64_t len;    /* up to the end; 0 with offset > 0: all is here and only has to be verified */
-    bool is_pinned;  /* no other holder may send it, and nothing else is fetched meanwhile */
+    bool is_pinned; /* a redirection may come, and would only delay a serial get from this holder */
 };
 /*
  * What to ask for next on that link. false: nothing now: enough is in flight, or the holder has
