@@ -38,7 +38,8 @@ static char *make_text(void)
         buf_printf(&b, "%u.%.0u  %s\n\n", i / 3 + 1, i % 3, PICK(titles));
         buf_append_str(&b, PICK(bodies));
     }
-    char *text = strndup(buf_bytes(&b), b.len);
+    buf_append_char(&b, '\0');
+    char *text = strdup(buf_bytes(&b));
     buf_fini(&b);
     return text;
 }
