@@ -147,7 +147,7 @@ static void ask_server(struct asking *a, struct server *s)
     a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
     a->failed += s->err != DI_OK;
     a->is_heard[s->word] |= s->err == DI_OK;
-    if (memchr(a->is_heard, false, a->word_count) == NULL)
+    if (memchr(a->is_heard, 0, a->word_count) == NULL)
         a->all.stake = STAKE_NOTHING;
     cond_signal(&a->changed);
     lock_release(&a->lock);

@@ -193,7 +193,7 @@ static bool is_unsaid(const struct options *o, enum option_id id)
 /* Returns what of that protection the options lack; NULL: nothing. */
 static const char *find_dropped(const struct options *o, struct protection noted)
 {
-    const struct protection kept = noted.is_unreadable ? (struct protection){0} : protection_of(o);
+    const struct protection none = {0}, kept = noted.is_unreadable ? none : protection_of(o);
 
     if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
         return "the key";

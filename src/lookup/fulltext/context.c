@@ -213,8 +213,9 @@ static enum di_err score_starts(const struct context_wish *w, struct slice text,
     const double top = worth(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_WORTH : 0);
     for (bool is_last = false; !is_last && (q->is_question || most < top || out->count == 0);) {
         is_last = text.n + sentence.n == 0;
-        const struct start next =
-            is_last ? (struct start){.at = last} : take_start(q, &sentence, &text);
+        struct start next = {.at = last};
+        if (!is_last)
+            next = take_start(q, &sentence, &text);
         start.score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
         start.needs_next = start.len > 0 && start.at[start.len - 1] == ':';
         if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2) {
