@@ -304,6 +304,9 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
         peer_index_set_dead(g->index, &r.cookie);
         tethers_cut(&g->tethers, &r.cookie);
         uncover_locked(g, &r.addr);
+        r.dead = r.active;
+        if (g->changed != NULL)
+            g->changed(g->changed_arg, &r);
     }
     lock_release(&g->lock);
     return is_dead;

@@ -73,6 +73,7 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
     row->registrations = r->registrations;
     row->addr = r->addr;
     row->active = r->active;
+    row->dead = r->dead;
     row->reachable = r->reachable ? SNAP_REACHABLE_YES : SNAP_REACHABLE_UNKNOWN;
     row->expires_us = r->expires_us;
     row->last_registered_s = r->last_registered_s;

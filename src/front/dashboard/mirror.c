@@ -28,6 +28,7 @@ union any_row {
  */
 #define LIMIT_MAP(X)                                                                               \
     X(snap_record_type, snap_record, active, 1)                                                    \
+    X(snap_record_type, snap_record, dead, 1)                                                      \
     X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_NO)                                 \
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
     X(snap_peer_type, snap_peer, asked, 1)                                                         \

@@ -17,7 +17,21 @@ static void addr_cell(const struct moment *m, const void *row, char out[CELL_SIZ
         addr_format_host(&r->addr, out);
 }
 
-static const char *const record_states[] = {"gone", "active"};
+enum { RECORD_GONE, RECORD_DEAD, RECORD_ACTIVE };
+static const char *const record_states[] = {"gone", "dead", "active"};
+
+static uint64_t state_key(const void *row)
+{
+    const struct snap_record *r = row;
+
+    return !r->active ? RECORD_GONE : r->dead ? RECORD_DEAD : RECORD_ACTIVE;
+}
+
+static void state_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s", record_states[state_key(row)]);
+}
 
 static uint64_t ttl_key(const void *row)
 {
@@ -38,7 +52,7 @@ static void ttl_format(const struct moment *m, const void *row, char out[CELL_SI
 
 static unsigned record_style(const void *row)
 {
-    return ((const struct snap_record *)row)->active ? STYLE_TEXT : STYLE_DIM;
+    return state_key(row) == RECORD_ACTIVE ? STYLE_TEXT : STYLE_DIM;
 }
 
 static void describe_record(const void *row, char out[ROW_TEXT_SIZE])
@@ -47,7 +61,7 @@ static void describe_record(const void *row, char out[ROW_TEXT_SIZE])
     char addr[ADDR_TEXT_SIZE];
 
     addr_format(&r->addr, addr);
-    snprintf(out, ROW_TEXT_SIZE, "%u %s %s %s %s", r->peer, addr, record_states[r->active],
+    snprintf(out, ROW_TEXT_SIZE, "%u %s %s %s %s", r->peer, addr, record_states[state_key(r)],
              shared_text_str(r->name), shared_text_str(r->os));
 }
 
@@ -55,8 +69,8 @@ static const struct column record_columns[] = {
     {"id", 7, .rank = 9, .right = true, FIELD(NUMBER, snap_record, peer),
      .about = "its number, for good"},
     {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_record, addr), .format = addr_cell},
-    {"state", 6, .rank = 7, .falling = true, FIELD(WORD, snap_record, active),
-     .words = record_states, .about = "active; gone: it left, or its ttl is over"},
+    {"state", 6, .rank = 7, .falling = true, .format = state_format, .key = state_key,
+     .about = "gone: it left, or its ttl is over; dead: it ended without leaving"},
     {"ttl", 7, .rank = 6, .right = true, .format = ttl_format, .key = ttl_key,
      .about = "how long its registration is valid unless it renews it"},
     {"reach", 6, .rank = 2, FIELD(WORD, snap_record, reachable), .words = reachable_words,
@@ -96,7 +110,7 @@ int view_draw_record(struct rect r, const struct snap_record *record, const stru
     int n =
         snprintf(text, sizeof(text),
                  "%s at %.60s  TTL %.20s  reachable %s  %u registration%s in 30 days, the last %s",
-                 record_states[record->active], addr, ttl, reachable_words[record->reachable],
+                 record_states[state_key(record)], addr, ttl, reachable_words[record->reachable],
                  record->registrations, record->registrations == 1 ? "" : "s", last);
     if (!m->content->rs.from_outside)
         snprintf(text + n, sizeof(text) - (size_t)n, "  name %.256s  os %.256s",

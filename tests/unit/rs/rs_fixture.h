@@ -16,6 +16,7 @@
 
 static char dir[64];
 static struct rs *rs;
+static void (*on_news)(void *arg); /* NULL: the server has no screen */
 
 static inline void restart(size_t records_max)
 {
@@ -23,6 +24,7 @@ static inline void restart(size_t records_max)
                             .state = dir,
                             .workers = 2,
                             .dead_after_us = 20 * CLOCK_US_PER_MS,
+                            .news = on_news,
                             .records_max = records_max};
     char why[256] = "";
     rs_stop(rs);

@@ -2,6 +2,8 @@
 #include "../canned.h"
 #include "rs_fixture.h"
 
+#include "p2pdi/common/stats/snapshot.h"
+
 static void open_tether(struct caller *tether, uint64_t cookie)
 {
     caller_open(tether, rs_addr(rs));
@@ -56,5 +58,42 @@ TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_
     assert_true(next_change(&c).dead);
     caller_close(&tethers[HOLDS_TETHER]);
     caller_close(&other);
+    caller_close(&c);
+}
+
+static void ignore_news(void *arg)
+{
+    (void)arg;
+}
+
+static bool is_shown_dead(void)
+{
+    struct snapshot *s = rs_snapshot(rs);
+    assert_int_equal(s->content.records.count, 1);
+    const struct snap_record *r = rows_at(&s->content.records, 0);
+    const bool is_dead = r->dead;
+    snapshot_unref(s);
+    return is_dead;
+}
+
+TEST_RS(an_open_screen_learns_that_a_peer_is_dead_and_that_it_is_back)
+{
+    struct canned peer;
+    struct caller c, tether;
+    on_news = ignore_news;
+    restart(0);
+    on_news = NULL;
+    canned_start(&peer);
+    caller_open(&c, rs_addr(rs));
+    const uint64_t cookie = enter(&c, peer.addr.port);
+    open_tether(&tether, cookie);
+    assert_int_equal(count_active(&c), 1);
+    assert_false(is_shown_dead());
+    canned_stop(&peer);
+    caller_close(&tether);
+    assert_true(next_change(&c).dead);
+    assert_true(is_shown_dead());
+    assert_int_equal(ask(&c, "KEEP-ALIVE", cookie, ""), 200);
+    assert_false(is_shown_dead());
     caller_close(&c);
 }

@@ -29,6 +29,7 @@ struct snap_record {
     uint32_t registrations; /* in the last 30 days */
     struct addr addr;
     bool active;
+    bool dead; /* active, but it has ended without leaving */
     enum snap_reachable reachable;
     int64_t expires_us;        /* monotonic; only while active */
     int64_t last_registered_s; /* wall clock */
