@@ -162,7 +162,8 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
     (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
-    others_ask(o, &held, info->card.title[0] != '\0', slice_of(path));
+    const bool has_answer = info->card.title[0] != '\0' && (s->skips_text || !s->is_partial);
+    others_ask(o, &held, has_answer, slice_of(path));
     for (struct other *p = o->at; p < o->at + o->count; p++) {
         struct rfc_info theirs;
         if (!is_index_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
