@@ -7,7 +7,7 @@ source "$(dirname "$0")/lib.sh"
 document b.rfcs 90001 30000
 for ((i = 2; i <= 40; i++)); do sed "s/document 90001/document $((90000 + i))/" b.rfcs/rfc90001.txt >"b.rfcs/rfc$((90000 + i)).txt"; done
 start_rs rs
-start_peer b
+start_peer b --search=no # on a busy machine, indexing so long a text delays its end
 say b register
 event b registered
 get_all=(get all --rs "$rs" --share a.rfcs --state a.state --listen 127.0.0.1:0)

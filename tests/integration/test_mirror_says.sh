@@ -65,7 +65,7 @@ has status.log 'none is running'
 echo "nor has it everything when the holder leaves in the middle"
 start_rs rs2
 document slow.rfcs 8613 20000
-start_peer slow --up 20k --compress never
+start_peer slow --up 20k --compress never --search=no # on a busy machine, indexing so long a text delays its end
 offer slow 1
 document little.rfcs 8609
 start_peer little
