@@ -368,6 +368,10 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
     else
         err = file_read(fd, 0, *bytes, (size_t)id->size_bytes, &len);
     (void)close(fd);
+    if (err != DI_OK) {
+        free(*bytes);
+        *bytes = NULL;
+    }
     return err;
 }
 

@@ -19,10 +19,13 @@ static void read_absent(struct cards *c)
     static const char *const paths[] = {"rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt"};
     const struct cards_edition e = cards_edition(c, CARDS_INDEX);
     for (size_t i = 0; i < 2 && e.is_read && !c->knows_absent; i++) {
-        struct file_id id;
+        struct file_id id = {0};
         struct sha256 digest;
         char *bytes = NULL;
-        if (companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id) != DI_OK)
+        const enum di_err err = companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id);
+        if (companion_error_may_pass(COMPANION_INDEX, err, &id))
+            return; /* the next question tries again */
+        if (err != DI_OK)
             continue;
         sha256_of(bytes, (size_t)id.size_bytes, &digest);
         c->knows_absent = sha256_equal(&digest, &e.sha256);

@@ -117,6 +117,18 @@ TEST_WITH(an_index_that_could_not_be_read_is_read_the_next_time, shelf_setup, sh
     cards_close(c);
 }
 
+TEST_WITH(absent_numbers_are_read_again_after_a_failure, shelf_setup, shelf_teardown)
+{
+    shelf_write(*state, "rfc-index.txt", INDEX "32 Not Issued.\n\n");
+    struct cards *c = open_all(*state);
+    disk_fails = true;
+    const enum rfc_absence unread = cards_absence(c, 32);
+    disk_fails = false;
+    assert_int_equal(unread, RFC_NOT_ABSENT);
+    assert_int_equal(cards_absence(c, 32), RFC_NOT_ISSUED);
+    cards_close(c);
+}
+
 TEST_WITH(damaged_cards_are_made_anew, shelf_setup, shelf_teardown)
 {
     struct rfc_card card;

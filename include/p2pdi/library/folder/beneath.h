@@ -67,7 +67,10 @@ enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct
     DI_MUST_CHECK;
 /* The state of the file without opening it. DI_INVALID as above, DI_LIMIT: too large. */
 enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id) DI_MUST_CHECK;
-/* Reads a whole file; free *bytes in any case. Errors as above, DI_LIMIT: it has more than max_bytes. */
+/*
+ * Reads a whole file; free *bytes, which is NULL after an error. Errors as above, DI_LIMIT: it has more
+ * than max_bytes.
+ */
 enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char **bytes,
                          struct file_id *id) DI_MUST_CHECK;
 /*
