@@ -25,7 +25,8 @@ const char *const manual_options[OPTION_COUNT] = {
                     "each core, and at least 4.",
     [OPT_DOWNLOADS] = "Sets how many threads download at most, each from one holder at a time.",
     [OPT_COMPRESS] = "Says whether documents travel compressed between peers: `always`, `never` or "
-                     "`auto`. With `auto`, the default, they do unless plain bytes prove faster.",
+                     "`auto`. With `auto`, the default, they do between machines, unless plain "
+                     "bytes prove faster.",
     [OPT_PRECOMPRESS] =
         "Compresses a large library once, in the background, so that it crosses slow links sooner. "
         "A peer does so without this option, a mirror only with it. The work pauses on battery. "
