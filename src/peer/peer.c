@@ -327,6 +327,12 @@ static enum di_err open_library(struct peer *p, char why[256])
     return err;
 }
 
+void peer_announce(struct peer *p)
+{
+    emit(&p->env, (struct peer_event){.kind = PEER_EV_LISTENING, .addr = p->env.addr});
+    tell_library(p);
+}
+
 enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[256])
 {
     struct peer *p = calloc(1, sizeof(*p));
@@ -348,8 +354,8 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     if (err == DI_OK)
         err = open_library(p, why);
     if (err == DI_OK) {
-        emit(&p->env, (struct peer_event){.kind = PEER_EV_LISTENING, .addr = p->env.addr});
-        tell_library(p);
+        if (!cfg->announces_later)
+            peer_announce(p);
         err = registrar_start(p->registrar);
         if (err == DI_OK)
             err = seeker_start(p->seeker);

@@ -73,13 +73,14 @@ import socket
 s = socket.socket(socket.AF_UNIX)
 s.bind("other/rs/top")
 s.listen()
+open("listens", "w").close()
 c, _ = s.accept()
 c.sendall(b"p2pdi-top 99.9 who knows what\n\x00\x01\x02")
 c.recv(1)
 PYTHON
 pid[other]=$!
 for ((i = 0; i < patience * 20; i++)); do
-    [[ -S other/rs/top ]] && break
+    [[ -e listens ]] && break
     sleep 0.05
 done
 expect 6 other top --state other

@@ -32,11 +32,16 @@
 struct peer;
 
 /*
- * Listens (PEER_EV_LISTENING), starts the threads, and scans the library in the background. Copies
+ * Listens (see peer_announce), starts the threads, and scans the library in the background. Copies
  * what cfg points to, except for state. why gets a sentence on failure.
  */
 enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[256])
     DI_MUST_CHECK;
+/*
+ * Reports PEER_EV_LISTENING, after which scripts take the peer to be ready. peer_start does this,
+ * unless cfg has announces_later; then call it once, before the peer gets any work.
+ */
+void peer_announce(struct peer *p);
 /*
  * Leaves the RS if registered (for at most two seconds), stops all threads, and frees the peer.
  * Unfinished downloads keep what they have. No other call may be running: call peer_cancel first,

@@ -444,6 +444,7 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
     const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0;
 
     *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
+    cfg.announces_later = true; /* when its port and its site are noted */
     cfg.on_event = on_event;
     cfg.trace = options_flag(w->options, OPT_TRACE) ? trace : NULL;
     cfg.arg = arg;
@@ -473,10 +474,24 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
     return CLI_EXIT_OK;
 }
 
+enum cli_exit setup_peer_open_unannounced(const struct where *w, peer_event_fn *on_event,
+                                          peer_trace_fn *trace, void *arg, struct setup_peer *out,
+                                          struct problem *p)
+{
+    return open_as(w, &w->needs->peer, false, on_event, trace, arg, out, p);
+}
+
+static enum cli_exit announce(enum cli_exit opened, const struct setup_peer *s)
+{
+    if (opened == CLI_EXIT_OK)
+        peer_announce(s->peer);
+    return opened;
+}
+
 enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
                               void *arg, struct setup_peer *out, struct problem *p)
 {
-    return open_as(w, &w->needs->peer, false, on_event, trace, arg, out, p);
+    return announce(setup_peer_open_unannounced(w, on_event, trace, arg, out, p), out);
 }
 
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
@@ -486,7 +501,7 @@ enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_e
     struct role role = w->needs->peer;
 
     role.is_private = role.keeps_aside = true;
-    return open_as(w, &role, true, on_event, trace, arg, out, p);
+    return announce(open_as(w, &role, true, on_event, trace, arg, out, p), out);
 }
 
 void setup_peer_close(struct setup_peer *s)

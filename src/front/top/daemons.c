@@ -171,7 +171,7 @@ enum di_err daemons_find(const struct options *o, struct daemons *out)
 {
     *out = (struct daemons){0};
     enum di_err err = find(out, o);
-    /* One that has just said where it listens will have its socket in a moment. */
+    /* One that has just been started will have its socket in a moment. */
     for (int i = 0; i < START_TRIES && err == DI_OK && out->count + out->silent == 0; i++) {
         clock_nap();
         out->foreign = 0;

@@ -52,7 +52,17 @@ void emit(struct peer_env *env, struct peer_event ev)
         return;
     ev.at_us = clock_mono_us();
     lock_acquire(&s->tracer.lock);
-    env->cfg.on_event(env->cfg.arg, &ev);
+    /* Scripts expect "listening" first, but the library's thread may find the signed list sooner. */
+    if (ev.kind == PEER_EV_LIST && !env->is_announced)
+        env->early_list = ev;
+    else
+        env->cfg.on_event(env->cfg.arg, &ev);
+    if (ev.kind == PEER_EV_LISTENING) {
+        env->is_announced = true;
+        env->early_list.at_us = ev.at_us;
+        if (env->early_list.kind == PEER_EV_LIST)
+            env->cfg.on_event(env->cfg.arg, &env->early_list);
+    }
     lock_release(&s->tracer.lock);
 }
 

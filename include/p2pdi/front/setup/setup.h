@@ -53,6 +53,10 @@ enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, pe
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct problem *p) DI_MUST_CHECK;
+/* As setup_peer_open, for a caller that has more to prepare before it calls peer_announce. */
+enum cli_exit setup_peer_open_unannounced(const struct where *w, peer_event_fn *on_event,
+                                          peer_trace_fn *trace, void *arg, struct setup_peer *out,
+                                          struct problem *p) DI_MUST_CHECK;
 /* Leaves the server, stops the peer and unlocks the state. */
 void setup_peer_close(struct setup_peer *s);
 

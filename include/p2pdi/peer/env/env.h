@@ -43,9 +43,10 @@ struct peer_config {
     const char *second_library; /* for the pages of a peer that only its user reaches; or NULL */
     bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;        /* never registers, and tells nobody where it listens */
-    bool keeps_words;   /* its user has not chosen the servers, so their peers get no search */
-    bool hashes_anew;   /* reads all files, whatever the cache of hashes says */
-    uint16_t twin_port; /* of another peer that serves the same library; 0: there is none */
+    bool keeps_words;     /* its user has not chosen the servers, so their peers get no search */
+    bool hashes_anew;     /* reads all files, whatever the cache of hashes says */
+    bool announces_later; /* the caller calls peer_announce */
+    uint16_t twin_port;   /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
     /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;
@@ -74,6 +75,8 @@ struct peer_env {
     struct stop stop;
     struct stats_counters stats;
     struct sink sink;
+    bool is_announced; /* these two are for emit, under the lock of sink.tracer */
+    struct peer_event early_list;
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
     atomic_bool told_unstored; /* the user knows, and none was stored since */

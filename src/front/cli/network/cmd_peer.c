@@ -132,17 +132,18 @@ static enum cli_exit run(const struct where *w, struct events *e, const struct s
     const bool mirrors = is_mirror(o, source);
 
     e->is_mirror = mirrors;
-    enum cli_exit code = setup_peer_open(w, on_event, on_trace, a, &own, &p);
+    enum cli_exit code = setup_peer_open_unannounced(w, on_event, on_trace, a, &own, &p);
     if (code != CLI_EXIT_OK) {
         events_problem(e, &p);
         return code;
     }
+    if (screen_is_hidden(screen))
+        screen_serve_peer(screen, own.peer, own.state.path, w->library);
+    peer_announce(own.peer);
     if (own.made != NULL && screen_is_hidden(screen))
         events_say(e, "made the library %s, it is empty", own.made);
     if (source->text == NULL && browser_site(peer_addr(own.peer), true, site))
         events_say(e, "in a browser: %s/", site);
-    if (screen_is_hidden(screen))
-        screen_serve_peer(screen, own.peer, own.state.path, w->library);
     input_init(&input, source->input);
     struct batch_command hold = {.verb = BATCH_HOLD};
     state_note_forget(own.state.path, MIRROR_NOTE);
