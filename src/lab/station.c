@@ -116,7 +116,7 @@ static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port, cha
     const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--search=no", "--rs", rs, "--listen", own,
                           "--share", library, "--state", state, "--up", up, "--down", "0",
                           "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--precompress=no",
-                          s->is_spread ? "--compress=never" : NULL, NULL};
+                          "--trust=none", s->is_spread ? "--compress=never" : NULL, NULL};
     /* clang-format on */
 
     rs_addr.port = rs_port;

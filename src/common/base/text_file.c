@@ -127,3 +127,11 @@ enum di_err text_file_read(const char *path, size_t max, char **text)
     buf_fini(&out);
     return err;
 }
+
+const char *text_file_of_system(const char *path, char out[PATH_MAX])
+{
+    const char *root = getenv("P2PDI_SYSTEM_ROOT");
+
+    (void)snprintf(out, PATH_MAX, "%s%s", root != NULL ? root : "", path);
+    return out;
+}

@@ -13,6 +13,7 @@
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/system/system.h"
@@ -102,12 +103,13 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
 {
     struct options o;
     struct problem p = {0};
-    char path[STATE_PATH_SIZE];
+    char path[STATE_PATH_SIZE], system_file[PATH_MAX];
     enum cli_exit code = CLI_EXIT_OK;
 
     const char *user_file = places_begin(c, path);
     enum di_err err =
-        options_load(&o, c, argc, argv, user_file, SYSTEM_CONFIG, batch_is_script, &p);
+        options_load(&o, c, argc, argv, user_file, text_file_of_system(SYSTEM_CONFIG, system_file),
+                     batch_is_script, &p);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);

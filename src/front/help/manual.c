@@ -428,7 +428,9 @@ static const struct section sections[] = {
      "state are found. A look-up without them uses the places of earlier commands. "
      "If `HOME` is not set or belongs to another user, as it may after sudo, the user's own "
      "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
-     "in place of `./rfcs`.",
+     "in place of `./rfcs`. `P2PDI_SYSTEM_ROOT` names a directory below which p2pdi looks for "
+     "`/etc/p2pdi.conf`, the state of its service and the battery. `P2PDI_DEFAULT_RS` "
+     "replaces the address `127.0.0.1:65423`. These two keep tests apart from a real installation.",
      NULL, NULL},
     {"FILES",
      "The first of these that sets an option wins: command line, environment, the user's file "

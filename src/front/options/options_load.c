@@ -361,6 +361,9 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
 
     if (id == OPT_LISTEN) {
         value = o->command == COMMAND_RS ? ":65423" : ":0";
+    } else if (id == OPT_RS) {
+        const char *other = getenv("P2PDI_DEFAULT_RS");
+        value = other != NULL && addr_parse(slice_of(other), &(struct addr){0}) ? other : value;
     } else if (id == OPT_KEY) {
         value = default_key(user_file, text);
     } else if (id == OPT_STATE) {

@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/power.h"
+#include "p2pdi/common/base/text_file.h"
 
 #include "dictionary.h"
 
@@ -170,7 +171,7 @@ static enum di_err await_turn(struct prepared *p)
          is_told = true) {
         if (clock_mono_us() < p->power_us)
             return DI_OK;
-        if (!power_is_on_battery(POWER_SUPPLIES)) {
+        if (!power_is_on_battery(text_file_of_system(POWER_SUPPLIES, (char[PATH_MAX]){0}))) {
             p->power_us = clock_mono_us() + POWER_EVERY_US;
             return DI_OK;
         }

@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text.h"
 
+#include <limits.h>
 #include <stdbool.h>
 
 enum text_form { TEXT_FORM_UNKNOWN, TEXT_FORM_BYTES, TEXT_FORM_UTF16_LE, TEXT_FORM_UTF16_BE };
@@ -34,5 +35,8 @@ void text_append_utf8(struct buf *out, uint32_t c);
  * than max bytes), DI_INVALID (the text has a NUL) and other errors of the system.
  */
 enum di_err text_file_read(const char *path, size_t max, char **text) DI_MUST_CHECK;
+
+/* Returns where a file of the system lies, such as "/etc/p2pdi.conf". P2PDI_SYSTEM_ROOT moves them all. */
+const char *text_file_of_system(const char *path, char out[PATH_MAX]);
 
 #endif

@@ -11,6 +11,7 @@
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/companions.h"
@@ -183,7 +184,7 @@ static void add_peer(struct sheet *s, const char *state)
     }
     if (state == NULL || !state_running_find(state, &peer)) {
         row(s, "peer", "none is running%s",
-            state_running_find(SERVICE_STATE, &peer)
+            state_running_find(text_file_of_system(SERVICE_STATE, (char[PATH_MAX]){0}), &peer)
                 ? " but the system's service; `p2pdi top` shows it"
                 : "");
         return;
