@@ -19,6 +19,11 @@ installs || fail "it does not wait: $(<deps.log)"
 [[ $(xargs <calls) == 'update update update install install install' ]] || fail "it has called: $(<calls)"
 has deps.log 'waiting'
 
+# shellcheck disable=SC2016
+play apt-get 'echo "$1" >>calls; [ "$1" != update ] || { echo "E: no Release file" >&2; exit 100; }'
+installs || fail "one dead source stops it: $(<deps.log)"
+has calls install
+
 play apt-get 'echo "E: No space" | tee -a calls >&2; exit 100'
 ! installs || fail "a failure of apt is ignored"
 has deps.log 'No space'
