@@ -32,6 +32,8 @@ BUILD     ?= build/$(VARIANT)$(if $(filter posix,$(SYSTEM)),-posix)
 # Both back ends share their objects, and differ only in what is linked.
 OBJECTS   := $(BUILD:%-posix=%)
 T         ?=
+# Which tests `check` runs without T: quick, heavy or all.
+TESTS     := $(if $(filter release,$(VARIANT)),quick,all)
 TEST_JOBS ?=
 FUZZ_S    ?= 60
 
@@ -44,9 +46,13 @@ export P2PDI_DISCOVER := no
 .DEFAULT_GOAL := all
 
 Q := $(if $(filter 1,$(V)),,@)
-say = $(if $(filter 1,$(V)),,@printf '  %-7s %s\n' '$(1)' '$(2)';)
-# Jobs for the second make: as many as there are cores, unless the user said -j.
-JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell getconf _NPROCESSORS_ONLN))
+line = printf '  %-7s %s\n' '$(1)' '$(2)';
+# With BRIEF, every fiftieth file has a line.
+brief_line = $(eval MADE += x)$(if $(filter 1 %00 %50,$(words $(MADE))),$(call line,$(1),$(2) (file $(words $(MADE)))),:)
+say = $(if $(filter 1,$(V)),,@$(call $(if $(BRIEF),brief_line,line),$(1),$(2)))
+# Jobs for the second make: one for each core and at most 16, unless the user said -j.
+CORES = $(shell n=$$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN); echo $$((n < 16 ? n : 16)))
+JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(CORES))
 AGAIN = --no-print-directory $(JOBS)
 
 # --- files ----------------------------------------------------------------------------------------
@@ -98,7 +104,7 @@ obj = $(patsubst %.c,$(OBJECTS)/%.o,$(1))
 
 # What compiler and libraries offer is asked once and kept; `make distclean` asks again. The targets
 # listed here do not compile, or call make again when everything is installed.
-NO_CONFIG := help deps clean distclean format dist uninstall demo check asan ubsan tsan cover bench \
+NO_CONFIG := help deps clean distclean format dist install uninstall demo check check-heavy asan ubsan tsan cover bench \
              fuzz lint bench-% screenshot torture soak mutate deb bundle cross macos
 CONFIG := build/config-$(subst /,_,$(subst $() ,_,$(CC))).mk
 CONFIG_FROM := Makefile contrib/probe contrib/deps
@@ -159,7 +165,7 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 
 # --- what a user types ----------------------------------------------------------------------------
 
-.PHONY: all run demo check torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
+.PHONY: all run demo check check-heavy torture soak mutate bench bench-swarm bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-classroom bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
         distclean deps help screenshot smoke macos
 
 all: $(if $(IN_TURN),,program) ## build ./p2pdi (the default)
@@ -170,14 +176,20 @@ endif
 run: all ## a peer with its dashboard: ./p2pdi peer
 	$(Q)./p2pdi peer
 
+# It sees neither the user's settings nor the system's.
 demo: ## install what is missing, build, show the whole system on this machine, then run a peer yourself
 	$(Q)contrib/deps build
-	$(Q)$(MAKE) $(AGAIN) all
-	$(Q)./p2pdi demo --try
+	$(Q)$(MAKE) $(AGAIN) all BRIEF=1
+	$(Q)unset $$(env | sed -n 's/^\(P2PDI_[A-Z_]*\)=.*/\1/p') XDG_CONFIG_HOME XDG_STATE_HOME; \
+	TERMINFO=$${TERMINFO:-$$HOME/.terminfo} HOME=/nonexistent P2PDI_SYSTEM_ROOT=/nonexistent P2PDI_DISCOVER=no \
+	    exec ./p2pdi demo --try
 
-check: ## install what is missing, build, and run all tests (T=unit/common/test_buf: one)
+check: ## install what is missing, build, and run the tests (T=unit/common/test_buf: one; TESTS=all: the heavy ones, too)
 	$(Q)contrib/deps build test
-	$(Q)$(MAKE) $(AGAIN) run-tests
+	$(Q)$(MAKE) $(AGAIN) run-tests BRIEF=1
+
+check-heavy: ## the tests that check leaves out: tests/heavy, and a short form of torture and soak
+	$(Q)$(MAKE) $(AGAIN) check TESTS=heavy
 
 smoke: all ## a user's first ten minutes, on any system
 	$(Q)sh tests/smoke $(PROGRAM)
@@ -213,7 +225,7 @@ cover: ## all tests, then line and branch coverage
 mutate: ## change the sources at N=300 places, one at a time: do the tests notice? (SEED=7: again)
 	$(Q)contrib/deps build test mutate
 	$(Q)$(MAKE) $(AGAIN) program tests
-	$(Q)tests/torture/mutate $(BUILD) -n $(or $(N),300) $(if $(SEED),--seed $(SEED)) $(ARGS)
+	$(Q)tests/isolate tests/torture/mutate $(BUILD) -n $(or $(N),300) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
 bench: ## measure beside nginx, curl, rsync and others, in short (bench-swarm -serve -mirror -rest -rate -size -rs -classroom -citations -library -sim: one; -table: all)
 	$(Q)contrib/deps build test bench
@@ -257,7 +269,7 @@ format: ## rewrite the sources as .clang-format wants them
 screenshot: ## docs/screenshot.svg, taken from the real program; LIBRARY names real RFCs
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) all $(BUILD)/tests/tui/screenshot
-	$(Q)P2PDI='$(CURDIR)/p2pdi' SCREENSHOT='$(BUILD)/tests/tui/screenshot' tests/tui/screenshot.sh
+	$(Q)P2PDI='$(CURDIR)/p2pdi' SCREENSHOT='$(BUILD)/tests/tui/screenshot' tests/isolate tests/tui/screenshot.sh
 
 deps: ## install the compiler and libraries that a build lacks
 	$(Q)contrib/deps build
@@ -268,8 +280,16 @@ each_unit = for u in contrib/systemd/p2pdi-* contrib/systemd/user/*; do \
 	    to=$$to/$${u\#\#*/}; $(1) || exit 1; \
 	done
 
+# Root builds as the owner of the checkout, who could otherwise not replace the files.
+OWNER = $(shell { ls -ldn build/. || ls -ldn .; } 2>/dev/null | awk '{ print $$3, $$4 }')
+become = $(if $(shell command -v setpriv),setpriv --reuid $(1) --regid $(2) --clear-groups,sudo -u $(shell id -nu $(1)))
+AS_OWNER = $(if $(filter 0,$(shell id -u)),$(foreach u,$(filter-out 0,$(word 1,$(OWNER))),$(call become,$(u),$(word 2,$(OWNER)))))
+# generate WORDS,FILE: installs what `p2pdi WORDS` prints.
+generate = ./p2pdi $(1) >$(2) && chmod 644 $(2)
+
 # The documents lie as they do in the checkout, so that their links work.
-install: all ## into $(DESTDIR)$(PREFIX)
+install: ## into $(DESTDIR)$(PREFIX)
+	$(Q)$(AS_OWNER) $(MAKE) $(AGAIN) all
 	$(Q)test -x p2pdi || { echo 'make install: ./p2pdi was not built' >&2; exit 1; }
 	install -d '$(DESTDIR)$(BINDIR)' '$(DESTDIR)$(DOCDIR)/docs' '$(DESTDIR)$(UNITDIR)' '$(DESTDIR)$(USERUNITDIR)'
 	install -m 755 p2pdi '$(DESTDIR)$(BINDIR)/p2pdi'
@@ -278,11 +298,11 @@ install: all ## into $(DESTDIR)$(PREFIX)
 	$(call each_unit,sed 's|@BINDIR@|$(BINDIR)|g' "$$u" >"$$to" && chmod 644 "$$to")
 	install -d '$(DESTDIR)$(MANDIR)/man1' '$(DESTDIR)$(MANDIR)/man7'
 	install -d '$(DESTDIR)$(BASHDIR)' '$(DESTDIR)$(ZSHDIR)' '$(DESTDIR)$(FISHDIR)'
-	./p2pdi man >'$(DESTDIR)$(MANDIR)/man1/p2pdi.1'
-	for page in $(MAN7); do ./p2pdi man $$page >'$(DESTDIR)$(MANDIR)'/man7/p2pdi-$$page.7 || exit; done
-	./p2pdi completion bash >'$(DESTDIR)$(BASHDIR)/p2pdi'
-	./p2pdi completion zsh >'$(DESTDIR)$(ZSHDIR)/_p2pdi'
-	./p2pdi completion fish >'$(DESTDIR)$(FISHDIR)/p2pdi.fish'
+	$(call generate,man,'$(DESTDIR)$(MANDIR)/man1/p2pdi.1')
+	for page in $(MAN7); do $(call generate,man $$page,'$(DESTDIR)$(MANDIR)'/man7/p2pdi-$$page.7) || exit; done
+	$(call generate,completion bash,'$(DESTDIR)$(BASHDIR)/p2pdi')
+	$(call generate,completion zsh,'$(DESTDIR)$(ZSHDIR)/_p2pdi')
+	$(call generate,completion fish,'$(DESTDIR)$(FISHDIR)/p2pdi.fish')
 
 uninstall: ## take away what install put there
 	rm -f '$(DESTDIR)$(BINDIR)/p2pdi'
@@ -338,8 +358,8 @@ distclean: ## remove everything that was not in the tarball
 
 help: ## this list
 	@echo 'usage: make [TARGET] [V=1] [CC=clang] [VARIANT=asan] [CFLAGS=...] [PREFIX=/usr/local]'
-	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  \1|\2/p' $(firstword $(MAKEFILE_LIST)) \
-	    | sed 's|$$(VERSION)|$(VERSION)|' | awk -F'|' '{ printf "%-12s %s\n", $$1, $$2 }'
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1|\2/p' $(firstword $(MAKEFILE_LIST)) \
+	    | sed 's|$$(VERSION)|$(VERSION)|' | awk -F'|' '{ printf "%-14s %s\n", $$1, $$2 }'
 
 # --- the second call, with everything installed ---------------------------------------------------
 
@@ -352,11 +372,15 @@ tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)
 
 # With T, only what it names is built, so that a half-written test elsewhere is not in the way. The
 # program is there for tests that run it.
-WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(TEST_BIN) $(FUZZ_BIN))
-WANTED += $(if $(T),$(if $(filter torture/%,$(T)),$(TOOL_BIN)),$(TOOL_BIN))
+HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/heavy))
+BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
+BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
+BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
+WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
+WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
 NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
 run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program)
-	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run $(VARIANT) $(BUILD) $(T)
+	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run --$(if $(T),all,$(TESTS)) $(VARIANT) $(BUILD) $(T)
 
 # A benchmark that lacks something (77) is left out; it has said what.
 run-bench: all $(BENCH_BIN) $(BUILD)/tests/bench/tool_ring
@@ -364,7 +388,7 @@ run-bench: all $(BENCH_BIN) $(BUILD)/tests/bench/tool_ring
 	P2PDI='$(CURDIR)/p2pdi'; export P2PDI; cd tests/bench && \
 	run ./swarm_table.sh --again --rounds 3 --only t1-60,t2-60,t1-600,t2-600 && \
 	run ./bench_serve.sh 3 1 && run ./bench_mirror.sh 3 && run ./bench_rest.sh 3 5 && \
-	for b in $(BENCH_BIN); do run '$(CURDIR)/'$$b || exit 1; done
+	for b in $(BENCH_BIN); do run ../isolate '$(CURDIR)/'$$b || exit 1; done
 
 # What is found goes below build/; worth keeping: copy it to tests/fuzz/corpus/<name>/.
 run-fuzz: $(FUZZ_BIN)
@@ -399,7 +423,7 @@ header-lint:
 # With the compiler's warnings, which clang-tidy shows as well. Some files: make tidy-lint TIDY_C='a.c b.c'
 tidy-lint:
 	$(call say,TIDY,$(words $(TIDY_C)) files)
-	$(Q)printf '%s\n' $(TIDY_C) | xargs -r -n 1 -P $$(getconf _NPROCESSORS_ONLN) sh -c \
+	$(Q)printf '%s\n' $(TIDY_C) | xargs -r -n 1 -P $(CORES) sh -c \
 	    'case $$0 in tests/*) set -- -include tests/linters/cmocka_ends.h;; esac; \
 	     o=$$(clang-tidy --quiet --checks="clang-diagnostic-*" "$$0" -- -std=c17 $(OUR_CPPFLAGS) $(WARN) -Wcomma "$$@" 2>&1) \
 	     || { printf "%s\n" "$$o"; exit 1; }'
@@ -412,7 +436,7 @@ cppcheck-lint:
 	done
 	$(Q)cppcheck --quiet --error-exitcode=1 --std=c11 --enable=warning,performance,portability \
 	    --inline-suppr --suppress=missingIncludeSystem --suppress='*:build/cppcheck/*' \
-	    -j $$(getconf _NPROCESSORS_ONLN) -Ibuild/cppcheck $(OUR_CPPFLAGS) src
+	    -j $(CORES) -Ibuild/cppcheck $(OUR_CPPFLAGS) src
 shell-lint:
 	$(call say,SHELL,$(words $(SCRIPTS)) scripts)
 	$(Q)shellcheck $(SCRIPTS)

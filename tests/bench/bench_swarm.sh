@@ -12,7 +12,7 @@
 # --warm adds the program ours-warm to task 1: P0 has compressed its library before the clock starts, as nginx-gzs has. For
 # all RFCs that takes minutes; PRECOMPRESSED may name a file that keeps the result for the next run.
 # --ours lists our programs, which take turns. After "ours" a name may have -never (--compress never), -other (the
-# program that OTHER names, such as a release) and -warm.
+# program that OTHER names, such as a release) and -warm. COMPRESS sets --compress.
 # --leave kills one of our peers in task 1: P0 once each document has left it, or the last receiver once it has half.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
@@ -194,7 +194,7 @@ let_leave() {
 
 ours() { # NAME
     local h t0 until_s lacking rs sent0 now cpu files=() todo=() pid_of=()
-    local P2PDI=$P2PDI compress=${P2PDI_COMPRESS:-auto}
+    local P2PDI=$P2PDI compress=${COMPRESS:-auto}
     [[ $1 != *-other* ]] || P2PDI=${OTHER:?must name a program}
     [[ $1 != *-never* ]] || compress=never
     for h in "${clients[@]}"; do files+=("$dir/h$h.out"); done

@@ -2,10 +2,15 @@
 # Sourced, never run. The caller has set -eu.
 # shellcheck shell=bash disable=SC2034 # variables for those who source it
 
+[[ -n ${ISOLATED-} ]] || exec "$(dirname "${BASH_SOURCE[0]}")/../isolate" "$BASH" "$0" "$@"
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 P2PDI=${P2PDI:-$here/../../p2pdi}
-export P2PDI_DISCOVER=no P2PDI_KEY=none
+if [[ -n ${OTHER-}${EARLIER-} && -s /etc/p2pdi.conf ]]; then
+    echo "$(basename "$0"): a released program would read /etc/p2pdi.conf, which cannot be hidden here" >&2
+    exit 77
+fi
 work=$(realpath "$(mktemp -d "${BENCH_DIR:-$here/../..}/bench.XXXXXX")")
+export HOME=$work P2PDI_KEY=none
 pids=()
 docs=$work/docs
 mkdir "$docs"

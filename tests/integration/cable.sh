@@ -12,7 +12,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 unshare -n sleep 300 &
 pid[cable]=$!
 other=(nsenter -t "${pid[cable]}" -n)
-until [[ $(readlink "/proc/${pid[cable]}/ns/net") != "$(readlink /proc/self/ns/net)" ]]; do :; done
+eventually is_apart "${pid[cable]}"
 ip link add v0 type veth peer name v1 netns "${pid[cable]}"
 ip link set lo up
 ip addr add 10.9.0.1/24 dev v0
@@ -20,7 +20,7 @@ ip link set v0 up
 "${other[@]}" ip link set lo up
 "${other[@]}" ip addr add 10.9.0.2/24 dev v1
 "${other[@]}" ip link set v1 up
-printf '#!/bin/bash\nexec %s %s "$@"\n' "${other[*]}" "$P2PDI" >p2pdi.there
+printf '#!/bin/bash\nexec %s %q "$@"\n' "${other[*]}" "$P2PDI" >p2pdi.there
 chmod +x p2pdi.there
 
 # start_there NAME ARGUMENT...: like start, on the other machine.

@@ -20,7 +20,7 @@ on() { nsenter -t "${pid[host$1]}" -n -u "${@:2}"; }
 for n in 1 2 3 4 5 6; do
     unshare -n -u sleep 900 &
     pid[host$n]=$!
-    until [[ $(<"/proc/$!/comm") == sleep ]]; do :; done
+    eventually grep -qx sleep "/proc/$!/comm"
     ip link add "port$n" type veth peer name eth0 netns "$!"
     ip link set "port$n" master switch up
     tc qdisc add dev "port$n" "${shape[@]}"
@@ -32,7 +32,7 @@ for n in 1 2 3 4 5 6; do
     ((n != 2)) || name=$'<b>x</b>&\e[2J'
     on "$n" python3 -c 'import socket, sys; socket.sethostname(sys.argv[1])' "$name"
     mkdir "tmp$n"
-    printf '#!/bin/bash\nTMPDIR=%s exec nsenter -t %s -n -u %s "$@"\n' "$work/tmp$n" "$!" "$P2PDI" >"p2pdi$n"
+    printf '#!/bin/bash\nTMPDIR=%s exec nsenter -t %s -n -u %q "$@"\n' "$work/tmp$n" "$!" "$P2PDI" >"p2pdi$n"
     chmod +x "p2pdi$n"
 done
 

@@ -13,6 +13,10 @@ work=$(mktemp -d)
 cd "$work"
 declare -A pid in out
 
+# Runs a program that as root would change its ids, which the root of a user namespace cannot.
+# shellcheck disable=SC2034 # for who sources this
+not_root=(unshare --map-user=1 --map-group=1)
+
 # Ends what is still running, by its id.
 finish_all() {
     local rc=$? name
@@ -164,6 +168,21 @@ has() {
     done
 }
 
+# eventually COMMAND...: tries it until it succeeds.
+eventually() {
+    local end=$((SECONDS + patience))
+    until "$@"; do
+        ((SECONDS < end)) || fail "waited in vain for: $*"
+        sleep 0.01
+    done
+}
+
+# is_apart PID: has that process left our network?
+is_apart() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/ns/net)" ]]; }
+
+# can_run_released PROGRAM: is that release built (tests/released), and would it find no configuration of the system?
+can_run_released() { [[ -x $1 && ! -s /etc/p2pdi.conf ]]; }
+
 # says FILE TEXT: waits until it does.
 says() {
     local tries
@@ -181,7 +200,9 @@ has_not() {
     local file=$1 text
     shift
     for text; do
-        ! grep -qF -e "$text" "$file" || fail "$file says '$text'"
+        local how=(-F -e "$text")
+        [[ $text == *[!0-9]* ]] || how=(-E "(^|[^0-9])$text([^0-9]|$)") # a port may have these digits by chance
+        ! grep -q "${how[@]}" "$file" || fail "$file says '$text'"
     done
 }
 

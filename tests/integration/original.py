@@ -163,7 +163,7 @@ def get_all(rs, port, directory):
 
 
 def send_slowly(rs):
-    request = [f"REGISTER {VERSION}", "\r", "\nHost: h", f" {VERSION} Port: 1\r\nPo", "rt: 40001\r\n\r\n"]
+    request = [f"REGISTER {VERSION}", "\r", "\nHost: h", f" {VERSION} Port: 1\r\nPo", "rt: 20001\r\n\r\n"]
     connection = connect(rs)
     for piece in request:
         connection.send(piece.encode())

@@ -5,14 +5,13 @@ if [[ -z ${OWN_NETWORK-} ]]; then
     for tool in rsync curl openssl python3 nft; do
         command -v $tool >/dev/null || { echo "$tool is missing" && exit 77; }
     done
-    unshare -nm ip link set lo up 2>/dev/null || { echo "there are no namespaces" && exit 77; }
-    OWN_NETWORK=1 exec unshare -nm "$0"
+    unshare -rnm ip link set lo up 2>/dev/null || { echo "there are no namespaces" && exit 77; }
+    OWN_NETWORK=1 exec unshare -rnm "$0"
 fi
 server=$(realpath "$(dirname "$0")/rfc_site.py")
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO,RSYNC}_PROXY
 ip link set lo up
 echo '127.0.0.1 localhost rsync.rfc-editor.org www.rfc-editor.org mirror.example' >hosts
 echo 'hosts: files' >nsswitch.conf

@@ -14,7 +14,7 @@ def ask(request):
     return s
 def answers():
     if what == "register":  # with a cookie that the server does not know, so that it waits for no disk
-        request = b"REGISTER P2P-DI/1.0\r\nPort: 40001\r\nCookie: 1\r\n"
+        request = b"REGISTER P2P-DI/1.0\r\nPort: 20001\r\nCookie: 1\r\n"
         with ask((request + b"\r\n") * 249 + request + b"Connection: close\r\n\r\n") as s:
             return s.makefile().read().split("P2P-DI/1.0")[1:]
     return [s.recv(4096).decode() for s in [ask(b"LEAVE P2P-DI/1.0\r\n\r\n") for _ in range(250)]]

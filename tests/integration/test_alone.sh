@@ -8,7 +8,7 @@ fi
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 ip link set lo up
-unset P2PDI_DISCOVER
+unset P2PDI_DISCOVER P2PDI_DEFAULT_RS
 export P2PDI_STATE=$work/state P2PDI_SHARE=$work/own.rfcs
 
 document own.rfcs 8601

@@ -148,7 +148,7 @@ has far_no_index.err 'an obsolete RFC may pass'
 say texts quit
 ended texts 0
 released=$(dirname "$0")/../../build/released/p2pdi # tests/released builds it
-if [[ -x $released ]]; then
+if can_run_released "$released"; then
     P2PDI=$released start_peer texts --state "$work/released.state"
     ready texts 1
     expect 1 released check plain --rs "$rs"

@@ -33,7 +33,7 @@ echo 'the disk of a guest is full, and its holder is not blamed'
 cat >p2pdi5 <<END
 #!/bin/bash
 TMPDIR=$work/tmp5 exec nsenter -t ${pid[host5]} -n -u unshare -m \\
-    sh -c 'mount -t tmpfs -o size=1500k small "\$TMPDIR" && exec "\$@"' - $P2PDI "\$@"
+    sh -c 'mount -t tmpfs -o size=1500k small "\$TMPDIR" && exec "\$@"' - ${P2PDI@Q} "\$@"
 END
 lead --machines 3 --peers 3 --task best --files 40
 come 4 5

@@ -19,9 +19,9 @@ ip link set lan up
 machine() {
     unshare -n sleep 300 &
     pid[$1]=$!
-    until [[ $(readlink "/proc/${pid[$1]}/ns/net") != "$(readlink /proc/self/ns/net)" ]]; do :; done
+    eventually is_apart "${pid[$1]}"
     printf '#!/bin/bash\nexec nsenter -t %s -n "$@"\n' "${pid[$1]}" >"$1"
-    printf '#!/bin/bash\nexec nsenter -t %s -n %s "$@"\n' "${pid[$1]}" "$program" >"$1.p2pdi"
+    printf '#!/bin/bash\nexec nsenter -t %s -n %q "$@"\n' "${pid[$1]}" "$program" >"$1.p2pdi"
     chmod +x "$1" "$1.p2pdi"
     ip link add "v$1" type veth peer name eth0 netns "${pid[$1]}"
     ip link set "v$1" master lan up

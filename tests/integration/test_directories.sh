@@ -16,7 +16,7 @@ mount -t tmpfs none ro
 mkdir ro/lib
 document ro/lib 8609 10
 : >ro/lib/rfc8610.txt
-mount -o remount,ro ro
+mount -o remount,bind,ro ro
 touch file
 start_rs rs
 rest=(--rs "$rs" --listen 127.0.0.1:0)

@@ -165,7 +165,8 @@ start_peer e
 say e register hold
 event e registered
 kill -STOP "${pid[rs]}" # its threads stop a moment later
-while grep -qsE '^State:\s+[RSD]' "/proc/${pid[rs]}"/task/*/status; do sleep 0.01; done
+is_stopped() { ! grep -qsE '^State:\s+[RSD]' "/proc/${pid[rs]}"/task/*/status; }
+eventually is_stopped
 kill -INT "${pid[e]}"
 kill -TERM "${pid[e]}"
 ended e 143

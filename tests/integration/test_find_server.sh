@@ -17,7 +17,7 @@ ip link set br0 up
 machine() {
     unshare -n sleep 300 &
     pid[$1]=$!
-    until [[ $(readlink "/proc/${pid[$1]}/ns/net") != "$(readlink /proc/self/ns/net)" ]]; do :; done
+    eventually is_apart "${pid[$1]}"
     ip link add "$1" type veth peer name eth0 netns "${pid[$1]}"
     ip link set "$1" master br0 up
     at "$1" ip link set lo up
@@ -25,7 +25,7 @@ machine() {
     at "$1" sh -c 'echo 0 >/proc/sys/net/ipv6/conf/eth0/accept_dad' 2>/dev/null || true
     [[ -z ${2-} ]] || at "$1" ip addr add "$2" dev eth0
     at "$1" ip link set eth0 up
-    printf '#!/bin/bash\nunset P2PDI_DISCOVER\nexec nsenter -t %s -n %s "$@"\n' "${pid[$1]}" "$program" >"$1"
+    printf '#!/bin/bash\nunset P2PDI_DISCOVER P2PDI_DEFAULT_RS\nexec nsenter -t %s -n %q "$@"\n' "${pid[$1]}" "$program" >"$1"
     chmod +x "$1"
 }
 at() {
@@ -117,7 +117,8 @@ at beta python3 ask.py 'DISCOVER 5e1f00c0ffee0001 P2P-DI/9.9' 'PQUERY P2P-DI/1.0
 on gamma start second rs --state "$work/second.state" --json
 event second listening
 says second.err 'on other machines: p2pdi peer --rs 10.9.0.3'
-until on beta expect 0 two peers && grep -q 'others answer, too' two.err; do :; done # both in time
+hears_both() { on beta expect 0 two peers && grep -q 'others answer, too' two.err; }
+eventually hears_both
 on gamma expect 0 here peers
 has_not here.err 'network'
 kill -TERM "${pid[second]}"

@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/cable.sh
 source "$(dirname "$0")/cable.sh"
 export PATH=$PATH:/usr/sbin
-unset P2PDI_DISCOVER
+unset P2PDI_DISCOVER P2PDI_DEFAULT_RS
 nft list ruleset >/dev/null 2>&1 || { echo "no nftables here"; exit 77; }
 if [[ -e /run/firewalld || -e /etc/iptables/rules.v4 ]] || grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then
     echo "the doctor's commands would change this machine's firewall"
@@ -36,6 +36,7 @@ advice() {
 
 # 1. The peer is behind the firewall: the server's attempt shows it.
 "${other[@]}" nft -f closed.nft
+"${other[@]}" sh -c 'echo 40001 >/proc/sys/net/ipv4/ip_local_reserved_ports' # the doctor names this port
 P2PDI=./p2pdi.there expect 3 doctor doctor --rs "$rs"
 has doctor.log firewall 'peer --listen :40001' --announce
 "${other[@]}" bash -c "$(advice reachable)"

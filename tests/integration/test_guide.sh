@@ -38,6 +38,7 @@ ip link set br0 up
 host() {
     mkdir "$1"
     P2PDI="env" start "$1" -C "$1" -i HOME="$work/$1" PATH="$work/bin:$PATH" "${sanitizers[@]}" \
+        P2PDI_SYSTEM_ROOT="$P2PDI_SYSTEM_ROOT" CURL_HOME="$CURL_HOME" \
         unshare -npf --kill-child --mount-proc bash -o pipefail
     say "$1" 'echo'
     read -r -t "$patience" -u "${out[$1]}"

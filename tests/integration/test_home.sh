@@ -33,10 +33,8 @@ within project 0 info info 8609
 has info.log OBSOLETE
 within project 0 library library
 has library.err "$home"
-if unshare -rn true 2>/dev/null; then # there the default server cannot be somebody's
-    (cd project && unshare -rn bash -c 'ip link set lo up && exec "$''0" get 8610' "$P2PDI" 2>../get.err) && fail "it came"
-    has get.err "p2pdi read, which finds your library $home"
-fi
+within project 3 get get 8610
+has get.err "p2pdi read, which finds your library $home"
 [[ -z $(ls -A project) ]] || fail "reading has made $(ls -A project)"
 
 echo "an option or the configuration names another, and then only that counts"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # On a disk that ignores case, as on most Macs, RFC8609.TXT is rfc8609.txt. No text is stored twice or lost there.
 if [[ -z ${OWN_MOUNTS-} ]]; then
-    unshare -m true 2>/dev/null || { echo "mounting is not allowed here"; exit 77; }
+    unshare -m true 2>/dev/null || { echo "only root can mount exFAT, and not in a container"; exit 77; }
     OWN_MOUNTS=1 exec unshare -m bash "$0" "$@"
 fi
 # shellcheck source=tests/integration/lib.sh

@@ -48,7 +48,9 @@ invitation=$(field join) most=0
 mkdir tmp
 TMPDIR=$work/tmp start alone experiment --join "127.0.0.1:${invitation##*:}"
 says alone.err 'uses at most'
+end=$((SECONDS + 2 * patience))
 while [[ -n $(ls -A tmp) ]]; do
+    ((SECONDS < end)) || fail "its files stay"
     used=$({ du -s -B1 tmp 2>/dev/null || true; } | cut -f1)
     ((used < most)) || most=$used
     sleep 0.05

@@ -74,7 +74,7 @@ for command in peers 'get 8601 --share out.rfcs --state out.state' ls; do
     has wrong.err 'it does not know your key' "$(sed 's/.* //' theirs)"
 done
 exec {fd}<>"/dev/tcp/${rs%:*}/${rs#*:}"
-printf 'REGISTER P2P-DI/1.0 Host: 10.9.0.1 Port: 40001\n' >&"$fd"
+printf 'REGISTER P2P-DI/1.0 Host: 10.9.0.1 Port: 20001\n' >&"$fd"
 [[ $(cat <&"$fd") == 'P2P-DI/1.0 403 Forbidden' ]] || fail 'the one-line form is not refused'
 exec {fd}>&-
 

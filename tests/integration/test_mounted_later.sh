@@ -1,8 +1,8 @@
 #!/bin/bash
 # The disk of the library is mounted after the peer was started, and taken away again: the peer offers what is there.
 if [[ -z ${OWN_MOUNTS-} ]]; then
-    unshare -m true 2>/dev/null || { echo "mounting is not allowed here"; exit 77; }
-    OWN_MOUNTS=1 exec unshare -m bash "$0" "$@"
+    unshare -rm true 2>/dev/null || { echo "mounting is not allowed here"; exit 77; }
+    OWN_MOUNTS=1 exec unshare -rm bash "$0" "$@"
 fi
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"

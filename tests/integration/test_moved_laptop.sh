@@ -6,6 +6,7 @@ source "$(dirname "$0")/cable.sh"
 # shellcheck source=tests/integration/lib_web.sh
 source "$(dirname "$0")/lib_web.sh"
 
+unset P2PDI_DEFAULT_RS
 start rs rs --listen :65423 --state "$work/rs.state" --json
 event rs listening
 rs=127.0.0.1:65423

@@ -9,7 +9,7 @@ export PATH=$PATH:/usr/sbin
 unshare -n sleep 300 &
 pid[home]=$!
 home=(nsenter -t "${pid[home]}" -n)
-until [[ $(readlink "/proc/${pid[home]}/ns/net") != "$(readlink /proc/self/ns/net)" ]]; do :; done
+eventually is_apart "${pid[home]}"
 "${other[@]}" ip link add h0 type veth peer name h1 netns "${pid[home]}"
 "${other[@]}" ip addr add 10.8.0.1/24 dev h0
 "${other[@]}" ip link set h0 up
@@ -38,9 +38,9 @@ END
 
 offering_both out 8601
 
-printf '#!/bin/bash\nexec %s %s "$@"\n' "${home[*]}" "$P2PDI" >p2pdi.there
+printf '#!/bin/bash\nexec %s %q "$@"\n' "${home[*]}" "$P2PDI" >p2pdi.there
 document in.rfcs 8602
-start_there in peer --batch --json --rs "$rs" --listen :40001 --share in.rfcs --state "$work/in.state"
+start_there in peer --batch --json --rs "$rs" --listen :20001 --share in.rfcs --state "$work/in.state"
 event in listening
 offer in 1
 [[ $(field reachable) == no ]] || fail "the router lets others in: $line"
@@ -53,9 +53,11 @@ expect 0 get get 8601 --json --rs "$rs" --share got --state "$work/got.state"
 line=$(grep '"complete"' get.log)
 in_time "$(field us)" 2000000 'a get beside a peer that is not reached'
 
-"${other[@]}" nft add rule ip nat in iifname v1 tcp dport 40001 dnat to 10.8.0.2
+"${other[@]}" nft add rule ip nat in iifname v1 tcp dport 20001 dnat to 10.8.0.2
 expect 0 get get 8602 --rs "$rs" --share got --state "$work/got.state"
+end=$((SECONDS + patience))
 until grep -q '"reachable":"yes"' status.log 2>/dev/null; do
+    ((SECONDS < end)) || fail 'the server does not reach the peer'
     say in keepalive status
     event in status
     printf '%s\n' "$line" >status.log

@@ -19,9 +19,21 @@ under() {
 }
 
 # environments
-under -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME -- 0 nohome peer --print-config
-under HOME= XDG_CONFIG_HOME=relative XDG_STATE_HOME=relative -- 0 relative peer --print-config
-has nohome.log "$(getent passwd "$(id -u)" | cut -d: -f6)/.local/state/p2pdi"
+# Without HOME the program asks /etc/passwd, which must not lead it to the user's files.
+echo "root:x:0:0::$work/own:/bin/sh" >passwd
+printf '#!/bin/bash\nexec unshare -m%s sh -c %q - %q "$@"\n' "$( ((EUID == 0)) || echo r)" \
+    'mount --bind passwd /etc/passwd && exec "$@"' "$P2PDI" >p2pdi.own
+chmod +x p2pdi.own
+can_feign_home() { [[ ! -e /var/run/nscd/socket ]] && ./p2pdi.own --version &>/dev/null; }
+if can_feign_home; then
+    P2PDI=./p2pdi.own under -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME -- 0 nohome peer --print-config
+    P2PDI=./p2pdi.own under HOME= XDG_CONFIG_HOME=relative XDG_STATE_HOME=relative -- 0 relative peer --print-config
+    has nohome.log "$work/own/.local/state/p2pdi"
+fi
+mkdir -p system/etc
+echo 'workers = 7' >system/etc/p2pdi.conf
+under P2PDI_SYSTEM_ROOT="$work/system" -- 0 system peer --print-config
+has system.log 'workers = 7'
 under P2PDI_WORKERS= -- 0 empty peer --print-config
 under P2PDI_WORKERS=many -- 2 many peer --print-config
 has many.err P2PDI_WORKERS
@@ -41,12 +53,12 @@ under XDG_CONFIG_HOME="$work/conf" -- 2 directory peer --print-config
 has directory.err "cannot read $work/$config: it is a directory"
 
 # Another user's home, which sudo may leave, is neither read nor written.
-if ((EUID == 0)) && own=$(getent passwd 0 | cut -d: -f6) && [[ -n $own ]]; then
+if ((EUID == 0)) && can_feign_home; then
     mkdir -p guest/.config/p2pdi
     echo nonsense >guest/.config/p2pdi/config
     chown -R 65534 guest
-    under -u XDG_CONFIG_HOME -u XDG_STATE_HOME HOME="$work/guest" -- 0 guest rs --print-config
-    has guest.log "state = $own/"
+    P2PDI=./p2pdi.own under -u XDG_CONFIG_HOME -u XDG_STATE_HOME HOME="$work/guest" -- 0 guest rs --print-config
+    has guest.log "state = $work/own/"
 fi
 
 # addresses and directories

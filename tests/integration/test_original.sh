@@ -90,11 +90,11 @@ printf '%s\n' "$port 1" "${at#*:} 0" | sort | diff - records.log
 
 # A peer that comes back at another port does not revive its old record.
 expect 0 back1 peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs --state back.state \
-    --announce 40001 --batch=register.batch
+    --announce 20001 --batch=register.batch
 expect 0 back2 peer --classic --rs "$rs" --listen 127.0.0.1:0 --share got3.rfcs --state back.state \
-    --announce 40002 --batch=register.batch
+    --announce 20002 --batch=register.batch
 python3 "$tool" records "$original_rs" >records.log
-has records.log '40001 0' '40002 0'
+has records.log '20001 0' '20002 0'
 expect 0 doctor doctor --classic --rs "$rs" --listen 127.0.0.1:0 --share got2.rfcs --state doctor.state
 
 # Its peers read 4,096 bytes of the list.

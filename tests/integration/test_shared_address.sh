@@ -11,8 +11,8 @@ registrations() { cat first.log second.log | grep -c '"event":"registered"'; }
 offering_both c 8601
 
 for name in first second; do
-    listen=10.9.0.2:40001
-    [[ $name == first ]] || listen=127.0.0.1:40001
+    listen=10.9.0.2:20001
+    [[ $name == first ]] || listen=127.0.0.1:20001
     start_there "$name" peer --batch --json --rs "$rs" --listen "$listen" --share "$name.rfcs" --state "$work/$name.state"
     event "$name" listening
     say "$name" register

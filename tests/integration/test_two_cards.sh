@@ -18,17 +18,17 @@ serving() {
 there() { P2PDI=$work/p2pdi.there expect "$@"; }
 start rs rs --listen :7000 --state "$work/rs.state" --json
 event rs listening
-serving both 8601 :40001
-serving first 8602 10.7.0.1:40002
+serving both 8601 :20001
+serving first 8602 10.7.0.1:20002
 
 there 0 far peers --rs 10.9.0.1:7000 --json
-has far.log '"host":"10.9.0.1","port":40001' '"host":"10.7.0.1","port":40002'
+has far.log '"host":"10.9.0.1","port":20001' '"host":"10.7.0.1","port":20002'
 there 0 get get 8601 --rs 10.9.0.1:7000 --share new.rfcs --state "$work/new.state"
 cmp both.rfcs/rfc8601.txt new.rfcs/rfc8601.txt
 
 # The server's own machine sees the addresses as they were registered.
 expect 0 near peers --rs 10.9.0.1:7000 --json
-has near.log '"host":"10.7.0.1","port":40001'
+has near.log '"host":"10.7.0.1","port":20001'
 
 # A server that has started again finds that out anew.
 kill -TERM "${pid[rs]}"
@@ -37,7 +37,7 @@ start rs rs --listen :7000 --state "$work/rs.state" --json
 event rs listening
 for ((tries = 0; tries < patience * 5; tries++)); do
     there 0 again peers --rs 10.9.0.1:7000 --json
-    ! grep -qF '"host":"10.9.0.1","port":40001' again.log || break
+    ! grep -qF '"host":"10.9.0.1","port":20001' again.log || break
     sleep 0.2
 done
-has again.log '"host":"10.9.0.1","port":40001'
+has again.log '"host":"10.9.0.1","port":20001'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # `p2pdi update --from` a directory and an rsync daemon. The RFC Editor is never contacted.
-if [[ -z ${OWN_NETWORK-} ]] && unshare -n ip link set lo up 2>/dev/null; then
-    OWN_NETWORK=1 exec unshare -n "$0"
+if [[ -z ${OWN_NETWORK-} ]] && unshare -rn ip link set lo up 2>/dev/null; then
+    OWN_NETWORK=1 exec unshare -rn "$0"
 fi
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
@@ -119,10 +119,10 @@ ip link set lo up
 expect 1 refused update --from rsync://127.0.0.1:8873/rfcs --share b
 has refused.err 'Connection refused' RSYNC_PROXY
 echo 'Notice: welcome' >motd
-printf '%s\n' 'use chroot = no' 'uid = 0' 'gid = 0' 'reverse lookup = no' "motd file = $work/motd" \
+printf '%s\n' 'use chroot = no' 'reverse lookup = no' "motd file = $work/motd" \
     '[rfcs]' "path = $work/source" 'refuse options = compress' \
     '[plain]' "path = $work/source" '[empty]' "path = $work/empty" >rsyncd.conf
-rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
+"${not_root[@]}" rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
 pid[rsyncd]=$!
 says rsyncd.log listening
 

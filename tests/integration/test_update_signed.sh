@@ -1,7 +1,7 @@
 #!/bin/bash
 # `p2pdi update` takes the signed list along and checks against it, from a directory and by rsync.
-if [[ -z ${OWN_NETWORK-} ]] && unshare -n ip link set lo up 2>/dev/null; then
-    OWN_NETWORK=1 exec unshare -n "$0"
+if [[ -z ${OWN_NETWORK-} ]] && unshare -rn ip link set lo up 2>/dev/null; then
+    OWN_NETWORK=1 exec unshare -rn "$0"
 fi
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
@@ -123,8 +123,8 @@ if [[ -z ${OWN_NETWORK-} ]] || ! command -v rsync >/dev/null; then
     exit 0
 fi
 ip link set lo up
-printf 'use chroot = no\nuid = 0\ngid = 0\n[rfcs]\npath = %s/source\n' "$work" >rsyncd.conf
-rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
+printf 'use chroot = no\n[rfcs]\npath = %s/source\n' "$work" >rsyncd.conf
+"${not_root[@]}" rsync --daemon --no-detach --address 127.0.0.1 --port 8873 --config rsyncd.conf --log-file rsyncd.log </dev/null &
 pid[rsyncd]=$!
 says rsyncd.log listening
 check rsync://127.0.0.1:8873/rfcs rsync

@@ -65,8 +65,9 @@ cmp site/rfc-index.txt c/rfc-index.txt
 
 # With rsync, curl is asked only for what rsync did not find. That holds if the network swallows IPv6, too.
 cp site/rfc-index.txt site/rfc
-printf 'use chroot = no\nuid = 0\ngid = 0\nreverse lookup = no\n[rfcs-text-only]\npath = %s/site/rfc\n' "$work" >rsyncd.conf
-rsync --daemon --no-detach --address 127.0.0.1 --config rsyncd.conf --log-file rsyncd.log </dev/null &
+printf 'use chroot = no\nreverse lookup = no\n[rfcs-text-only]\npath = %s/site/rfc\n' "$work" >rsyncd.conf
+echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
+"${not_root[@]}" rsync --daemon --no-detach --address 127.0.0.1 --config rsyncd.conf --log-file rsyncd.log </dev/null &
 pid[rsyncd]=$!
 says rsyncd.log listening
 echo '::1 rsync.rfc-editor.org' >>hosts

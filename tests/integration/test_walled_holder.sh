@@ -6,11 +6,11 @@ source "$(dirname "$0")/cable.sh"
 
 "${other[@]}" ip rule add pref 10 table local
 "${other[@]}" ip rule del pref 0
-"${other[@]}" ip rule add pref 5 iif v1 ipproto tcp dport 40001 blackhole ||
+"${other[@]}" ip rule add pref 5 iif v1 ipproto tcp dport 20001 blackhole ||
     { echo "no rules for ports here"; exit 77; }
 offering_both here 8601
 document walled.rfcs 8602
-start_there walled peer --batch --json --rs "$rs" --listen :40001 --share walled.rfcs --state "$work/walled.state"
+start_there walled peer --batch --json --rs "$rs" --listen :20001 --share walled.rfcs --state "$work/walled.state"
 event walled listening
 offer walled 1
 [[ $(field reachable) == no ]] || fail "there is no firewall: $line"
@@ -19,4 +19,4 @@ expect 1 get get 8601 8602 --json --rs "$rs" --share got --state "$work/got.stat
 [[ -e got/rfc8601.txt ]] || fail "the other document did not come"
 line=$(grep '"complete"' get.log)
 in_time "$(field us)" 8000000 'the get'
-grep '"failed"' get.log | grep -qF 10.9.0.2:40001 || fail "the holder that does not answer is not named"
+grep '"failed"' get.log | grep -qF 10.9.0.2:20001 || fail "the holder that does not answer is not named"

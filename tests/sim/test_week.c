@@ -51,8 +51,10 @@ TEST(planted_errors_are_found)
 #undef X
     };
 
-    if (variant != NULL && strcmp(variant, "release") != 0)
-        skip(); /* it tests the simulation itself */
+    if (variant != NULL && strcmp(variant, "release") != 0) {
+        print_message("it tests the simulation itself, for which the release build is enough\n");
+        skip();
+    }
     for (int plant = PLANT_COUNT + 1; plant < WEEK_PLANT_END; plant++) {
         const char *const *word = &words[2 * (plant - PLANT_COUNT - 1)];
         struct world_config cfg = {

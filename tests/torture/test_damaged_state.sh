@@ -26,7 +26,8 @@ pid[ledger]=$!
 what='at first'
 start_rs rs
 ledger load "${rs##*:}"
-until (($(counter register_total) >= $(full 300 3000))); do :; done
+has_many() { (($(counter register_total) >= $(full 300 3000))); }
+eventually has_many
 kill -KILL "${pid[rs]}"
 { ended rs 137; } 2>/dev/null
 cp -r rs.state killed

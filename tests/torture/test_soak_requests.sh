@@ -58,7 +58,8 @@ look() {
         "$(sed -n 's/^VmRSS:[[:space:]]*\([0-9]*\) kB/\1/p' "/proc/$p/status")"
 }
 # quiet ADDRESS: its clients have gone, but the one who asks.
-quiet() { until [[ $(curl -fsS "http://$1/metrics" | sed -n 's/^p2pdi_connections_open{.*} //p') == 1 ]]; do :; done; }
+quiet() { eventually has_one_client "$1"; }
+has_one_client() { [[ $(curl -fsS "http://$1/metrics" | sed -n 's/^p2pdi_connections_open{.*} //p') == 1 ]]; }
 
 figures=''
 for name in b rs; do

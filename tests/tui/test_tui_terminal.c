@@ -208,6 +208,7 @@ TEST(a_screen_is_written_at_once)
     before = writes_of(&v);
     if (before == 0) {
         vt_stop(&v);
+        print_message("this kernel does not count the writes of a process\n");
         skip();
     }
     vt_send(&v, "?");

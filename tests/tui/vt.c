@@ -47,7 +47,7 @@ int vt_terminal(int rows, int cols, int *slave)
     int master = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
 
     if (master < 0) {
-        print_message("skipped: no pseudo-terminal is to be had: mount devpts on /dev/pts\n");
+        print_message("no pseudo-terminal is to be had: mount devpts on /dev/pts\n");
         skip();
     }
     assert_int_equal(grantpt(master), 0);
@@ -152,6 +152,7 @@ void vt_start_program(struct vt *v, const char *const argv[], int rows, int cols
     setenv("TERM", term, 1);
     setenv("LC_ALL", "C.UTF-8", 1);
     setenv("TZ", "UTC", 1);
+    setenv("P2PDI_WORKERS", "4", 1); /* stored screens show it, and its default follows the cores */
     execv(argv[0], (char *const *)(uintptr_t)argv);
     _exit(127);
 }

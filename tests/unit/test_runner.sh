@@ -7,12 +7,12 @@ tests=$(cd "$(dirname "$0")/.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 mkdir -p "$tree/tests/unit" "$tree/tests/integration" "$tree/build/tests/unit"
-cp "$tests/run" "$tree/tests/run"
+cp "$tests"/{run,isolate,unshared} "$tree/tests"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers"
-touch "$tree/tests/seeds" "$tree/tests/sanitized"
+touch "$tree"/tests/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED # those that the outer runner set
 
 program() { # NAME, what it does on standard input
     : >"$tree/tests/unit/test_$1.c"
@@ -82,7 +82,7 @@ no such disk here
 [  SKIPPED ] test_skips: 1 test(s), listed below:
 [  SKIPPED ] b'
 END
-expect unit/test_skips 0 '0 passed, 0 failed, 1 skipped' 'skipped b: no such disk here'
+expect unit/test_skips 0 '0 passed, 0 failed, 1 skipped' 'skipped (no such disk here): unit/test_skips'
 
 program dies <<'END'
 echo '[==========] Running 3 test(s).
@@ -114,11 +114,26 @@ test -d "$TMPDIR" && test "${P2PDI##*/}" = p2pdi
 END
 expect integration/test_good 0 '1 passed, 0 failed, 0 skipped'
 script bad <<<'echo why not; exit 1'
-expect integration/test_bad 1 '0 passed, 1 failed, 0 skipped' 'why not'
+expect integration/test_bad 1 '0 passed, 1 failed, 0 skipped' $'why not\n     to repeat it: make check T=integration/test_bad\n'
 script away <<<'echo first; echo needs a network; exit 77'
 expect integration/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'
 limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (ended after 1 s)\n'
+
+# A test gets the listed variables, and nothing else of its user's.
+script apart <<'END'
+[[ ${P2PDI_SHARE-}${http_proxy-}:$ROUNDS:$TZ:$(umask):$HOME == ":a b:UTC:0022:$TMPDIR" && $(ulimit -n) != 100 ]]
+END
+umask 077
+ulimit -S -n 100
+P2PDI_SHARE=mine http_proxy=proxy TZ=Asia/Tokyo ROUNDS='a b' expect integration/test_apart 0 '1 passed, 0 failed, 0 skipped'
+
+echo integration/test_good >"$tree/tests/heavy"
+if [[ $("$tree/tests/run" --heavy release "$tree/build") != *$'\n1 passed, 0 failed, 0 skipped' ]]; then
+    echo '--heavy does not run just what is listed'
+    failures=$((failures + 1))
+fi
+: >"$tree/tests/heavy"
 
 # The seed is always the same, but for a full run. Seeds that once failed run as well, unless a seed is given.
 script seeded <<'END'

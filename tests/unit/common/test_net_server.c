@@ -336,8 +336,10 @@ TEST(one_port_serves_ipv4_and_ipv6)
     struct addr at = {.port = 0}, v6 = {.ip = {[15] = 1}};
     char answer[ADDR_TEXT_SIZE + 1];
     int probe = socket(AF_INET6, SOCK_STREAM, 0);
+    struct sockaddr_in6 loopback = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
 
-    if (probe < 0) {
+    if (probe < 0 || bind(probe, (struct sockaddr *)&loopback, sizeof(loopback)) != 0) {
+        close(probe);
         print_message("no IPv6 here\n");
         skip();
     }

@@ -445,3 +445,9 @@ int main(void)
         return 1;
     return test_run();
 }
+
+/* These tests are about the real default, and connect to nobody. */
+__attribute__((constructor)) static void use_real_default(void)
+{
+    unsetenv("P2PDI_DEFAULT_RS");
+}

@@ -4,6 +4,7 @@
 #include "p2pdi/front/setup/where.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define HERE "127.0.0.1:65423"
@@ -201,4 +202,10 @@ TEST(documents_and_words_go_only_to_a_server_that_the_user_has_chosen)
         if (strcmp(got, servers[i].wanted) != 0)
             fail_msg("row %zu: %s", i, got);
     }
+}
+
+/* These tests are about the real default, and connect to nobody. */
+__attribute__((constructor)) static void use_real_default(void)
+{
+    unsetenv("P2PDI_DEFAULT_RS");
 }

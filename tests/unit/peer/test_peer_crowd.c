@@ -276,11 +276,13 @@ CROWD_TEST(a_peer_polls_as_few_others_in_a_large_swarm)
 {
     crowd_start(0);
     node_start(&n, &world);
+    const int64_t start_us = clock_mono_us();
     assert_int_equal(peer_sync(n.peer), DI_OK);
     lock_acquire(&crowd.lock);
     wait_for_rounds_locked(7); /* the partners are asked again and again */
 
-    unsigned rounds = crowd.rounds;
+    /* A round may begin each second, also while the partners hold their polls back. */
+    unsigned rounds = crowd.rounds + (unsigned)((clock_mono_us() - start_us) / CLOCK_US_PER_S);
     size_t polled = crowd.polled, asked = count_asked_locked();
 
     lock_release(&crowd.lock);
