@@ -3,6 +3,7 @@
 # threads or memory than after the first of them. REQUESTS=n.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
+export P2PDI_WORKERS=4 # each takes memory when it first works, and their default number follows the cores
 
 requests=${REQUESTS:-$(full 16000 1000000)}
 
