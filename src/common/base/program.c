@@ -11,6 +11,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* rsync catches SIGHUP even under nohup. In a session of its own it gets none from our terminal. */
+static bool is_apart(const struct program_setup *setup)
+{
+    struct sigaction hup;
+
+    return setup->own_session || (setup->output_fd != 0 && sigaction(SIGHUP, NULL, &hup) == 0 &&
+                                  hup.sa_handler == SIG_IGN);
+}
+
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
 {
     char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
@@ -21,7 +30,7 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
     memcpy(&args, &argv, sizeof(args));
     posix_spawnattr_init(&attr);
     posix_spawnattr_setflags(&attr, (short)(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
-                                            (setup->own_session ? POSIX_SPAWN_SETSID : 0)));
+                                            (is_apart(setup) ? POSIX_SPAWN_SETSID : 0)));
     sigemptyset(&set);
     posix_spawnattr_setsigmask(&attr, &set);
     sigaddset(&set, SIGPIPE); /* a program that writes to us must end if we are killed */

@@ -22,6 +22,7 @@ static sigset_t awaited;
 static struct thread waiter;
 static struct bell came = {-1, -1};
 static _Atomic(int) exit_code;
+static atomic_bool is_over;
 
 /* A function that the thread calls, while it holds the lock. */
 struct callback {
@@ -60,8 +61,10 @@ static void wait_for_signals(void *arg)
         int sig = 0;
         if (sigwait(&awaited, &sig) != 0)
             continue;
+        if (sig == SIGUSR1 && is_over)
+            return;
         if (sig == SIGUSR1)
-            return; /* signals_stop */
+            continue; /* it is not from signals_stop */
         if (sig == SIGIO) {
             call(&ready, false);
             continue;
@@ -122,9 +125,11 @@ bool signals_in_background(int fd)
 
 void signals_stop(void)
 {
+    is_over = true;
     if (waiter.started)
         (void)pthread_kill(waiter.id, SIGUSR1);
     thread_join(&waiter);
+    is_over = false;
     bell_close(came);
     came = (struct bell){-1, -1};
 }
