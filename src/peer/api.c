@@ -74,6 +74,7 @@ void peer_status(struct peer *p, struct peer_status *out)
     out->documents = n.documents;
     out->held = n.owned;
     out->pending = downloads_pending(p->downloads);
+    out->is_library_away = library_is_away(p->env.library);
     out->scanned = catalog_is_scanned(p->catalog);
     out->only_downloads = p->env.cfg.only_downloads;
     out->syncing = downloads_wants_all(p->downloads);

@@ -17,6 +17,8 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
              (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = each.n[i], .count = count});
+    chosen_remove(p, ranges, range_count, true);
+    planned_remove(p, ranges, range_count);
     waits_cancel(p->waits, &each, all);
     lock_release(&p->wishes);
     numbers_fini(&each);
@@ -28,11 +30,14 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
 
 bool peer_hurry(struct peer *p, uint32_t rfc)
 {
+    chosen_release(p);
     return downloads_hurry(p->downloads, rfc);
 }
 
 void peer_pause(struct peer *p, bool on)
 {
+    if (!on)
+        chosen_release(p);
     downloads_pause(p->downloads, on);
 }
 
@@ -50,4 +55,9 @@ void peer_limit(struct peer *p, bool up, uint64_t rate)
         STATS_SET(&p->env.stats, down_limit_bytes, (int64_t)rate);
         downloads_limit(p->downloads, rate);
     }
+}
+
+void peer_on_queue(struct peer *p, peer_queue_fn *fn)
+{
+    p->on_queue = fn;
 }

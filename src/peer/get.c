@@ -9,6 +9,7 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
 #define ASKED_ABOUT_HELD 48 /* neighbours, besides the partners */
@@ -157,8 +158,11 @@ static enum di_err download(struct peer *p, struct get_wait *get, const struct n
     if (err != DI_OK)
         return err;
     downloads_allow(p->downloads, order);
-    err =
-        downloads_plan(p->downloads, get->pool, order, sorted, what->has_from ? &what->from : NULL);
+    if (what->timeout >= SCHED_ENDLESS)
+        chosen_add(p, sorted, what->has_from ? &what->from : NULL);
+    const struct sched_terms terms = {
+        .timeout = what->timeout, .only = what->has_from ? what->from : (struct addr){.port = 0}};
+    err = downloads_plan(p->downloads, get->pool, order, sorted, &terms);
     if (downloads_lack_holders(p->downloads))
         seeker_look(p->seeker); /* a round before it polls */
     if (is_first)
@@ -176,7 +180,7 @@ static enum di_err get_known(struct peer *p, const struct peer_get *what, struct
     struct numbers order = {0}, sorted = {0};
     lock_acquire(&p->wishes);
     if (waits_cancels(p->waits) != get->cancels) {
-        get->result.cancelled = true;
+        get->result.cancelled = get->result.is_called_off = true;
         lock_release(&p->wishes);
         return DI_OK;
     }
@@ -220,6 +224,8 @@ struct call {
     struct get_wait *get;
     int64_t start_us;
     bool needs_seeker;
+    int64_t noted_us; /* when planned_add was called, */
+    size_t noted;     /* and with how many documents */
 };
 
 static enum di_err on_news(void *arg, bool grows)
@@ -232,13 +238,50 @@ static enum di_err on_news(void *arg, bool grows)
         seeker_need(c->peer->seeker, true);
         seeker_look(c->peer->seeker);
     }
+    if (c->get->rfcs.count > c->noted && clock_mono_us() - c->noted_us >= CLOCK_US_PER_S) {
+        planned_add(c->peer, &c->get->rfcs); /* a search may take long, and the get may be killed */
+        c->noted = c->get->rfcs.count;
+        c->noted_us = clock_mono_us();
+    }
     waits_set_growing(c->peer->waits, c->get, grows);
     return get_known(c->peer, c->what, c->get, false);
+}
+
+/* A document that has to wait does not hold up the companions. A script waits for no library. */
+static enum di_err await_documents(struct peer *p, const struct peer_get *what,
+                                   struct get_wait *get)
+{
+    for (;;) {
+        if (what->timeout < SCHED_ENDLESS && get->pool != NULL && library_is_away(p->env.library))
+            downloads_fail(p->downloads, get->pool, &get->rfcs);
+        const enum di_err err = waits_await(p->waits, get);
+        if (err != DI_BUSY)
+            return err;
+        if (what->all && !downloads_are_paused(p->downloads))
+            (void)travel_get(p->travel);
+    }
+}
+
+/* Returns the companions that are lacking. Their holder may restart, as that of a document may. */
+static unsigned get_companions(struct peer *p, const struct peer_get *what,
+                               const struct get_wait *get)
+{
+    unsigned lacking = travel_get(p->travel);
+    const int64_t until_us = clock_mono_us() + SCHED_RETURN_US;
+    if (lacking == 0 || what->timeout == SCHED_NO_WAIT || get->result.failed > 0)
+        return lacking;
+    seeker_need(p->seeker, true); /* it may return at another port */
+    while (lacking != 0 && clock_mono_us() < until_us && travel_retry_lost(p->travel) &&
+           stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK)
+        lacking = travel_get(p->travel);
+    seeker_need(p->seeker, false);
+    return lacking;
 }
 
 static enum di_err get_documents(struct peer *p, const struct peer_get *what, struct get_wait *get)
 {
     struct call call = {.peer = p, .what = what, .get = get, .start_us = clock_mono_us()};
+    call.noted_us = call.start_us;
     enum di_err err = holder_search_for_get(&p->queries, what, on_news, &call);
     if (call.needs_seeker)
         seeker_need(p->seeker, false);
@@ -247,9 +290,12 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
         err = get_known(p, what, get, true);
     if (stop_is_requested(&p->env.stop))
         err = DI_CANCELLED;
+    planned_add(p, &get->rfcs);
     if (err == DI_OK)
-        err = waits_await(p->waits, get);
+        err = await_documents(p, what, get);
     end_waiting(p, what, get);
+    if (get->result.done < get->rfcs.count) /* further holders may have come */
+        planned_add(p, &get->rfcs);
     if (err != DI_OK && err != DI_CANCELLED)
         emit_trouble(&p->env, "the downloads were not planned", err);
     return err;
@@ -314,7 +360,7 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
                                             ? COPIES_REPLACE_ALL
                                             : COPIES_REPLACE_FLAWED;
     enum di_err err = get_documents(p, what, get);
-    if (err == DI_OK && !what->has_from && !get->result.cancelled) {
+    if (err == DI_OK && !what->has_from && !get->result.is_called_off) {
         /* The downloads began with one server's peers. Another's may have other editions. */
         if (is_early && (get->result.done > 0 || !look_whole(p, &held))) {
             numbers_fini(&held);
@@ -357,6 +403,7 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     int64_t start_us = clock_mono_us();
     struct get_wait get = {.cancels = waits_cancels(p->waits)};
     bool joining = false;
+    chosen_release(p);
     waits_add(p->waits, &get);
     if (what->has_from)
         neighbours_add_named(p->neighbours, &what->from);
@@ -370,8 +417,9 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     if (err == DI_OK || (what->has_from && err != DI_CANCELLED)) /* that holder is known */
         err = get_and_check(p, what, &get, asks_rs ? clock_mono_us() - asked_us : 0);
     end_waiting(p, what, &get);
-    if (err == DI_OK && what->all && !get.result.cancelled)
-        get.result.companions = travel_get(p->travel);
+    if (err == DI_OK && what->all && !get.result.is_called_off)
+        get.result.companions = get_companions(p, what, &get);
+    planned_settle(p, what, err == DI_OK, &get.result);
     get.result.too_large = find_too_large(p, what);
     get.result.is_sample =
         neighbours_is_sample(p->neighbours) && !neighbours_is_partial(p->neighbours);
@@ -419,6 +467,7 @@ static void begin_sync(struct peer *p)
 enum di_err peer_sync(struct peer *p)
 {
     bool joining = false;
+    chosen_release(p);
     enum di_err err = catalog_wait_scanned(p->catalog);
     if (err == DI_OK)
         err = begin_joining(p, true, &joining);

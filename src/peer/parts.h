@@ -9,6 +9,7 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
+#include "p2pdi/common/state/queue_file.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/library/store/prepared.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
@@ -27,6 +28,17 @@
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/travel/travel.h"
 #include "p2pdi/peer/web/web.h"
+
+/* What the user of a dashboard has chosen (chosen.c). */
+struct chosen {
+    atomic_bool is_kept;
+    atomic_bool
+        awaits_user;  /* the queue of the last run is paused until the user asks for something */
+    struct lock lock; /* guards what follows, and is held while the file is written */
+    struct queue_file queue;
+    int64_t saved_us;
+    enum di_err told; /* the last failure that was logged */
+};
 
 struct peer {
     struct peer_env env;
@@ -49,6 +61,9 @@ struct peer {
     struct seeker *seeker;
     struct copies *copies;
 
+    struct chosen chosen;
+    _Atomic(peer_queue_fn *) on_queue;
+    bool is_finished;   /* by peer_finish */
     struct lock wishes; /* held while a get plans or peer_drop cancels; before all other locks */
     _Atomic(uint64_t) list_serial;  /* of the signed list with which the catalog agrees */
     _Atomic(unsigned) library_told; /* see tell_library */
@@ -57,5 +72,18 @@ struct peer {
 
 /* Asks the servers for peers once more, and waits for the slower ones as the stake says. */
 void peer_hear_servers(struct peer *p, enum stake stake);
+
+/* These do nothing before peer_keep_queue. from: the only holder, or NULL. */
+void chosen_add(struct peer *p, const struct numbers *rfcs, const struct addr *from);
+void chosen_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last);
+/* The user asks for a download, so a queue that waits for that goes on. */
+void chosen_release(struct peer *p);
+
+/* Notes for later gets of this library who offers these documents, which are ascending (planned.c). */
+void planned_add(struct peer *p, const struct numbers *rfcs);
+void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count);
+/* A get ends: forgets what has come, and sets the owed documents of r. is_over: it was not cut short. */
+void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
+                    struct peer_result *r);
 
 #endif

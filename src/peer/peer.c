@@ -15,6 +15,7 @@
 /* For answers that are being sent: what is left of STOP_US, within these limits. */
 #define STOP_GRACE_US CLOCK_US_PER_S
 #define STOP_GRACE_MIN_US (100 * CLOCK_US_PER_MS)
+#define STOP_BACKGROUND_US (500 * CLOCK_US_PER_MS)
 #define COMPRESSED_BYTES ((size_t)64 << 20)
 #define DOWNLOADS_DEFAULT 4
 #define WORKERS_DEFAULT 4
@@ -37,6 +38,8 @@ static void on_added(void *arg, const struct library_doc *doc)
                                     .facts = doc->facts,
                                     .title = doc->title,
                                 });
+    if (doc->format == LIBRARY_TXT)
+        downloads_on_here(p->downloads, doc->rfc);
 }
 
 static void on_removed(void *arg, uint32_t rfc)
@@ -82,11 +85,20 @@ static void on_listed(void *arg, uint64_t serial, const struct sums *list)
         seeker_look(p->seeker);
 }
 
+static void on_away(void *arg, bool is_away)
+{
+    struct peer *p = arg;
+    downloads_on_library(p->downloads, is_away);
+    if (!is_away && downloads_wants_all(p->downloads))
+        seeker_look(p->seeker);
+}
+
 static const struct library_events library_events = {
     .added = on_added,
     .removed = on_removed,
     .scanned = on_scanned,
     .listed = on_listed,
+    .away = on_away,
 };
 
 /* ---- events that modules send each other ----------------------------------------------------- */
@@ -128,6 +140,7 @@ static void update_gauges(struct peer *p)
     }
     if (library != NULL && companions_newest(library_companions(library), COMPANION_INDEX, &index))
         age_s = clock_wall_s() > index.edition.date_s ? clock_wall_s() - index.edition.date_s : 0;
+    STATS_SET(&p->env.stats, downloads_wanted, (int64_t)downloads_pending(p->downloads));
     STATS_SET(&p->env.stats, registered, is_registered);
     STATS_SET(&p->env.stats, index_age_seconds, age_s);
 }
@@ -173,6 +186,15 @@ static void on_stuck(void *arg)
 {
     struct peer *p = arg;
     seeker_on_stuck(p->seeker);
+}
+
+static void on_queue_changed(void *arg, uint32_t ended, bool is_last)
+{
+    struct peer *p = arg;
+    peer_queue_fn *tell = p->on_queue;
+    chosen_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
+    if (tell != NULL)
+        tell(p->env.cfg.arg);
 }
 
 static size_t leave_usable(void *arg, struct holding *offers, size_t count)
@@ -261,6 +283,7 @@ static enum di_err make_downloading(struct peer *p)
                                            .lied = on_lied,
                                            .asked = on_asked,
                                            .hear_others = wait_for_others,
+                                           .changed = on_queue_changed,
                                            .arg = p};
     enum di_err err = waits_new(&p->env, &p->waits);
     const struct download_parts parts = {
@@ -308,6 +331,7 @@ static enum di_err open_library(struct peer *p, char why[256])
     struct library_config cfg = {
         .dir = p->env.cfg.library,
         .state = p->env.cfg.state->path,
+        .state_root = p->env.cfg.state_root,
         .write = true,
         .hash_anew = p->env.cfg.hashes_anew,
     };
@@ -341,6 +365,7 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
     lock_init(&p->wishes);
+    lock_init(&p->chosen.lock);
     enum di_err err = env_init(&p->env, cfg);
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
@@ -390,10 +415,12 @@ static int64_t grace_us(const struct peer *p)
     return left_us < STOP_GRACE_MIN_US ? STOP_GRACE_MIN_US : left_us;
 }
 
-void peer_stop(struct peer *p)
+bool peer_finish(struct peer *p)
 {
-    if (p == NULL)
-        return;
+    const int64_t until_us = clock_mono_us() + STOP_BACKGROUND_US;
+    p->is_finished = true;
+    (void)indexer_stop_by(p->indexer, 0);
+    (void)prepared_stop_by(p->prepared, 0);
     /* First what downloads, then the port, then the library, which may still be publishing. */
     if (p->seeker != NULL) {
         peer_cancel(p);
@@ -406,6 +433,17 @@ void peer_stop(struct peer *p)
     }
     if (p->serve != NULL)
         serve_stop(p->serve, grace_us(p));
+    library_finish(p->env.library);
+    const bool has_indexer_ended = indexer_stop_by(p->indexer, until_us);
+    return prepared_stop_by(p->prepared, until_us) && has_indexer_ended;
+}
+
+void peer_stop(struct peer *p)
+{
+    if (p == NULL)
+        return;
+    if (!p->is_finished)
+        (void)peer_finish(p);
     prepared_stop(p->prepared);
     if (p->env.library != NULL)
         library_close(p->env.library);
@@ -416,6 +454,8 @@ void peer_stop(struct peer *p)
     travel_free(p->travel);
     lock_fini(&p->queries.decoding);
     lock_fini(&p->wishes);
+    lock_fini(&p->chosen.lock);
+    queue_file_fini(&p->chosen.queue);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

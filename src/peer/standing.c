@@ -40,6 +40,8 @@ void peer_standing(struct peer *p, struct peer_standing *out)
     out->has_heard = neighbours_asked(p->neighbours, NULL, 0) > out->silent;
     out->companions = travel_lacking(p->travel, &is_fetching);
     peer_status(p, &status);
+    out->is_paused = status.load.paused != 0;
+    out->is_library_away = status.is_library_away;
     out->held = status.held;
     out->pending = status.pending;
     out->is_busy =

@@ -49,3 +49,21 @@ has json.log '"dead":300,"ok":true'
 has_not json.err 'too many peers'
 expect 0 peers peers --json "${asked[@]}"
 [[ $(jq -c '[.. | .port? // empty]' peers.log) == "[${at#*:}]" ]] || fail "$(<peers.log)"
+
+echo "what an earlier get has planned is owed while its holder is dead, unless it is cancelled"
+first=$at
+document c.rfcs 8700 20000
+start_peer c --up 4k --compress never
+offer c 1
+list() { at=$first row 1 '' && row 1 "$1" | sed 's/\t1\t/\t2\t/'; }
+list '' >rows
+start cut "${get[@]}" --json
+event cut start
+kill -INT "${pid[cut]}"
+ended cut 130
+list 1 >rows
+expect 1 owed "${get[@]}"
+has owed.err '1 RFC is lacking that only a dead peer has offered (8700)'
+expect 0 other_library "${get[@]}" --share d.rfcs
+expect 0 cancel peer -c 'cancel all' "${get[@]:2}"
+expect 0 cancelled "${get[@]}"

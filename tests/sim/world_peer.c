@@ -53,7 +53,8 @@ static void get(struct proc *p, const struct peer_get *what)
 static void get_some(struct proc *p)
 {
     struct rfc_range ranges[2] = {draw_range(), draw_range()};
-    struct peer_get what = {.ranges = ranges, .count = 1 + chance(300), .serial = chance(150)};
+    struct peer_get what = {
+        .ranges = ranges, .count = 1 + chance(300), .serial = chance(150), .timeout = SCHED_SHORT};
 
     if (chance(400)) {
         what.count = 0;
@@ -116,7 +117,7 @@ static void act(struct proc *p)
 /* Does this peer know all others, and has it all documents? */
 static bool converge(struct proc *p)
 {
-    struct peer_get all = {.all = true};
+    struct peer_get all = {.all = true, .timeout = SCHED_SHORT};
     struct peer_status status;
 
     p->doing = "register";

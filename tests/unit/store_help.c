@@ -127,7 +127,8 @@ static void post_scanned(void *arg, size_t documents, size_t left_out)
     (void)sem_post(&scanned);
 }
 
-const struct library_events help_ignore_events = {ignore_doc, ignore_number, post_scanned, NULL};
+const struct library_events help_ignore_events = {ignore_doc, ignore_number, post_scanned, NULL,
+                                                  NULL};
 
 void help_wait_scanned(void)
 {
@@ -137,7 +138,7 @@ void help_wait_scanned(void)
 
 void help_library_open(struct help_library *h, const char *dir, const char *state)
 {
-    static const struct library_events events = {on_added, on_removed, on_scanned, NULL};
+    static const struct library_events events = {on_added, on_removed, on_scanned, NULL, NULL};
     char why[256] = "";
     *h = (struct help_library){0};
     (void)snprintf(h->dir, sizeof h->dir, "%s", dir);

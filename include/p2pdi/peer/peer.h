@@ -48,6 +48,11 @@ void peer_announce(struct peer *p);
  * and let them return.
  */
 void peer_stop(struct peer *p);
+/*
+ * Does all of peer_stop that others can notice, and frees nothing. false: work in the background has
+ * not ended in time, as on a busy machine. Its files survive a kill, so the process may end at once.
+ */
+bool peer_finish(struct peer *p);
 /* Makes every waiting call return DI_CANCELLED from now on. Any thread, not in a signal handler. */
 void peer_cancel(struct peer *p);
 const struct addr *peer_addr(const struct peer *p);
@@ -119,6 +124,17 @@ void peer_sync_end(struct peer *p);
 void peer_watch(struct peer *p);
 void peer_watch_end(struct peer *p);
 
+/* For a dashboard, once: from now on a file keeps what gets with SCHED_ENDLESS still wait for. */
+void peer_keep_queue(struct peer *p);
+/*
+ * Wants what that file had, and returns how many documents these are. It may wait for the scan of the
+ * library. awaits_user: they stay paused until the user resumes, or asks for any download.
+ */
+size_t peer_resume_queue(struct peer *p, bool awaits_user);
+/* Any thread calls fn when the queue changes, with the argument of on_event. It must not call the peer. */
+typedef void peer_queue_fn(void *arg);
+void peer_on_queue(struct peer *p, peer_queue_fn *fn);
+
 /* ---- waiting and looking --------------------------------------------------------------------- */
 
 /*
@@ -167,6 +183,7 @@ struct peer_status {
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     struct stats_load load;
+    bool is_library_away;
     bool scanned;
     bool only_downloads; /* it offers nothing, and so it never registers */
     bool syncing;        /* between peer_sync and peer_sync_end */

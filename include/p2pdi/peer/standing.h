@@ -8,6 +8,7 @@
 
 struct peer_standing {
     size_t held, pending;
+    bool is_paused, is_library_away;
     bool is_trusting; /* it follows a signed list, or waits for one */
     uint64_t serial;  /* of the trusted list; 0: there is none */
     bool has_heard;   /* some peer has told what it holds */

@@ -41,6 +41,8 @@ static void run(void *arg)
                 c->due_us = clock_mono_us() + REST_US;
         }
     }
+    c->is_running = false;
+    cond_broadcast(&c->wake);
     lock_release(&c->lock);
 }
 
@@ -55,6 +57,7 @@ enum di_err chore_start(struct chore *c, const char *name)
 {
     lock_acquire(&c->lock);
     enum di_err err = atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, run, c);
+    c->is_running = c->thread.started;
     lock_release(&c->lock);
     return err;
 }
@@ -66,6 +69,20 @@ void chore_stop(struct chore *c)
     cond_signal(&c->wake);
     lock_release(&c->lock);
     thread_join(&c->thread);
+}
+
+bool chore_stop_by(struct chore *c, int64_t until_us)
+{
+    lock_acquire(&c->lock);
+    atomic_store(&c->stop, true);
+    cond_broadcast(&c->wake);
+    while (c->is_running && cond_wait_until(&c->wake, &c->lock, until_us))
+        continue;
+    const bool has_ended = !c->is_running;
+    lock_release(&c->lock);
+    if (has_ended)
+        thread_join(&c->thread);
+    return has_ended;
 }
 
 void chore_fini(struct chore *c)

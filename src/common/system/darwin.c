@@ -101,3 +101,20 @@ const char *host_program_path(void)
 
     return _NSGetExecutablePath(path, &size) == 0 ? path : host_program_name();
 }
+
+void host_mount_point(const char *path, char out[PATH_MAX])
+{
+    struct statfs fs;
+
+    (void)strlcpy(out, path, PATH_MAX);
+    for (char *slash; (slash = strrchr(out, '/')) != NULL; *slash = '\0') {
+        if (statfs(out, &fs) == 0) {
+            /* The volume of the user's data is mounted elsewhere than its paths say. */
+            const bool is_above = strncmp(path, fs.f_mntonname, strlen(fs.f_mntonname)) == 0;
+
+            (void)strlcpy(out, is_above ? fs.f_mntonname : "/", PATH_MAX);
+            return;
+        }
+    }
+    (void)strlcpy(out, "/", PATH_MAX);
+}

@@ -3,6 +3,9 @@
 
 #include <errno.h> /* program_invocation_name */
 #include <linux/sockios.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -118,4 +121,24 @@ const char *host_program_path(void)
     static const char exe[] = "/proc/self/exe";
 
     return access(exe, X_OK) == 0 ? exe : host_program_name();
+}
+
+void host_mount_point(const char *path, char out[PATH_MAX])
+{
+    FILE *all = setmntent("/proc/self/mounts", "r");
+    char line[2 * PATH_MAX];
+    struct mntent m;
+
+    out[0] = '\0';
+    if (all == NULL)
+        return;
+    while (getmntent_r(all, &m, line, sizeof line) != NULL) {
+        const size_t n = strlen(m.mnt_dir);
+
+        /* An automounter keeps the place of a disk that is not there. */
+        if (n > strlen(out) && strncmp(path, m.mnt_dir, n) == 0 &&
+            (n == 1 || path[n] == '/' || path[n] == '\0') && strcmp(m.mnt_type, "autofs") != 0)
+            (void)snprintf(out, PATH_MAX, "%s", m.mnt_dir);
+    }
+    (void)endmntent(all);
 }

@@ -86,6 +86,7 @@ static enum cli_exit run_get(struct batch_session *s, const struct batch_command
                            .count = c->count,
                            .all = c->all,
                            .serial = c->serial,
+                           .timeout = s->at_prompt ? SCHED_ENDLESS : SCHED_SHORT,
                            .has_from = c->from.n > 0,
                            .has_reached_goal = has_reached_goal,
                            .on_planned = s->on_planned != NULL ? on_planned : NULL,

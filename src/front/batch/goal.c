@@ -166,7 +166,7 @@ static enum cli_exit check_listed(const struct goal *g)
     enum cli_exit code = CLI_EXIT_OK;
     char names[NAMES_SIZE], why[128];
 
-    if (!g->get->has_from)
+    if (!g->get->has_from && !g->result->cancelled)
         select_listed(g->catalog, g->get, &lacking);
     numbers_remove(&lacking, &g->differing);
     snprintf(why, sizeof(why), "the signed list of %s has %s, but no peer that answers",
@@ -283,10 +283,11 @@ static enum cli_exit check_unheard(const struct goal *g)
     return code;
 }
 
-/* Dead peers count as having left. But if only they had anything, an empty result is no success. */
+/* Dead peers count as having left. But a get is no success while it lacks what they are known to have. */
 static enum cli_exit check_dead(const struct goal *g)
 {
-    const size_t count = g->result->dead;
+    const struct peer_result *r = g->result;
+    const size_t count = r->dead;
     char name[ADDR_TEXT_SIZE], line[ADDR_TEXT_SIZE + 100];
 
     if (count == 0 || select_is_final(g->catalog, g->get))
@@ -294,6 +295,13 @@ static enum cli_exit check_dead(const struct goal *g)
     addr_format(&g->result->one_dead, name);
     snprintf(line, sizeof(line), "%zu dead %s left out (%s%s)", count,
              count == 1 ? "peer is" : "peers are", name, count == 1 ? "" : " and more");
+    if (r->owed > r->failed && !has_whole_list(g)) /* otherwise check_downloads names them all */
+        return events_fail(g->events, CLI_EXIT_INCOMPLETE,
+                           LATER
+                           "; to do without them, p2pdi peer -c 'cancel all' with the same --share",
+                           line, "%zu %s lacking that only a dead peer has offered (%s)", r->owed,
+                           r->owed == 1 ? "RFC is" : "RFCs are",
+                           name_ranges(r->owed_ranges, r->owed_range_count, (char[NAMES_SIZE]){0}));
     if (g->result->done == 0 && !has_whole_list(g) &&
         !batch_knows(g->session, (struct batch_search){.others = true}))
         return events_fail(g->events, CLI_EXIT_INCOMPLETE, LATER, "no living peer offers anything",
@@ -402,7 +410,7 @@ enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_comma
                      .get = get,
                      .result = r};
 
-    if (r->cancelled) /* the user has given up the goal */
+    if (r->is_called_off || (r->cancelled && r->done == 0)) /* the user has given up the goal */
         return check_downloads(&g);
     if (check_alone(&g) != CLI_EXIT_OK)
         return CLI_EXIT_RS;

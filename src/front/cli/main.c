@@ -89,7 +89,9 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
         struct where w = home_choose(needs, o, user_file, &facts, e);
 
         places_note(o->command); /* before, since a peer may never end */
-        code = signals_exit_or(vouched_begin(&w, e));
+        code = home_await_disk(&w, e);
+        if (code == CLI_EXIT_OK)
+            code = signals_exit_or(vouched_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
         places_note(o->command); /* and after, for a new library or key */

@@ -240,12 +240,13 @@ static void text_tried(struct buf *out, const struct peer_event *ev, enum sched_
 /* Groups the peers that were asked by reason. Names none if this machine's disk failed. */
 static void text_failed(struct buf *out, const struct peer_event *ev)
 {
+    const unsigned local = 1U << SCHED_LOCAL | 1U << SCHED_LOCKED;
     unsigned seen = 0; /* reasons, a bit each */
     const char *gap = "";
 
     for (size_t i = 0; i < ev->count; i++)
         seen |= 1U << ev->tried[i].why;
-    if ((seen & 1U << SCHED_LOCAL) != 0) {
+    if ((seen & local) != 0) {
         buf_printf(out, "RFC %" PRIu32 " could not be stored here%s%s", ev->rfc,
                    ev->why != NULL ? ": " : "", or_empty(ev->why));
         gap = "; ";
@@ -253,7 +254,7 @@ static void text_failed(struct buf *out, const struct peer_event *ev)
         buf_printf(out, "RFC %" PRIu32 " failed: %s", ev->rfc,
                    ev->count == 0 ? "nobody has it" : "");
     }
-    seen = 1U << SCHED_LOCAL;
+    seen = local;
     for (size_t i = 0; i < ev->count; i++) {
         if ((seen & 1U << ev->tried[i].why) != 0)
             continue;

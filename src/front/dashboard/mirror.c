@@ -39,7 +39,7 @@ union any_row {
     X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
     X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
     X(snap_transfer_type, snap_transfer, is_behind, 1)                                             \
-    X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_HOLDER)                                   \
+    X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_LIBRARY)                                  \
     X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
     X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
     X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \

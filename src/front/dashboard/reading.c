@@ -6,6 +6,7 @@
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/download/queue.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,13 +21,15 @@ struct fetch {
     struct fetches *all;
     struct thread thread;
     struct tui_fetch told; /* rfc 0: unused. Guarded by the lock, as the rest */
-    char here[128];        /* why nothing can be stored on this machine; empty: it can */
+    bool is_planned;
+    char here[128]; /* why nothing can be stored on this machine; empty: it can */
 };
 
 struct fetches {
     struct peer *peer;
     struct asker *asker;
     struct lock lock;
+    struct cond planned;
     struct fetch fetch[FETCHES_MAX];
 };
 
@@ -156,12 +159,23 @@ static void explain_silence_locked(struct fetch *t, const struct addr *rs, enum 
              di_err_text(err));
 }
 
+static void on_planned(void *arg)
+{
+    struct fetch *t = arg;
+
+    lock_acquire(&t->all->lock);
+    t->is_planned = true;
+    cond_signal(&t->all->planned);
+    lock_release(&t->all->lock);
+}
+
 static void run(void *arg)
 {
     struct fetch *t = arg;
     struct peer *peer = t->all->peer;
     struct rfc_range range = {t->told.rfc, t->told.rfc};
-    struct peer_get get = {.ranges = &range, .count = 1};
+    struct peer_get get = {
+        .ranges = &range, .count = 1, .timeout = SCHED_ENDLESS, .on_planned = on_planned, .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
     struct copies copies = {.rfc = t->told.rfc};
@@ -210,11 +224,14 @@ void fetches_begin(struct fetches *f, uint32_t rfc)
     *t = (struct fetch){.all = f, .told = {.rfc = rfc}};
     lock_release(&f->lock);
     enum di_err err = thread_start(&t->thread, "reading", run, t);
-    if (err == DI_OK)
-        return;
     lock_acquire(&f->lock);
-    snprintf(t->told.why, sizeof(t->told.why), "It cannot be downloaded: %s.", di_err_text(err));
-    t->told.over = true;
+    while (err == DI_OK && !t->is_planned) /* the next key may cancel it */
+        cond_wait(&f->planned, &f->lock);
+    if (err != DI_OK) {
+        snprintf(t->told.why, sizeof(t->told.why), "It cannot be downloaded: %s.",
+                 di_err_text(err));
+        t->told.over = true;
+    }
     lock_release(&f->lock);
 }
 
@@ -231,6 +248,31 @@ static bool see_transfer(void *arg, const struct peer_transfer *t)
     return false;
 }
 
+/* Returns what keeps the document from coming. "": nothing does, or a holder is being looked for. */
+static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
+{
+    static const char *const sentences[] = {
+        [SCHED_WAIT_TURN] = "Its holder sends another RFC first.",
+        [SCHED_WAIT_LINK] = "It waits for a connection to its holder.",
+        [SCHED_WAIT_BUSY] = "Its holder serves others first.",
+        [SCHED_WAIT_SILENT] = "Its holder does not answer, and is tried again.",
+        [SCHED_WAIT_HOLDER] = "",
+        [SCHED_WAIT_RETURN] = "Its holder has gone. It waits for that one, or for any other.",
+        [SCHED_WAIT_LOCK] = "Another process is downloading it into this library.",
+        [SCHED_WAIT_LIBRARY] = "The library is away. The download waits for it."};
+    const char *found = "";
+    size_t count = 0;
+
+    if (peer_paused(peer))
+        return "The downloads are paused. P resumes them.";
+    struct sched_queued *queue = downloads_queue(peer_modules(peer).downloads, &count);
+    for (size_t i = 0; i < count; i++)
+        if (queue[i].rfc == rfc && (!comes || queue[i].wait == SCHED_WAIT_SILENT))
+            found = sentences[queue[i].wait];
+    free(queue);
+    return found;
+}
+
 void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
 {
     *out = (struct tui_fetch){.rfc = rfc, .over = true};
@@ -243,8 +285,10 @@ void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
                  "%d other documents are on their way to be read. Cancel some of them first.",
                  FETCHES_MAX);
     lock_release(&f->lock);
-    if (!out->over)
-        peer_walk_transfers(f->peer, see_transfer, out);
+    if (out->over)
+        return;
+    peer_walk_transfers(f->peer, see_transfer, out);
+    snprintf(out->why, sizeof(out->why), "%s", find_obstacle(f->peer, rfc, out->comes));
 }
 
 /* ---- start and end --------------------------------------------------------------------------- */
@@ -263,6 +307,7 @@ enum di_err fetches_new(struct peer *peer, struct fetches **out)
     }
     f->peer = peer;
     lock_init(&f->lock);
+    cond_init(&f->planned);
     *out = f;
     return DI_OK;
 }
@@ -279,6 +324,7 @@ void fetches_free(struct fetches *f)
     if (f == NULL)
         return;
     asker_free(f->asker);
+    cond_fini(&f->planned);
     lock_fini(&f->lock);
     free(f);
 }

@@ -81,6 +81,11 @@ void screen_on_event(void *arg, const struct peer_event *ev)
         events_peer(&s->lines, ev);
 }
 
+void screen_on_queue(struct screen *s)
+{
+    peer_view_on_queue(s->view);
+}
+
 void screen_on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                      size_t len)
 {
@@ -324,6 +329,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
         return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s", unshown);
     take_lines(s, state);
     peer_view_log_messages(s->view, peer, true);
+    screen_commands_resume(s->commands, first == NULL);
     if (first != NULL) {
         screen_commands_put(s->commands, first, false);
         peer_watch(peer); /* the server may start later than this peer */

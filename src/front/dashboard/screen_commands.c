@@ -37,7 +37,8 @@ struct screen_commands {
     struct lock lock; /* guards what follows */
     struct cond changed;
     struct line *queue, *wishes;
-    size_t lines; /* that wait or are being run */
+    size_t lines;              /* that wait or are being run */
+    bool resumes, awaits_user; /* see screen_commands_resume */
     bool stop;
 };
 
@@ -93,6 +94,23 @@ static void run_wish(void *arg)
                                         .at_prompt = true});
 }
 
+/* Leaves the lock meanwhile. */
+static void resume_locked(struct screen_commands *all)
+{
+    const bool awaits_user = all->awaits_user;
+
+    all->resumes = false;
+    lock_release(&all->lock);
+    const size_t count = peer_resume_queue(all->peer, awaits_user);
+    answering = true;
+    if (count > 0)
+        events_say(all->events, "%s the queue of the last run, %zu RFC%s: %sX cancels",
+                   awaits_user ? "paused" : "resuming", count, count == 1 ? "" : "s",
+                   awaits_user ? "P resumes, " : "");
+    answering = false;
+    lock_acquire(&all->lock);
+}
+
 static void run_queue(void *arg)
 {
     struct screen_commands *all = arg;
@@ -102,6 +120,10 @@ static void run_queue(void *arg)
     while (!all->stop) {
         struct line *l = all->queue;
 
+        if (all->resumes) {
+            resume_locked(all);
+            continue;
+        }
         if (l == NULL) {
             cond_wait(&all->changed, &all->lock);
             continue;
@@ -196,6 +218,16 @@ void screen_commands_put(struct screen_commands *all, const char *text, bool typ
         free(l);
         refuse(all, "too many commands are waiting");
     }
+}
+
+void screen_commands_resume(struct screen_commands *all, bool awaits_user)
+{
+    peer_keep_queue(all->peer);
+    lock_acquire(&all->lock);
+    all->resumes = true;
+    all->awaits_user = awaits_user;
+    cond_broadcast(&all->changed);
+    lock_release(&all->lock);
 }
 
 /* ---- start and end --------------------------------------------------------------------------- */

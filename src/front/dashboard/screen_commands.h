@@ -21,6 +21,8 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
  * typed it, and sees the answer without the log.
  */
 void screen_commands_put(struct screen_commands *all, const char *text, bool typed);
+/* Has the queue of the last run resumed (peer_resume_queue), before the lines that are put later. */
+void screen_commands_resume(struct screen_commands *all, bool awaits_user);
 /* The level at which a screen shows what the calling thread prints: it may answer a typed line. */
 enum snap_level screen_commands_level(enum log_level level);
 /* Ends the threads and frees. false: a line is being run or waits, and nothing has changed. */

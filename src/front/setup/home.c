@@ -2,9 +2,11 @@
 #include "p2pdi/front/setup/home.h"
 
 #include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/options/config.h"
 #include "p2pdi/front/setup/places.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/lab/lab.h"
@@ -150,6 +152,36 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
     if (state != NULL)
         state_remove_left_behind(state, w.library);
     return w;
+}
+
+enum cli_exit home_await_disk(const struct where *w, struct events *e)
+{
+    const char *state = options_text(w->options, OPT_STATE);
+    struct absent_mount disk;
+    struct problem p;
+    if ((w->needs->library < LIBRARY_WRITTEN && !options_flag(w->options, OPT_REPAIR)) ||
+        !library_disk_is_away(state, w->library, &disk))
+        return CLI_EXIT_OK;
+    if (w->facts->can_ask) {
+        events_say(e,
+                   "The library %s lay on a disk at %s, which is not mounted.\nIs that disk gone "
+                   "for good, and shall a new library begin here? [y/N]",
+                   w->library, disk.point);
+        if (input_agrees(false) && unlink(disk.note) == 0)
+            return CLI_EXIT_OK;
+    }
+    if (w->needs->peer.mirrors || options_flag(w->options, OPT_MIRROR)) {
+        library_tell_disk_is_away(w->library, &disk);
+        while (signals_exit_code() == 0 && library_disk_is_away(state, w->library, &disk))
+            (void)input_sleep(CLOCK_US_PER_S);
+        return signals_exit_or(CLI_EXIT_OK);
+    }
+    problem_set(&p, "", "", "the disk of the library %.150s is away", w->library);
+    (void)snprintf(p.why, sizeof(p.why), "nothing is mounted at %.200s", disk.point);
+    problem_hint(&p, "mount it; if it is gone for good, rm %c%.200s%c", quote_of(disk.note),
+                 disk.note, quote_of(disk.note));
+    events_problem(e, &p);
+    return signals_exit_or(CLI_EXIT_INCOMPLETE);
 }
 
 void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE])

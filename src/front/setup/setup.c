@@ -393,6 +393,7 @@ static struct peer_config config_of(const struct where *w, const struct role *ro
         .only_downloads = is_alone || !w->may_offer,
         .second_library = w->second,
         .keeps_words = is_alone || !w->may_send_words,
+        .state_root = options_text(o, OPT_STATE),
         .search_state = role->lasts ? options_text(o, OPT_STATE) : NULL,
         .workers = (unsigned)options_number(o, OPT_WORKERS),
         .downloads = (unsigned)options_number(o, OPT_DOWNLOADS),
@@ -509,4 +510,17 @@ void setup_peer_close(struct setup_peer *s)
     signals_notify(NULL, NULL);
     peer_stop(s->peer);
     release(s);
+}
+
+enum cli_exit setup_peer_end(struct setup_peer *s, struct events *e, enum cli_exit code)
+{
+    signals_notify(NULL, NULL);
+    if (!peer_finish(s->peer)) {
+        release(s);
+        if (!events_fini(e) && code == CLI_EXIT_OK)
+            code = CLI_EXIT_INCOMPLETE;
+        _exit((int)signals_exit_or(code));
+    }
+    setup_peer_close(s);
+    return signals_exit_or(code);
 }

@@ -22,8 +22,6 @@
 /* Will the directory be scanned again at next_scan_us? */
 static bool scans_again(const struct library *lib)
 {
-    if (!system_watches_files) /* then nothing else would tell that it is back */
-        return true;
     return !lib->gone && (lib->scans_often || lib->incomplete);
 }
 
@@ -63,6 +61,7 @@ static void run(void *arg)
         log_write(LOG_WARN, "no hash cache in %s: documents are hashed at every start",
                   lib->state_path);
     watch_start(lib); /* before the scan, so that no change is missed */
+    watch_check_directory(lib);
     follow_list(lib);
     library_scan(lib);
     if (!atomic_load(&lib->stop)) /* else it may have ended early */
@@ -73,7 +72,7 @@ static void run(void *arg)
     while (!atomic_load(&lib->stop)) {
         publish_queued(lib);
         watch_read(lib);
-        if (lib->mounts_changed || (!system_watches_files && clock_mono_us() >= lib->next_scan_us))
+        if (lib->mounts_changed)
             watch_look_at_mounts(lib);
         if (atomic_exchange(&lib->found_changed, false))
             lib->incomplete = true; /* the next scan hashes the file again */
@@ -81,10 +80,11 @@ static void run(void *arg)
         if (atomic_exchange(&lib->companions_due, false) && !lib->gone && look_at_companions(lib))
             lib->rescan = true;
         int64_t now_us = clock_mono_us();
-        if (now_us >= lib->check_us)
-            watch_check_directory(lib);
+        watch_check_directory(lib);
         if (lib->rescan || (scans_again(lib) && now_us >= lib->next_scan_us))
             library_scan(lib);
+        if (!lib->gone && atomic_exchange(&lib->is_away, false) && lib->events.away != NULL)
+            lib->events.away(lib->arg, false);
         follow_list(lib);
         if (now_us >= hash_cache_due_us(lib->cache))
             hash_cache_save(lib->cache);
@@ -159,7 +159,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     lib->dir_fd = dir_fd;
     lib->watch_fd = -1;
     lib->mounts_fd = system_watch_mounts();
-    lib->check_us = INT64_MAX;
+    lib->state_root = cfg->state_root;
     lib->write = cfg->write;
     if (cfg->hash_anew)
         hash_cache_delete(cfg->state);
@@ -201,12 +201,23 @@ void library_look_at_companions(struct library *lib)
     library_wake(lib);
 }
 
-void library_close(struct library *lib)
+bool library_is_away(const struct library *lib)
+{
+    return lib->is_away;
+}
+
+void library_finish(struct library *lib)
 {
     if (lib == NULL)
         return;
     atomic_store(&lib->stop, true);
     library_wake(lib);
     thread_join(&lib->thread);
-    destroy(lib);
+}
+
+void library_close(struct library *lib)
+{
+    library_finish(lib);
+    if (lib != NULL)
+        destroy(lib);
 }

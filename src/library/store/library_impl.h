@@ -60,6 +60,7 @@ struct library {
     /* set once */
     char *path; /* for messages */
     char *state_path;
+    const char *state_root;
     int dir_fd;
     struct bell wake; /* wakes the library's thread */
     bool write;
@@ -70,6 +71,8 @@ struct library {
 
     /* any thread */
     atomic_bool stop;
+    atomic_bool gone;           /* see library_is_away */
+    atomic_bool is_away;        /* the same, but until the scan after its return has ended */
     atomic_bool found_changed;  /* a reader found a file that is not what was hashed */
     atomic_size_t open_parts;   /* not yet published or closed */
     atomic_bool companions_due; /* see library_look_at_companions */
@@ -83,10 +86,11 @@ struct library {
     struct watched *watched; /* the directories that it watches, the library's own first */
     size_t watched_count, watched_cap;
     bool scans_often; /* inotify does not tell everything: see watch.c */
-    bool gone;        /* the directory was deleted or moved away */
     int mounts_fd;    /* tells when something is mounted or unmounted; -1: nothing does */
     bool mounts_changed;
-    int64_t check_us;          /* when to see whether the directory is gone; INT64_MAX: no need */
+    int64_t check_us; /* when to look at the path; INT64_MAX: only if something else happens */
+    int64_t checked_us;
+    bool is_disk_missed;       /* the user was told */
     bool rescan;               /* something was missed: scan at once */
     bool incomplete;           /* some files could not be read, or have changed: scan again later */
     int64_t next_scan_us;      /* if incomplete or scans_often */
@@ -190,7 +194,7 @@ void watch_read(struct library *lib);
  * another directory than before, offers what is there.
  */
 void watch_look_at_mounts(struct library *lib);
-/* Due at check_us: was the directory deleted? */
+/* Follows the path if it leads elsewhere, or nowhere. It looks once a second at most, and at check_us. */
 void watch_check_directory(struct library *lib);
 
 /* ---- scan.c --------------------------------------------------------------------------------- */

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define BLOCK_BYTES ((size_t)128 << 10)
@@ -98,6 +99,8 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
         return DI_INVALID;
     if (!lib->write)
         return DI_READ_ONLY;
+    if (lib->gone)
+        return DI_NOT_FOUND;
     struct library_part *p = calloc(1, sizeof *p);
     if (p == NULL)
         return DI_NOMEM;
@@ -118,6 +121,9 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
         name_format_part(rfc, &ours, p->name);
         err = open_file(lib->dir_fd, p->name, &p->fd, &id);
     }
+    struct stat st;
+    if (err == DI_IN_USE && fstatat(lib->dir_fd, p->name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+        *have = (uint64_t)st.st_size;
     if (err == DI_OK && id.size_bytes > size_bytes)
         err = library_part_reset(p);
     else if (err == DI_OK)

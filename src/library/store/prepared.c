@@ -437,6 +437,11 @@ void prepared_stop(struct prepared *p)
         chore_stop(&p->chore);
 }
 
+bool prepared_stop_by(struct prepared *p, int64_t until_us)
+{
+    return p == NULL || chore_stop_by(&p->chore, until_us);
+}
+
 void prepared_free(struct prepared *p)
 {
     if (p == NULL)

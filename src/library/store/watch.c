@@ -141,54 +141,102 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
         bell_clear(lib->wake);
 }
 
-static void on_gone(struct library *lib)
+static void note_text(void *arg, uint32_t rfc, const char *name)
 {
-    if (lib->gone)
+    (void)rfc, (void)name;
+    *(bool *)arg = true;
+}
+
+bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out)
+{
+    bool has_rfcs = false;
+    return state_root != NULL && state_mount_is_absent(state_root, dir, out) &&
+           (library_texts(dir, note_text, NULL, &has_rfcs) != DI_OK || !has_rfcs);
+}
+
+void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)
+{
+    log_write(LOG_ERROR, "waiting for the disk of the library %s: nothing is mounted at %s", dir,
+              disk->point);
+    log_write(LOG_ERROR, "if that disk is gone for good, delete the file %s", disk->note);
+}
+
+static void set_gone(struct library *lib)
+{
+    lib->check_us = clock_mono_us() + CHECK_US;
+    if (atomic_exchange(&lib->gone, true))
         return;
-    lib->gone = true;
+    lib->is_away = true;
     lib->rescan = true; /* that takes all documents out */
-    log_write(
-        LOG_ERROR,
-        "the library %s was deleted or moved away: its documents are no longer offered; put it "
-        "back and start again",
-        lib->path);
+    if (lib->events.away != NULL)
+        lib->events.away(lib->arg, true);
+    if (!lib->is_disk_missed)
+        log_write(LOG_ERROR,
+                  "the library %s was deleted or moved away: nothing is offered or downloaded "
+                  "until a folder is there again",
+                  lib->path);
+}
+
+static void watch_anew(struct library *lib)
+{
+    watch_stop(lib);
+    watch_start(lib);
+    lib->rescan = true;
+}
+
+/* Uses the directory that is at the library's path, unless that is the bare mount point of its disk. */
+static void follow_path(struct library *lib)
+{
+    struct stat there, ours;
+    struct absent_mount disk;
+    const bool is_first = lib->checked_us == 0;
+    lib->checked_us = clock_mono_us();
+    if (lib->checked_us >= lib->check_us)
+        lib->check_us = INT64_MAX;
+    const bool is_same = stat(lib->path, &there) != 0
+                             ? errno != ENOENT && errno != ENOTDIR
+                             : fstat(lib->dir_fd, &ours) != 0 ||
+                                   (there.st_dev == ours.st_dev && there.st_ino == ours.st_ino);
+    if (is_same && !lib->gone && !is_first)
+        return;
+    const bool was_missed = lib->is_disk_missed;
+    lib->is_disk_missed = library_disk_is_away(lib->state_root, lib->path, &disk);
+    if (lib->is_disk_missed && !was_missed)
+        library_tell_disk_is_away(lib->path, &disk);
+    else if (was_missed && !lib->is_disk_missed && lib->write)
+        (void)!state_make_directory(lib->path, 0777);
+    if (is_same && !lib->gone && !lib->is_disk_missed)
+        return;
+    const int fd = lib->is_disk_missed ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* The number stays, so that other threads need not know. What they were writing fails. */
+    if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
+        log_write(LOG_WARN, "%s %s: its documents are offered", lib->path,
+                  lib->gone ? "is there again" : "is another folder than before");
+        lib->gone = false;
+        lib->list_serial = 0; /* so that this folder gets the signed list, too */
+        watch_anew(lib);
+    } else {
+        set_gone(lib);
+    }
+    close_if_open(fd);
 }
 
 void watch_check_directory(struct library *lib)
 {
-    struct stat st;
-    lib->check_us = INT64_MAX;
-    if (fstat(lib->dir_fd, &st) == 0 && st.st_nlink == 0)
-        on_gone(lib);
+    const int64_t now_us = clock_mono_us();
+    if (now_us >= lib->check_us || now_us - lib->checked_us >= CHECK_US)
+        follow_path(lib);
 }
 
 void watch_look_at_mounts(struct library *lib)
 {
-    struct stat there, ours;
-    lib->mounts_changed = false;
-    int fd = open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT && !system_watches_files)
-        on_gone(lib);
-    if (fd < 0)
-        return;
-    bool same = fstat(fd, &there) == 0 && fstat(lib->dir_fd, &ours) == 0 &&
-                there.st_dev == ours.st_dev && there.st_ino == ours.st_ino;
     bool changed = false;
-    for (size_t i = 0; i < lib->watched_count && !changed; i++)
+    lib->mounts_changed = false;
+    follow_path(lib);
+    for (size_t i = 0; i < lib->watched_count && !changed && !lib->gone; i++)
         changed = add_watch(lib, lib->watched[i].path) != lib->watched[i].wd;
-    /* The number stays, so that other threads need not know. What they were writing fails. */
-    if ((!same || lib->gone) && system_replace_fd(fd, lib->dir_fd) >= 0) {
-        log_write(LOG_WARN, "%s is on another disk than before: its documents are offered",
-                  lib->path);
-        lib->gone = false;
-        changed = true;
-    }
-    if (changed) {
-        watch_stop(lib);
-        watch_start(lib);
-        lib->rescan = true;
-    }
-    (void)close(fd);
+    if (changed)
+        watch_anew(lib);
 }
 
 /* Many directories may come one after the other, as when a tree is copied. */
@@ -274,7 +322,7 @@ static void on_event(void *arg, const struct file_event *ev)
     if (ev->name != NULL) {
         on_entry(lib, w->path, ev);
     } else if (is_own && (ev->kind == DIRECTORY_MOVED || ev->kind == DIRECTORY_GONE)) {
-        on_gone(lib);
+        lib->check_us = 0;
     } else if (ev->kind == DIRECTORY_MOVED) {
         /* If it is still below the library's directory, the scan finds it. */
         scan_soon(lib);

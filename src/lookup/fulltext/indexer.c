@@ -100,6 +100,14 @@ void indexer_start(struct indexer *x)
         log_write(LOG_WARN, "the texts are not indexed: no thread could be started");
 }
 
+bool indexer_stop_by(struct indexer *x, int64_t until_us)
+{
+    if (x == NULL)
+        return true;
+    const bool has_ended = chore_stop_by(&x->chore, until_us);
+    return chore_stop_by(&x->findings, until_us) && has_ended;
+}
+
 void indexer_free(struct indexer *x)
 {
     if (x == NULL)

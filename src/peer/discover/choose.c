@@ -92,6 +92,8 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_u
             continue;
         s.any_unasked |= e->asked_us < since_us && e->heard_us < since_us && !is_being_asked;
         s.any_failed |= neighbour_has_failed(e);
+        s.any_absent |=
+            neighbour_has_failed(e) && e->heard_us != 0 && (e->outcome != DI_REFUSED || !e->listed);
         s.any_first_index |= is_being_asked && neighbour_is_new(e);
     }
     lock_release(&n->lock);

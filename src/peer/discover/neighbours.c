@@ -195,8 +195,10 @@ size_t neighbours_filter(struct neighbours *n, struct holding *offers, size_t co
         const struct addr *holder = &offers[i].holder;
         if (last == NULL || !addr_equal(&last->addr, holder))
             last = neighbours_find_locked(n, holder);
-        if (last != NULL && neighbour_is_usable(last))
-            offers[kept++] = offers[i];
+        if (last != NULL && neighbour_is_usable(last)) {
+            offers[kept] = offers[i];
+            offers[kept++].holder_id = last->listed ? last->row.peer : 0;
+        }
     }
     lock_release(&n->lock);
     return kept;

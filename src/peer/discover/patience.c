@@ -59,7 +59,7 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct 
 void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err outcome,
                         const struct claim *claim)
 {
-    bool was_new = false, has_failed = false;
+    bool was_new = false, has_failed = false, is_back = false;
     const size_t progress = neighbours_progress(n);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
@@ -70,6 +70,7 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             e->is_behind = policy_is_behind(e->rows, progress);
             if (e->index == INDEX_ASKING)
                 e->first_rows = claim->rows;
+            is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
             has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
         } else if (claim->is_dropped) {
@@ -88,6 +89,10 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
         log_write(outcome == DI_LONG_INDEX ? LOG_WARN : LOG_INFO, "no index from %s: %s", name,
                   di_err_text(outcome));
     }
+    if (is_back)
+        downloads_holder_back(n->with.downloads, a);
+    else if (outcome == DI_OK)
+        downloads_holder_heard(n->with.downloads, a);
     if (was_new)
         neighbours_tell_news(n);
 }

@@ -16,6 +16,8 @@
 
 /* A sample of the peers is asked for again after that time: the RS does not tell changes of it. */
 #define SAMPLE_EVERY_US (60 * CLOCK_US_PER_S)
+/* The longest pause while documents wait for a holder of whose return no long poll would tell. */
+#define ABSENT_EVERY_US (4 * CLOCK_US_PER_S)
 
 void rounds_on_new_list(struct rounds *r)
 {
@@ -42,9 +44,14 @@ static void set_pause(struct rounds *r)
     struct downloads *d = r->with->downloads;
     char version[CHANGES_VERSION_SIZE];
     catalog_version(r->with->catalog, RFC_SCOPE_ALL, version);
-    bool quiet = strcmp(version, r->version) == 0 && downloads_pending(d) == 0;
+    const size_t parked = downloads_parked(d);
+    bool quiet = strcmp(version, r->version) == 0 && downloads_pending(d) <= parked;
     memcpy(r->version, version, sizeof(version));
-    r->pause_us = policy_pause_us(r->pause_us, quiet, !downloads_wants_all(d) && !r->rs_silent);
+    r->pause_us = policy_pause_us(r->pause_us, quiet,
+                                  !downloads_wants_all(d) && !r->rs_silent && parked == 0);
+    if (parked > 0 && r->pause_us > ABSENT_EVERY_US &&
+        (r->rs_silent || neighbours_survey(r->with->neighbours, 0).any_absent))
+        r->pause_us = ABSENT_EVERY_US;
 }
 
 static void ask_rs(struct rounds *r)
@@ -82,8 +89,9 @@ static void poll_meanwhile(void *arg, uint64_t seen)
 static void ask_for_news(struct rounds *r)
 {
     struct downloads *d = r->with->downloads;
-    if (!neighbours_is_sample(r->with->neighbours) ||
-        clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US)
+    if (neighbours_is_sample(r->with->neighbours)
+            ? clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US
+            : !r->is_polled)
         ask_rs(r);
     polls_keep(r->polls, POLL_MIN_S);
     struct query query =
@@ -150,6 +158,7 @@ bool rounds_run(struct rounds *r)
     bool again = false;
 
     downloads_on_round(d);
+    downloads_give_up_unstored(d);
     if (downloads_lack_holders(d)) {
         r->lacking_us = r->lacking_us != 0 ? r->lacking_us : clock_mono_us();
         again = find_holders(r, plan);
@@ -160,5 +169,6 @@ bool rounds_run(struct rounds *r)
     rounds_want_missing(r);
     downloads_close_unused(d);
     set_pause(r);
+    r->is_polled = false;
     return again;
 }

@@ -19,7 +19,8 @@ struct rounds {
     int64_t pause_us;                   /* until the next round while no call waits for documents */
     char version[CHANGES_VERSION_SIZE]; /* of the catalog after the last one */
     int64_t listed_us;                  /* when the RS was asked for its list */
-    bool rs_silent;                     /* it did not answer, which was reported */
+    bool is_polled;     /* long polls have kept that list up to date since the last round */
+    bool rs_silent;     /* it did not answer, which was reported */
     int64_t lacking_us; /* since when a document has lacked a holder; 0: none does */
     struct policy_sync retry;
 };

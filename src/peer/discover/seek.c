@@ -35,7 +35,7 @@ struct seeker {
     struct cond changed;
     /* Why it works: one of these is enough. sync is the fourth reason (downloads_wants_all). */
     size_t needed; /* calls that wait for documents */
-    bool ending;   /* sync was ended: what it had wanted is still brought, or given up */
+    bool ending;   /* no call waits for what is wanted, as after the end of sync */
     bool watched;  /* by the user */
     /* What it does. */
     bool round_due;
@@ -154,6 +154,14 @@ void seeker_sync(struct seeker *s, bool on)
     lock_release(&s->lock);
 }
 
+void seeker_finish(struct seeker *s)
+{
+    lock_acquire(&s->lock);
+    s->ending = true;
+    look_locked(s);
+    lock_release(&s->lock);
+}
+
 /* ---- between rounds -------------------------------------------------------------------------- */
 
 static bool is_idle_locked(const struct seeker *s)
@@ -200,11 +208,17 @@ static void poll_all(struct seeker *s, struct rounds *r, int64_t *rounds_end_us)
         .waker = s->interrupt,
     };
     polls_keep(s->polls, wait_s);
+    r->is_polled = false;
     if (neighbours_is_sample(s->with->neighbours))
         pass_time(s, until_us); /* the RS does not tell changes of a sample */
-    else if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_OK &&
-             changed)
+    else if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_OK)
+        r->is_polled = !r->rs_silent && downloads_parked(s->with->downloads) > 0;
+    else if (downloads_parked(s->with->downloads) > 0 && !r->rs_silent)
+        r->pause_us = ROUND_EVERY_US;
+    if (changed)
         look_at_new_list(s, rounds_end_us);
+    else if (r->is_polled) /* the next poll follows, and an RS may answer each at once */
+        pass_time(s, until_us - wait_s * CLOCK_US_PER_S + ROUND_EVERY_US);
     if (changed)
         rounds_on_new_list(r);
     rounds_want_missing(r);
@@ -264,11 +278,14 @@ static void run(void *arg)
     bool polled = false;       /* since the last round */
     lock_acquire(&s->lock);
     while (!s->stop) {
-        int64_t due_us = last_us + (s->needed > 0 ? ROUND_EVERY_US : r.pause_us);
+        struct downloads *d = s->with->downloads;
+        const size_t parked = downloads_parked(d);
+        const bool is_urgent = s->needed > 0 && (parked == 0 || parked < downloads_pending(d));
+        int64_t due_us = last_us + (is_urgent ? ROUND_EVERY_US : r.pause_us);
         if (is_idle_locked(s)) {
             rest_locked(s);
             last_us = clock_mono_us(); /* the call that ends the rest has just asked all */
-            polled = false;
+            polled = r.is_polled = false;
         } else if (wants_few_locked(s) && downloads_are_coming(s->with->downloads, FEW)) {
             look_on_locked(s, &r, &helpers_us);
         } else if (s->round_due || clock_mono_us() >= due_us) {
@@ -289,13 +306,13 @@ static void run(void *arg)
                 (void)cond_wait_until(&s->changed, &s->lock, due_us);
             polled = false;
         } else if (!lacks_few_locked(s) && !polled) {
-            polled = true;
             net_waker_reset(s->interrupt);
             s->polling = true;
             lock_release(&s->lock);
             poll_all(s, &r, &rounds_end_us);
             lock_acquire(&s->lock);
             s->polling = false;
+            polled = !r.is_polled;
         } else {
             (void)cond_wait_until(&s->changed, &s->lock, due_us);
         }

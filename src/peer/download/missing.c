@@ -68,9 +68,14 @@ int64_t missing_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us
     return m != NULL && m->start_us != 0 ? m->start_us : start_us;
 }
 
+static bool is_refused_locked(const struct downloads *d, uint32_t rfc)
+{
+    return d->refused.count > 0 &&
+           bsearch(&rfc, d->refused.n, d->refused.count, sizeof(rfc), numbers_compare) != NULL;
+}
+
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
 {
-    const struct numbers *refused = &d->refused;
     struct numbers sorted = {0};
     bool any = false; /* nearly always there is none */
     for (size_t i = 0; i < rfcs->count; i++) {
@@ -78,8 +83,7 @@ void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
         if (m != NULL)
             HASH_DEL(d->missing, m);
         free(m);
-        any = any || (refused->count > 0 && bsearch(&rfcs->n[i], refused->n, refused->count,
-                                                    sizeof(*refused->n), numbers_compare) != NULL);
+        any = any || is_refused_locked(d, rfcs->n[i]);
     }
     if (any && numbers_sorted(rfcs, &sorted) == DI_OK)
         numbers_remove(&d->refused, &sorted);
@@ -111,6 +115,14 @@ void downloads_failed(struct downloads *d, struct numbers *out)
         if (m->failed && m->failed_us > since_us)
             numbers_add(out, m->rfc);
     lock_release(&d->lock);
+}
+
+bool downloads_is_cancelled(struct downloads *d, uint32_t rfc)
+{
+    lock_acquire(&d->lock);
+    const bool is = is_refused_locked(d, rfc);
+    lock_release(&d->lock);
+    return is;
 }
 
 void downloads_allow(struct downloads *d, const struct numbers *rfcs)

@@ -4,6 +4,8 @@
  */
 #include "outcome.h"
 
+#include "p2pdi/common/base/log.h"
+
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -17,43 +19,51 @@ static void report_failed(struct downloads *d, const struct pool *pool, uint32_t
                           struct sched_tried *tried, size_t count)
 {
     struct failure failure = {.nobody = count == 0};
+    const char *why = NULL;
     if (failure.nobody)
         count = d->events.asked(d->events.arg, tried, TRIED_MAX);
     if (count > TRIED_MAX)
         count = TRIED_MAX;
     for (size_t i = 0; i < count; i++) {
         failure.mismatch = failure.mismatch || tried[i].why == SCHED_MISMATCH;
-        failure.local = failure.local || tried[i].why == SCHED_LOCAL;
+        if (tried[i].why == SCHED_LOCAL)
+            why = di_err_text((enum di_err)d->env->unstored);
+        else if (tried[i].why == SCHED_LOCKED)
+            why = "another process has locked its file, which has not grown for 40 s";
         if (tried[i].why == SCHED_SHUNNED)
             failure.nobody = false; /* it may well have had it */
     }
     STATS_ADD(&d->env->stats, downloads_failed_total, 1);
-    const char *why = failure.local ? di_err_text((enum di_err)d->env->unstored) : NULL;
+    failure.local = why != NULL;
     if (missing_is_first_failure(d, rfc) || waits_for(d->with.waits, pool, rfc))
         emit(d->env,
              (struct peer_event){
                  .kind = PEER_EV_FAILED, .rfc = rfc, .tried = tried, .count = count, .why = why});
+    downloads_tell_change(d, rfc, false);
     waits_on_failed(d->with.waits, pool, rfc, failure);
 }
 
-bool downloads_give_up(struct downloads *d, struct plan_mark since)
+/* Gives up the exhausted documents. since NULL: only those that cannot be stored. */
+static bool give_up(struct downloads *d, const struct plan_mark *since)
 {
-    for (;;) {
+    for (bool any = false;; any = true) {
         struct sched_tried tried[TRIED_MAX];
         struct transfer *unused = NULL;
         struct pool *pool = NULL;
         uint32_t rfc = 0;
         size_t count = 0;
         lock_acquire(&d->lock);
-        bool has_new_plan = d->planned.count != since.count;
+        bool has_new_plan = since != NULL && d->planned.count != since->count;
         if (!has_new_plan && !d->is_paused) /* by the end of a pause a holder may be back */
             DL_FOREACH (d->pools, pool)
-                if (pool->plans == 0 &&
-                    sched_pop_exhausted(pool->sched, &rfc, tried, TRIED_MAX, &count))
+                if (pool->plans == 0 && (since != NULL ? sched_pop_exhausted : sched_pop_hopeless)(
+                                            pool->sched, &rfc, tried, TRIED_MAX, &count))
                     break;
         if (pool != NULL)
             transfers_drop_locked(pool, rfc, &unused);
         lock_release(&d->lock);
+        if (pool == NULL && any)
+            downloads_tell_change(d, 0, true);
         if (pool == NULL)
             return !has_new_plan;
         transfers_free(d, unused);
@@ -61,11 +71,48 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
     }
 }
 
+void downloads_give_up_unstored(struct downloads *d)
+{
+    (void)give_up(d, NULL);
+}
+
+bool downloads_give_up(struct downloads *d, struct plan_mark since)
+{
+    char name[ADDR_TEXT_SIZE];
+    struct addr lost = {0};
+    lock_acquire(&d->lock);
+    for (struct pool *pool = d->pools; pool != NULL && d->planned.count == since.count;
+         pool = pool->next)
+        if (pool->plans == 0)
+            sched_apply_timeouts(pool->sched, clock_mono_us(), &lost);
+    lock_release(&d->lock);
+    addr_format(&lost, name);
+    if (lost.port != 0)
+        log_write(LOG_WARN, "the holder %s has gone; waiting %d s for it, or for another one", name,
+                  (int)(SCHED_RETURN_US / CLOCK_US_PER_S));
+    if (downloads_parked(d) > 0)
+        waits_on_stall(d->with.waits);
+    return give_up(d, &since);
+}
+
+void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers *rfcs)
+{
+    emit_unstored(d->env, DI_NOT_FOUND);
+    for (size_t i = 0; i < rfcs->count; i++) {
+        if (!waits_for(d->with.waits, pool, rfcs->n[i]))
+            continue;
+        downloads_drop(d, rfcs->n[i]);
+        report_failed(d, NULL, rfcs->n[i], &(struct sched_tried){d->env->addr, SCHED_LOCAL}, 1);
+    }
+    downloads_tell_change(d, 0, true);
+}
+
 /* Runs in the library's thread: the document is durable and visible, or it could not be stored. */
 static void on_published(void *arg, enum di_err err, const char *kept)
 {
     struct publishing *p = arg;
     struct downloads *d = p->owner;
+    const struct numbers one = {.n = &p->rfc, .count = 1};
     /*
      * This comes first. A get that still finds the document being published is told below. A later
      * one finds it in the library.
@@ -74,9 +121,11 @@ static void on_published(void *arg, enum di_err err, const char *kept)
     if (hash_was_added(p))
         HASH_DEL(d->publishing, p);
     if (err == DI_OK)
-        missing_forget_locked(d, &(struct numbers){.n = &p->rfc, .count = 1});
+        missing_forget_locked(d, &one);
     cond_broadcast(&d->published);
-    if (d->publishing == NULL)
+    const bool is_last = d->publishing == NULL;
+    struct pool *again = outlasts(p->terms.timeout, err) ? d->common : NULL;
+    if (is_last)
         cond_broadcast(&d->needs);
     lock_release(&d->lock);
     if (err == DI_OK) {
@@ -96,11 +145,12 @@ static void on_published(void *arg, enum di_err err, const char *kept)
                      .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->holder, .what = kept});
         downloads_drop(d, p->rfc);
         waits_on_done(d->with.waits, p->rfc, p->bytes);
-    } else {
+    } else if (again == NULL || pool_want(d, again, &one, &one, &p->terms) != DI_OK) {
         struct sched_tried tried[TRIED_MAX] = {{.holder = p->holder, .why = SCHED_LOCAL}};
         emit_unstored(d->env, err);
         report_failed(d, NULL, p->rfc, tried, 1);
     }
+    downloads_tell_change(d, err == DI_OK ? p->rfc : 0, is_last);
     free(p);
 }
 
@@ -123,6 +173,7 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
     while (is_publishing_locked(d, p->rfc)) /* another pool's, for example */
         cond_wait(&d->published, &d->lock);
     HASH_ADD(hh, d->publishing, rfc, sizeof(p->rfc), p);
+    p->terms = sched_terms(pool->sched, p->rfc);
     if (sched_on_done(pool->sched, link, t->request.id, now_us))
         pool_wake_locked(pool);
     DL_DELETE(pool->transfers, t);

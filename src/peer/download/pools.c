@@ -64,8 +64,8 @@ void downloads_free(struct downloads *d)
 bool pool_is_stuck_locked(struct pool *pool)
 {
     lock_assert_held(&pool->owner->lock);
-    return !pool->owner->is_paused && pool->plans == 0 && sched_pending(pool->sched) > 0 &&
-           !sched_is_busy(pool->sched);
+    return pool_room_locked(pool) > 0 && pool->plans == 0 &&
+           sched_pending(pool->sched) > sched_parked(pool->sched) && !sched_is_busy(pool->sched);
 }
 
 void pool_free(struct pool *pool)
@@ -83,7 +83,7 @@ size_t pool_room_locked(const struct pool *pool)
 {
     struct downloads *d = pool->owner;
     lock_assert_held(&d->lock);
-    if (d->is_paused)
+    if (d->is_paused || d->is_library_away)
         return 0;
     const uint64_t links = 1 + d->rate / LINK_RATE_MIN;
     return d->rate != 0 && links < pool->thread_count ? (size_t)links : pool->thread_count;
@@ -107,6 +107,17 @@ void downloads_pause(struct downloads *d, bool on)
     STATS_SET(&d->env->stats, downloads_paused, on);
     on_room_locked(d);
     lock_release(&d->lock);
+    downloads_tell_change(d, 0, true);
+}
+
+void downloads_on_library(struct downloads *d, bool is_away)
+{
+    lock_acquire(&d->lock);
+    d->is_library_away = is_away;
+    on_room_locked(d);
+    lock_release(&d->lock);
+    waits_on_stall(d->with.waits);
+    downloads_tell_change(d, 0, true);
 }
 
 bool downloads_are_paused(const struct downloads *d)
@@ -159,15 +170,18 @@ void downloads_close_unused(struct downloads *d)
 
 /* ---- offers and holders ---------------------------------------------------------------------- */
 
-enum di_err pool_plan_begin(struct pool *pool, const struct numbers *rfcs, const struct addr *only)
+enum di_err pool_plan_begin(struct pool *pool, const struct numbers *rfcs,
+                            const struct sched_terms *terms)
 {
     enum di_err err = DI_OK;
     lock_acquire(&pool->owner->lock);
     pool->plans++;
     for (size_t i = 0; i < rfcs->count && err == DI_OK; i++)
         if (!is_publishing_locked(pool->owner, rfcs->n[i]))
-            err = sched_want(pool->sched, rfcs->n[i], only);
+            err = sched_want_on(pool->sched, rfcs->n[i], terms);
     lock_release(&pool->owner->lock);
+    if (rfcs->count > 0)
+        downloads_tell_change(pool->owner, 0, true);
     return err;
 }
 
@@ -189,14 +203,32 @@ void pools_offer(struct downloads *d, struct holding *offers, size_t count)
         return;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool) {
-        for (size_t i = 0; i < count && err == DI_OK; i++)
-            err = sched_on_offer(pool->sched, offers[i].rfc, &offers[i].holder,
-                                 offers[i].size_bytes, &offers[i].sha256);
+        for (size_t i = 0; i < count && err == DI_OK; i++) {
+            const struct holding *o = &offers[i];
+            const uint32_t id = sched_terms(pool->sched, o->rfc).only_id;
+            if (id == 0 || id == o->holder_id)
+                err = sched_on_offer(pool->sched, o->rfc, &o->holder, o->size_bytes, &o->sha256);
+        }
         pool_wake_locked(pool);
     }
     lock_release(&d->lock);
     if (err != DI_OK)
         emit_trouble(d->env, "a download was not planned", err);
+}
+
+enum di_err pool_want(struct downloads *d, struct pool *pool, const struct numbers *order,
+                      const struct numbers *sorted, const struct sched_terms *terms)
+{
+    struct holding *offers = NULL;
+    size_t count = 0;
+    enum di_err err = pool_plan_begin(pool, order, terms);
+    if (err == DI_OK)
+        err = select_offers(d->with.catalog, sorted, &offers, &count);
+    if (err == DI_OK)
+        pools_offer(d, offers, count);
+    pool_plan_end(pool);
+    free(offers);
+    return err;
 }
 
 void downloads_holder_gone(struct downloads *d, const struct addr *holder)
@@ -218,6 +250,16 @@ void downloads_holder_back(struct downloads *d, const struct addr *holder)
         sched_forgive(pool->sched, holder);
         pool_wake_locked(pool);
     }
+    lock_release(&d->lock);
+}
+
+void downloads_holder_heard(struct downloads *d, const struct addr *holder)
+{
+    struct pool *pool = NULL;
+    lock_acquire(&d->lock);
+    DL_FOREACH (d->pools, pool)
+        if (sched_on_heard(pool->sched, holder))
+            pool_wake_locked(pool);
     lock_release(&d->lock);
 }
 
@@ -266,6 +308,19 @@ void downloads_drop(struct downloads *d, uint32_t rfc)
     transfers_free(d, unused);
 }
 
+void downloads_on_here(struct downloads *d, uint32_t rfc)
+{
+    lock_acquire(&d->lock);
+    /* Callers hear of a download once it is durable. */
+    const bool is_news = d->pools != NULL && !is_publishing_locked(d, rfc);
+    lock_release(&d->lock);
+    if (!is_news)
+        return;
+    downloads_drop(d, rfc);
+    waits_skip(d->with.waits, rfc);
+    downloads_tell_change(d, rfc, true);
+}
+
 /* Under one lock: threads that each document woke would get in the way of the next. */
 void downloads_cancel(struct downloads *d, const struct numbers *rfcs)
 {
@@ -276,18 +331,6 @@ void downloads_cancel(struct downloads *d, const struct numbers *rfcs)
         drop_locked(d, rfcs->n[i], &unused);
     lock_release(&d->lock);
     transfers_free(d, unused);
-}
-
-size_t downloads_pending(struct downloads *d)
-{
-    size_t pending = 0;
-    struct pool *pool = NULL;
-    lock_acquire(&d->lock);
-    DL_FOREACH (d->pools, pool)
-        pending += sched_pending(pool->sched);
-    pending += HASH_COUNT(d->publishing);
-    lock_release(&d->lock);
-    return pending;
 }
 
 struct outlook downloads_outlook(struct downloads *d)
@@ -357,7 +400,9 @@ bool downloads_are_coming(struct downloads *d, size_t most)
     const struct transfer *t = NULL;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool) {
-        wanted += sched_has_exhausted(pool->sched) ? most + 1 : sched_pending(pool->sched);
+        wanted += sched_has_exhausted(pool->sched) || sched_parked(pool->sched) > 0
+                      ? most + 1
+                      : sched_pending(pool->sched);
         DL_FOREACH (pool->transfers, t)
             coming++;
     }

@@ -6,6 +6,7 @@
  *     waits       callers that wait for documents
  *     transfers   what is under way, what is finished, and ranges that outlive a failed transfer
  *     pools       the schedulers, and what they are told about offers and holders
+ *     queue       what is wanted, for those who report it
  *     needs       tells whether news of other peers would give a thread work
  *     outcome     publishes a document, or gives it up
  *     session     tells the scheduler how one connection to a holder goes
@@ -77,6 +78,7 @@ struct downloads {
     struct lock lock;    /* not held during I/O */
     struct pool *pools;  /* guarded by lock, as all below and everything in pools */
     struct pool *common; /* of pools; NULL before the first use */
+    bool is_library_away;
     struct spares spares;
     uint64_t seed;
     uint64_t rate; /* the limit, in bytes a second; 0: none */
@@ -108,6 +110,12 @@ static inline void pool_wake_locked(struct pool *pool)
     cond_signal(&pool->work);
 }
 
+/* Call it without the lock. */
+static inline void downloads_tell_change(const struct downloads *d, uint32_t ended, bool is_last)
+{
+    d->events.changed(d->events.arg, ended, is_last);
+}
+
 /* How many of its threads may have a holder at present? */
 size_t pool_room_locked(const struct pool *pool);
 /* Is something wanted, but nothing under way and nothing to try? */
@@ -115,13 +123,16 @@ bool pool_is_stuck_locked(struct pool *pool);
 void pool_free(struct pool *pool); /* its threads have ended */
 
 /*
- * The pool wants those documents; only (may be NULL) is the one holder that they may come from.
+ * The pool wants those documents.
  * Tell the known offers next, and then call pool_plan_end, also after a failure. Until then the
  * pool gives up nothing.
  */
-enum di_err pool_plan_begin(struct pool *pool, const struct numbers *rfcs, const struct addr *only)
-    DI_MUST_CHECK;
+enum di_err pool_plan_begin(struct pool *pool, const struct numbers *rfcs,
+                            const struct sched_terms *terms) DI_MUST_CHECK;
 void pool_plan_end(struct pool *pool);
+/* Does all three steps, with the offers in the catalog. sorted: the numbers of order, ascending. */
+enum di_err pool_want(struct downloads *d, struct pool *pool, const struct numbers *order,
+                      const struct numbers *sorted, const struct sched_terms *terms) DI_MUST_CHECK;
 
 /*
  * Tells every pool what holders offer; offers of unwanted documents are ignored. Reorders offers.

@@ -72,13 +72,8 @@ static struct transfer *begin_transfer(struct session *s, const struct sched_req
     enum di_err err = library_part_open(s->owner->env->library, r->rfc, &r->edition, r->size_bytes,
                                         &t->part, &t->have);
     if (err != DI_OK) {
+        session_cancel(s, r, err, t->have);
         free(t);
-        if (err == DI_IN_USE) {
-            session_cancel(s, r, SCHED_BUSY, SESSION_BUSY_US);
-        } else {
-            emit_unstored(s->owner->env, err);
-            session_cancel(s, r, SCHED_LOCAL, 0);
-        }
         return NULL;
     }
     t->resumed = t->have > 0;

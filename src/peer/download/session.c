@@ -70,18 +70,26 @@ void session_skip(struct session *s, const struct sched_request *r)
     lock_acquire(&s->owner->lock);
     if (sched_on_done(s->pool->sched, s->link, r->id, clock_mono_us()))
         pool_wake_locked(s->pool);
-    bool publishing = is_publishing_locked(s->owner, r->rfc);
     lock_release(&s->owner->lock);
-    downloads_drop(s->owner, r->rfc);
-    if (!publishing) /* else the callers are told once it is durable */
-        waits_skip(s->owner->with.waits, r->rfc);
+    downloads_on_here(s->owner, r->rfc);
 }
 
-void session_cancel(struct session *s, const struct sched_request *r, enum sched_why why,
-                    int64_t retry_after_us)
+void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
+                    uint64_t bytes)
 {
+    struct sched *sched = s->pool->sched;
     lock_acquire(&s->owner->lock);
-    sched_on_failed(s->pool->sched, s->link, r->id, why, 0, retry_after_us, clock_mono_us());
+    const bool waits = err == DI_IN_USE || outlasts(sched_terms(sched, r->rfc).timeout, err);
+    lock_release(&s->owner->lock);
+    if (waits)
+        waits_on_stall(s->owner->with.waits);
+    else
+        emit_unstored(s->owner->env, err);
+    lock_acquire(&s->owner->lock);
+    if (waits)
+        sched_on_blocked(sched, s->link, r->id, bytes, clock_mono_us());
+    else
+        sched_on_failed(sched, s->link, r->id, SCHED_LOCAL, 0, 0, clock_mono_us());
     pool_wake_locked(s->pool);
     lock_release(&s->owner->lock);
 }

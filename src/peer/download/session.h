@@ -75,12 +75,9 @@ bool session_next_range(struct session *s, struct sched_request *out,
                         struct library_ranges **ranges);
 /* The document is here already, by other means. */
 void session_skip(struct session *s, const struct sched_request *r);
-/*
- * The request will not be sent, since the document cannot be stored. retry_after_us: with
- * SCHED_BUSY.
- */
-void session_cancel(struct session *s, const struct sched_request *r, enum sched_why why,
-                    int64_t retry_after_us);
+/* The request will not be sent, since its part cannot be opened. bytes: its size, with DI_IN_USE. */
+void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
+                    uint64_t bytes);
 /* Ranges that a failed transfer of the same edition has left. The caller owns them. NULL: none. */
 struct library_ranges *session_take_ranges(struct session *s, const struct sched_request *r);
 /* Its part is open, and the request goes out. Lists the transfer. */

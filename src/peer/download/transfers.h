@@ -49,9 +49,16 @@ struct publishing {
     uint64_t bytes, wire_bytes;
     int64_t us;
     struct sha256 sha256;
+    struct sched_terms terms;
     UT_hash_handle hh;
 };
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);
+
+/* Does a document stay wanted after this error in storing it? A folder that is gone may come back. */
+static inline bool outlasts(enum sched_timeout timeout, enum di_err err)
+{
+    return timeout >= SCHED_ENDLESS && err == DI_NOT_FOUND;
+}
 
 /* Frees it, and counts the bytes in its ranges that were of no use. Without the lock. */
 void transfer_free(struct downloads *d, struct transfer *t);

@@ -109,10 +109,23 @@ void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
 {
     lock_acquire(&s->lock);
     s->cancels += all;
-    for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        for (size_t i = 0; i < rfcs->count; i++)
-            if (close_one_locked(s, w, rfcs->n[i]))
+    for (struct get_wait *w = s->list; w != NULL; w = w->next) {
+        for (size_t i = 0; i < rfcs->count; i++) {
+            if (close_one_locked(s, w, rfcs->n[i])) {
                 w->result.cancelled = true;
+                w->result.is_called_off = all;
+            }
+        }
+    }
+    lock_release(&s->lock);
+}
+
+void waits_on_stall(struct waits *s)
+{
+    lock_acquire(&s->lock);
+    for (struct get_wait *w = s->list; w != NULL; w = w->next)
+        w->is_stalled = true;
+    cond_broadcast(&s->changed);
     lock_release(&s->lock);
 }
 
@@ -138,9 +151,12 @@ enum di_err waits_await(struct waits *s, struct get_wait *w)
     while (w->left > 0 && err == DI_OK) {
         if (stop_is_requested(&s->env->stop))
             err = DI_CANCELLED;
+        else if (w->is_stalled)
+            err = DI_BUSY;
         else
             cond_wait(&s->changed, &s->lock);
     }
+    w->is_stalled = false;
     lock_release(&s->lock);
     return err;
 }

@@ -1,33 +1,15 @@
 /* Plans: which documents are wanted, and which holders are known to have them. Any thread. */
 #include "pools.h"
 
-#include <stdlib.h>
-
-/* The pool wants those documents. Tells it which holders are known to have them. */
-static enum di_err want(struct downloads *d, struct pool *pool, const struct numbers *order,
-                        const struct numbers *sorted, const struct addr *only)
-{
-    struct holding *offers = NULL;
-    size_t count = 0;
-    enum di_err err = pool_plan_begin(pool, order, only);
-    if (err == DI_OK)
-        err = select_offers(d->with.catalog, sorted, &offers, &count);
-    if (err == DI_OK)
-        pools_offer(d, offers, count);
-    pool_plan_end(pool);
-    free(offers);
-    return err;
-}
-
 enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct numbers *order,
-                           const struct numbers *sorted, const struct addr *only)
+                           const struct numbers *sorted, const struct sched_terms *terms)
 {
     lock_acquire(&d->lock);
     d->planned.count++;
     d->planned.last_us = clock_mono_us();
     d->is_redirected = false;
     lock_release(&d->lock);
-    return want(d, pool, order, sorted, only);
+    return pool_want(d, pool, order, sorted, terms);
 }
 
 struct plan_mark downloads_last_plan(struct downloads *d)
@@ -54,7 +36,7 @@ enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs)
 {
     struct pool *pool = NULL;
     enum di_err err = downloads_pool(d, &pool);
-    return err == DI_OK ? want(d, pool, rfcs, rfcs, NULL) : err;
+    return err == DI_OK ? pool_want(d, pool, rfcs, rfcs, &(struct sched_terms){0}) : err;
 }
 
 /* Wants the offered documents that are not here. */
@@ -69,7 +51,7 @@ static enum di_err want_offered(struct downloads *d, struct holding *offers, siz
         if (!catalog_has(d->with.catalog, offers[i].rfc))
             numbers_add(&numbers, offers[i].rfc);
     downloads_leave_out_refused(d, &numbers);
-    err = pool_plan_begin(pool, &numbers, NULL);
+    err = pool_plan_begin(pool, &numbers, &(struct sched_terms){0});
     pools_offer(d, offers, count);
     pool_plan_end(pool);
     err = err != DI_OK ? err : numbers.err;

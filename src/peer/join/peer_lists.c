@@ -504,15 +504,25 @@ void registrar_want_whole_lists(struct registrar *r)
     registrar_forget_versions(r);
 }
 
-bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)
+static bool names_as(struct registrar *r, const struct addr *peer, bool dead, int64_t since_us)
 {
     bool names = false;
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
-            names = !l->rows.list[k].dead && addr_equal(&l->rows.list[k].addr, peer);
+            names = l->rows.list[k].dead == dead && addr_equal(&l->rows.list[k].addr, peer);
     }
     lock_release(&r->lock);
     return names;
+}
+
+bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)
+{
+    return names_as(r, peer, false, since_us);
+}
+
+bool registrar_names_dead(struct registrar *r, const struct addr *peer)
+{
+    return names_as(r, peer, true, 0) && !names_as(r, peer, false, 0);
 }

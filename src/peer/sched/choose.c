@@ -132,7 +132,8 @@ static enum di_err no_memory(struct sched *s, struct holder *h, int64_t now_us, 
 enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder, uint32_t *link,
                             int64_t *retry_us)
 {
-    struct choice c = {.holder = holder_for_front(s, now_us), .retry_us = INT64_MAX};
+    const int64_t unblock_us = plan_unblock(s, now_us);
+    struct choice c = {.holder = holder_for_front(s, now_us), .retry_us = unblock_us};
 
     if (s->cfg.serial)
         choose_serial(s, now_us, &c);

@@ -26,6 +26,7 @@
  */
 #define CROWDED_US 400000
 #define CROWDED_IN_CLASS_US 100000
+#define BLOCKED_US 1000000
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
@@ -121,6 +122,7 @@ static void blame(struct sched *s, struct link *l, const struct request *r, enum
         }
         break;
     case SCHED_LOCAL:
+    case SCHED_LOCKED:
         fail_offer(s, o, why);
         r->doc->is_hopeless = true;
         break;
@@ -164,6 +166,9 @@ void sched_on_progress(struct sched *s, uint32_t link, uint32_t id, uint64_t hav
         return;
     if (have > r->have)
         l->useful_us = l->holder->heard_us = now_us;
+    if (now_us >= l->holder->lost_us + SCHED_RETURN_US)
+        l->holder->lost_us = 0; /* it may restart once more */
+    r->doc->grown_us = 0;
     /*
      * The holder begins again, as if it had just been asked. Helpers may have brought what was
      * wrong.
@@ -222,6 +227,7 @@ bool sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us)
     late_learn(s, l, r, now_us);
     measure(s, l, r, now_us);
     trouble_forget(h);
+    h->lost_us = 0;
     if (!d->is_dropped) {
         d->is_dropped = true;
         s->pending--;
@@ -268,6 +274,28 @@ void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kep
         return;
     l->answered_us = now_us;
     keep(r, kept);
+    request_end(s, l, r);
+}
+
+void sched_on_blocked(struct sched *s, uint32_t link, uint32_t id, uint64_t bytes, int64_t now_us)
+{
+    struct link *l = link_find(s, link);
+    struct request *r = link_request(l, id);
+
+    if (r == NULL)
+        return;
+
+    struct wanted_doc *d = r->doc;
+
+    if (d->grown_us == 0 || d->locked_bytes != bytes)
+        d->grown_us = now_us;
+    d->locked_bytes = bytes;
+    if (d->timeout < SCHED_ENDLESS && now_us - d->grown_us >= SCHED_OUTAGE_US) {
+        blame(s, l, r, SCHED_LOCKED, 0, 0, now_us);
+    } else {
+        d->blocked_until_us = now_us + BLOCKED_US;
+        DL_APPEND(s->blocked, d);
+    }
     request_end(s, l, r);
 }
 

@@ -111,12 +111,23 @@ static struct edition *best_edition(const struct wanted_doc *d)
     return best != NULL && best->live > 0 ? best : NULL;
 }
 
+static void set_parked(struct sched *s, struct wanted_doc *d, bool on)
+{
+    if (d->is_parked != on)
+        s->parked = on ? s->parked + 1 : s->parked - 1;
+    d->is_parked = on;
+}
+
 void plan_settle(struct sched *s, struct wanted_doc *d)
 {
-    bool waits = !d->is_dropped && d->request == NULL;
+    bool waits = !d->is_dropped && d->request == NULL && d->blocked_until_us == 0;
     struct edition *best = waits && !d->is_hopeless ? best_edition(d) : NULL;
-    bool exhausted = waits && best == NULL;
+    bool exhausted = waits && best == NULL && !d->is_parked;
 
+    if (best != NULL) {
+        set_parked(s, d, false);
+        d->has_time = d->timeout != SCHED_NO_WAIT;
+    }
     if (best == NULL || best != d->current)
         unlist(s, d);
     if (best != NULL && !d->is_listed) {
@@ -128,6 +139,24 @@ void plan_settle(struct sched *s, struct wanted_doc *d)
     else if (!exhausted && d->is_exhausted)
         DL_DELETE(s->exhausted, d);
     d->is_exhausted = exhausted;
+}
+
+void plan_park(struct sched *s, struct wanted_doc *d, bool on)
+{
+    set_parked(s, d, on);
+    plan_settle(s, d);
+}
+
+int64_t plan_unblock(struct sched *s, int64_t now_us)
+{
+    while (s->blocked != NULL && s->blocked->blocked_until_us <= now_us) {
+        struct wanted_doc *d = s->blocked;
+
+        DL_DELETE(s->blocked, d);
+        d->blocked_until_us = 0;
+        plan_settle(s, d);
+    }
+    return s->blocked != NULL ? s->blocked->blocked_until_us : INT64_MAX;
 }
 
 /* One holder more or less offers the edition: updates the ready lists. */
@@ -302,6 +331,9 @@ void plan_forget(struct sched *s, struct wanted_doc *d)
     unlist(s, d);
     if (d->is_exhausted)
         DL_DELETE(s->exhausted, d);
+    else if (d->blocked_until_us != 0)
+        DL_DELETE(s->blocked, d);
+    set_parked(s, d, false);
     if (d->front_prev != NULL)
         DL_DELETE2(s->front, d, front_prev, front_next);
     while (d->offers != NULL)

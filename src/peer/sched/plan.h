@@ -10,6 +10,8 @@
  *     listed       offers of its current edition are in their holders' ready lists
  *     requested    a request for it is in flight; none of its offers is ready
  *     exhausted    every offer failed, or there is none: in a list until popped or offered again
+ *     parked       it was exhausted, and waits without end for an offer
+ *     blocked      its file cannot be used: in a list until it is tried again
  *     dropped      nobody wants it, but a request is still in flight
  *
  * The scheduler's files, each of which calls only those above it:
@@ -24,6 +26,7 @@
  *     outcome    what came of a request or a link
  *     verdict    which edition is wanted if holders differ
  *     editions   lists them for the verdict, and keeps its result
+ *     timeouts   how long a document waits when it cannot come
  *     sched      everything else that callers tell or ask
  */
 #ifndef P2PDI_SCHED_PLAN_H
@@ -87,7 +90,14 @@ struct wanted_doc {
     bool is_hopeless; /* it failed by a fault of this peer */
     bool is_listed;
     bool is_exhausted;
+    bool is_parked;
+    bool has_time; /* it may not fail before sched_apply_timeouts says so */
+    enum sched_timeout timeout;
     struct addr only;
+    uint32_t only_id;
+    int64_t blocked_until_us; /* 0: it is not blocked */
+    uint64_t locked_bytes;    /* the size of its file while another process has that, */
+    int64_t grown_us;         /* and when that last changed; 0: nobody else has it */
     struct edition *editions;
     struct edition *current; /* the one that is asked for; NULL before the first offer */
     struct edition *chosen;  /* by the last verdict; NULL: there was none */
@@ -95,7 +105,7 @@ struct wanted_doc {
     struct request *request;
     unsigned rank;                  /* so many neighbours should take it first; at most RANK_MAX */
     int64_t claimed_until_us;       /* a link is being opened for it */
-    struct wanted_doc *prev, *next; /* among the exhausted */
+    struct wanted_doc *prev, *next; /* among the exhausted, or the blocked */
     struct wanted_doc *front_prev, *front_next; /* at the front; front_prev NULL: it is not */
 };
 
@@ -113,8 +123,9 @@ struct holder {
     unsigned failures, refusals, redirects; /* in a row */
     unsigned slow_links;                    /* broken off since it brought a document */
     int64_t heard_us;                       /* when it last was there: see trouble_is_outage */
-    int64_t not_before_us;                  /* no new link until then */
-    int64_t busy_until_us;                  /* no request on any link until then */
+    int64_t lost_us;       /* since when documents wait for its return; 0: none has */
+    int64_t not_before_us; /* no new link until then */
+    int64_t busy_until_us; /* no request on any link until then */
     int64_t no_help_until_us;
     bool is_first; /* it has named another peer for a document that only it was known to have */
     bool is_fast;  /* one link cannot keep it busy */
@@ -129,6 +140,8 @@ struct sched {
     struct holder *holders;
     struct link *links;
     struct wanted_doc *exhausted;
+    struct wanted_doc *blocked; /* the earliest first */
+    size_t parked;
     struct wanted_doc *front; /* those that go before all others: see sched_hurry */
     size_t pending;           /* docs that are not dropped */
     size_t listed;            /* docs that are listed */
@@ -158,6 +171,10 @@ void plan_revive_offer(struct sched *s, struct offer *o);
 void plan_fail_holder(struct sched *s, struct holder *h, enum sched_why why);
 /* Puts the document where it belongs now: listed with its best edition, exhausted, or neither. */
 void plan_settle(struct sched *s, struct wanted_doc *d);
+/* Parks an exhausted document, or ends that. */
+void plan_park(struct sched *s, struct wanted_doc *d, bool on);
+/* Lists the blocked documents whose time has come. Returns the next such time, or INT64_MAX. */
+int64_t plan_unblock(struct sched *s, int64_t now_us);
 /* The neighbours changed: ranks all documents anew. */
 void plan_rank(struct sched *s);
 /* The first listed document at the front that h offers (NULL: any holder); NULL if there is none. */

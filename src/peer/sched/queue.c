@@ -47,6 +47,10 @@ static struct sched_queued explain(const struct sched *s, const struct wanted_do
     for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
         if (ready_has(&o->ready))
             consider(s, o->holder, now_us, &q);
+    if (d->is_parked)
+        q.wait = SCHED_WAIT_RETURN;
+    else if (d->grown_us != 0 && !d->is_exhausted)
+        q.wait = SCHED_WAIT_LOCK;
     return q;
 }
 

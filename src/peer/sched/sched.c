@@ -2,7 +2,6 @@
 #include "p2pdi/peer/sched/sched.h"
 
 #include "link.h"
-#include "trouble.h"
 
 #include <stdlib.h>
 #include <utlist.h>
@@ -65,14 +64,35 @@ void sched_free(struct sched *s)
     free(s);
 }
 
-enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only)
+enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_terms *terms)
 {
     struct wanted_doc *d = NULL;
 
     if (plan_want(s, rfc, &d) != DI_OK)
         return DI_NOMEM;
-    plan_limit(s, d, only);
+    if (terms->timeout > d->timeout)
+        d->timeout = terms->timeout;
+    d->has_time = d->timeout != SCHED_NO_WAIT;
+    d->only_id = terms->only_id;
+    plan_limit(s, d, terms->only.port != 0 ? &terms->only : NULL);
+    plan_park(s, d, false); /* a new wish gets a new search */
     return DI_OK;
+}
+
+enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only)
+{
+    return sched_want_on(
+        s, rfc, &(struct sched_terms){.only = only != NULL ? *only : (struct addr){.port = 0}});
+}
+
+struct sched_terms sched_terms(const struct sched *s, uint32_t rfc)
+{
+    const struct wanted_doc *d = plan_doc(s, rfc);
+
+    if (d == NULL || d->is_dropped)
+        return (struct sched_terms){0};
+    return (struct sched_terms){d->timeout, d->has_only ? d->only : (struct addr){.port = 0},
+                                d->only_id};
 }
 
 bool sched_hurry(struct sched *s, uint32_t rfc)
@@ -128,50 +148,6 @@ void sched_set_neighbours(struct sched *s, const struct sched_neighbours *neighb
     plan_rank(s);
 }
 
-static bool is_forgivable(enum sched_why why)
-{
-    return why == SCHED_REFUSED || why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT ||
-           why == SCHED_CLOSED || why == SCHED_BUSY || why == SCHED_ELSEWHERE || why == SCHED_LEFT;
-}
-
-void sched_forgive(struct sched *s, const struct addr *holder)
-{
-    struct holder *h = plan_holder(s, holder);
-    struct offer *o;
-
-    if (h == NULL || h->state == HOLDER_SHUNNED)
-        return;
-    h->state = HOLDER_GOOD;
-    trouble_forget(h);
-    h->not_before_us = 0;
-    h->busy_until_us = 0;
-    DL_FOREACH2 (h->offers, o, holder_next)
-        if (!o->is_live && is_forgivable(o->why))
-            plan_revive_offer(s, o);
-    plan_holder_release(s, h);
-}
-
-bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
-                         size_t *count)
-{
-    struct wanted_doc *d = s->exhausted;
-    const struct offer *o;
-
-    if (d == NULL)
-        return false;
-    *rfc = d->rfc;
-    *count = 0;
-    DL_FOREACH2 (d->offers, o, doc_next) {
-        if (o->is_live)
-            continue;
-        if (*count < max)
-            tried[*count] = (struct sched_tried){.holder = o->holder->addr, .why = o->why};
-        ++*count;
-    }
-    plan_forget(s, d);
-    return true;
-}
-
 bool sched_has_exhausted(const struct sched *s)
 {
     return s->exhausted != NULL;
@@ -179,7 +155,7 @@ bool sched_has_exhausted(const struct sched *s)
 
 bool sched_has_unrequested(const struct sched *s)
 {
-    return s->listed > 0 || s->exhausted != NULL;
+    return s->listed > 0 || s->exhausted != NULL || s->parked > 0;
 }
 
 bool sched_has_work_at(const struct sched *s, const struct addr *holder)
@@ -219,6 +195,13 @@ bool sched_is_wanted(const struct sched *s, uint32_t rfc)
     const struct wanted_doc *d = plan_doc(s, rfc);
 
     return d != NULL && !d->is_dropped;
+}
+
+bool sched_is_requested(const struct sched *s, uint32_t rfc)
+{
+    const struct wanted_doc *d = plan_doc(s, rfc);
+
+    return d != NULL && d->request != NULL;
 }
 
 bool sched_is_busy(const struct sched *s)

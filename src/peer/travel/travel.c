@@ -128,8 +128,9 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     return download_once(env, holder, name, 0, waker, out);
 }
 
-static enum di_err bring(struct peer_env *env, const struct addr *holder, enum companion c)
+static enum di_err bring(struct peer_env *env, const struct offer *o, enum companion c)
 {
+    const struct addr *holder = &o->holder;
     struct companions *all = library_companions(env->library);
     char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
     struct companion_file f;
@@ -146,7 +147,8 @@ static enum di_err bring(struct peer_env *env, const struct addr *holder, enum c
         text_format_rfc3339(f.edition.date_s, date);
         log_write(LOG_INFO, "%s of %.10s from %s", companion_name(c), date, from);
     } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
-        log_write(LOG_WARN, "%s from %s is not taken: %s", companion_name(c), from,
+        log_write(err == DI_REFUSED && o->err == err ? LOG_DEBUG : LOG_WARN,
+                  "%s from %s is not taken: %s", companion_name(c), from,
                   why != NULL ? why : di_err_text(err));
     }
     return err;
@@ -244,7 +246,8 @@ static void tell_of_future(struct travel *t, const struct addr *holder, struct s
 static struct offer *find_due_locked(struct travel *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
-    if ((!t->syncs && t->gets == 0) || stop_is_requested(&t->env->stop))
+    if ((!t->syncs && t->gets == 0) || stop_is_requested(&t->env->stop) ||
+        library_is_away(t->env->library))
         return NULL;
     for (*c = 0; *c < COMPANION_COUNT; ++*c) {
         struct companion_file here;
@@ -277,7 +280,7 @@ static void run(void *arg)
         t->is_busy = true;
         lock_release(&t->lock);
         struct companion_file here;
-        const enum di_err err = bring(t->env, &taken.holder, c);
+        const enum di_err err = bring(t->env, &taken, c);
         (void)companions_newest(library_companions(t->env->library), c, &here);
         lock_acquire(&t->lock);
         const bool has_failed = companion_is_newer(taken.edition, here.edition);
@@ -392,6 +395,25 @@ unsigned travel_lacking(struct travel *t, bool *is_busy)
             lacking |= 1U << c;
     lock_release(&t->lock);
     return lacking;
+}
+
+bool travel_retry_lost(struct travel *t)
+{
+    bool any = false;
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        for (struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+            const bool is_broken =
+                o->err == DI_CLOSED || o->err == DI_TIMEOUT || o->err == DI_UNREACHABLE;
+            if (o->again_us != 0 && o->again_us != INT64_MAX &&
+                (o->err == DI_REFUSED || (is_broken && o->failures == 1))) {
+                o->edition = o->tried;
+                any = true;
+            }
+        }
+    }
+    lock_release(&t->lock);
+    return any;
 }
 
 unsigned travel_get(struct travel *t)

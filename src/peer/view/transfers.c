@@ -145,7 +145,7 @@ void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us)
 
 void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint32_t *place)
 {
-    _Static_assert((int)SNAP_WAIT_HOLDER == (int)SCHED_WAIT_HOLDER, "both name the same");
+    _Static_assert((int)SNAP_WAIT_LIBRARY == (int)SCHED_WAIT_LIBRARY, "both name the same");
     const enum snap_wait wait = (enum snap_wait)q->wait;
     const struct place *p = find_place(v, q->rfc);
     struct holder_row *silent = wait == SNAP_WAIT_SILENT ? view_holder(v, &q->holder) : NULL;

@@ -31,6 +31,11 @@ void peer_view_on_event(struct peer_view *v, const struct peer_event *ev)
     tell(v);
 }
 
+void peer_view_on_queue(struct peer_view *v)
+{
+    tell(v);
+}
+
 void peer_view_log(struct peer_view *v, int level, struct slice line)
 {
     lock_acquire(&v->lock);

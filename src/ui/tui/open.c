@@ -300,6 +300,8 @@ bool open_key(struct app *a, enum key_action action)
         }
         a->wanted.over = false;
         return true;
+    case KEY_DO_PAGER: /* there is no text yet, so P means what it does on the dashboard */
+        return command_key(a, KEY_DO_PAUSE);
     case KEY_DO_CANCEL:
         (void)a->cfg->cancel(a->cfg->ctx, &(struct rfc_range){rfc, rfc}, 1);
         leave_page(a, true);

@@ -82,6 +82,11 @@ static uint32_t rfc_ahead(const struct moment *m, const struct snap_transfer *t)
     return 0;
 }
 
+static const char *const obstacles[] = {
+    [SNAP_WAIT_BUSY] = "holder is busy",     [SNAP_WAIT_SILENT] = "no answer",
+    [SNAP_WAIT_HOLDER] = "seeking a holder", [SNAP_WAIT_RETURN] = "waits for a holder",
+    [SNAP_WAIT_LOCK] = "file is in use",     [SNAP_WAIT_LIBRARY] = "library is away"};
+
 /* Says why it waits, and returns the style of these words. */
 static unsigned wait_format(const struct moment *m, const struct snap_transfer *t,
                             char out[CELL_SIZE])
@@ -96,15 +101,11 @@ static unsigned wait_format(const struct moment *m, const struct snap_transfer *
         snprintf(out, CELL_SIZE, "paused at %u%%", percent_of(t));
     else if (load->paused)
         snprintf(out, CELL_SIZE, "paused");
-    else if (t->wait == SNAP_WAIT_HOLDER)
-        snprintf(out, CELL_SIZE, "seeking a holder");
     else if (t->wait == SNAP_WAIT_SILENT && t->silent_us != 0)
         snprintf(out, CELL_SIZE, "no answer for %lld s",
                  (long long)((m->now_us - t->silent_us) / CLOCK_US_PER_S));
-    else if (t->wait == SNAP_WAIT_SILENT)
-        snprintf(out, CELL_SIZE, "no answer");
-    else if (t->wait == SNAP_WAIT_BUSY)
-        snprintf(out, CELL_SIZE, "holder is busy");
+    else if (obstacles[t->wait] != NULL)
+        snprintf(out, CELL_SIZE, "%s", obstacles[t->wait]);
     else if (t->wait == SNAP_WAIT_LINK && load->downloaders_busy >= load->downloaders)
         snprintf(out, CELL_SIZE, "no free downloader");
     else if (is_at_limit(load))

@@ -111,6 +111,8 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
         add(&p, STYLE_TEXT, "");
         add(&p, STYLE_DIM, "Enter tries again. Esc goes back."); /* the list may be long */
         add_asked(&p, f);
+    } else if (f->why[0] != '\0') {
+        add(&p, STYLE_TEXT, f->why);
     } else if (f->comes) {
         add_progress(&p, f);
     } else {

@@ -290,12 +290,12 @@ TEST(an_exhausted_document_names_the_holders_and_their_failures)
     for (int i = 0; i < 2; i++)
         assert_int_equal(tried[i].why, whys[tried[i].holder.ip[15] - 1]);
     assert_false(is_exhausted(s));
-    for (int why = SCHED_REFUSED; why <= SCHED_SHUNNED; why++) {
+    for (int why = SCHED_REFUSED; why <= SCHED_LOCKED; why++) {
         assert_true(strlen(sched_why_text((enum sched_why)why)) > 3);
         assert_in_range(strlen(sched_why_word((enum sched_why)why)), 4, 10);
     }
-    assert_string_equal(sched_why_text((enum sched_why)(SCHED_SHUNNED + 1)), "unknown");
-    assert_string_equal(sched_why_word((enum sched_why)(SCHED_SHUNNED + 1)), "unknown");
+    assert_string_equal(sched_why_text((enum sched_why)(SCHED_LOCKED + 1)), "unknown");
+    assert_string_equal(sched_why_word((enum sched_why)(SCHED_LOCKED + 1)), "unknown");
     sched_free(s);
 }
 

@@ -26,6 +26,7 @@ struct chore {
     struct cond wake;
     int64_t due_us;
     bool is_working;
+    bool is_running; /* its thread */
 };
 
 /* The work is due as after a change. */
@@ -33,6 +34,8 @@ void chore_init(struct chore *c, bool (*work)(void *arg), void *arg);
 enum di_err chore_start(struct chore *c, const char *name) DI_MUST_CHECK;
 /* Sets stop, and waits for the thread. A later chore_start does nothing. */
 void chore_stop(struct chore *c);
+/* The same, but only until then. Has the work ended? On a busy machine that may take many seconds. */
+bool chore_stop_by(struct chore *c, int64_t until_us);
 /* Stops it, too. */
 void chore_fini(struct chore *c);
 void chore_on_change(struct chore *c);

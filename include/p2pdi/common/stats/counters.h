@@ -47,6 +47,7 @@
     X(documents_held, gauge, "RFCs in the library")                                                \
     X(downloaders, gauge, "Threads that may download")                                             \
     X(downloaders_busy, gauge, "Of these, connected to a holder")                                  \
+    X(downloads_wanted, gauge, "RFCs that are being downloaded, or wait for that")                 \
     X(downloads_paused, gauge, "1 while downloads are paused")                                     \
     X(down_limit_bytes, gauge, "Bytes a second that may be downloaded; 0: no limit")               \
     X(up_limit_bytes, gauge, "Bytes a second that may be sent; 0: no limit")                       \

@@ -113,7 +113,10 @@ enum snap_wait {
     SNAP_WAIT_LINK,
     SNAP_WAIT_BUSY,
     SNAP_WAIT_SILENT,
-    SNAP_WAIT_HOLDER
+    SNAP_WAIT_HOLDER,
+    SNAP_WAIT_RETURN,
+    SNAP_WAIT_LOCK,
+    SNAP_WAIT_LIBRARY
 };
 
 /* Peer: a download: running, ended, or in the queue. */

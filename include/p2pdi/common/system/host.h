@@ -6,6 +6,7 @@
 #define P2PDI_SYSTEM_HOST_H
 
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -71,6 +72,8 @@ int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadlin
 
 /* Returns this program's name as the user typed it; and a path by which it can be started again. */
 const char *host_program_name(void);
+/* Tells where the file system of a real path is mounted, or would be if it were made. "": not known. */
+void host_mount_point(const char *path, char out[PATH_MAX]);
 const char *host_program_path(void);
 
 static inline struct timespec host_timespec(int64_t us)

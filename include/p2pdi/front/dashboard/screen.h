@@ -59,4 +59,7 @@ void screen_complete_words(struct tui_config *cfg);
 /* For tui_config. screen_run sets it. */
 struct tui_line screen_read_line(const char *line);
 
+/* The queue of downloads has changed. Any thread. */
+void screen_on_queue(struct screen *s);
+
 #endif

@@ -29,4 +29,10 @@ bool home_remember(const struct where *w);
 #define HOME_SENTENCE_SIZE 400
 void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE]);
 
+/*
+ * Keeps a command from filling the bare mount point of its library's disk. A person may allow that. A
+ * mirror waits for the disk. A failure has been reported.
+ */
+enum cli_exit home_await_disk(const struct where *w, struct events *e) DI_MUST_CHECK;
+
 #endif

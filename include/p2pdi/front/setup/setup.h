@@ -10,6 +10,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/state/state.h"
+#include "p2pdi/front/console/events.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stddef.h>
@@ -59,5 +60,10 @@ enum cli_exit setup_peer_open_unannounced(const struct where *w, peer_event_fn *
                                           struct problem *p) DI_MUST_CHECK;
 /* Leaves the server, stops the peer and unlocks the state. */
 void setup_peer_close(struct setup_peer *s);
+/*
+ * Closes a peer as the last step of a command, and returns the command's status. If work in the
+ * background does not end in time (peer_finish), it ends the process with that status.
+ */
+enum cli_exit setup_peer_end(struct setup_peer *s, struct events *e, enum cli_exit code);
 
 #endif

@@ -11,6 +11,7 @@
 #define P2PDI_STORE_LIBRARY_H
 
 #include "p2pdi/common/base/rfc_facts.h"
+#include "p2pdi/common/state/mounts.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/beneath.h"
 
@@ -39,9 +40,10 @@ struct library_doc {
 };
 
 struct library_config {
-    const char *dir;   /* made if missing */
-    const char *state; /* directory for hashes.db (hash cache); exists */
-    bool write;        /* documents will be published: dir must be writable */
+    const char *dir;        /* made if missing */
+    const char *state;      /* directory for hashes.db (hash cache); exists */
+    const char *state_root; /* see library_disk_is_away; outlives the library. May be NULL. */
+    bool write;             /* documents will be published: dir must be writable */
     bool
         hash_anew; /* forgets the hash cache: a disk may change a file without changing its times */
 };
@@ -59,6 +61,8 @@ struct library_events {
     void (*scanned)(void *arg, size_t documents, size_t left_out);
     /* That signed list is in force (companion/trust.h), and the calls above agree with it. May be NULL. */
     void (*listed)(void *arg, uint64_t serial, const struct sums *list);
+    /* The directory or its disk has gone; or one is there again, and was scanned. May be NULL. */
+    void (*away)(void *arg, bool is_away);
 };
 
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:
@@ -70,6 +74,14 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
  * until their last reference is gone. NULL is fine.
  */
 void library_close(struct library *lib);
+/* Does the first half of that: documents can still be read. NULL is fine. */
+void library_finish(struct library *lib);
+/* Has its directory gone? Then it offers nothing, stores nothing, and waits for one at its path. */
+bool library_is_away(const struct library *lib);
+/* Is the mount of that library absent (state_mount_is_absent), and has its path no RFCs? */
+bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out);
+/* Logs that the caller waits for that disk, and how to do without it. */
+void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk);
 
 /* A reference to the document, NULL if it is not listed, or differs from the signed list. Any thread. */
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f);
@@ -153,7 +165,8 @@ enum di_err library_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
 
 /*
  * Opens or continues the part of that edition; the file already has *have bytes. DI_IN_USE: another
- * owner has it. DI_INVALID: no such number, or too large. DI_READ_ONLY: without config.write.
+ * owner has it, and *have is set. DI_NOT_FOUND: the library is away.
+ * DI_INVALID: no such number, or too large. DI_READ_ONLY: without config.write.
  * DI_NO_SPACE, DI_ACCESS, DI_IO, DI_NOMEM.
  */
 enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sha256 *edition,

@@ -34,6 +34,8 @@ void prepared_start(struct prepared *p, struct library *lib);
 void prepared_on_change(struct prepared *p);
 /* Ends the thread. None is started afterwards. */
 void prepared_stop(struct prepared *p);
+/* See chore_stop_by. */
+bool prepared_stop_by(struct prepared *p, int64_t until_us);
 void prepared_free(struct prepared *p);
 
 /* The document, compressed against that dictionary, for compressed_unref. NULL: it is not prepared. */

@@ -6,6 +6,7 @@
 #define P2PDI_CATALOG_SELECT_H
 
 #include "p2pdi/common/index/rfc_index.h"
+#include "p2pdi/peer/sched/sched.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 struct catalog;
@@ -16,6 +17,7 @@ struct holding {
     struct addr holder;
     uint64_t size_bytes;
     struct sha256 sha256;
+    uint32_t holder_id; /* at the RS; 0: not known */
 };
 struct holding holding_of(const struct rfc_entry *e);
 
@@ -29,6 +31,7 @@ struct peer_get {
     bool has_from;
     struct addr from; /* only this holder */
     bool serial;
+    enum sched_timeout timeout;
     /* Decides whether the event `complete` tells a success. NULL: it does if no download has failed. */
     bool (*has_reached_goal)(void *arg, const struct peer_get *get, const struct peer_result *r);
     /* If set, the get first plans what is known, and calls this before it waits for anything. */

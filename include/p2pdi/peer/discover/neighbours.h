@@ -121,6 +121,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 struct neighbours_survey {
     bool any_unasked;     /* since since_us */
     bool any_failed;      /* its last answer did not come or was useless */
+    bool any_absent;      /* it has answered before, and may do so again without a word to the RS */
     bool any_first_index; /* a thread waits for its first index */
 };
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us);

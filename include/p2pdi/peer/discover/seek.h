@@ -21,6 +21,8 @@ void seeker_wake(struct seeker *s);
 
 /* A call begins (on) or ends to wait for documents. */
 void seeker_need(struct seeker *s, bool on);
+/* Works until nothing is wanted, although no call waits. */
+void seeker_finish(struct seeker *s);
 /* Starts or ends sync: while it is on, every document that appears is wanted. */
 void seeker_sync(struct seeker *s, bool on);
 /* While the user watches, the seeker learns what is new although nothing is wanted. */

@@ -40,6 +40,11 @@ struct download_events {
      * start_us: when the document was requested from that holder.
      */
     void (*hear_others)(void *arg, const struct addr *holder, int64_t start_us);
+    /*
+     * The queue has changed. ended, unless 0: that document is here, or has failed. is_last: no further
+     * call need follow. Any thread calls it.
+     */
+    void (*changed)(void *arg, uint32_t ended, bool is_last);
     void *arg;
 };
 
@@ -61,6 +66,8 @@ void downloads_wake(struct downloads *d);
 /* See peer_pause, peer_limit and peer_hurry. */
 void downloads_pause(struct downloads *d, bool on);
 bool downloads_are_paused(const struct downloads *d);
+/* Nothing is downloaded while the library is away. */
+void downloads_on_library(struct downloads *d, bool is_away);
 void downloads_limit(struct downloads *d, uint64_t rate);
 bool downloads_hurry(struct downloads *d, uint32_t rfc);
 
@@ -94,17 +101,17 @@ void downloads_on_dictionary(struct downloads *d, const struct addr *holder,
 void downloads_holder_gone(struct downloads *d, const struct addr *holder);
 /* The holder registered anew: requests that failed because of its connection may be tried again. */
 void downloads_holder_back(struct downloads *d, const struct addr *holder);
+/* The holder has answered a question: see sched_on_heard. */
+void downloads_holder_heard(struct downloads *d, const struct addr *holder);
 /* Peers that may want the same documents, by the RS's numbers: see sched_set_neighbours. */
 void downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *neighbours);
 
 /* ---- what is wanted -------------------------------------------------------------------------- */
 
-/*
- * The pool wants those documents. order: as the user asked for them; sorted: the same, ascending.
- * only: the one holder that they may come from, or NULL.
- */
+/* The pool wants those documents. order: as the user asked for them; sorted: the same, ascending. */
 enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct numbers *order,
-                           const struct numbers *sorted, const struct addr *only) DI_MUST_CHECK;
+                           const struct numbers *sorted, const struct sched_terms *terms)
+    DI_MUST_CHECK;
 /* The common pool wants those documents: for sync, which looks for what it missed. */
 enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs) DI_MUST_CHECK;
 /* Turns sync on or off: every document is wanted that a holder offers. */
@@ -114,14 +121,21 @@ void downloads_limit_sync(struct downloads *d, uint32_t last);
 uint32_t downloads_sync_last(const struct downloads *d);
 bool downloads_wants_all(const struct downloads *d);
 void downloads_drop(struct downloads *d, uint32_t rfc);
+/* The library has the document, perhaps by other means than a download. */
+void downloads_on_here(struct downloads *d, uint32_t rfc);
+/* The library is away: gives up those of these documents for which a call waits in that pool. */
+void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers *rfcs);
 /* Drops documents that the user does not want. sync leaves them out until a get wants them. */
 void downloads_cancel(struct downloads *d, const struct numbers *rfcs);
+bool downloads_is_cancelled(struct downloads *d, uint32_t rfc);
 void downloads_allow(struct downloads *d, const struct numbers *rfcs);
 void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs);
 /* Adds the documents that were given up. Some may have come since. */
 void downloads_failed(struct downloads *d, struct numbers *out);
 /* How many documents are wanted and not here? */
 size_t downloads_pending(struct downloads *d);
+/* How many of them wait without end for a holder? */
+size_t downloads_parked(struct downloads *d);
 /* What the number of wanted documents depends on. */
 struct outlook {
     bool grows;                     /* a `get all` still hears what holders have */
@@ -154,10 +168,13 @@ struct plan_mark {
 };
 struct plan_mark downloads_last_plan(struct downloads *d);
 /*
- * Gives up the documents that no known holder can deliver, and reports each. false: a plan was made
+ * Gives up the documents that no known holder can deliver and whose time is over, and reports each.
+ * false: a plan was made
  * since that mark. Other peers may have its documents, so another search has to come first.
  */
 bool downloads_give_up(struct downloads *d, struct plan_mark since);
+/* Gives up the documents that cannot be stored. No search could help them. */
+void downloads_give_up_unstored(struct downloads *d);
 
 /* ---- the need for news ----------------------------------------------------------------------- */
 

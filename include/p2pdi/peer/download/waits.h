@@ -33,6 +33,10 @@ struct peer_result {
     size_t missing_count;                       /* ranges of documents that failed */
     struct rfc_range missing[PEER_MISSING_MAX]; /* the first of them */
     bool cancelled;                             /* peer_drop cancelled some of its documents */
+    bool is_called_off;                         /* it cancelled everything */
+    /* Documents that an earlier get had planned, and whose holder is dead; ranges as in missing. */
+    size_t owed, owed_range_count;
+    struct rfc_range owed_ranges[PEER_MISSING_MAX];
     size_t dead; /* peers that have ended without leaving, and were not asked */
     struct addr one_dead;
     uint64_t bytes;
@@ -45,7 +49,8 @@ struct get_wait {
     struct numbers rfcs; /* ascending */
     bool *open;          /* for each: it is neither here nor given up */
     size_t left;
-    bool grows; /* answers that are under way may name more documents */
+    bool grows;      /* answers that are under way may name more documents */
+    bool is_stalled; /* see waits_on_stall */
     struct numbers failed;
     struct peer_result result;
     uint64_t cancels; /* waits_cancels when the call began */
@@ -71,7 +76,9 @@ enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
 void waits_set_growing(struct waits *s, struct get_wait *w, bool grows);
 /* May any call find more documents to wait for? Then their number so far is no total. */
 bool waits_any_growing(struct waits *s);
-/* Waits until each of its documents is here or given up. DI_CANCELLED: a stop was requested. */
+/* Some download may have to wait for long. Each waits_await returns once, so that its caller can act. */
+void waits_on_stall(struct waits *s);
+/* Waits until each of its documents is here or given up. DI_CANCELLED: by a stop. DI_BUSY: a stall. */
 enum di_err waits_await(struct waits *s, struct get_wait *w) DI_MUST_CHECK;
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes);

@@ -48,6 +48,8 @@ struct peer_config {
     bool announces_later; /* the caller calls peer_announce */
     uint16_t twin_port;   /* of another peer that serves the same library; 0: there is none */
     const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
+    /* What --state names, for notes on the library. Outlives the peer. NULL: it keeps none. */
+    const char *state_root;
     /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
     const char *search_state;
     bool indexes;       /* it keeps a full-text index; that needs search_state */

@@ -96,6 +96,8 @@ size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_
 void registrar_want_whole_lists(struct registrar *r);
 /* Tells how many dead peers the last list has left out, and the address of one. */
 size_t registrar_dead(struct registrar *r, struct addr *one);
+/* Does a server list that peer as dead, and none as living? */
+bool registrar_names_dead(struct registrar *r, const struct addr *peer);
 /* Makes the next request to each server ask for its list, not for the changes. */
 void registrar_forget_versions(struct registrar *r);
 /* Does a server list that peer, in an answer that has come since then? */

@@ -10,7 +10,10 @@ enum sched_wait {
     SCHED_WAIT_LINK,   /* no link to it is open */
     SCHED_WAIT_BUSY,   /* it serves others first */
     SCHED_WAIT_SILENT, /* nothing comes from it */
-    SCHED_WAIT_HOLDER  /* no holder is known, or all have failed */
+    SCHED_WAIT_HOLDER, /* no holder is known, or all have failed */
+    SCHED_WAIT_RETURN, /* the same, and a search has found none */
+    SCHED_WAIT_LOCK,   /* another process has its file */
+    SCHED_WAIT_LIBRARY /* the library is away; the caller knows that */
 };
 
 struct sched_queued {

@@ -49,7 +49,8 @@ struct sched;
     X(SLOW, "too slow", "took too long, others have it")                                           \
     X(LOCAL, "not stored", "could not be stored here")                                             \
     X(LONG_INDEX, "long index", "its index is too long")                                           \
-    X(SHUNNED, "shunned", "not asked: delivered wrong content before")
+    X(SHUNNED, "shunned", "not asked: delivered wrong content before")                             \
+    X(LOCKED, "locked", "not asked: the file is locked here")
 
 enum sched_why {
 #define X(name, word, text) SCHED_##name,
@@ -77,6 +78,24 @@ void sched_free(struct sched *s);
  * replaces `only`. Tell the offers afterwards: offers of unwanted documents are not kept. DI_NOMEM.
  */
 enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only) DI_MUST_CHECK;
+/* How long a document waits when it cannot come. From the shortest to the longest. */
+enum sched_timeout {
+    SCHED_NO_WAIT,     /* its caller tries again by itself */
+    SCHED_SHORT,       /* SCHED_RETURN_US for a holder that refuses or has left */
+    SCHED_ENDLESS,     /* without end, if it has lost a holder */
+    SCHED_EVEN_UNKNOWN /* also if nobody has offered it */
+};
+#define SCHED_RETURN_US INT64_C(10000000) /* a holder may take so long to restart */
+struct sched_terms {
+    enum sched_timeout timeout; /* the longest one counts */
+    struct addr only;           /* port 0: any holder */
+    uint32_t only_id;           /* that the RS must list for it; 0: any. The caller checks this. */
+};
+/* Is sched_want with further terms. */
+enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_terms *terms)
+    DI_MUST_CHECK;
+/* Returns the terms of a document; all zero if it is not wanted. */
+struct sched_terms sched_terms(const struct sched *s, uint32_t rfc);
 /* Moves a wanted document to the front: it is asked for next. false: it is not wanted. */
 bool sched_hurry(struct sched *s, uint32_t rfc);
 /*
@@ -101,6 +120,8 @@ void sched_on_holder_gone(struct sched *s, const struct addr *holder);
  * content is never forgiven. Repeated calls can keep a download pending forever.
  */
 void sched_forgive(struct sched *s, const struct addr *holder);
+/* The holder answers a question: forgives it if a parked document waits for it. Did one? */
+bool sched_on_heard(struct sched *s, const struct addr *holder);
 
 /* Neighbours: other peers that may want the same. All know each other by the same numbers. */
 #define SCHED_NEIGHBOURS_MAX 64
@@ -237,6 +258,13 @@ void sched_on_failed(struct sched *s, uint32_t link, uint32_t id, enum sched_why
 void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kept, int64_t now_us);
 
 /*
+ * The request was not sent, since the document's file cannot be used at present. Nobody is to blame,
+ * and it is tried again in a second. bytes: the size of that file. If that stays the same for
+ * SCHED_OUTAGE_US, the document fails with LOCKED, unless it waits without end.
+ */
+void sched_on_blocked(struct sched *s, uint32_t link, uint32_t id, uint64_t bytes, int64_t now_us);
+
+/*
  * The retry_after_us of ELSEWHERE: a peer that answers 302 serves others first, and has time again
  * then.
  */
@@ -260,6 +288,17 @@ struct sched_tried {
  */
 bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
                          size_t *count);
+/*
+ * A search for holders was in vain: applies the timeouts of the exhausted documents. Those that wait
+ * without end are parked: they do not count as exhausted, and an offer brings them back.
+ * sched_pop_exhausted leaves out those that still have time. *lost gets a holder for which such a time
+ * has just begun; else it is unchanged.
+ */
+void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost);
+size_t sched_parked(const struct sched *s);
+/* Is sched_pop_exhausted for the documents that have failed by a fault of this machine. */
+bool sched_pop_hopeless(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
+                        size_t *count);
 bool sched_has_exhausted(const struct sched *s);
 /* Is a document wanted for which no request is in flight? Does that holder offer such a one? */
 bool sched_has_unrequested(const struct sched *s);
@@ -271,6 +310,7 @@ size_t sched_pending(const struct sched *s);
 /* Their numbers: the front, then the others as they were wanted. out has room for all of them. */
 void sched_wanted(const struct sched *s, uint32_t *out);
 bool sched_is_wanted(const struct sched *s, uint32_t rfc);
+bool sched_is_requested(const struct sched *s, uint32_t rfc);
 /* Is any link open? */
 bool sched_is_busy(const struct sched *s);
 

@@ -35,6 +35,8 @@ void travel_sync(struct travel *t, bool on);
  * future counts only while no edition is here.
  */
 unsigned travel_get(struct travel *t);
+/* Lets the next travel_get ask the holders again that may only be restarting. Are there any? */
+bool travel_retry_lost(struct travel *t);
 /* Returns those bits without waiting or logging. *is_busy: a download is due or under way. */
 unsigned travel_lacking(struct travel *t, bool *is_busy);
 

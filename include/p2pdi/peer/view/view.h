@@ -20,6 +20,7 @@ enum di_err peer_view_new(void (*news)(void *arg), void *arg, struct peer_view *
 void peer_view_free(struct peer_view *v);
 /* The receiver of the peer's events passes each on to this. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
+void peer_view_on_queue(struct peer_view *v);
 /* Adds a line to the log; level: enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
 /* Turns the lines about requests on or off. They are off at the start, and cost nothing then. */

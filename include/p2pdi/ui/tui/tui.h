@@ -29,7 +29,7 @@ struct tui_fetch {
     bool comes; /* a peer sends it: */
     struct addr from;
     uint64_t size_bytes, have_bytes;
-    char why[1280]; /* sentences and lists, a line each */
+    char why[1280]; /* it has failed, or waits: sentences and lists, a line each */
     /* The first peers that were asked in vain, and what came of it. */
     struct tui_asked {
         struct addr addr;

@@ -201,6 +201,8 @@ static void add_peer(struct sheet *s, const char *state)
     json_array_begin(&s->json, "work");
     if (state_note_load(peer.directory, MIRROR_NOTE, mirror + begun, sizeof(mirror) - begun))
         add_work(s, &count, mirror);
+    if (state_note_load(peer.directory, QUEUE_NOTE, mirror, sizeof(mirror)))
+        add_work(s, &count, mirror);
     if (is_of_library && s->stock.is_indexing)
         add_work(s, &count, "indexing the texts");
     char directory[STATE_PATH_SIZE];

@@ -122,8 +122,7 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
     }
     if (code == CLI_EXIT_OK)
         (void)input_sleep(INT64_MAX);
-    setup_peer_close(&own);
-    return signals_exit_or(code);
+    return setup_peer_end(&own, e, code);
 }
 
 enum cli_exit cmd_open(struct where *w, struct events *e)

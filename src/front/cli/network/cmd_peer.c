@@ -114,6 +114,14 @@ static void on_event(void *arg, const struct peer_event *ev)
     mirror_report_on_news(&a->report);
 }
 
+static void on_queue(void *arg)
+{
+    struct audience *a = arg;
+
+    screen_on_queue(a->screen);
+    mirror_report_on_news(&a->report);
+}
+
 static void on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                      size_t len)
 {
@@ -147,10 +155,11 @@ static enum cli_exit run(const struct where *w, struct events *e, const struct s
     input_init(&input, source->input);
     struct batch_command hold = {.verb = BATCH_HOLD};
     state_note_forget(own.state.path, MIRROR_NOTE);
-    if (mirrors) {
+    state_note_forget(own.state.path, QUEUE_NOTE);
+    peer_on_queue(own.peer, on_queue);
+    if (mirrors)
         peer_mirror(own.peer, LAB_RFC_FIRST - 1); /* without generated samples */
-        mirror_report_start(&a->report, &own);
-    }
+    mirror_report_start(&a->report, &own, mirrors);
     struct batch_session s = {
         .peer = own.peer, .events = e, .input = &input, .manual = options_flag(o, OPT_MANUAL)};
     if (source->input || source->text != NULL)
@@ -168,8 +177,7 @@ static enum cli_exit run(const struct where *w, struct events *e, const struct s
     mirror_report_stop(&a->report);
     if (screen_is_hidden(screen))
         screen_serve_end(screen);
-    setup_peer_close(&own);
-    return signals_exit_or(batch_end(&s, code));
+    return setup_peer_end(&own, e, batch_end(&s, code));
 }
 
 enum cli_exit cmd_peer(struct where *w, struct events *e)

@@ -13,6 +13,7 @@
 #include "p2pdi/library/companion/sums.h"
 #include "p2pdi/peer/standing.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define LOOK_US (300 * CLOCK_US_PER_MS)
@@ -52,6 +53,15 @@ static enum phase describe(const struct peer_standing *s, bool takes_unlisted, s
     const bool needs_peers = !s->is_trusting || takes_unlisted;
     char date[SUMS_DATE_SIZE];
 
+    if (s->is_library_away) {
+        buf_append_str(out, "waits for its library, which is away");
+        return PHASE_LACKING;
+    }
+    if (s->is_paused && s->pending > 0) {
+        buf_printf(out, "still has %zu RFC%s to get, and is paused", s->pending,
+                   plural(s->pending));
+        return PHASE_LACKING;
+    }
     if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
         if (s->pending > 0)
             buf_printf(out, "still has %zu RFC%s to get", s->pending, plural(s->pending));
@@ -87,7 +97,6 @@ static void tell(const struct mirror_report *r, const struct peer_standing *s, e
     struct buf line;
 
     (void)home_remember(r->where);
-    (void)!state_note_save(r->own->state.path, MIRROR_NOTE, sentence); /* status does without */
     if (!r->events->json) {
         events_say(r->events, "the mirror %s", sentence);
         return;
@@ -101,6 +110,15 @@ static void tell(const struct mirror_report *r, const struct peer_standing *s, e
     event_json_end(&line);
     events_result(r->events, &line);
     buf_fini(&line);
+}
+
+/* Keeps a sentence for `p2pdi status`, which does without it if need be. noted: the last one. */
+static void note(const struct mirror_report *r, const char *sentence,
+                 char noted[MIRROR_SENTENCE_SIZE])
+{
+    if (strcmp(sentence, noted) != 0)
+        (void)!state_note_save(r->own->state.path, r->mirrors ? MIRROR_NOTE : QUEUE_NOTE, sentence);
+    (void)snprintf(noted, MIRROR_SENTENCE_SIZE, "%s", sentence);
 }
 
 /* Waits a moment, and then for news until that time. False: the thread has to end. */
@@ -121,10 +139,31 @@ static bool rest(struct mirror_report *r, int64_t until_us)
     return goes_on;
 }
 
+static void follow_queue(void *arg)
+{
+    struct mirror_report *r = arg;
+    char noted[MIRROR_SENTENCE_SIZE] = "";
+    struct peer_status s;
+
+    while (rest(r, INT64_MAX)) {
+        char sentence[MIRROR_SENTENCE_SIZE] = "";
+
+        peer_status(r->own->peer, &s);
+        if (s.is_library_away)
+            (void)snprintf(sentence, sizeof(sentence), "waiting for the library, which is away");
+        else if (s.pending > 0)
+            (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s still to get%s", s.pending,
+                           plural(s.pending),
+                           s.load.paused != 0 ? "; the downloads are paused" : "");
+        note(r, sentence, noted);
+    }
+}
+
 static void run(void *arg)
 {
     struct mirror_report *r = arg;
-    char seen[MIRROR_SENTENCE_SIZE] = "", told[MIRROR_SENTENCE_SIZE] = "";
+    char seen[MIRROR_SENTENCE_SIZE] = "", told[MIRROR_SENTENCE_SIZE] = "",
+         noted[MIRROR_SENTENCE_SIZE] = "";
     int64_t until_us = 0, progress_us = clock_mono_us() + PROGRESS_US;
     struct peer_standing s;
     struct buf text;
@@ -139,6 +178,8 @@ static void run(void *arg)
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
 
         (void)text_clean(seen, sizeof(seen), sentence);
+        if (is_steady || s.pending > 0 || now_us >= progress_us)
+            note(r, seen, noted);
         if (buf_status(&text) == DI_OK && strcmp(seen, told) != 0 &&
             (is_steady || (phase == PHASE_WORKING && now_us >= progress_us))) {
             tell(r, &s, phase, seen);
@@ -160,11 +201,12 @@ void mirror_report_init(struct mirror_report *r, const struct where *w, struct e
     cond_init(&r->wake);
 }
 
-void mirror_report_start(struct mirror_report *r, const struct setup_peer *own)
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors)
 {
+    r->mirrors = mirrors;
     r->own = own;
-    if (thread_start(&r->thread, "report", run, r) != DI_OK)
-        log_write(LOG_WARN, "the mirror cannot say how far it is: no thread could be started");
+    if (thread_start(&r->thread, "report", mirrors ? run : follow_queue, r) != DI_OK)
+        log_write(LOG_WARN, "the peer cannot say how far it is: no thread could be started");
 }
 
 void mirror_report_on_news(struct mirror_report *r)
@@ -183,7 +225,7 @@ void mirror_report_stop(struct mirror_report *r)
     cond_signal(&r->wake);
     lock_release(&r->lock);
     thread_join(&r->thread);
-    if (r->own != NULL)
+    if (r->mirrors)
         (void)home_remember(r->where);
 }
 

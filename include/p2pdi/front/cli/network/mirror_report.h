@@ -6,12 +6,14 @@
 #include "p2pdi/front/setup/setup.h"
 
 #define MIRROR_NOTE "mirror"
+#define QUEUE_NOTE "downloads"
 #define MIRROR_SENTENCE_SIZE 400
 
 struct mirror_report {
     const struct where *where;
     struct events *events;
     const struct setup_peer *own;
+    bool mirrors; /* another peer only notes its queue for `p2pdi status` */
     struct thread thread;
 
     struct lock lock; /* guards what follows */
@@ -21,7 +23,7 @@ struct mirror_report {
 
 void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e);
 /* Starts the thread "report". The peer runs until mirror_report_stop. */
-void mirror_report_start(struct mirror_report *r, const struct setup_peer *own);
+void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors);
 /* The peer has reported an event. Any thread, from init to fini. */
 void mirror_report_on_news(struct mirror_report *r);
 void mirror_report_stop(struct mirror_report *r);

@@ -1,0 +1,37 @@
+/* Sets of RFCs, each with a holder, and the file that keeps them (docs/FILES.md, "queue"). */
+#ifndef P2PDI_STATE_QUEUE_FILE_H
+#define P2PDI_STATE_QUEUE_FILE_H
+
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/key.h"
+#include "p2pdi/common/base/number_set.h"
+
+#define QUEUE_LINES_MAX 256
+
+struct queue_line {
+    struct number_set rfcs;
+    struct addr holder; /* port 0: any */
+    uint32_t holder_id; /* at the RS; 0: not known */
+};
+
+/* All zero is an empty one. */
+struct queue_file {
+    char key[KEY_NAME_SIZE]; /* the name of the network's key; "": it has none */
+    struct queue_line *lines;
+    size_t count, cap;
+    bool is_changed; /* since it was loaded or saved */
+};
+
+void queue_file_fini(struct queue_file *q);
+/* Does nothing without memory, or beyond QUEUE_LINES_MAX holders. */
+void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holder,
+                    uint32_t holder_id);
+/* Removes those numbers from all lines. */
+void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last);
+/* A missing file is an empty one. DI_CORRUPT, DI_NOMEM: out is empty. */
+enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out)
+    DI_MUST_CHECK;
+/* Replaces the file if q has changed, and deletes it if q is empty. It does not wait for the disk. */
+enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q) DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,150 @@
+/* Reads and writes lists of RFCs that are still to come. Any thread, one at a time. */
+#include "p2pdi/common/state/queue_file.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/state/state.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define HEAD "p2pdi queue 1"
+#define BYTES_MAX (1 << 22)
+
+void queue_file_fini(struct queue_file *q)
+{
+    for (size_t i = 0; i < q->count; i++)
+        number_set_fini(&q->lines[i].rfcs);
+    free(q->lines);
+    *q = (struct queue_file){0};
+}
+
+/* Returns the numbers of that holder. NULL: there is no room for another one. */
+static struct number_set *rfcs_of(struct queue_file *q, const struct addr *holder, uint32_t id)
+{
+    for (size_t i = 0; i < q->count; i++)
+        if (addr_equal(&q->lines[i].holder, holder) && q->lines[i].holder_id == id)
+            return &q->lines[i].rfcs;
+    if (q->count == QUEUE_LINES_MAX || !ARRAY_ROOM(q->lines, q->count, q->cap))
+        return NULL;
+    q->lines[q->count] = (struct queue_line){.holder = *holder, .holder_id = id};
+    return &q->lines[q->count++].rfcs;
+}
+
+void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holder,
+                    uint32_t holder_id)
+{
+    struct number_set *rfcs = rfcs_of(q, holder, holder_id);
+
+    if (rfcs != NULL && number_set_add(rfcs, rfc))
+        q->is_changed = true;
+}
+
+void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last)
+{
+    for (size_t i = 0; i < q->count; i++) {
+        struct number_set *s = &q->lines[i].rfcs;
+        const size_t from = number_set_place(s, first);
+        const size_t to = last < UINT32_MAX ? number_set_place(s, last + 1) : s->count;
+
+        if (from >= to)
+            continue;
+        memmove(s->at + from, s->at + to, (s->count - to) * sizeof(*s->at));
+        s->count -= to - from;
+        q->is_changed = true;
+    }
+}
+
+static bool parse_line(struct queue_file *q, struct slice line)
+{
+    const struct slice numbers = slice_split(line, ' ', &line);
+    struct addr holder = {0};
+    uint32_t id = 0;
+
+    if (line.p != NULL && !(addr_parse(slice_split(line, ' ', &line), &holder) &&
+                            holder.port != 0 && text_parse_u32(line, UINT32_MAX, &id)))
+        return false;
+
+    struct number_set *rfcs = rfcs_of(q, &holder, id);
+
+    return rfcs != NULL && number_set_parse(rfcs, numbers);
+}
+
+static bool parse(struct queue_file *q, struct slice text)
+{
+    bool is_good = slice_equal(slice_split(text, '\n', &text), SLICE(HEAD)) && text.n > 0;
+
+    if (is_good)
+        (void)text_clean(q->key, sizeof(q->key), slice_split(text, '\n', &text));
+    while (is_good && text.n > 0)
+        is_good = parse_line(q, slice_split(text, '\n', &text));
+    return is_good;
+}
+
+enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out)
+{
+    char path[2 * STATE_PATH_SIZE];
+    struct stat st;
+
+    *out = (struct queue_file){0};
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, name);
+    if (stat(path, &st) != 0)
+        return DI_OK;
+
+    const size_t size = st.st_size < BYTES_MAX ? (size_t)st.st_size + 1 : BYTES_MAX;
+    char *text = malloc(size);
+
+    if (text == NULL)
+        return DI_NOMEM;
+
+    /* A NUL before the end may have cut a number, or a holder. */
+    const bool is_good = state_note_load(dir, name, text, size) && strlen(text) + 2 == size &&
+                         parse(out, slice_of(text));
+
+    free(text);
+    if (is_good)
+        return DI_OK;
+    queue_file_fini(out);
+    out->is_changed = true;
+    return DI_CORRUPT;
+}
+
+static void format_line(const struct queue_line *l, struct buf *out)
+{
+    char holder[ADDR_TEXT_SIZE];
+
+    number_set_format(&l->rfcs, out);
+    addr_format(&l->holder, holder);
+    if (l->holder.port != 0)
+        buf_printf(out, " %s %u", holder, l->holder_id);
+    buf_append_char(out, '\n');
+}
+
+enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q)
+{
+    bool is_empty = true;
+    struct buf text;
+
+    if (!q->is_changed)
+        return DI_OK;
+    buf_init(&text, BYTES_MAX - 1);
+    buf_printf(&text, HEAD "\n%s\n", q->key);
+    for (size_t i = 0; i < q->count; i++) {
+        if (q->lines[i].rfcs.count > 0) {
+            format_line(&q->lines[i], &text);
+            is_empty = false;
+        }
+    }
+    buf_append_char(&text, '\0');
+
+    enum di_err err = buf_status(&text);
+
+    if (is_empty)
+        state_note_forget(dir, name);
+    else if (err == DI_OK)
+        err = state_note_save(dir, name, buf_bytes(&text));
+    buf_fini(&text);
+    q->is_changed = err != DI_OK;
+    return err;
+}

@@ -1,0 +1,121 @@
+/*
+ * Remembers what the gets of a library have planned, and who offered it. A later get then knows what
+ * a dead peer had. Several processes share the file. The thread of a get, or of a cancel.
+ */
+#include "parts.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/mounts.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LOCK_TRIES 100 /* a process that was stopped with the lock must not stop the others */
+
+struct plans {
+    char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE];
+    int lock_fd;
+    struct queue_file queue;
+};
+
+/* Locks and loads the file. false: this peer keeps none, or there is none and none is to be made. */
+static bool open_plans(struct peer *p, bool makes, struct plans *out)
+{
+    const struct peer_config *cfg = &p->env.cfg;
+
+    if (cfg->state_root == NULL)
+        return false;
+    (void)snprintf(out->dir, sizeof(out->dir), "%s/planned", cfg->state_root);
+    state_path_digest(cfg->library, out->name);
+    if (makes)
+        (void)mkdir(out->dir, 0700);
+    out->lock_fd = open(out->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (out->lock_fd < 0)
+        return false;
+    for (int i = 0;
+         i < LOCK_TRIES && flock(out->lock_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; i++)
+        clock_nap();
+    if (queue_file_load(out->dir, out->name, &out->queue) != DI_OK)
+        log_write(LOG_INFO, "%s/%s cannot be read, and is ignored", out->dir, out->name);
+    return true;
+}
+
+static void close_plans(struct plans *plans)
+{
+    const enum di_err err = queue_file_save(plans->dir, plans->name, &plans->queue);
+
+    if (err != DI_OK)
+        log_write(LOG_INFO, "nothing can be noted in %s: %s", plans->dir, di_err_text(err));
+    queue_file_fini(&plans->queue);
+    (void)close(plans->lock_fd);
+}
+
+void planned_add(struct peer *p, const struct numbers *rfcs)
+{
+    struct holding *offers = NULL;
+    size_t count = 0;
+    struct plans plans;
+
+    if (select_offers(p->catalog, rfcs, &offers, &count) == DI_OK && count > 0 &&
+        open_plans(p, true, &plans)) {
+        for (size_t i = 0; i < count; i++)
+            if (!catalog_has(p->catalog, offers[i].rfc) &&
+                !downloads_is_cancelled(p->downloads, offers[i].rfc))
+                queue_file_add(&plans.queue, offers[i].rfc, &offers[i].holder, 0);
+        close_plans(&plans);
+    }
+    free(offers);
+}
+
+void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count)
+{
+    struct plans plans;
+
+    if (!open_plans(p, false, &plans))
+        return;
+    for (size_t i = 0; i < count; i++)
+        queue_file_remove(&plans.queue, ranges[i].first, ranges[i].last);
+    close_plans(&plans);
+}
+
+void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
+                    struct peer_result *r)
+{
+    struct number_set owed = {0};
+    struct plans plans;
+
+    if (!open_plans(p, false, &plans))
+        return;
+    for (size_t i = 0; i < plans.queue.count; i++) {
+        struct queue_line *l = &plans.queue.lines[i];
+        const struct dealings holder = neighbours_dealings(p->neighbours, &l->holder);
+        /* What a holder has not delivered although it answers, it has withdrawn. */
+        const bool has_no_more = is_over && r->local == 0 && holder.asked && !holder.failed;
+        const bool is_dead = registrar_names_dead(p->registrar, &l->holder);
+        size_t kept = 0;
+
+        for (size_t k = 0; k < l->rfcs.count; k++) {
+            const uint32_t rfc = l->rfcs.at[k];
+            const bool is_meant = !what->has_from && select_means(what, rfc);
+
+            if (catalog_has(p->catalog, rfc) || (is_meant && has_no_more))
+                continue;
+            l->rfcs.at[kept++] = rfc;
+            if (is_meant && is_dead)
+                (void)number_set_add(&owed, rfc);
+        }
+        plans.queue.is_changed |= kept < l->rfcs.count;
+        l->rfcs.count = kept;
+    }
+    close_plans(&plans);
+    r->owed = owed.count;
+    r->owed_range_count = numbers_ranges(&(struct numbers){.n = owed.at, .count = owed.count},
+                                         r->owed_ranges, PEER_MISSING_MAX);
+    number_set_fini(&owed);
+}

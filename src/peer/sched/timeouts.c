@@ -1,0 +1,120 @@
+/* Decides whether a document that cannot come waits or fails. Pure, under the caller's lock. */
+#include "trouble.h"
+
+#include <utlist.h>
+
+static bool is_forgivable(enum sched_why why)
+{
+    return why == SCHED_REFUSED || why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT ||
+           why == SCHED_CLOSED || why == SCHED_BUSY || why == SCHED_ELSEWHERE ||
+           why == SCHED_LEFT || why == SCHED_LOCAL;
+}
+
+void sched_forgive(struct sched *s, const struct addr *holder)
+{
+    struct holder *h = plan_holder(s, holder);
+    struct offer *o;
+
+    if (h == NULL || h->state == HOLDER_SHUNNED)
+        return;
+    h->state = HOLDER_GOOD;
+    trouble_forget(h);
+    h->not_before_us = 0;
+    h->busy_until_us = 0;
+    DL_FOREACH2 (h->offers, o, holder_next)
+        if (!o->is_live && !o->doc->is_hopeless && is_forgivable(o->why))
+            plan_revive_offer(s, o);
+    plan_holder_release(s, h);
+}
+
+bool sched_on_heard(struct sched *s, const struct addr *holder)
+{
+    const struct holder *h = s->parked > 0 ? plan_holder(s, holder) : NULL;
+
+    /* A holder that had left has to offer the document again. */
+    for (const struct offer *o = h != NULL ? h->offers : NULL; o != NULL; o = o->holder_next) {
+        if (o->doc->is_parked && is_forgivable(o->why) && o->why != SCHED_LEFT) {
+            sched_forgive(s, holder);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool waits_without_end(const struct wanted_doc *d)
+{
+    for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
+        if (is_forgivable(o->why))
+            return d->timeout >= SCHED_ENDLESS;
+    return d->offers == NULL && d->timeout == SCHED_EVEN_UNKNOWN;
+}
+
+/* May one of its holders still be restarting? A silent one has had its time (trouble_is_outage). */
+static bool awaits_return(const struct wanted_doc *d, int64_t now_us, struct addr *lost)
+{
+    bool awaits = false;
+
+    for (const struct offer *o = d->offers; o != NULL; o = o->doc_next) {
+        if (o->why != SCHED_REFUSED && o->why != SCHED_LEFT)
+            continue;
+        if (o->holder->lost_us == 0) {
+            o->holder->lost_us = now_us;
+            *lost = o->holder->addr;
+        }
+        awaits = awaits || now_us < o->holder->lost_us + SCHED_RETURN_US;
+    }
+    return awaits;
+}
+
+void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost)
+{
+    struct wanted_doc *d = NULL, *next = NULL;
+
+    DL_FOREACH_SAFE (s->exhausted, d, next) {
+        d->has_time =
+            !d->is_hopeless && d->timeout == SCHED_SHORT && awaits_return(d, now_us, lost);
+        if (!d->is_hopeless && waits_without_end(d))
+            plan_park(s, d, true);
+    }
+}
+
+size_t sched_parked(const struct sched *s)
+{
+    return s->parked;
+}
+
+static bool pop(struct sched *s, struct wanted_doc *d, uint32_t *rfc, struct sched_tried *tried,
+                size_t max, size_t *count)
+{
+    if (d == NULL)
+        return false;
+    *rfc = d->rfc;
+    *count = 0;
+    for (const struct offer *o = d->offers; o != NULL; o = o->doc_next) {
+        if (o->is_live)
+            continue;
+        if (*count < max)
+            tried[*count] = (struct sched_tried){.holder = o->holder->addr, .why = o->why};
+        ++*count;
+    }
+    plan_forget(s, d);
+    return true;
+}
+
+bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
+                         size_t *count)
+{
+    struct wanted_doc *d = NULL;
+
+    DL_SEARCH_SCALAR(s->exhausted, d, has_time, false);
+    return pop(s, d, rfc, tried, max, count);
+}
+
+bool sched_pop_hopeless(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
+                        size_t *count)
+{
+    struct wanted_doc *d = NULL;
+
+    DL_SEARCH_SCALAR(s->exhausted, d, is_hopeless, true);
+    return pop(s, d, rfc, tried, max, count);
+}

@@ -1,0 +1,93 @@
+/* Which starts go on with the queue that a dashboard has left, and which do not. */
+#include "../support/test.h"
+
+#include "programs.h"
+
+static struct vt rs, holder, v;
+
+static void shell(const char *command)
+{
+    struct vt sh;
+
+    program_shell(&sh, 24, 100, command);
+    assert_int_equal(vt_wait_end(&sh), 0);
+    vt_stop(&sh);
+}
+
+static void start_holder(const char *name, const char *options)
+{
+    program_peer(&holder, 24, 100, name, options);
+    vt_wait(&holder, " TTL ");
+    vt_wait(&holder, "reachable yes");
+}
+
+/* Leaves a queue with what that line asks for. */
+static void choose(const char *line)
+{
+    program_library("full", 3);
+    program_rs(&rs);
+    start_holder("full", "");
+    program_address(&holder, "HOLDER");
+    program_peer(&v, 40, 100, "mine", "");
+    vt_wait(&v, "3 known");
+    vt_send(&v, "P");
+    vt_send(&v, line);
+    vt_wait(&v, "2 queued");
+    program_quit(&v);
+}
+
+static void end_all(void)
+{
+    program_quit(&v);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST_WITH(scripts_and_other_keys_leave_it_and_manual_waits, programs_prepare, NULL)
+{
+    choose(":get 90001 90003" ENTER);
+    shell("\"$P2PDI\" get 90002 --rs $RS --share $DIR/mine --state $DIR/mine-state" LOCAL
+          "&& \"$P2PDI\" key new --key $DIR/key");
+    program_peer(&v, 40, 100, "mine", "--key $DIR/key --manual");
+    vt_wait(&v, "1 here");
+    vt_send(&v, ":status" ENTER "z");
+    vt_wait(&v, "wanted: 0");
+    program_quit(&v);
+
+    program_peer(&v, 40, 100, "mine", "--manual");
+    vt_wait(&v, "paused the queue of the last run, 2 RFCs");
+    vt_wait(&v, "2 queued");
+    assert_int_equal(vt_find(&v, "PQUERY"), -1);
+    vt_send(&v, "P");
+    vt_wait(&v, "3 here");
+    end_all();
+    shell("! ls $DIR/mine-state/*/queue");
+}
+
+TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepare, NULL)
+{
+    choose(":get 90001 90003 from 1" ENTER);
+    program_quit(&holder);
+    program_library("other", 3);
+    start_holder("other", "--listen $HOLDER");
+    program_peer(&v, 40, 100, "mine", "");
+    vt_wait(&v, "3 known, 0 here");
+    vt_wait(&v, "waits for a holder");
+    vt_send(&v, ":get 90002" ENTER);
+    vt_wait(&v, "1 done 0 failed 2 queued");
+    program_quit(&holder);
+    start_holder("full", "");
+    vt_wait(&v, "3 here");
+    end_all();
+}
+
+TEST_WITH(a_damaged_file_costs_only_the_queue, programs_prepare, NULL)
+{
+    choose(":get 90001 90003" ENTER);
+    shell("truncate -s -3 $DIR/mine-state/*/queue");
+    program_peer(&v, 80, 100, "mine", "");
+    vt_wait(&v, "the queue of the last run is lost");
+    vt_send(&v, ":get 90002" ENTER);
+    vt_wait(&v, "1 done 0 failed ─");
+    end_all();
+}

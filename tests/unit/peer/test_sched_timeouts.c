@@ -1,0 +1,86 @@
+/* How long a document waits for a holder that it has lost, and for a locked file. In virtual time. */
+#include "../../support/test.h"
+
+#include "../sched_help.h"
+
+static struct sched *wanting(enum sched_timeout timeout)
+{
+    struct sched *s = make();
+
+    assert_int_equal(sched_want_on(s, 5, &(struct sched_terms){.timeout = timeout}), DI_OK);
+    return s;
+}
+
+static bool fails_at(struct sched *s, int64_t now_us)
+{
+    sched_apply_timeouts(s, now_us, &(struct addr){0});
+    return is_exhausted(s);
+}
+
+TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
+{
+    enum { NEVER = 100 };
+    static const struct {
+        enum sched_timeout timeout;
+        bool is_offered;
+        enum sched_why why;
+        int after_s;
+    } cases[] = {
+        {SCHED_NO_WAIT, true, SCHED_LEFT, 0},
+        {SCHED_SHORT, true, SCHED_LEFT, 10},
+        {SCHED_ENDLESS, true, SCHED_LEFT, NEVER},
+        {SCHED_ENDLESS, true, SCHED_MISMATCH, 0},
+        {SCHED_ENDLESS, true, SCHED_LOCAL, 0},
+        {SCHED_ENDLESS, false, SCHED_LEFT, 0},
+        {SCHED_EVEN_UNKNOWN, false, SCHED_LEFT, NEVER},
+        {SCHED_EVEN_UNKNOWN, true, SCHED_MISMATCH, 0},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct sched *s = wanting(cases[i].timeout);
+        int after_s = 0;
+
+        if (cases[i].is_offered) {
+            offer(s, 5, 1);
+            const struct opened o = up_at(s, S);
+            failed(s, o, next_at(s, o, S), cases[i].why, 0, S);
+            sched_link_closed(s, o.link, SCHED_CLOSED, S);
+        }
+        while (after_s < NEVER && !fails_at(s, S + after_s * S))
+            after_s++;
+        assert_int_equal(after_s, cases[i].after_s);
+        if (after_s == NEVER) {
+            offer(s, 5, 2);
+            assert_int_equal(sched_parked(s), 0);
+            assert_int_equal(up_at(s, NEVER * S).holder, 2);
+        }
+        sched_free(s);
+    }
+}
+
+/* Returns in which second a document fails whose locked file grows for a minute; 200: it does not. */
+static int64_t fails_when_locked(enum sched_timeout timeout)
+{
+    struct sched *s = wanting(timeout);
+    int64_t at_s = 1;
+
+    offer(s, 5, 1);
+    for (; at_s < 200; at_s++) {
+        const struct opened o = up_at(s, at_s * S); /* so the holder was not blamed */
+
+        sched_on_blocked(s, o.link, next_at(s, o, at_s * S).id, (uint64_t)(at_s < 60 ? at_s : 60),
+                         at_s * S);
+        assert_false(has_next(s, o, at_s * S));
+        sched_link_closed(s, o.link, SCHED_CLOSED, at_s * S);
+        if (fails_at(s, at_s * S))
+            break;
+    }
+    sched_free(s);
+    return at_s;
+}
+
+TEST(a_script_waits_for_a_locked_file_while_that_grows)
+{
+    assert_int_equal(fails_when_locked(SCHED_SHORT), 100);
+    assert_int_equal(fails_when_locked(SCHED_ENDLESS), 200);
+}
