@@ -12,18 +12,19 @@ patience=60
 work=$(mktemp -d)
 cd "$work"
 declare -A pid in out
+daemons=() # the ids of programs that are not our children, and run until the test ends
 
 # Runs a program that as root would change its ids, which the root of a user namespace cannot.
 # shellcheck disable=SC2034 # for who sources this
 not_root=(unshare --map-user=1 --map-group=1)
 
-# Ends what is still running, by its id.
+# Ends what is still running. The id of a program that has ended may be a stranger's by now.
 finish_all() {
     local rc=$? name
     trap - EXIT
     ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
-    for name in "${!pid[@]}"; do
-        kill -KILL "${pid[$name]}" 2>/dev/null || true
+    for name in $(jobs -pr) $(jobs -ps) "${daemons[@]}"; do
+        kill -KILL "$name" 2>/dev/null || true
     done
     wait 2>/dev/null || true
     if ((rc != 0 && rc != 77)); then

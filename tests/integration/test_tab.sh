@@ -43,7 +43,7 @@ for shell in 'bash --norc' 'zsh -f' 'fish --no-config'; do
     name=${shell%% *}
     [[ $name != zsh ]] || echo 'bindkey -e; autoload compinit; compinit -u -D' >zsh.completion
     "$P2PDI" completion "$name" >>"$name.completion"
-    pid[tmux]=$(terminal new-session -d -s "$name" -P -F '#{pid}' "$shell")
+    daemons=("$(terminal new-session -d -s "$name" -P -F '#{pid}' "$shell")")
     types 'is ready' "source ./$name.completion; echo is 'ready'" Enter
     types 'p2pdi 7234' 'p2pdi 72' Tab
     types 'other 5322' 'p2pdi info --bibtex --share=other 5' Tab
