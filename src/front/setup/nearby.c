@@ -7,7 +7,6 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/peer/peer.h"
 
 #include <stdio.h>
 
@@ -70,18 +69,19 @@ static void name_others(struct events *e, const struct found *f)
 }
 
 /* Is the server of this machine there, which --rs means by default? Loopback tells at once. */
-static bool one_runs_here(void)
+static bool one_runs_here(const struct where *w)
 {
-    struct addr here = addr_ipv4(127, 0, 0, 1, PEER_RS_PORT);
+    struct addr here;
 
-    return net_prefer(&here, 1, clock_mono_us() + CLOCK_US_PER_S);
+    return addr_parse(slice_of(w->servers), &here) &&
+           net_prefer(&here, 1, clock_mono_us() + CLOCK_US_PER_S);
 }
 
 bool nearby_is_alone(const struct where *w)
 {
     return w->source == SERVERS_NONE ||
            (w->source == SERVERS_DEFAULT && !options_flag(w->options, OPT_CLASSIC) &&
-            !one_runs_here());
+            !one_runs_here(w));
 }
 
 static bool agrees_to_offer(const struct where *w, struct events *e, const char *rs)
@@ -118,7 +118,7 @@ void nearby_server(struct where *w, struct events *e)
     struct facts *f = w->facts;
     struct found found = {0};
 
-    if (!w->may_look || one_runs_here())
+    if (!w->may_look || one_runs_here(w))
         return;
     if (w->needs->peer.is_own && !w->wants_found && !f->can_ask) {
         events_say(e, "no registration server runs here: --discover uses one of this network");
