@@ -102,6 +102,8 @@ static bool read_event(json_t *o, struct lab_event *ev)
     ev->count = (uint64_t)count;
     ev->rfc = (uint32_t)rfc;
     ev->us = us;
+    const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
+    ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers tell none */
     ev->bytes = (uint64_t)bytes;
     ev->wire_bytes = (uint64_t)wire_bytes;
     if (tried != NULL)

@@ -28,7 +28,7 @@ struct lab_event {
     uint64_t count;   /* peers: others active; index: RFCs known; otherwise 1 */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;
-    int64_t us;
+    int64_t us, own_us;
     struct sha256 sha256;
     char text[300]; /* failed, error: for people, cleaned */
 };

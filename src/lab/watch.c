@@ -111,6 +111,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
                                  .bytes = ev->bytes,
                                  .wire_bytes = ev->wire_bytes,
                                  .us = ev->us,
+                                 .own_us = ev->own_us,
                                  .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
                                  .published_us = ev->t_us};
     r->progress.peer[i].done = peer->count;

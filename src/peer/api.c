@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define IN_USE_US (10 * CLOCK_US_PER_MS) /* pause while another thread asks the same peer */
+#define UNANSWERED_MAX 256
 #define PAUSE_FIRST_US (2 * CLOCK_US_PER_MS)
 #define POLL_S 5 /* how long the RS holds an answer back from a call that waits for peers */
 
@@ -231,10 +231,11 @@ void peer_hear_servers(struct peer *p, enum stake stake)
     (void)!neighbours_refresh(p->neighbours, &patience, false, &changed);
 }
 
-static void report_no_index(struct peer *p, const struct addr *from, enum di_err err)
+static void report_no_index(struct peer *p, const struct addr *from, enum di_err err,
+                            const struct peer_event *all)
 {
     char name[ADDR_TEXT_SIZE] = "every known peer";
-    char why[256];
+    char why[1024];
     const char *text = di_err_text(err);
     const char *hint = "ask for the peer list again (pquery): the peer may have left";
     if (from != NULL)
@@ -253,6 +254,14 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
         hint = "what answers there is not a peer: name one of `p2pdi peers`";
     }
     snprintf(why, sizeof(why), "%s: %s", name, text);
+    if (all->count > 0)
+        snprintf(why, sizeof(why), "0 of %zu peer%s answered", all->count,
+                 all->count == 1 ? "" : "s");
+    for (size_t i = 0, len = strlen(why); i < all->count && len < sizeof(why); i++) {
+        addr_format(&all->tried[i].holder, name);
+        len += (size_t)snprintf(why + len, sizeof(why) - len, "; %s: %s", name,
+                                sched_why_text(all->tried[i].why));
+    }
     emit_error(&p->env, "no index could be had", why, hint);
 }
 
@@ -260,7 +269,8 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
 static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
                                 const struct patience *patience)
 {
-    struct query query = {.whom = {.others = SIZE_MAX}, .scope = scope, .patience = *patience};
+    struct query query = {
+        .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .patience = *patience};
     query.patience.first_us = clock_mono_us() + PEER_PROMPT_US;
     enum di_err err = query_many(&p->queries, &query);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
@@ -274,29 +284,32 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
 {
     struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
                                 .waker = p->env.stop.waker};
-    bool changed = false;
+    struct sched_tried others[UNANSWERED_MAX];
+    struct peer_event ev = {.kind = PEER_EV_INDEX};
+    struct catalog_counts n;
     enum di_err err = DI_OK;
+    seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
     if (from != NULL) {
         neighbours_add_named(p->neighbours, from);
-        seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
-        do {
-            err = query_one(&p->queries, from, RFC_SCOPE_ALL, &patience, NULL, &changed);
-        } while (err == DI_IN_USE && clock_mono_us() < patience.deadline_us &&
-                 stop_sleep(&p->env.stop, clock_mono_us() + IN_USE_US) == DI_OK);
+        err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, &patience);
     } else {
         err = ask_everyone(p, RFC_SCOPE_ALL, &patience);
+        ev.tried = others;
+        ev.count = neighbours_unanswered(p->neighbours, patience.deadline_us - timeout_us,
+                                         &ev.answered, others, UNANSWERED_MAX);
+        if (err == DI_OK && ev.answered == 0 && ev.count > 0)
+            err = DI_TIMEOUT; /* no time was left for a second try */
     }
     downloads_close_unused(p->downloads);
-    if (err == DI_OK) {
-        struct catalog_counts n;
-        catalog_count(p->catalog, &n);
-        emit(&p->env, (struct peer_event){
-                          .kind = PEER_EV_INDEX, .documents = n.documents, .entries = n.entries});
-    } else if (err != DI_CANCELLED) {
-        report_no_index(p, from, err);
-    }
-    if (from != NULL) /* only here, so that the event counts what this answer brought */
-        seeker_pause_polls(p->seeker, false);
+    catalog_count(p->catalog, &n);
+    ev.documents = n.documents;
+    ev.entries = n.entries;
+    if (err == DI_OK)
+        emit(&p->env, ev);
+    else if (err != DI_CANCELLED)
+        report_no_index(p, from, err, &ev);
+    seeker_pause_polls(p->seeker,
+                       false); /* only here, so that the event counts what the answers brought */
     return err;
 }
 

@@ -122,12 +122,6 @@ static void on_reached(void *arg, const struct addr *local)
     neighbours_note_self(p->neighbours, local);
 }
 
-static void on_sent(void *arg, const struct addr *to, uint64_t bytes)
-{
-    struct peer *p = arg;
-    neighbours_on_sent(p->neighbours, to, bytes);
-}
-
 static void update_gauges(struct peer *p)
 {
     struct library *library = p->env.library;
@@ -238,8 +232,7 @@ static void wait_for_others(void *arg, const struct addr *holder, int64_t start_
 static enum di_err make_serving(struct peer *p)
 {
     const struct catalog_events catalog_events = {.changed = on_catalog_changed, .arg = p};
-    const struct serve_events serve_events = {
-        .reached_at = on_reached, .sent = on_sent, .page = on_page, .arg = p};
+    const struct serve_events serve_events = {.reached_at = on_reached, .page = on_page, .arg = p};
     enum di_err err = net_limit_new(p->env.cfg.down_rate, &p->env.down);
     if (err == DI_OK)
         err = catalog_new(&p->env, &catalog_events, &p->catalog);

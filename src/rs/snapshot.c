@@ -201,7 +201,8 @@ static void watch(struct rs *rs, struct rs_view *v)
     read_counters(rs, s); /* the rates are those from now on */
     memcpy(v->sampled, s->requests, sizeof(v->sampled));
     v->sampled_errors = s->errors;
-    v->registrations_before = s->requests[SNAP_REQUEST_REGISTER];
+    const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
+    v->registrations_before = is_first_hour ? 0 : s->requests[SNAP_REQUEST_REGISTER];
     v->second_us = v->minute_us = clock_mono_us();
     s->registrations.count = 0;
     snap_history_push(&s->registrations, 0);

@@ -62,7 +62,7 @@ close_input one
 ended one 0
 [[ ! -e $(echo "$long"/peer-*/top) ]] || fail "the socket is left over"
 expect 6 none top --state "$work/nothing"
-has none.err 'no peer or server without a terminal' '--state'
+has none.err 'no server, and no peer without a terminal' '--state'
 expect 2 word top 127.0.0.1:70000
 has word.err 'it is no address'
 

@@ -10,7 +10,9 @@ export TMPDIR=/tmp # the system lists local sockets only by names of up to 107 b
 source "$(dirname "$0")/lib.sh"
 
 ip link set lo up
-mkdir home elsewhere
+mkdir home elsewhere system
+ln -s /proc system
+export P2PDI_SYSTEM_ROOT=$work/system
 ln -s home link
 export XDG_STATE_HOME=$work/link
 start rs rs --listen 127.0.0.1:0 --json # its state is in the default place

@@ -65,6 +65,7 @@ void experiment_sample(struct experiment *e, uint64_t seed, size_t peers, size_t
                 f->bytes = 5000 + prng_below(&p, 200000);
                 f->wire_bytes = f->bytes / 4;
                 f->us = (int64_t)((200 + f->bytes / 20) * slowness[t] / 10 + prng_below(&p, 3000));
+                f->own_us = t == EXPERIMENT_SWARM ? f->us / 2 : f->us;
                 clock += t == EXPERIMENT_SWARM ? f->us / 4 : f->us;
                 f->at_us = clock;
                 f->published_us = clock + 1000;

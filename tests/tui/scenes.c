@@ -123,6 +123,8 @@ static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool 
         t->why = i >= 52 ? text("connection refused") : NULL;
         t->word = i >= 52 ? text("refused") : NULL;
     }
+    if (t->start_us != 0 && !t->is_behind)
+        t->took_us = (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
 }
 
 static void add_upload(struct snap_board *b, uint32_t i)

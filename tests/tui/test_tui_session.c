@@ -137,13 +137,13 @@ TEST(both_ends_show_a_download_and_why_it_waits)
     program_quit(&rs);
 }
 
-TEST(a_second_server_is_not_sent_to_top_if_the_first_has_a_dashboard)
+TEST(a_second_server_is_sent_to_top_even_if_the_first_has_a_dashboard)
 {
     program_rs(&rs);
     program_run(&peer, 24, 200, RS_COMMAND LOCAL "2>&1");
     vt_wait(&peer, "OTHER-DIR");
     vt_wait_end(&peer);
-    assert_int_equal(vt_find(&peer, "p2pdi top"), -1);
+    assert_int_not_equal(vt_find(&peer, "p2pdi top"), -1);
     vt_stop(&peer);
     program_quit(&rs);
 }

@@ -255,32 +255,53 @@ TEST(the_pager_has_the_terminal_until_it_ends)
     vt_stop(&v);
 }
 
-static bool is_stopped(struct vt *v, void *arg)
-{
-    (void)arg;
-    return waitpid(v->child, &v->status, WNOHANG | WUNTRACED) == v->child && WIFSTOPPED(v->status);
-}
-
 TEST(control_z_gives_the_terminal_to_the_shell)
 {
+    static const char *const shell[] = {"/usr/bin/env", "sh", "-c",
+                                        "exec bash --norc --noediting -i 2>&1", NULL};
+    static const char *const terms[] = {"xterm", "linux"};
     struct vt v;
-    struct termios now;
+
+    for (size_t i = 0; i < 2; i++) {
+        vt_start_program(&v, shell, 24, 80, terms[i]);
+        vt_send(&v, "\"$P2PDI\" rs --listen 127.0.0.1:0\n");
+        vt_wait(&v, "Peer index");
+        vt_send(&v, "\032");
+        vt_wait(&v, "Stopped");
+        vt_wait_for(&v, "pastes without marks", marks_no_pastes, NULL);
+        assert_false(v.alternate);
+        vterm_screen_reset(v.screen, 1);
+        vt_send(&v, "fg; exit\n");
+        vt_wait(&v, "Peer index");
+        vt_wait_for(&v, "pastes with marks", marks_pastes, NULL);
+        vt_send(&v, "q");
+        assert_int_equal(vt_wait_end(&v), 0);
+        vt_stop(&v);
+    }
+}
+
+TEST(control_z_without_a_shell_does_nothing)
+{
+    struct vt v;
 
     vt_open(&v, SCENE_PEER, 24, 80, NULL);
-    assert_true(v.alternate);
-    vt_send(&v, "\032");
-    vt_wait_for(&v, "the child to stop", is_stopped, NULL);
-    vt_wait_for(&v, "pastes without marks", marks_no_pastes, NULL);
-    vt_settle(&v, 50);
-    assert_false(v.alternate);
-    assert_int_equal(tcgetattr(v.slave, &now), 0);
-    assert_int_equal(now.c_lflag, v.before.c_lflag);
-    vterm_screen_reset(v.screen, 1); /* what a shell would have left */
-    kill(v.child, SIGCONT);
-    vt_wait(&v, "RFC index");
-    vt_wait_for(&v, "pastes with marks", marks_pastes, NULL);
-    vt_send(&v, "j");
+    vt_send(&v, "\032j");
     vt_wait_reversed(&v, "8587");
+    vt_stop(&v);
+}
+
+TEST(unknown_escape_sequences_do_nothing)
+{
+    static const char typed[] =
+        ":a\033Oqb\033[99;7qc\033[[Ad\033qe\033]11;rgb:0/0/0\033\\f\033[?1;2$yg\033P1+r\ah";
+    struct vt v;
+
+    vt_start(&v, SCENE_PEER, 24, 80, "screen", "C.UTF-8", NULL);
+    vt_wait(&v, "RFC index");
+    vt_write(&v, typed, sizeof(typed) - 1);
+    vt_wait(&v, ":abcdefgh");
+    vt_write(&v, ESC, 1);
+    vt_wait_gone(&v, ":abcdefgh");
     vt_stop(&v);
 }
 

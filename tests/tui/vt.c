@@ -181,10 +181,8 @@ void vt_stop(struct vt *v)
         close(v->master);
 }
 
-void vt_send(struct vt *v, const char *keys)
+void vt_write(struct vt *v, const char *keys, size_t len)
 {
-    size_t len = strlen(keys);
-
     while (len > 0) {
         ssize_t n = write(v->master, keys, len);
 
@@ -192,6 +190,19 @@ void vt_send(struct vt *v, const char *keys)
         keys += n;
         len -= (size_t)n;
     }
+}
+
+/* A person pauses after Esc. A NUL does the same for the program, also on a busy machine. */
+void vt_send(struct vt *v, const char *keys)
+{
+    for (const char *at = keys; (at = strchr(at, '\033')) != NULL; at++) {
+        if (at[1] != '[' && at[1] != 'O') {
+            vt_write(v, keys, (size_t)(at - keys));
+            vt_write(v, ESC, sizeof(ESC));
+            keys = at + 1;
+        }
+    }
+    vt_write(v, keys, strlen(keys));
 }
 
 void vt_resize(struct vt *v, int rows, int cols)

@@ -61,6 +61,8 @@ void vt_stop(struct vt *v);
 #define WHEEL_DOWN "\033[<65;5;15M"
 
 void vt_send(struct vt *v, const char *keys);
+/* Sends just these bytes. */
+void vt_write(struct vt *v, const char *keys, size_t len);
 void vt_resize(struct vt *v, int rows, int cols);
 /* Shows another scene. */
 void vt_scene(struct vt *v, enum model_scene scene);

@@ -148,7 +148,7 @@ static bool add_transfer(void *arg, const struct peer_transfer *t)
     addr_format(&t->holder, from);
     text_short_bytes(t->size_bytes, size);
     text_short_bytes(t->have_bytes, here);
-    text_human_duration_us(t->us, time);
+    text_human_duration_us(t->own_us, time);
     buf_printf(l->out, "%8" PRIu32 "  %-21s  %5s  %5s  %7s  %s\n", t->rfc, from, size, here, time,
                t->done ? "done" : "running");
     return true;

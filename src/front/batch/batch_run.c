@@ -285,7 +285,5 @@ enum cli_exit batch_run(struct batch_session *s, const struct batch_command *c)
     }
     if (s->at_prompt && code == CLI_EXIT_OK && !c->may_fail)
         say_done(s, c->verb, was_registered);
-    if (s->at_prompt && c->verb == BATCH_PQUERY) /* from now on the user sees who comes and goes */
-        peer_watch(s->peer);
     return c->may_fail && signals_exit_code() == 0 ? CLI_EXIT_OK : code;
 }

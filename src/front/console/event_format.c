@@ -120,6 +120,15 @@ static void json_tried(struct buf *out, const char *key, const struct peer_event
     json_array_end(out);
 }
 
+static void json_answers(struct buf *out, const char *keys, const struct peer_event *ev)
+{
+    (void)keys;
+    if (ev->tried == NULL)
+        return;
+    json_u64(out, "answered", ev->answered);
+    json_tried(out, "unanswered", ev);
+}
+
 static void json_candidates(struct buf *out, const char *key, const struct peer_event *ev)
 {
     json_array_begin(out, key);
@@ -266,6 +275,22 @@ static void text_failed(struct buf *out, const struct peer_event *ev)
     buf_append_char(out, '\n');
 }
 
+static void text_index(struct buf *out, const struct peer_event *ev)
+{
+    const size_t asked = ev->answered + ev->count;
+    char name[ADDR_TEXT_SIZE];
+
+    if (ev->tried != NULL && asked == 0)
+        buf_append_str(out, "there is no peer to ask; ");
+    else if (ev->tried != NULL)
+        buf_printf(out, "%zu of %zu peer%s answered; ", ev->answered, asked, asked == 1 ? "" : "s");
+    for (size_t i = 0; ev->tried != NULL && i < ev->count; i++) {
+        addr_format(&ev->tried[i].holder, name);
+        buf_printf(out, "not %s (%s); ", name, sched_why_word(ev->tried[i].why));
+    }
+    buf_printf(out, "%zu RFCs known, %zu copies\n", ev->documents, ev->entries);
+}
+
 /* Ends the line with "1000 bytes here and at A; 2000 bytes at B, C". */
 static void text_candidates(struct buf *out, const struct peer_event *ev)
 {
@@ -364,7 +389,7 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
 
     addr_format(&ev->addr, at);
     text_human_bytes(ev->bytes, size);
-    text_human_duration_us(ev->us, time);
+    text_human_duration_us(ev->kind == PEER_EV_DONE ? ev->own_us : ev->us, time);
     switch (ev->kind) {
     case PEER_EV_LISTENING:
         buf_printf(out, "listening %s\n", at);
@@ -388,7 +413,7 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
                        plural(ev->count, "peer is", "peers are"));
         break;
     case PEER_EV_INDEX:
-        buf_printf(out, "%zu RFCs known, %zu copies\n", ev->documents, ev->entries);
+        text_index(out, ev);
         break;
     case PEER_EV_RECEIVING:
         text_human_bytes(ev->here, time);

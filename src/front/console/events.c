@@ -273,7 +273,8 @@ static bool is_printed_locked(struct events *e, const struct peer_event *ev)
     case PEER_EV_PEERS:
         return is_number_printed_locked(e, &e->peers, ev->count);
     case PEER_EV_INDEX:
-        return is_number_printed_locked(e, &e->rfcs, ev->documents);
+        return is_number_printed_locked(e, &e->rfcs, ev->documents) ||
+               (ev->tried != NULL && e->level != EVENTS_QUIET);
     default:
         return e->level != EVENTS_QUIET;
     }

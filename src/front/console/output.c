@@ -46,8 +46,9 @@ bool output_is_journal(void)
 
 void output_styled(struct buf *out, enum output_style style, struct slice text)
 {
+    /* Red and magenta can be read on light and on dark backgrounds. */
     static const char *const codes[] = {
-        [OUTPUT_BOLD] = "1", [OUTPUT_DIM] = "2", [OUTPUT_BAD] = "31", [OUTPUT_MATCH] = "1;33"};
+        [OUTPUT_BOLD] = "1", [OUTPUT_DIM] = "2", [OUTPUT_BAD] = "31", [OUTPUT_MATCH] = "1;35"};
     const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
 
     if (style == OUTPUT_PLAIN || text.n == 0 || output_columns() == 0 || term == NULL ||

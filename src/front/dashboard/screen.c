@@ -42,10 +42,12 @@ struct screen {
     const char *library;
     bool has_index; /* of the texts */
     bool bell;      /* rings when a long download ends */
+    bool is_manual; /* the peer sends nothing unasked */
     struct bell wake;
-    _Atomic(bool) quit;  /* by a command */
-    struct log_file log; /* guarded by the lock of events */
-    bool hidden;         /* there is no terminal: */
+    struct bell wake_viewers; /* if there is a terminal, too */
+    _Atomic(bool) quit;       /* by a command */
+    struct log_file log;      /* guarded by the lock of events */
+    bool hidden;              /* there is no terminal: */
     struct viewers *viewers;
     _Atomic(bool) watched; /* by a viewer */
     struct events lines;   /* has no streams, but gives all lines to the viewers' log */
@@ -60,6 +62,8 @@ void screen_on_news(void *arg)
     struct screen *s = arg;
 
     bell_ring(s->wake);
+    if (!s->hidden)
+        bell_ring(s->wake_viewers);
 }
 
 void screen_on_event(void *arg, const struct peer_event *ev)
@@ -175,7 +179,7 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     fetches_look(((struct screen *)ctx)->fetches, rfc, out);
 }
 
-/* Runs `p2pdi top`. With a port alone, that shows more of a server on this machine. */
+/* Runs `p2pdi top`. */
 static bool on_show_server(void *ctx)
 {
     const struct screen *s = ctx;
@@ -187,7 +191,7 @@ static bool on_show_server(void *ctx)
     addr_format(&status.rs, rs);
     const char *argv[] = {host_program_path(),
                           "top",
-                          addr_is_loopback(&status.rs) ? strrchr(rs, ':') + 1 : rs,
+                          rs,
                           "--state",
                           s->root,
                           s->key != NULL ? "--key" : NULL,
@@ -307,9 +311,8 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
     return code;
 }
 
-enum cli_exit screen_run_rs(struct screen *s, struct rs *rs, const char *state)
+enum cli_exit screen_run_rs(struct screen *s, const char *state)
 {
-    s->rs = rs;
     take_lines(s, state);
     enum cli_exit code = run(s, &rs_config);
     signals_notify(NULL, NULL);
@@ -356,7 +359,7 @@ static bool on_begin(void *ctx)
     s->fetches = fetches;
     if (err == DI_OK)
         err = screen_commands_start(&s->lines, s->peer, screen_on_news, s, &s->commands);
-    if (err == DI_OK)
+    if (err == DI_OK && !s->is_manual)
         peer_watch(s->peer);
     peer_view_log_messages(s->view, s->peer, err == DI_OK);
     atomic_store(&s->watched, err == DI_OK);
@@ -368,7 +371,8 @@ static bool on_end(void *ctx)
     struct screen *s = ctx;
 
     if (s->peer == NULL) {
-        rs_snapshot_end(s->rs);
+        if (s->hidden)
+            rs_snapshot_end(s->rs);
         return true;
     }
     if (!screen_commands_end(s->commands))
@@ -395,8 +399,9 @@ static void serve(struct screen *s, const struct tui_config *callbacks, const st
     (void)text_clean(s->place, sizeof(s->place), slice_of(whole != NULL ? whole : place));
     free(whole);
     cfg.screen.ctx = s;
-    cfg.wake = s->wake;
-    log_set_listener(on_log, s);
+    cfg.wake = s->hidden ? s->wake : s->wake_viewers;
+    if (s->hidden)
+        log_set_listener(on_log, s);
     enum di_err err = viewers_start(&cfg, &s->viewers);
     if (err != DI_OK)
         log_write(LOG_INFO, "p2pdi top cannot show this: no socket in %s: %s", state,
@@ -470,9 +475,12 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         s->key = o->set[OPT_KEY].source == SOURCE_LINE ? options_text(o, OPT_KEY) : NULL;
         s->has_index = options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
+        s->is_manual = options_flag(o, OPT_MANUAL);
+        s->wake_viewers = (struct bell){-1, -1};
         s->log.fd = -1;
-        err = bell_open(&s->wake) != 0 ? di_err_from_errno(errno)
-                                       : peer_view_new(screen_on_news, s, &s->view);
+        err = bell_open(&s->wake) != 0 || (!hidden && bell_open(&s->wake_viewers) != 0)
+                  ? di_err_from_errno(errno)
+                  : peer_view_new(screen_on_news, s, &s->view);
     }
     if (err == DI_OK) {
         *out = s;
@@ -496,6 +504,7 @@ void screen_free(struct screen *s)
     peer_view_free(s->view);
     free(s->state);
     bell_close(s->wake);
+    bell_close(s->wake_viewers);
     lock_fini(&s->lines.lock);
     free(s);
 }

@@ -411,8 +411,9 @@ static const struct section sections[] = {
      "`get -` reads numbers and ranges from standard input. There `#` starts a comment.",
      NULL, NULL},
     {"DASHBOARDS",
-     "On a terminal `p2pdi rs` and `p2pdi peer` without batch commands fill the screen. A peer or "
-     "server that runs without a terminal, such as a system service, is shown by `p2pdi top`. The "
+     "On a terminal `p2pdi rs` and `p2pdi peer` without batch commands fill the screen. A server, "
+     "or a "
+     "peer that runs without a terminal, such as a system service, is shown by `p2pdi top`. The "
      "same keys work there, and `q` ends only the screen. This is for the user who started it, "
      "and for root: `sudo p2pdi top`. If several run, `p2pdi top` lists them, and `p2pdi top "
      "PORT` shows one.\n"
@@ -429,7 +430,7 @@ static const struct section sections[] = {
      "If `HOME` is not set or belongs to another user, as it may after sudo, the user's own "
      "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
      "in place of `./rfcs`. `P2PDI_SYSTEM_ROOT` names a directory below which p2pdi looks for "
-     "`/etc/p2pdi.conf`, the state of its service and the battery. `P2PDI_DEFAULT_RS` "
+     "`/etc/p2pdi.conf`, running programs and the battery. `P2PDI_DEFAULT_RS` "
      "replaces the address `127.0.0.1:65423`. These two keep tests apart from a real installation.",
      NULL, NULL},
     {"FILES",

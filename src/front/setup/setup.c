@@ -192,7 +192,7 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
         problem_hint(p, "p2pdi %s --%s OTHER-DIR", command_info(o->command)->name, name);
 }
 
-/* Can `p2pdi top` show the program that has this directory? Not if it has a terminal of its own. */
+/* Can `p2pdi top` show the program that has this directory? Not a peer that has a terminal. */
 static bool has_viewers(const char *dir)
 {
     int fd = -1;

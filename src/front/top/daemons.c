@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/mirror.h"
 
@@ -135,7 +136,7 @@ static char *listening_directory(char *line)
 static enum di_err find_anywhere(struct daemons *s, const char *root)
 {
     size_t root_len = strlen(root);
-    FILE *f = fopen("/proc/net/unix", "re");
+    FILE *f = fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
     enum di_err err = DI_OK;
     char *line = NULL;
     size_t size = 0;
@@ -161,7 +162,8 @@ static enum di_err find(struct daemons *s, const struct options *o)
         err = find_below(s, root);
     else
         s->foreign += state->value != NULL && errno == EACCES;
-    if (err == DI_OK && (state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE))
+    if (err == DI_OK &&
+        (o->arg_count > 0 || state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE))
         err = find_anywhere(s, root != NULL ? root : "/");
     free(root);
     return err;

@@ -20,9 +20,10 @@
 #include <string.h>
 
 #define ASK_US (10 * CLOCK_US_PER_S)
-#define WAIT_S 30                      /* of a long poll */
-#define WHOLE_US (60 * CLOCK_US_PER_S) /* a renewed TTL is no news, so the list comes anyway */
-#define PAUSE_US (5 * CLOCK_US_PER_S)  /* after a failure */
+#define WAIT_S 10                      /* of a long poll */
+#define WHOLE_US (15 * CLOCK_US_PER_S) /* a renewed TTL is no news, so the list comes anyway */
+#define WHOLE_INDEX_US (60 * CLOCK_US_PER_S)
+#define PAUSE_US (5 * CLOCK_US_PER_S) /* after a failure */
 #define ADDRESSES_MAX 8
 #define BUSY_TRIES 10
 
@@ -155,7 +156,7 @@ static enum di_err look(struct top_far *f)
 {
     int64_t now_us = clock_mono_us(), until_us = now_us + ASK_US + f->seen.wait_s * CLOCK_US_PER_S;
 
-    if (now_us - f->whole_us >= WHOLE_US) {
+    if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
         f->seen.version[0] = '\0';
         f->whole_us = now_us;
     }

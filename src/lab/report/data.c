@@ -9,21 +9,24 @@
 void report_csv_files(struct buf *out, const struct experiment *e)
 {
     buf_append_str(
-        out, "task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_us\n");
+        out, "task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,published_us,"
+             "own_us,cumulative_own_us\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         for (size_t i = 0; e->runs[t] != NULL && i < e->peers; i++) {
             const struct experiment_peer *p = &e->runs[t]->peer[i];
-            int64_t cumulative = 0;
+            int64_t cumulative = 0, cumulative_own = 0;
 
             for (size_t k = 0; k < p->count; k++) {
                 const struct experiment_file *f = &p->files[k];
 
                 cumulative += f->us;
-                buf_printf(out, "%s,P%zu,%zu,%u,P%u,%llu,%llu,%lld,%lld,%lld,%lld\n",
+                cumulative_own += f->own_us;
+                buf_printf(out, "%s,P%zu,%zu,%u,P%u,%llu,%llu,%lld,%lld,%lld,%lld,%lld,%lld\n",
                            experiment_task_name(t), i, k + 1, f->rfc, f->holder,
                            (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
                            (long long)f->us, (long long)cumulative, (long long)f->at_us,
-                           (long long)f->published_us);
+                           (long long)f->published_us, (long long)f->own_us,
+                           (long long)cumulative_own);
             }
         }
     }
@@ -34,7 +37,7 @@ void report_csv_matrix(struct buf *out, const struct experiment *e)
     buf_append_str(out, "task,peer");
     for (size_t i = 0; i < e->peers; i++)
         buf_printf(out, ",P%zu", i);
-    buf_append_str(out, ",total,elapsed\n");
+    buf_append_str(out, ",total,elapsed,own_total\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         for (size_t i = 0; e->runs[t] != NULL && i < e->peers; i++) {
             const struct experiment_peer *p = &e->runs[t]->peer[i];
@@ -43,8 +46,9 @@ void report_csv_matrix(struct buf *out, const struct experiment *e)
                 continue;
             buf_printf(out, "%s,P%zu", experiment_task_name(t), i);
             for (size_t holder = 0; holder < e->peers; holder++)
-                buf_printf(out, ",%lld", (long long)peer_sum_from_us(p, holder));
-            buf_printf(out, ",%lld,%lld\n", (long long)peer_sum_us(p), (long long)p->elapsed_us);
+                buf_printf(out, ",%lld", (long long)peer_sums(p, holder).us);
+            buf_printf(out, ",%lld,%lld,%lld\n", (long long)peer_sums(p, ALL_HOLDERS).us,
+                       (long long)p->elapsed_us, (long long)peer_sums(p, ALL_HOLDERS).own_us);
         }
     }
 }
@@ -72,7 +76,7 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
     json_object_begin(out, NULL);
     put_name(out, "peer", index);
     json_i64(out, "elapsed_us", p->elapsed_us);
-    json_i64(out, "sum_us", peer_sum_us(p));
+    json_i64(out, "sum_us", peer_sums(p, ALL_HOLDERS).us);
     json_array_begin(out, "files");
     for (size_t k = 0; k < p->count; k++) {
         const struct experiment_file *f = &p->files[k];
@@ -85,9 +89,11 @@ static void put_peer(struct buf *out, const struct experiment_peer *p, size_t in
         json_i64(out, "us", f->us);
         json_i64(out, "at_us", f->at_us);
         json_i64(out, "published_us", f->published_us);
+        json_i64(out, "own_us", f->own_us);
         json_object_end(out);
     }
     json_array_end(out);
+    json_i64(out, "own_sum_us", peer_sums(p, ALL_HOLDERS).own_us);
     json_object_end(out);
 }
 
@@ -100,7 +106,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_text(out, "title", experiment_task_title(task));
     put_name(out, "slowest_peer", totals.slowest);
     json_i64(out, "slowest_us", totals.slowest_us);
-    json_i64(out, "sum_us", totals.sum_us);
+    json_i64(out, "sum_us", totals.sums.us);
     json_u64(out, "files", totals.files);
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
@@ -116,6 +122,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
             put_peer(out, &e->runs[task]->peer[i], i);
     }
     json_array_end(out);
+    json_i64(out, "own_sum_us", totals.sums.own_us);
     json_object_end(out);
 }
 

@@ -112,22 +112,17 @@ struct value_text links_text(const struct experiment *e)
     return out;
 }
 
-int64_t peer_sum_us(const struct experiment_peer *p)
+struct time_sums peer_sums(const struct experiment_peer *p, size_t holder)
 {
-    int64_t sum = 0;
+    struct time_sums sums = {0};
 
-    for (size_t i = 0; i < p->count; i++)
-        sum += p->files[i].us;
-    return sum;
-}
-
-int64_t peer_sum_from_us(const struct experiment_peer *p, size_t holder)
-{
-    int64_t sum = 0;
-
-    for (size_t i = 0; i < p->count; i++)
-        sum += p->files[i].holder == holder ? p->files[i].us : 0;
-    return sum;
+    for (size_t i = 0; i < p->count; i++) {
+        if (holder == ALL_HOLDERS || p->files[i].holder == holder) {
+            sums.us += p->files[i].us;
+            sums.own_us += p->files[i].own_us;
+        }
+    }
+    return sums;
 }
 
 struct run_totals run_totals(const struct experiment *e, enum experiment_task task)
@@ -142,7 +137,8 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
             continue;
         t.downloaders++;
         t.files += p->count;
-        t.sum_us += peer_sum_us(p);
+        t.sums.us += peer_sums(p, ALL_HOLDERS).us;
+        t.sums.own_us += peer_sums(p, ALL_HOLDERS).own_us;
         for (size_t k = 0; k < p->count; k++) {
             t.bytes += p->files[k].bytes;
             t.wire_bytes += p->files[k].wire_bytes;

@@ -32,8 +32,11 @@ struct value_text bytes_text(uint64_t bytes);
 struct value_text links_text(const struct experiment *e);
 
 /* Of one peer: its files' own times summed; those from one holder. */
-int64_t peer_sum_us(const struct experiment_peer *p);
-int64_t peer_sum_from_us(const struct experiment_peer *p, size_t holder);
+struct time_sums {
+    int64_t us, own_us; /* as in struct experiment_file */
+};
+#define ALL_HOLDERS SIZE_MAX
+struct time_sums peer_sums(const struct experiment_peer *p, size_t holder);
 
 /* The sums of a run. */
 struct run_totals {
@@ -41,7 +44,7 @@ struct run_totals {
     size_t slowest; /* peer */
     int64_t slowest_us;
     int64_t least_us, most_us; /* the same of the fastest and the slowest run of the task */
-    int64_t sum_us;            /* of all files' own times */
+    struct time_sums sums;
     uint64_t bytes, wire_bytes;
     uint64_t sent[EXPERIMENT_PEERS_MAX]; /* wire_bytes by holder */
     size_t files;

@@ -81,17 +81,17 @@ void put_computers(struct page *p, const struct experiment *e)
 static void files_table(struct page *p, const struct experiment *e,
                         const struct experiment_run *run)
 {
-    page_say(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tWait\tCumulative\tClock\n");
+    page_say(p, "Peer\tNo.\tRFC\tFrom\tBytes\tOn wire\tOwn time\tCumulative\tClock\n");
     for (size_t i = 0; i < e->peers; i++) {
         int64_t cumulative = 0;
 
         for (size_t k = 0; k < run->peer[i].count; k++) {
             const struct experiment_file *f = &run->peer[i].files[k];
 
-            cumulative += f->us;
+            cumulative += f->own_us;
             page_say(p, "P%zu\t%zu\t%u\tP%u\t%llu\t%llu\t%s\t%s\t%s\n", i, k + 1, f->rfc, f->holder,
                      (unsigned long long)f->bytes, (unsigned long long)f->wire_bytes,
-                     seconds_digits(f->us).s, seconds_digits(cumulative).s,
+                     seconds_digits(f->own_us).s, seconds_digits(cumulative).s,
                      seconds_digits(f->at_us).s);
         }
     }
@@ -103,7 +103,7 @@ static void files_table(struct page *p, const struct experiment *e,
 }
 
 #define PEER_LEGEND                                                                                \
-    "Sum: the seconds that the peer waited for each document, added up. Time: seconds from the "   \
+    "Sum: the seconds that each document took by itself, added up. Time: seconds from the "        \
     "start until it had everything."
 
 /* As the original's table of the distributed system. */
@@ -121,8 +121,8 @@ static void matrix_table(struct page *p, const struct experiment *e,
             continue;
         page_say(p, "P%zu", i);
         for (size_t holder = 0; holder < e->peers; holder++)
-            page_say(p, "\t%s", seconds_digits(peer_sum_from_us(peer, holder)).s);
-        page_say(p, "\t%s\t%s\n", seconds_digits(peer_sum_us(peer)).s,
+            page_say(p, "\t%s", seconds_digits(peer_sums(peer, holder).own_us).s);
+        page_say(p, "\t%s\t%s\n", seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
                  seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
@@ -143,7 +143,8 @@ static void peers_table(struct page *p, const struct experiment *e,
         for (size_t k = 0; k < peer->count; k++)
             bytes += peer->files[k].bytes;
         if (peer->count > 0)
-            page_say(p, "P%zu\t%s\t%s\t%zu\t%s\n", i, seconds_digits(peer_sum_us(peer)).s,
+            page_say(p, "P%zu\t%s\t%s\t%zu\t%s\n", i,
+                     seconds_digits(peer_sums(peer, ALL_HOLDERS).own_us).s,
                      seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
     }
     page_table(p, 1);
@@ -272,7 +273,7 @@ void put_original(struct page *p, const struct experiment *e)
     page_heading(p, "The original experiment");
     page_say(p, "Students made this experiment with laptops in 2019. Their task 1 was centralised, "
                 "and their task 2 the two distributed cases; the swarm is new. They added up how "
-                "long the peers waited for each document. Downloads that run at once all count in "
+                "long each document took by itself. Downloads that run at once all count in "
                 "that Sum. So it can be largest where the Time is shortest. The numbers below "
                 "are from this run, not from 2019.");
     page_paragraph(p);
@@ -281,7 +282,7 @@ void put_original(struct page *p, const struct experiment *e)
         if (e->runs[t] != NULL)
             page_say(p, "%s\t%s\t%s\n", system_name(t),
                      seconds_digits(run_totals(e, t).slowest_us).s,
-                     seconds_digits(run_totals(e, t).sum_us).s);
+                     seconds_digits(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
     page_say(p, "Both are in seconds.");

@@ -40,7 +40,9 @@ static void ask_for_index(struct answers *a, const struct addr *peer)
     struct patience now = patience_of(a);
     if (clock_mono_us() >= now.deadline_us)
         return;
-    enum di_err err = query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
+    enum di_err err = a->query->insists
+                          ? query_in_turn(a->q, peer, a->query->scope, &now)
+                          : query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
     /* If another thread asks it, its answer serves all. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;

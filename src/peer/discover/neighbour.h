@@ -51,7 +51,6 @@ struct neighbour {
     enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
     bool is_awaited;        /* the user was told that it does not answer */
 
-    uint64_t sent_bytes; /* of documents, to it */
     UT_hash_handle hh;
 };
 

@@ -162,15 +162,6 @@ void neighbours_distrust(struct neighbours *n, const struct addr *a)
     catalog_drop_holder(n->with.catalog, a);
 }
 
-void neighbours_on_sent(struct neighbours *n, const struct addr *to, uint64_t bytes)
-{
-    lock_acquire(&n->lock);
-    struct neighbour *e = neighbours_find_locked(n, to);
-    if (e != NULL)
-        e->sent_bytes += bytes;
-    lock_release(&n->lock);
-}
-
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
 {
     struct dealings d = {0};
@@ -178,9 +169,7 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
         bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY;
-        d = (struct dealings){.asked = !neighbour_is_new(e),
-                              .failed = e->distrusted || !answered,
-                              .sent_bytes = e->sent_bytes};
+        d = (struct dealings){.asked = !neighbour_is_new(e), .failed = e->distrusted || !answered};
     }
     lock_release(&n->lock);
     return d;

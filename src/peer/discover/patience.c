@@ -155,6 +155,22 @@ size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t ma
     return count;
 }
 
+size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *answered,
+                             struct sched_tried *out, size_t max)
+{
+    size_t count = 0;
+    lock_acquire(&n->lock);
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
+        if (e->outcome == DI_OK && e->heard_us >= since_us)
+            ++*answered;
+        else if (neighbour_is_usable(e) && e->asked_us != 0 && count < max)
+            out[count++] = (struct sched_tried){
+                e->addr, e->outcome == DI_OK ? SCHED_TIMEOUT : catalog_why(e->outcome)};
+    }
+    lock_release(&n->lock);
+    return count;
+}
+
 /* ---- waiting for answers --------------------------------------------------------------------- */
 
 void neighbours_tell_news(struct neighbours *n)

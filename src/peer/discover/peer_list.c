@@ -219,6 +219,11 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
     return err;
 }
 
+void neighbours_want_ttls(struct neighbours *n)
+{
+    registrar_forget_versions(n->with.registrar);
+}
+
 enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
 {
     struct changes_seen seen = {0};

@@ -39,6 +39,7 @@ struct polls {
     struct queries *with;
     struct net_waker *interrupt; /* ends all polls that wait */
     _Atomic(bool) over;          /* all threads end */
+    _Atomic(bool) is_held;
     _Atomic(unsigned) wait_s;
     struct poller pollers[POLLERS_MAX];
 };
@@ -165,21 +166,33 @@ void polls_keep(struct polls *p, unsigned wait_s)
         else if (poller->thread.started)
             any_left = any_left || !addr_is_among(partners, count, &poller->partner);
     }
-    if (any_left) /* it may come back while its last poll is still open */
+    if (any_left || p->over) /* it may come back while its last poll is still open */
         polls_end(p);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count && !p->is_held; i++)
         if (!is_polled(p, &partners[i]))
             begin(p, &partners[i]);
     free(partners);
 }
 
+static void interrupt(struct polls *p)
+{
+    net_waker_wake(p->interrupt);
+    p->over = true; /* second, so that a waker that is set is always reset again */
+    downloads_wake_awaiting(p->with->downloads);
+}
+
+void polls_hold(struct polls *p, bool on)
+{
+    p->is_held = on;
+    if (on)
+        interrupt(p);
+}
+
 void polls_end(struct polls *p)
 {
-    p->over = true;
-    net_waker_wake(p->interrupt);
-    downloads_wake_awaiting(p->with->downloads);
+    interrupt(p);
     for (size_t i = 0; i < POLLERS_MAX; i++)
         thread_join(&p->pollers[i].thread);
-    net_waker_reset(p->interrupt);
     p->over = false;
+    net_waker_reset(p->interrupt);
 }

@@ -14,6 +14,8 @@ void polls_free(struct polls *p);
  * begins again with it.
  */
 void polls_keep(struct polls *p, unsigned wait_s);
+/* Any thread: makes all polls end, and lets none begin while it is on. */
+void polls_hold(struct polls *p, bool on);
 /* Ends all polls, and waits for that. */
 void polls_end(struct polls *p);
 

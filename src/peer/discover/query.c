@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define IN_USE_US (10 * CLOCK_US_PER_MS) /* pause while another thread asks the same peer */
+
 static enum di_err connect(struct queries *q, const struct addr *to,
                            const struct patience *patience, int64_t connect_us, size_t cap,
                            struct client **out)
@@ -144,4 +146,20 @@ enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope
     /* The peer may close an idle connection: tries a new one, unless the peer has left. */
     enum di_err again = query_once(q, from, scope, patience, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
+}
+
+enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
+                          const struct patience *patience)
+{
+    struct patience now = *patience;
+    bool changed = false;
+    enum di_err err = DI_OK;
+    while ((err = query_one(q, from, scope, &now, NULL, &changed)) == DI_IN_USE) {
+        if (clock_mono_us() >= now.deadline_us)
+            return DI_TIMEOUT;
+        if (stop_sleep(&q->env->stop, clock_mono_us() + IN_USE_US) != DI_OK)
+            return DI_CANCELLED;
+        now.first_us = now.deadline_us;
+    }
+    return err;
 }

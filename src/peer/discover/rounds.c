@@ -54,7 +54,8 @@ static void set_pause(struct rounds *r)
         r->pause_us = ABSENT_EVERY_US;
 }
 
-static void ask_rs(struct rounds *r)
+/* Have peers come or gone? */
+static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
     struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
@@ -75,6 +76,14 @@ static void ask_rs(struct rounds *r)
     }
     if (changed)
         rounds_on_new_list(r);
+    return changed;
+}
+
+bool rounds_renew_ttls(struct rounds *r)
+{
+    r->whole_us = clock_mono_us();
+    neighbours_want_ttls(r->with->neighbours);
+    return ask_rs(r);
 }
 
 /* The partners' news must not wait for the slowest of the others. */
@@ -92,7 +101,7 @@ static void ask_for_news(struct rounds *r)
     if (neighbours_is_sample(r->with->neighbours)
             ? clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US
             : !r->is_polled)
-        ask_rs(r);
+        (void)ask_rs(r);
     polls_keep(r->polls, POLL_MIN_S);
     struct query query =
         policy_query_news(downloads_count_idle(d),
@@ -105,7 +114,7 @@ static void ask_for_news(struct rounds *r)
 void rounds_find_helpers(struct rounds *r)
 {
     struct policy_search s = {0};
-    ask_rs(r);
+    (void)ask_rs(r);
     downloads_list(r->with->downloads, 1, WIRE_RFC_MAX, &s.few);
     const struct query query = policy_query(&s, clock_mono_us());
     if (s.few.err == DI_OK && s.few.count > 0 && s.few.count <= LOOKUP_MAX)
@@ -139,7 +148,7 @@ static bool find_holders(struct rounds *r, struct plan_mark plan)
         case POLICY_LIST:
             if (neighbours_is_sample(r->with->neighbours)) /* it was asked in vain */
                 neighbours_want_all(r->with->neighbours);
-            ask_rs(r);
+            (void)ask_rs(r);
             break;
         case POLICY_MORE:
             return true;

@@ -24,6 +24,8 @@
 #define FEW 16
 /* So often other holders are looked for while few documents come. */
 #define HELPERS_EVERY_US (10 * CLOCK_US_PER_S)
+/* So often a screen gets the true TTLs. A silent peer may delay that by PEER_CALL_US. */
+#define TTLS_EVERY_US (18 * CLOCK_US_PER_S)
 
 struct seeker {
     struct queries *with;
@@ -110,6 +112,7 @@ void seeker_pause_polls(struct seeker *s, bool on)
 {
     lock_acquire(&s->lock);
     s->pauses = on ? s->pauses + 1 : s->pauses - 1;
+    polls_hold(s->polls, s->pauses > 0); /* the thread may be in a round */
     wake_locked(s);
     lock_release(&s->lock);
 }
@@ -194,25 +197,30 @@ static void look_at_new_list(struct seeker *s, int64_t *rounds_end_us)
     seeker_look(s);
 }
 
-/* Keeps long polls open: to the partners in the background, to the RS until it answers. */
-static void poll_all(struct seeker *s, struct rounds *r, int64_t *rounds_end_us)
+/* Keeps long polls open: to the partners in the background, to the RS until it answers.
+ * ttls_us: when a screen needs a whole list; INT64_MAX: nobody watches. */
+static void poll_all(struct seeker *s, struct rounds *r, int64_t *rounds_end_us, int64_t ttls_us)
 {
     bool changed = false;
     unsigned wait_s = (unsigned)(r->pause_us / CLOCK_US_PER_S);
     if (wait_s < POLL_MIN_S)
         wait_s = POLL_MIN_S;
+    polls_keep(s->polls, wait_s);
+    const int64_t left_s = (ttls_us - clock_mono_us()) / CLOCK_US_PER_S + 1;
+    if (left_s > 0 && left_s < wait_s)
+        wait_s = (unsigned)left_s;
     int64_t until_us = clock_mono_us() + wait_s * CLOCK_US_PER_S;
     struct patience patience = {
         .wait_s = wait_s,
         .deadline_us = until_us + PEER_POLL_GRACE_US,
         .waker = s->interrupt,
     };
-    polls_keep(s->polls, wait_s);
     r->is_polled = false;
     if (neighbours_is_sample(s->with->neighbours))
         pass_time(s, until_us); /* the RS does not tell changes of a sample */
     else if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_OK)
-        r->is_polled = !r->rs_silent && downloads_parked(s->with->downloads) > 0;
+        r->is_polled =
+            !r->rs_silent && (ttls_us != INT64_MAX || downloads_parked(s->with->downloads) > 0);
     else if (downloads_parked(s->with->downloads) > 0 && !r->rs_silent)
         r->pause_us = ROUND_EVERY_US;
     if (changed)
@@ -271,7 +279,10 @@ static void rest_locked(struct seeker *s)
 static void run(void *arg)
 {
     struct seeker *s = arg;
-    struct rounds r = {.with = s->with, .polls = s->polls, .pause_us = ROUND_EVERY_US};
+    struct rounds r = {.with = s->with,
+                       .polls = s->polls,
+                       .pause_us = ROUND_EVERY_US,
+                       .whole_us = clock_mono_us()};
     int64_t last_us = 0;       /* when the last round began */
     int64_t rounds_end_us = 0; /* see look_at_new_list */
     int64_t helpers_us = 0;    /* when more holders were last looked for */
@@ -282,10 +293,16 @@ static void run(void *arg)
         const size_t parked = downloads_parked(d);
         const bool is_urgent = s->needed > 0 && (parked == 0 || parked < downloads_pending(d));
         int64_t due_us = last_us + (is_urgent ? ROUND_EVERY_US : r.pause_us);
+        const int64_t ttls_us = s->watched ? r.whole_us + TTLS_EVERY_US : INT64_MAX;
         if (is_idle_locked(s)) {
             rest_locked(s);
             last_us = clock_mono_us(); /* the call that ends the rest has just asked all */
             polled = r.is_polled = false;
+        } else if (clock_mono_us() >= ttls_us) {
+            lock_release(&s->lock);
+            const bool has_changed = rounds_renew_ttls(&r);
+            lock_acquire(&s->lock);
+            s->round_due = s->round_due || has_changed;
         } else if (wants_few_locked(s) && downloads_are_coming(s->with->downloads, FEW)) {
             look_on_locked(s, &r, &helpers_us);
         } else if (s->round_due || clock_mono_us() >= due_us) {
@@ -309,12 +326,12 @@ static void run(void *arg)
             net_waker_reset(s->interrupt);
             s->polling = true;
             lock_release(&s->lock);
-            poll_all(s, &r, &rounds_end_us);
+            poll_all(s, &r, &rounds_end_us, ttls_us);
             lock_acquire(&s->lock);
             s->polling = false;
             polled = !r.is_polled;
         } else {
-            (void)cond_wait_until(&s->changed, &s->lock, due_us);
+            (void)cond_wait_until(&s->changed, &s->lock, due_us < ttls_us ? due_us : ttls_us);
         }
     }
     lock_release(&s->lock);

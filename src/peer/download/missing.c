@@ -38,34 +38,28 @@ bool missing_is_first_failure(struct downloads *d, uint32_t rfc)
     if (m != NULL) {
         m->failed = true;
         m->failed_us = clock_mono_us();
-        m->start_us = 0;
+        m->start_us = m->own_us = 0;
         m->wire_bytes = 0;
     }
     lock_release(&d->lock);
     return first;
 }
 
-void missing_note_request_locked(struct downloads *d, uint32_t rfc, int64_t start_us,
-                                 uint64_t wire_bytes)
+void missing_note_request_locked(struct downloads *d, const struct peer_transfer *t)
 {
-    struct missing *m = find_or_add_locked(d, rfc);
+    struct missing *m = find_or_add_locked(d, t->rfc);
     if (m == NULL)
         return;
-    if (m->start_us == 0)
-        m->start_us = start_us;
-    m->wire_bytes += wire_bytes;
+    m->start_us = t->at_us - t->us;
+    m->own_us = t->own_us;
+    m->wire_bytes += t->wire_bytes;
 }
 
-uint64_t missing_wire_bytes_locked(struct downloads *d, uint32_t rfc)
+const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc)
 {
+    static const struct missing none;
     const struct missing *m = find_locked(d, rfc);
-    return m != NULL ? m->wire_bytes : 0;
-}
-
-int64_t missing_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us)
-{
-    const struct missing *m = find_locked(d, rfc);
-    return m != NULL && m->start_us != 0 ? m->start_us : start_us;
+    return m != NULL ? m : &none;
 }
 
 static bool is_refused_locked(const struct downloads *d, uint32_t rfc)
@@ -127,9 +121,14 @@ bool downloads_is_cancelled(struct downloads *d, uint32_t rfc)
 
 void downloads_allow(struct downloads *d, const struct numbers *rfcs)
 {
+    struct numbers ended = {0}; /* those that are under way keep their times */
     lock_acquire(&d->lock);
-    missing_forget_locked(d, rfcs);
+    for (size_t i = 0; i < rfcs->count; i++)
+        if (missing_look_locked(d, rfcs->n[i])->start_us == 0)
+            numbers_add(&ended, rfcs->n[i]);
+    missing_forget_locked(d, ended.err == DI_OK ? &ended : rfcs);
     lock_release(&d->lock);
+    numbers_fini(&ended);
 }
 
 void downloads_limit_sync(struct downloads *d, uint32_t last)

@@ -138,6 +138,7 @@ static void on_published(void *arg, enum di_err err, const char *kept)
                                          .bytes = p->bytes,
                                          .wire_bytes = p->wire_bytes,
                                          .us = p->us,
+                                         .own_us = p->own_us,
                                          .sha256 = p->sha256});
         if (kept != NULL) /* a file that the library did not offer */
             emit(d->env,
@@ -179,7 +180,8 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
     DL_DELETE(pool->transfers, t);
     struct peer_transfer finished = transfer_snapshot_locked(d, t, now_us, true);
     p->us = finished.us;
-    p->wire_bytes = missing_wire_bytes_locked(d, p->rfc) + t->wire_bytes;
+    p->own_us = finished.own_us;
+    p->wire_bytes = missing_look_locked(d, p->rfc)->wire_bytes + t->wire_bytes;
     d->finished[d->finished_count++ % TRANSFERS_KEPT] = finished;
     lock_release(&d->lock);
     catalog_title(d->with.catalog, p->rfc, title);

@@ -63,6 +63,7 @@ struct missing {
     int64_t failed_us;   /* when it last failed */
     int64_t start_us;    /* of the first request; 0: the next one is the first */
     uint64_t wire_bytes; /* that the failed requests since then have brought */
+    int64_t own_us;      /* and that these have taken: see struct peer_transfer */
     UT_hash_handle hh;
 };
 
@@ -141,13 +142,10 @@ void pools_offer(struct downloads *d, struct holding *offers, size_t count);
 
 /* They are here, or wanted: forgets that they failed, or that the user did not want them. */
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs);
-/* A request has failed that began at that time. The next one goes on with the document. */
-void missing_note_request_locked(struct downloads *d, uint32_t rfc, int64_t start_us,
-                                 uint64_t wire_bytes);
-/* Returns how many bytes of the document came by requests that failed. */
-uint64_t missing_wire_bytes_locked(struct downloads *d, uint32_t rfc);
-/* When was the document requested first, if its last request began at that time? */
-int64_t missing_start_locked(struct downloads *d, uint32_t rfc, int64_t start_us);
+/* A request has failed. The next one goes on with the document. */
+void missing_note_request_locked(struct downloads *d, const struct peer_transfer *t);
+/* Returns what the failed requests for a document add up to; all zero if there were none. */
+const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc);
 /* The user does not want them. */
 void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs);
 /* Is it the first failure since the document was here or a caller asked for it? */

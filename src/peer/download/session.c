@@ -124,6 +124,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
                                             .rfc = t->request.rfc,
                                             .addr = t->holder,
                                             .bytes = t->request.size_bytes,
+                                            .here = t->have,
                                             .sha256 = t->request.edition});
 }
 

@@ -65,8 +65,10 @@ void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer 
     struct transfer *oldest = pool->failed, *kept = NULL;
     size_t count = 0;
     DL_DELETE(pool->transfers, t);
+    const struct peer_transfer last =
+        transfer_snapshot_locked(pool->owner, t, clock_mono_us(), false);
     if (sched_is_wanted(pool->sched, t->request.rfc))
-        missing_note_request_locked(pool->owner, t->request.rfc, t->start_us, t->wire_bytes);
+        missing_note_request_locked(pool->owner, &last);
     if (has_useful_ranges_locked(pool, t)) {
         DL_COUNT(pool->failed, kept, count);
         if (count >= FAILED_MAX) {
@@ -83,16 +85,21 @@ void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer 
 struct peer_transfer transfer_snapshot_locked(struct downloads *d, const struct transfer *t,
                                               int64_t now_us, bool done)
 {
+    const struct missing *earlier = missing_look_locked(d, t->request.rfc);
+    const int64_t turn_us = t->turn_us, end_us = t->end_us != 0 ? t->end_us : now_us;
+    const int64_t answer_us = turn_us != 0 && end_us > turn_us ? end_us - turn_us : 0;
     return (struct peer_transfer){
         .rfc = t->request.rfc,
         .holder = t->holder,
         .size_bytes = t->request.size_bytes,
         .have_bytes = t->have,
         .before_bytes = t->have > t->received ? t->have - t->received : 0,
-        .us = now_us - missing_start_locked(d, t->request.rfc, t->start_us),
+        .us = now_us - (earlier->start_us != 0 ? earlier->start_us : t->start_us),
+        .own_us = earlier->own_us + answer_us,
+        .at_us = now_us,
         .wire_bytes = t->wire_bytes,
         .wire_size = t->wire_size,
-        .answer_us = t->turn_us != 0 ? now_us - t->turn_us : 0,
+        .answer_us = answer_us,
         .done = done,
     };
 }

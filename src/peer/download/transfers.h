@@ -32,10 +32,11 @@ struct transfer {
     uint64_t have;                 /* the next byte to store, counted from the document's start */
     enum transfer_state state;
     uint64_t received; /* bytes stored by this transfer */
-    /* Screens read these three. */
+    /* Screens read these four. */
     _Atomic(uint64_t) wire_bytes; /* the same as they were sent: compressed, perhaps */
     _Atomic(uint64_t) wire_size;  /* of the whole body; 0: the head has not come */
     _Atomic(int64_t) turn_us;     /* when the answers before it had ended; 0: not yet */
+    _Atomic(int64_t) end_us;      /* when its last byte had come; 0: not yet */
     bool resumed; /* some bytes came from elsewhere: a wrong digest is not this holder's fault */
     int64_t start_us;
     struct transfer *prev, *next;
@@ -47,7 +48,7 @@ struct publishing {
     struct downloads *owner;
     struct addr holder;
     uint64_t bytes, wire_bytes;
-    int64_t us;
+    int64_t us, own_us;
     struct sha256 sha256;
     struct sched_terms terms;
     UT_hash_handle hh;

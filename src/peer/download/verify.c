@@ -46,6 +46,7 @@ bool verify_document(struct session *s, struct transfer *t)
             return false;
         }
     }
+    t->end_us = clock_mono_us();
     if (err == DI_MISMATCH) {
         blame_holder(s, t);
     } else if (err != DI_OK) {

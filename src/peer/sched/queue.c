@@ -47,6 +47,8 @@ static struct sched_queued explain(const struct sched *s, const struct wanted_do
     for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
         if (ready_has(&o->ready))
             consider(s, o->holder, now_us, &q);
+    if (d->current != NULL)
+        q.kept_bytes = d->current->have;
     if (d->is_parked)
         q.wait = SCHED_WAIT_RETURN;
     else if (d->grown_us != 0 && !d->is_exhausted)

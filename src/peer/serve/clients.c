@@ -1,6 +1,6 @@
 /*
  * Which clients take documents, for a screen. Workers and the listener write; the screen's thread
- * reads. Until somebody looks for the first time, nothing is written.
+ * reads.
  */
 #include "internal.h"
 
@@ -22,6 +22,8 @@ static struct client_place *find_place_locked(struct serve_clients *c, const str
             return p;
         if (p->asked < oldest->asked)
             oldest = p;
+        if (p->documents == 0) /* so are all behind it */
+            break;
     }
     oldest->addr = *client;
     oldest->documents = 0;
@@ -37,8 +39,6 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     /* A peer that must not be redirected does not say where it listens. */
     const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
 
-    if (!atomic_load_explicit(&c->watched, memory_order_relaxed))
-        return;
     client.port = q->wire->has_port ? q->wire->port : 0;
     lock_acquire(&c->lock);
     struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
@@ -59,7 +59,6 @@ void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENT
 {
     struct serve_clients *c = &s->clients;
 
-    atomic_store_explicit(&c->watched, true, memory_order_relaxed);
     lock_acquire(&c->lock);
     for (size_t i = 0; i < SERVE_CLIENTS_MAX; i++) {
         const struct client_place *p = &c->at[i];

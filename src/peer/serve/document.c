@@ -172,8 +172,6 @@ static bool is_sent_elsewhere(struct service_request *q, const struct library_do
     lock_acquire(&s->slots_lock);
     bool is_served = slots_take(s->slots, &client, doc->rfc, what, clock_mono_us(), other);
     lock_release(&s->slots_lock);
-    if (is_served)
-        s->events.sent(s->events.arg, &client, len);
     return !is_served;
 }
 

@@ -36,7 +36,6 @@
 
 /* See serve_look_at_clients. */
 struct serve_clients {
-    _Atomic(bool) watched;
     struct lock lock;
     uint64_t asked; /* guarded by lock, as all below: documents that were asked for */
     struct client_place {

@@ -54,6 +54,11 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
             *r = (struct client_rate){.addr = c->addr};
         uint64_t came = c->sent_bytes - r->sent_bytes;
         r->sent_bytes = c->sent_bytes;
+        struct holder_row *h = c->addr.port != 0 && came > 0 ? view_holder(v, &c->addr) : NULL;
+        if (h != NULL)
+            h->sent_bytes += came;
+        if (us >= STAYS_US) /* nobody has looked meanwhile, so these bytes may be old */
+            came = 0;
         r->bps = came * CLOCK_US_PER_S / (uint64_t)us;
         if (came > 0 && (r->moved_us == 0 || now_us - r->moved_us >= STAYS_US))
             r->start_us = now_us - CLOCK_US_PER_S / 2; /* within the last second */

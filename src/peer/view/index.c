@@ -88,7 +88,7 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
                              .up_bps = h->up_bps,
                              .rfc = h->rfc,
                              .is_silent = h->is_silent,
-                             .sent_bytes = dealings.sent_bytes};
+                             .sent_bytes = h->sent_bytes};
     const struct snap_peer *is = w->count < rows->count ? rows_at(rows, w->count) : NULL;
     /* The RS tells whole seconds: while the TTL runs down as it should, the shown end stays. */
     if (is != NULL && is->peer == want.peer &&

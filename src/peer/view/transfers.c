@@ -47,6 +47,8 @@ static void count_locked(struct peer_view *v, const struct snap_transfer *t, int
     bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled; /* as a get counts */
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
     v->count[t->state] += by;
+    if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
+        v->begun_bytes += (uint64_t)by * t->have_bytes;
     v->failed += failed ? by : 0;
     v->run_failed += failed && in_run ? by : 0;
     if (t->state != SNAP_TRANSFER_DONE || !in_run)
@@ -108,7 +110,6 @@ static void set_state(struct snap_transfer *t, enum snap_transfer_state state, i
     t->wait = SNAP_WAIT_TURN;
     t->state = state;
     t->end_us = end_us;
-    t->took_us = 0;
 }
 
 static void set_failed(struct snap_transfer *t, int64_t end_us, const char *why, const char *word)
@@ -130,16 +131,22 @@ void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us)
 {
     struct place *p = find_place(v, rfc);
     lock_assert_held(&v->lock);
+    const struct snap_transfer *is = p != NULL ? row_of(v, p) : NULL;
     /* A download that ended since then is no longer wanted. */
-    if (p != NULL &&
-        (row_of(v, p)->state != SNAP_TRANSFER_FAILED || row_of(v, p)->end_us >= listed_us))
+    if (is != NULL && (is->state < SNAP_TRANSFER_FAILED || is->end_us >= listed_us))
+        return;
+    const struct snap_rfc *known = is != NULL ? view_find_rfc(v, rfc) : NULL;
+    if (known != NULL && known->state == SNAP_RFC_HELD)
         return;
     struct snap_transfer *t = edit_locked(v, rfc);
     if (t == NULL)
         return;
     count_locked(v, t, -1);
+    if (t->state == SNAP_TRANSFER_DONE) /* its file was deleted */
+        t->have_bytes = 0;
     set_state(t, SNAP_TRANSFER_QUEUED, 0);
-    t->start_us = 0;
+    t->start_us = t->took_us = 0;
+    t->wire_bytes = 0;
     count_locked(v, t, 1);
 }
 
@@ -155,14 +162,19 @@ void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint
         return;
     const struct snap_transfer *is = row_of(v, p);
     const struct addr from = is->state == SNAP_TRANSFER_QUEUED ? q->holder : is->addr;
+    /* Compressed bytes that were not decoded yet are lost when a download breaks off. */
+    const bool is_broken_off = is->state == SNAP_TRANSFER_QUEUED && is->start_us != 0;
+    const uint64_t have_bytes = is_broken_off ? q->kept_bytes : is->have_bytes;
     /* Rows keep their places while the queue only gets shorter. */
     *place = is->place > *place ? is->place : *place + 1;
     if (is->wait == wait && is->silent_us == q->silent_us && is->holders == q->holders &&
-        is->place == *place && addr_equal(&is->addr, &from))
+        is->place == *place && is->have_bytes == have_bytes && addr_equal(&is->addr, &from))
         return;
     struct snap_transfer *t = edit_locked(v, q->rfc);
     if (t == NULL)
         return;
+    v->begun_bytes += have_bytes - t->have_bytes;
+    t->have_bytes = have_bytes;
     t->wait = wait;
     t->silent_us = q->silent_us;
     t->holders = q->holders;
@@ -209,8 +221,11 @@ static void on_start_locked(struct peer_view *v, const struct peer_event *ev)
     struct place *p = find_place(v, ev->rfc);
     if (!is_under_way(t)) { /* else another holder goes on with it */
         t->start_us = ev->at_us;
-        t->have_bytes = t->wire_bytes = 0;
-        p->counted = p->wire_counted = 0;
+        t->took_us = 0;
+        t->have_bytes = t->before_bytes = ev->here;
+        t->wire_bytes = 0;
+        p->counted = ev->here;
+        p->wire_counted = 0;
     }
     p->wire_before = t->wire_bytes;
     t->is_behind = true;
@@ -237,7 +252,7 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
     t->addr = ev->addr;
     t->size_bytes = t->have_bytes = ev->bytes;
     t->wire_bytes = ev->wire_bytes;
-    t->took_us = ev->us;
+    t->took_us = ev->own_us;
     count_locked(v, t, 1);
 }
 
@@ -246,8 +261,9 @@ static void end_badly_locked(struct peer_view *v, const struct peer_event *ev, c
                              const char *word)
 {
     struct place *p = find_place(v, ev->rfc);
-    if (p != NULL && row_of(v, p)->state == SNAP_TRANSFER_DONE)
-        return;
+    if (p != NULL && row_of(v, p)->state == SNAP_TRANSFER_DONE &&
+        (ev->kind == PEER_EV_DROPPED || ev->at_us - row_of(v, p)->end_us < CLOCK_US_PER_S))
+        return; /* it has come all the same, by another pool */
     struct snap_transfer *t = edit_locked(v, ev->rfc);
     if (t == NULL)
         return;
@@ -261,10 +277,31 @@ static void end_badly_locked(struct peer_view *v, const struct peer_event *ev, c
     count_locked(v, t, 1);
 }
 
+/* Says in a narrow column why a document cannot be stored. */
+static const char *local_word(const char *why)
+{
+    static const struct {
+        enum di_err err;
+        const char *word;
+    } words[] = {{DI_NO_SPACE, "disk is full"},
+                 {DI_READ_ONLY, "disk is read-only"},
+                 {DI_NOT_FOUND, "library is away"}};
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+        if (strcmp(why, di_err_text(words[i].err)) == 0)
+            return words[i].word;
+    return why;
+}
+
 static void on_failed_locked(struct peer_view *v, const struct peer_event *ev)
 {
-    enum sched_why why = ev->count > 0 ? ev->tried[ev->count - 1].why : SCHED_NOT_FOUND;
-    if (ev->count > 0)
+    enum sched_why why = SCHED_NOT_FOUND; /* which says least */
+    for (size_t i = 0; i < ev->count && why != SCHED_MISMATCH && why != SCHED_LOCKED; i++)
+        if (ev->tried[i].why != SCHED_NOT_FOUND)
+            why = ev->tried[i].why;
+    if (ev->why != NULL)
+        end_badly_locked(v, ev, ev->why,
+                         why == SCHED_LOCKED ? "file is in use" : local_word(ev->why));
+    else if (why != SCHED_NOT_FOUND)
         end_badly_locked(v, ev, sched_why_text(why), sched_why_word(why));
     else
         end_badly_locked(v, ev, "nobody has it", "no holder");
@@ -307,7 +344,7 @@ void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev)
 
 struct transfer_walk {
     struct peer_view *v;
-    struct transfers_seen seen;
+    size_t active;
 };
 
 static uint64_t average_bps(const struct peer_transfer *t)
@@ -335,7 +372,7 @@ static void put_progress_locked(struct peer_view *v, struct place *p, const stru
     row->state = t->done ? SNAP_TRANSFER_SAVING : SNAP_TRANSFER_ACTIVE;
     row->have_bytes = bytes_come(t);
     row->wire_bytes = p->wire_before + t->wire_bytes;
-    row->took_us = t->done ? t->us : 0;
+    row->took_us = t->own_us;
     row->is_behind = t->answer_us == 0;
     row->bps = average_bps(t);
     count_locked(v, row, 1);
@@ -357,10 +394,8 @@ static bool see_progress(void *arg, const struct peer_transfer *t)
 {
     struct transfer_walk *w = arg;
     struct peer_view *v = w->v;
-    if (!t->done) {
-        w->seen.active++;
-        w->seen.have_bytes += bytes_come(t);
-    }
+    if (!t->done)
+        w->active++;
     lock_acquire(&v->lock);
     struct place *p = find_place(v, t->rfc);
     const struct snap_transfer *is = p == NULL ? NULL : row_of(v, p);
@@ -369,15 +404,18 @@ static bool see_progress(void *arg, const struct peer_transfer *t)
         on_start_locked(v, &(struct peer_event){.rfc = t->rfc,
                                                 .addr = t->holder,
                                                 .bytes = t->size_bytes,
+                                                .here = t->before_bytes,
                                                 .at_us = clock_mono_us() - t->us});
         p = find_place(v, t->rfc);
         is = p == NULL ? NULL : row_of(v, p);
     }
-    if (p != NULL)
+    if (is != NULL && t->done && t->at_us < is->start_us)
+        is = NULL; /* that was an earlier download of it */
+    if (is != NULL)
         p->look = v->looks;
     if (is != NULL && is_under_way(is)) {
         put_progress_locked(v, p, t);
-    } else if (is != NULL && t->done && is->took_us == t->us && is->bps != average_bps(t)) {
+    } else if (is != NULL && t->done && is->took_us == t->own_us && is->bps != average_bps(t)) {
         struct snap_transfer *row = edit_locked(v, t->rfc); /* it ended between two looks */
         if (row != NULL)
             row->bps = average_bps(t);
@@ -401,7 +439,7 @@ void view_wait_again_locked(struct peer_view *v)
     }
 }
 
-struct transfers_seen view_look_at_transfers(struct peer_view *v, struct peer *p)
+size_t view_look_at_transfers(struct peer_view *v, struct peer *p)
 {
     struct transfer_walk w = {.v = v};
     lock_acquire(&v->lock);
@@ -413,10 +451,10 @@ struct transfers_seen view_look_at_transfers(struct peer_view *v, struct peer *p
     peer_walk_transfers(p, see_progress, &w);
     lock_acquire(&v->lock);
     /* One that has just begun is in the table only. */
-    if (v->starts == starts && v->count[SNAP_TRANSFER_ACTIVE] > (int64_t)w.seen.active)
+    if (v->starts == starts && v->count[SNAP_TRANSFER_ACTIVE] > (int64_t)w.active)
         view_wait_again_locked(v);
     lock_release(&v->lock);
-    return w.seen;
+    return w.active;
 }
 
 /* Credits the holder with what came. Writes its name, and what the index knows, into the row. */
@@ -424,14 +462,17 @@ static void complete_locked(struct peer_view *v, struct place *p)
 {
     const struct snap_transfer *is = row_of(v, p);
     struct holder_row *h = is->addr.port != 0 ? view_holder(v, &is->addr) : NULL;
-    const struct snap_rfc *r = is->title == NULL ? view_find_rfc(v, is->rfc) : NULL;
+    const bool lacks_title =
+        shared_text_str(is->title)[0] == '\0'; /* a single look-up tells none */
+    const struct snap_rfc *r = lacks_title ? view_find_rfc(v, is->rfc) : NULL;
     if (h != NULL && is->wire_bytes > p->wire_counted)
         h->bytes += is->wire_bytes - p->wire_counted;
     if (is->have_bytes > p->counted)
         v->text_bytes += is->have_bytes - p->counted;
     p->wire_counted = is->wire_bytes;
     p->counted = is->have_bytes;
-    v->lack_titles = v->lack_titles || (is->title == NULL && r == NULL);
+    v->lack_titles =
+        v->lack_titles || (lacks_title && (r == NULL || shared_text_str(r->title)[0] == '\0'));
     if (r == NULL && (h == NULL || (h->name == is->name && h->peer == is->from)))
         return;
     struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
@@ -512,6 +553,6 @@ void view_forget_transfers(struct peer_view *v)
     memset(v->count, 0, sizeof(v->count));
     v->failed = v->run_done = v->run_failed = 0;
     s->run_start_us = s->run_end_us = s->sum_us = 0;
-    s->bytes = s->wire_bytes = 0;
+    s->bytes = s->wire_bytes = v->begun_bytes = 0;
     rows_clear(&v->board.content.transfers);
 }

@@ -63,6 +63,7 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     struct snap_peer_status *s = &v->board.content.peer;
     int64_t s_gone = (now_us - v->second_us) / CLOCK_US_PER_S;
     lock_assert_held(&v->lock);
+    v->was_paused = v->was_paused || s->load.paused != 0;
     if (s_gone < 1)
         return;
 
@@ -75,7 +76,9 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     }
     for (int64_t i = 0; i < s_gone && i < SNAP_SAMPLES; i++) {
         bool last = i + 1 == s_gone;
-        snap_history_push(&v->text, s_gone < PAUSE_S ? (int64_t)(v->text_bytes * 1000 / ms) : 0);
+        if (!v->was_paused) /* a pause says nothing about the rate */
+            snap_history_push(&v->text,
+                              s_gone < PAUSE_S ? (int64_t)(v->text_bytes * 1000 / ms) : 0);
         snap_history_push(&s->down, last ? (int64_t)s->load.down_bps : 0);
         snap_history_push(&s->up, last ? (int64_t)s->load.up_bps : 0);
     }
@@ -84,6 +87,7 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     s->sending = up - v->up_before >= SENDING && (s->sending || served > v->served_before);
     v->second_us = now_us;
     v->text_bytes = 0;
+    v->was_paused = s->load.paused != 0;
     v->up_before = up;
     v->served_before = served;
     snap_board_touch(&v->board);
@@ -92,14 +96,13 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
 #define RATE_SAMPLES 8
 
 /* How much is left of the run of downloads, and how fast it comes. */
-static void estimate_locked(struct peer_view *v, const struct transfers_seen *seen,
-                            const struct outlook *outlook, int64_t now_us)
+static void estimate_locked(struct peer_view *v, const struct outlook *outlook, int64_t now_us)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     size_t n = (size_t)((now_us - s->run_start_us) / CLOCK_US_PER_S);
     int64_t sum = 0;
     lock_assert_held(&v->lock);
-    s->left_bytes = v->left_bytes > seen->have_bytes ? v->left_bytes - seen->have_bytes : 0;
+    s->left_bytes = v->left_bytes > v->begun_bytes ? v->left_bytes - v->begun_bytes : 0;
     s->more_left = v->left_unsized > 0 || outlook->grows;
     s->grows = outlook->grows;
     s->list_bytes = outlook->list_bytes;
@@ -154,19 +157,19 @@ struct snapshot *peer_view_snapshot(struct peer_view *v, struct peer *p)
     v->looked_us = now_us;
     lock_release(&v->lock);
     peer_status(p, &status);
+    view_look_at_clients(v, p, now_us);
     view_look_at_peers(v, p, now_us);
     view_look_at_index(v, p, now_us);
     view_look_at_wanted(v, p, status.pending, now_us);
-    view_look_at_clients(v, p, now_us);
-    struct transfers_seen seen = view_look_at_transfers(v, p);
+    const size_t active = view_look_at_transfers(v, p);
     struct outlook outlook = downloads_outlook(peer_modules(p).downloads);
 
     lock_acquire(&v->lock);
-    bool over = status.pending == 0 && seen.active == 0 && v->starts == starts;
+    bool over = status.pending == 0 && active == 0 && v->starts == starts;
     view_count_transfers_locked(v, status.pending, over);
     status_locked(v, p, &status, now_us);
     sample_locked(v, p, now_us);
-    estimate_locked(v, &seen, &outlook, now_us);
+    estimate_locked(v, &outlook, now_us);
     view_name_log_locked(v);
     struct snapshot *s = snap_board_snapshot(&v->board);
     lock_release(&v->lock);

@@ -30,7 +30,7 @@ struct holder_row {
     uint64_t bytes;        /* received from it on the wire, */
     uint64_t bytes_before; /* and those until the last second began */
     uint64_t bps;          /* in the last second */
-    uint64_t up_bps;
+    uint64_t up_bps, sent_bytes;
     uint32_t rfc; /* that comes from it; 0: none */
     bool is_silent;
 };
@@ -59,6 +59,7 @@ struct peer_view {
     int64_t count[SNAP_TRANSFER_DONE + 1]; /* rows by state */
     int64_t failed;                        /* of these rows; cancelled ones have not failed */
     int64_t run_done, run_failed;          /* in this run of downloads */
+    uint64_t begun_bytes;                  /* that the active and the queued rows have */
     int64_t got_us;                        /* when the last get ended */
 
     /* Used only by the screen's thread, as the board's peers and rfcs. */
@@ -77,6 +78,7 @@ struct peer_view {
     uint64_t log_named; /* lines of the log whose machines have their names */
     int64_t second_us;
     uint64_t text_bytes;      /* of documents, received since then */
+    bool was_paused;          /* since then */
     struct snap_history text; /* the same for the seconds before */
     uint64_t up_before;
     int64_t served_before; /* documents, or parts of them */
@@ -122,15 +124,10 @@ void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint
 /* Nobody wants it: takes it out of the table if it is in the queue. */
 void view_unqueue_locked(struct peer_view *v, uint32_t rfc);
 
-/* Downloads under way. */
-struct transfers_seen {
-    size_t active;
-    uint64_t have_bytes;
-};
 /* Downloads that the last look did not find: their holder failed, and they wait for another one. */
 void view_wait_again_locked(struct peer_view *v);
-/* Updates how far they are. */
-struct transfers_seen view_look_at_transfers(struct peer_view *v, struct peer *p);
+/* Updates how far the downloads under way are, and returns their number. */
+size_t view_look_at_transfers(struct peer_view *v, struct peer *p);
 /* Counts the downloads. over: nothing was wanted or under way, and nothing has begun since. */
 void view_count_transfers_locked(struct peer_view *v, size_t pending, bool over);
 

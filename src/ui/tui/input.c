@@ -357,8 +357,8 @@ static void change_theme(struct app *a)
 void input_suspend(struct app *a)
 {
     screen_leave();
-    /* Stops the whole foreground group, as a terminal does it, so that the shell notices. */
-    kill(0, SIGSTOP);
+    /* As a terminal does it. The system ignores this where no shell could resume the group. */
+    kill(0, SIGTSTP);
     screen_return();
     a->dirty = true;
 }

@@ -79,7 +79,7 @@ static const struct column peer_columns[] = {
     {"out/s", 8, .rank = 4, .right = true, .falling = true, FIELD(RATE, snap_peer, up_bps),
      .about = "bytes a second that go to it"},
     {"sent", 6, .rank = 2, .right = true, .falling = true, FIELD(BYTES, snap_peer, sent_bytes),
-     .about = "bytes of RFCs that it got from here"},
+     .about = "bytes on the wire that it got with RFCs from here"},
 };
 
 const struct table_type view_peers = {

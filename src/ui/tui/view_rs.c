@@ -174,7 +174,7 @@ const struct table_type view_requests = {
 static const struct legend rates[] = {
     {"13/s", 0, "requests of that kind in the last second; the bars are the seconds before"},
     {"errors", 0, "requests that were answered with an error"},
-    {"361/h", 0, "registrations in the last hour; the bars are minutes"},
+    {"361/h", 0, "registrations seen in the last hour; the bars are minutes"},
     {"store", 0, "how large the records are, and where"},
     {0}};
 

@@ -8,16 +8,6 @@
 
 #include <stdio.h>
 
-/* How long it has taken so far, or in all; -1: it has not started. */
-static int64_t duration_us(const struct snap_transfer *t, int64_t now_us)
-{
-    if (t->start_us == 0)
-        return -1;
-    if (t->took_us > 0)
-        return t->took_us;
-    return (t->end_us != 0 ? t->end_us : now_us) - t->start_us;
-}
-
 static uint64_t bytes_here(const struct snap_transfer *t)
 {
     return t->state == SNAP_TRANSFER_DONE ? t->size_bytes : t->have_bytes;
@@ -58,7 +48,7 @@ static void draw_holder(const struct moment *m, const void *row, struct rect cel
 /* The whole reason, or one word for it if there is no room. */
 static void failed_format(const struct snap_transfer *t, int w, char out[CELL_SIZE])
 {
-    snprintf(out, CELL_SIZE, "failed: %s", shared_text_str(t->why));
+    snprintf(out, CELL_SIZE, "%s%s", t->cancelled ? "" : "failed: ", shared_text_str(t->why));
     if (text_cells(out) > w && t->word != NULL)
         snprintf(out, CELL_SIZE, "failed: %s", shared_text_str(t->word));
     if (text_cells(out) > w && t->word != NULL)
@@ -183,8 +173,9 @@ static void wire_format(const struct moment *m, const void *row, char out[CELL_S
     const struct snap_transfer *t = row;
 
     (void)m;
-    if (t->wire_bytes > 0 && bytes_here(t) > 0)
-        snprintf(out, CELL_SIZE, "%.1fx", (double)bytes_here(t) / (double)t->wire_bytes);
+    if (t->wire_bytes > 0 && bytes_here(t) > t->before_bytes)
+        snprintf(out, CELL_SIZE, "%.1fx",
+                 (double)(bytes_here(t) - t->before_bytes) / (double)t->wire_bytes);
 }
 
 static uint64_t wire_key(const void *row)
@@ -213,9 +204,10 @@ static uint64_t rate_key(const void *row)
 
 static void time_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
-    int64_t us = duration_us(row, m->now_us);
+    const int64_t us = ((const struct snap_transfer *)row)->took_us;
 
-    if (us > 0) /* 0: nobody could be asked */
+    (void)m;
+    if (us > 0) /* 0: its turn has not come */
         text_human_duration_us(us, out);
 }
 
@@ -223,7 +215,7 @@ static uint64_t time_key(const void *row)
 {
     const struct snap_transfer *t = row;
 
-    return t->end_us != 0 ? (uint64_t)duration_us(t, 0) : 0;
+    return t->end_us != 0 ? (uint64_t)t->took_us : 0;
 }
 
 /* The time since the run began. */
@@ -270,7 +262,7 @@ static const struct column columns[] = {
     {"rate", 8, .rank = 4, .right = true, .falling = true, .format = rate_format, .key = rate_key,
      .about = "bytes a second on the wire: at present, or while it came"},
     {"time", 7, .rank = 7, .right = true, .format = time_format, .key = time_key,
-     .about = "from its first request to its last byte"},
+     .about = "how long it was being sent, without waits and pauses"},
     {"total", 7, .rank = 2, .right = true, FIELD(NUMBER, snap_transfer, end_us),
      .format = total_format, .about = "from the start of all downloads until this one was saved"},
 };

@@ -54,6 +54,7 @@ static struct {
     /* Stays true: the process is about to end. The descriptors used for that stay open. */
     _Atomic(bool) restoring;
     struct sigaction old[CRASH_SIGNALS];
+    struct sigaction on_suspend; /* while the terminal is left, SIGTSTP has its default action */
     stack_t stack_before;
 } self;
 
@@ -119,6 +120,7 @@ void screen_send(const char *bytes)
 static void enter_mode(void)
 {
     reset_prog_mode();
+    sigaction(SIGTSTP, &self.on_suspend, NULL);
     keypad(self.input, TRUE);
     screen_send(PASTE_MARKS_ON);
 }
@@ -330,6 +332,7 @@ void screen_leave(void)
     screen_send(PASTE_MARKS_OFF);
     def_prog_mode();
     endwin();
+    sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.on_suspend);
 }
 
 void screen_return(void)
@@ -394,7 +397,7 @@ void screen_cursor(int y, int x)
     self.cursor_x = x < COLS ? x : COLS - 1;
 }
 
-int screen_key(uint32_t *ch)
+static int read_key(uint32_t *ch)
 {
     wint_t c;
     int rc = wget_wch(self.input, &c);
@@ -406,6 +409,54 @@ int screen_key(uint32_t *ch)
         return (int)c;
     *ch = (uint32_t)c;
     return c < 0x80 ? (int)c : KEY_CHARACTER;
+}
+
+/* Does that byte end a sequence which began with Esc and `kind`, and has had `last` (ECMA-48)? */
+static bool ends_sequence(int kind, int last, int byte)
+{
+    if (kind == '[' || kind == 'O') /* Linux sends "Esc [ [ A" */
+        return byte >= '@' && !(byte == '[' && last == '[');
+    return byte == '\a' || (last == KEY_ESC && byte == '\\');
+}
+
+/*
+ * Reads what follows an Esc. Returns the key that counts: Esc if that stood alone, and 0 after a
+ * sequence that curses does not know. Alt with a letter is such a one.
+ */
+static int read_escape(void)
+{
+    uint32_t ch = 0;
+    const int kind = read_key(&ch); /* curses has waited for it already */
+    int key = kind, last = 0;
+
+    if (kind < ' ' || ch == 0) {
+        if (kind > 0)
+            ungetch(kind);
+        return KEY_ESC;
+    }
+    if (kind == KEY_CHARACTER || strchr("[O]P^_", kind) == NULL)
+        return 0;
+    wtimeout(self.input, ESCAPE_DELAY_MS);
+    do {
+        last = key;
+        key = read_key(&ch);
+    } while (ch != 0 && !ends_sequence(kind, last, key));
+    for (int i = 0; i < 3 && last == '[' && key == 'M'; i++) /* an old form of a mouse's report */
+        (void)wgetch(self.input);
+    nodelay(self.input, TRUE);
+    return ch == 0 && key > 0 ? key : 0;
+}
+
+int screen_key(uint32_t *ch)
+{
+    int key = 0; /* NUL is only padding */
+
+    while (key == 0) {
+        key = read_key(ch);
+        if (key == KEY_ESC && (key = read_escape()) != KEY_ESC)
+            *ch = 0;
+    }
+    return key;
 }
 
 void screen_tell_wait(const char *sentence)

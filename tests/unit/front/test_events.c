@@ -77,12 +77,14 @@ TEST(events_have_their_fields_and_a_sentence)
                                      .bytes = 100,
                                      .wire_bytes = 40,
                                      .us = 1234,
+                                     .own_us = 1000,
                                      .sha256 = {{0xab}}},
                  "done",
                  ",\"rfc\":8609,\"from\":\"127.0.0.1:40000\",\"bytes\":100,\"wire_bytes\":40,"
                  "\"us\":1234,\"sha256\":"
-                 "\"ab00000000000000000000000000000000000000000000000000000000000000\"",
-                 "RFC 8609 from 127.0.0.1:40000: 100 B in 1.2ms\n");
+                 "\"ab00000000000000000000000000000000000000000000000000000000000000\","
+                 "\"own_us\":1000",
+                 "RFC 8609 from 127.0.0.1:40000: 100 B in 1.0ms\n");
     assert_event(
         (struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4, .ok = true},
         "complete",

@@ -59,10 +59,10 @@ static void make_small(void)
             p->files = calloc(2, sizeof(*p->files));
             assert_non_null(p->files);
             p->count = 2;
-            p->files[0] =
-                (struct experiment_file){8586, 1 - (uint32_t)i, 30000, 9000, 1500, 1600, 1700};
-            p->files[1] =
-                (struct experiment_file){8587, 1 - (uint32_t)i, 70000, 20000, 2500, 4200, 4200};
+            p->files[0] = (struct experiment_file){
+                8586, 1 - (uint32_t)i, 30000, 9000, 1500, 1600, 1500, 1700};
+            p->files[1] = (struct experiment_file){
+                8587, 1 - (uint32_t)i, 70000, 20000, 2500, 4200, 2500, 4200};
             p->elapsed_us = t == EXPERIMENT_CENTRALISED ? 10000 : 4200 - (int64_t)i;
         }
     }
@@ -127,7 +127,7 @@ TEST_HERE(plots_are_valid_xml_whatever_the_times)
             struct experiment_peer *p = &sample.runs[EXPERIMENT_BEST]->peer[i];
 
             for (size_t f = 0; f < 2; f++)
-                p->files[f].us = p->files[f].at_us = times[k];
+                p->files[f].us = p->files[f].own_us = p->files[f].at_us = times[k];
             p->elapsed_us = times[k];
         }
         write_report(dir);

@@ -157,7 +157,9 @@ SHOWN_TEST(a_screen_shows_peers_and_documents_as_they_come_and_go)
     assert_int_equal(t->have_bytes, t->size_bytes);
     assert_int_equal(sent_to(peer_addr(other.peer)), 0);
     assert_int_equal(node_get(&other, 8601, peer_addr(node.peer)).done, 1);
-    UNTIL(sent_to(peer_addr(other.peer)) == 200000);
+    UNTIL(sent_to(peer_addr(other.peer)) >= 200000);
+    assert_true(sent_to(peer_addr(other.peer)) <=
+                (uint64_t)STATS_GET(peer_stats(node.peer), bytes_sent_total));
     assert_int_equal(sent_to(peer_addr(holder.peer)), 0);
 
     node_fini(&other);

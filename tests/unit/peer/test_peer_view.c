@@ -33,7 +33,8 @@ static void tell(enum peer_event_kind kind, uint32_t rfc, int64_t at_us)
                                                .at_us = at_us,
                                                .addr = addr_ipv4(127, 0, 0, 1, 40000),
                                                .bytes = 1000,
-                                               .us = kind == PEER_EV_DONE ? 500 : 0});
+                                               .us = kind == PEER_EV_DONE ? 900 : 0,
+                                               .own_us = kind == PEER_EV_DONE ? 500 : 0});
 }
 
 static void count(size_t pending, bool over)
@@ -73,7 +74,7 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     update(true);
     assert_int_equal(s->run_start_us, 1000);
     assert_int_equal(s->run_end_us, 5000);
-    assert_int_equal(s->sum_us, 500 + 500); /* as the events say: without the time for saving */
+    assert_int_equal(s->sum_us, 500 + 500); /* without the wait, and the time for saving */
     assert_int_equal(row(2)->took_us, 500);
     assert_int_equal(s->done, 2);
 

@@ -72,7 +72,7 @@ struct snap_peer {
     enum snap_reachable reachable;
     int64_t expires_us;  /* monotonic */
     uint64_t down_bps;   /* bytes a second that come from it now */
-    uint64_t sent_bytes; /* of documents, to it */
+    uint64_t sent_bytes; /* on the connections that took documents to it */
     uint64_t up_bps;
     uint32_t rfc;   /* that comes from it; 0: none */
     bool is_silent; /* downloads wait for it */
@@ -128,10 +128,10 @@ struct snap_transfer {
     struct shared_text *title;
     struct shared_text *name; /* of the machine that it comes from; NULL: unknown */
     uint64_t size_bytes, have_bytes, wire_bytes;
-    int64_t start_us; /* monotonic: of the first request, whichever peer got it */
-    int64_t end_us;   /* only when done or failed */
-    int64_t
-        took_us; /* from the first request to the last byte, as in the log; 0: bytes are missing */
+    int64_t start_us;         /* monotonic: of the first request, whichever peer got it */
+    int64_t end_us;           /* only when done or failed */
+    int64_t took_us;          /* its individual time so far, as in the log */
+    uint64_t before_bytes;    /* of have_bytes: an earlier download has left them */
     struct shared_text *why;  /* failed */
     struct shared_text *word; /* the same in a word; NULL: none */
     bool cancelled;           /* it only failed because the user cancelled it */

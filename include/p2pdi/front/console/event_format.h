@@ -30,13 +30,19 @@
       "These are all other active peers. Each has host, port, peer, active, ttl, registrations, "  \
       "last_registered, reachable and, if it is known, version.",                                  \
       M(u64, "count", ev->count), M(peers, "peers", ev))                                           \
-    X(INDEX, "index", "The index has so many RFCs and entries.", M(u64, "rfcs", ev->documents),    \
-      M(u64, "entries", ev->entries))                                                              \
+    X(INDEX, "index",                                                                              \
+      "The index has so many RFCs and entries. `rfcquery all` adds how many peers "                \
+      "answered, and lists the others with from and why.",                                         \
+      M(u64, "rfcs", ev->documents), M(u64, "entries", ev->entries),                               \
+      M(answers, "answered, unanswered", ev))                                                      \
     X(RECEIVING, "receiving",                                                                      \
       "A list, such as the index of a peer, comes slowly. This event repeats every few seconds.",  \
       M(addr, "from", &ev->addr), M(u64, "bytes", ev->bytes), M(u64, "have", ev->here))            \
     X(START, "start", "A download has begun.", TRANSFER_MEMBERS)                                   \
-    X(DONE, "done", "A document is checked and safe on the disk.", TRANSFER_MEMBERS)               \
+    X(DONE, "done",                                                                                \
+      "A document is checked and safe on the disk. `us` counts from its first request. "           \
+      "`own_us` leaves out pauses, and the wait behind other documents.",                          \
+      TRANSFER_MEMBERS, M(i64, "own_us", ev->own_us))                                              \
     X(FAILED, "failed",                                                                            \
       "A download has failed. `tried` lists the holders that failed, each with from and why.",     \
       M(u64, "rfc", ev->rfc), M(tried, "tried", ev))                                               \
@@ -83,7 +89,7 @@
       M(obsolete, "obsolete", o), M(standing, "standing", o), M(unchecked, "unchecked", o))        \
     X(transfer, peer_transfer, "This is a line of `transfers`.", M(u64, "rfc", o->rfc),            \
       M(addr, "from", &o->holder), M(u64, "bytes", o->size_bytes), M(u64, "have", o->have_bytes),  \
-      M(i64, "us", o->us), M(bool, "finished", o->done))                                           \
+      M(i64, "us", o->us), M(bool, "finished", o->done), M(i64, "own_us", o->own_us))              \
     X(status, peer_status,                                                                         \
       "This is the answer to `status`. `servers` lists each registration server with rs, "         \
       "registered and peer. Rates and limits are bytes a second; a limit of 0 is none.",           \

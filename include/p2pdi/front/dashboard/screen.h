@@ -35,7 +35,7 @@ void screen_on_trace(void *arg, bool received, const struct addr *remote, const 
                      size_t len);
 
 /* Show it until the user quits or a signal comes. state: the directory for the log file. */
-enum cli_exit screen_run_rs(struct screen *s, struct rs *rs, const char *state) DI_MUST_CHECK;
+enum cli_exit screen_run_rs(struct screen *s, const char *state) DI_MUST_CHECK;
 /* first: commands to begin with; NULL: none. */
 enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *state,
                               const char *first) DI_MUST_CHECK;

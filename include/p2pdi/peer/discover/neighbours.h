@@ -75,6 +75,8 @@ bool neighbours_is_sample(struct neighbours *n);
 bool neighbours_is_partial(struct neighbours *n);
 /* The next PQUERY asks for all peers, however many there are. */
 void neighbours_want_all(struct neighbours *n);
+/* The next list is a whole one, since a list of changes lacks renewed TTLs. */
+void neighbours_want_ttls(struct neighbours *n);
 /* The user named this address: it may be used although the RS did not list it. */
 void neighbours_add_named(struct neighbours *n, const struct addr *a);
 /* This peer is reachable at that address. */
@@ -86,14 +88,11 @@ void neighbours_distrust(struct neighbours *n, const struct addr *a);
 size_t neighbours_filter(struct neighbours *n, struct holding *offers, size_t count);
 /* Would an offer of that peer pass the filter? */
 bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
-/* Counts the bytes of documents that this peer sends to a neighbour. */
-void neighbours_on_sent(struct neighbours *n, const struct addr *to, uint64_t bytes);
 
 /* What this peer and one neighbour have exchanged. Zeroed: nothing. */
 struct dealings {
-    bool asked;          /* for its index */
-    bool failed;         /* the last answer did not come or was useless */
-    uint64_t sent_bytes; /* of documents, to it */
+    bool asked;  /* for its index */
+    bool failed; /* the last answer did not come or was useless */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -192,5 +191,9 @@ void neighbours_await_answers(struct neighbours *n, const struct addr *holder, i
  * may be a stranger's in another network, until the server has heard from the peer again.
  */
 bool neighbours_is_where_it_was(struct neighbours *n, const struct addr *peer);
+
+/* Counts in *answered those that have answered since then. Lists at most max others, and returns how many. */
+size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *answered,
+                             struct sched_tried *out, size_t max);
 
 #endif

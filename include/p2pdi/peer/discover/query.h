@@ -38,11 +38,16 @@ struct queries {
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
                       const struct patience *patience, struct client **kept, bool *changed);
 
+/* The same, but it waits until that thread is done. After the deadline that is DI_TIMEOUT. */
+enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
+                          const struct patience *patience);
+
 /* A question to several neighbours. */
 struct query {
     struct whom whom;
     const struct numbers *few; /* which of these documents they hold; NULL: for their indexes */
-    int64_t prompt_us;    /* with few: by then each must have begun to answer. 0: the usual times */
+    int64_t prompt_us; /* with few: by then each must have begun to answer. 0: the usual times */
+    bool insists;      /* on a request of its own, also to a peer that another thread is asking */
     enum rfc_scope scope; /* of the indexes */
     /*
      * The time for each index, from when it is asked for: a silent peer takes no time from those that

@@ -196,9 +196,11 @@ struct peer_transfer {
     uint64_t size_bytes, have_bytes;
     uint64_t before_bytes; /* of these, how many are from an earlier transfer */
     int64_t us;            /* since its begin, or until its end if done */
-    uint64_t wire_bytes;   /* of this answer, as they were sent */
-    uint64_t wire_size;    /* of its whole body; 0: unknown */
-    int64_t answer_us;     /* since the answers before it ended; 0: they have not */
+    int64_t own_us;      /* the same without pauses, and without the wait behind other documents */
+    int64_t at_us;       /* when all this was so */
+    uint64_t wire_bytes; /* of this answer, as they were sent */
+    uint64_t wire_size;  /* of its whole body; 0: unknown */
+    int64_t answer_us;   /* since the answers before it ended; 0: they have not */
     bool done;
 };
 /*

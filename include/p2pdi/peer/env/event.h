@@ -18,10 +18,10 @@ enum peer_event_kind {
     PEER_EV_LIBRARY,    /* documents: offered ones; files: others; what: the directory */
     PEER_EV_REGISTERED, /* peer_id, ttl_s, reachable */
     PEER_EV_LEFT,
-    PEER_EV_PEERS,     /* rows, count: all other active peers that are known */
-    PEER_EV_INDEX,     /* documents, entries */
+    PEER_EV_PEERS, /* rows, count: all other active peers that are known */
+    PEER_EV_INDEX, /* documents, entries; after a question to all: answered, and tried, count for the others */
     PEER_EV_RECEIVING, /* addr, bytes, here: a list that comes slowly; every few seconds */
-    PEER_EV_START,     /* rfc, addr = holder, bytes and sha256 as announced */
+    PEER_EV_START,     /* rfc, addr = holder, bytes and sha256 as announced; here: kept bytes */
     PEER_EV_DONE,      /* rfc, addr = holder, bytes, wire_bytes, sha256, us from the first request,
                        * whichever holder got it, to the last byte; comes after rename and sync */
     PEER_EV_FAILED,    /* rfc; tried, count: which holders failed, and how; why: documents cannot be
@@ -45,6 +45,8 @@ struct peer_event {
     uint64_t bytes, wire_bytes, here;
     uint64_t serial;
     int64_t us;
+    int64_t own_us; /* of PEER_EV_DONE: see struct peer_transfer */
+    size_t answered;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;

@@ -19,9 +19,10 @@ enum sched_wait {
 struct sched_queued {
     uint32_t rfc;
     enum sched_wait wait;
-    uint32_t holders;   /* that may be asked */
-    struct addr holder; /* the one that was asked, or else the best one; port 0: none */
-    int64_t silent_us;  /* since when it is silent; 0: unknown */
+    uint32_t holders;    /* that may be asked */
+    struct addr holder;  /* the one that was asked, or else the best one; port 0: none */
+    uint64_t kept_bytes; /* that earlier requests have stored */
+    int64_t silent_us;   /* since when it is silent; 0: unknown */
 };
 
 /* Writes sched_pending entries, in the order of sched_wanted. */

@@ -20,8 +20,6 @@ struct service_request;
 struct serve_events {
     /* A client has reached this peer at that address. */
     void (*reached_at)(void *arg, const struct addr *local);
-    /* So many bytes of a document go to the peer that listens at that address. */
-    void (*sent)(void *arg, const struct addr *to, uint64_t bytes);
     /* An HTTP request is for no document. Returns whether it takes the request. May be NULL. */
     bool (*page)(void *arg, struct service_request *q);
     void *arg;
@@ -51,11 +49,8 @@ struct serve_client {
     uint32_t documents;  /* that it asked for; 0: this place is free */
     uint64_t sent_bytes; /* on the connections that carried them */
 };
-#define SERVE_CLIENTS_MAX 32
-/*
- * Copies the clients that asked last. Each keeps its place in the array until others need it. The
- * first call starts the counting, so a peer without a screen does none. Any thread.
- */
+#define SERVE_CLIENTS_MAX 256
+/* Copies the clients that asked last. Each keeps its place until others need it. Any thread. */
 void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX]);
 /* Returns what sees the messages of this peer, as a server and as a client. */
 struct service_tracer *serve_tracer(struct serve *s);

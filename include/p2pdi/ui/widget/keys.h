@@ -135,7 +135,7 @@ enum key_context {
       "choose colours for a dark background, for a light one, or none")                            \
     X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 'H', "? F1 H", "show the list of keys")               \
     X(REPAINT, ALL, EVERYWHERE, KEY_CTRL('l'), 0, 0, "^L", "redraw the screen")                    \
-    X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), 0, 0, "^Z",                                         \
+    X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), KEY_SUSPEND, 0, "^Z",                               \
       "suspend the program; fg in the shell brings it back")                                       \
     X(QUIT, ALL, TABLE_OR_DEMO, 'q', 0, 0, "q",                                                    \
       "quit. The program asks first if downloads would stop, or if peers are registered with "     \

@@ -75,19 +75,17 @@ static enum cli_exit serve(const struct where *w, struct events *e, struct scree
         events_problem(e, &p);
         return code;
     }
-    if (screen_is_hidden(screen)) /* who reads the next line may want to see it */
-        screen_serve_rs(screen, rs, cfg->state);
+    screen_serve_rs(screen, rs, cfg->state); /* who reads the next line may want to see it */
     events_listening(e, rs_addr(rs));
     if (browser_site(rs_addr(rs), true, site))
         events_say(e, "in a browser: %s/library", site);
     tell_command(e, rs, !screen_is_hidden(screen));
     struct finder *finder = answer_finders(w->options, rs);
-    if (screen_is_hidden(screen)) {
+    if (screen_is_hidden(screen))
         (void)input_sleep(INT64_MAX);
-        screen_serve_end(screen);
-    } else {
-        code = screen_run_rs(screen, rs, cfg->state);
-    }
+    else
+        code = screen_run_rs(screen, cfg->state);
+    screen_serve_end(screen);
     finder_stop(finder);
     rs_stop(rs);
     return signals_exit_or(code);

@@ -5,6 +5,8 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>
@@ -68,7 +70,7 @@ static enum cli_exit fail_none(const struct options *o, struct events *e, const 
     } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
         why = "none has its state in the directory of --state";
     return events_fail(e, CLI_EXIT_OPEN, hint, why,
-                       "there is no peer or server without a terminal");
+                       "there is no server, and no peer without a terminal");
 }
 
 static bool has_terminal(struct events *e)
@@ -98,12 +100,26 @@ static enum cli_exit show_any(const struct options *o, struct events *e, const s
     return all->count == 1 && !e->json ? show(o, e, &all->list[0]) : list(e, all);
 }
 
-/* A port alone means one of this machine, which shows its owner more than others. */
-static const struct daemon *find_port(const struct daemons *all, uint16_t port)
+static bool names_this_machine(struct slice host, uint16_t port, struct addr *out)
 {
-    for (size_t i = 0; i < all->count; i++)
-        if (all->list[i].understood && all->list[i].addr.port == port)
-            return &all->list[i];
+    char name[256];
+    size_t count = 0;
+
+    (void)snprintf(name, sizeof(name), "%.*s", (int)host.n, host.p);
+    return net_resolve(name, port, out, 1, &count) == DI_OK && count > 0 && net_is_here(out);
+}
+
+/* Finds the user's own program at that port. With an address (else NULL), only a server counts. */
+static const struct daemon *find_port(const struct daemons *all, uint16_t port,
+                                      const struct addr *at)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct daemon *d = &all->list[i];
+
+        if (d->understood && d->addr.port == port &&
+            (at == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, at)))))
+            return d;
+    }
     return NULL;
 }
 
@@ -120,10 +136,11 @@ enum cli_exit cmd_top(struct where *w, struct events *e)
     if (o->arg_count > 0 && (!addr_split(slice_of(o->args[0]), &host, &port) || port == 0))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi top HOST:PORT", "it is no address", "%.200s",
                            o->args[0]);
-    if (host.n == 0)
+    struct addr at = {0};
+    if (host.n == 0 || names_this_machine(host, port, &at))
         err = daemons_find(o, &all);
     if (o->arg_count > 0)
-        d = find_port(&all, port);
+        d = find_port(&all, port, host.n > 0 ? &at : NULL);
     if (err != DI_OK)
         code = events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "top");
     else if (o->arg_count == 0)
