@@ -112,7 +112,7 @@ static enum di_err resolve_name(struct slice word, struct addr *out)
     if (net_resolve(name, port, found, PEER_RS_MAX, &count) != DI_OK || count == 0)
         return DI_NOT_FOUND;
     if (count > 1)
-        (void)net_prefer(found, count, clock_mono_us() + PEER_PROMPT_US);
+        (void)net_prefer(found, count, clock_mono_us() + TIMEOUT_PROMPT_US);
     *out = found[0];
     return DI_OK;
 }
@@ -271,7 +271,7 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
 {
     struct query query = {
         .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .patience = *patience};
-    query.patience.first_us = clock_mono_us() + PEER_PROMPT_US;
+    query.patience.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
     enum di_err err = query_many(&p->queries, &query);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
         return err;

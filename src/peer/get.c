@@ -13,7 +13,6 @@
 #include "p2pdi/peer/discover/holder_search.h"
 
 #define ASKED_ABOUT_HELD 48 /* neighbours, besides the partners */
-#define GLANCE_US (150 * CLOCK_US_PER_MS)
 #define GLANCE_JOINS 4
 #define JOIN_US (2 * CLOCK_US_PER_S) /* the RS tries for a second to connect to this peer */
 
@@ -49,7 +48,7 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
 static enum di_err find_peers(struct peer *p, bool joining, bool once)
 {
     int64_t until_us = clock_mono_us() + SCHED_OUTAGE_US;
-    enum di_err err = ask_rs(p, joining, PEER_PROMPT_US);
+    enum di_err err = ask_rs(p, joining, TIMEOUT_PROMPT_US);
     bool is_told = false;
     while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once && has_address(p) &&
            clock_mono_us() < until_us) {
@@ -122,9 +121,9 @@ static void get_list(struct peer *p)
 {
     if (neighbours_is_partial(p->neighbours))
         peer_hear_servers(p, STAKE_MORE);
-    ask_for_list(p, ASKED_ABOUT_HELD, PEER_PROMPT_US);
+    ask_for_list(p, ASKED_ABOUT_HELD, TIMEOUT_PROMPT_US);
     if (trust_serial() == 0) {
-        (void)ask_rs(p, false, PEER_PROMPT_US);
+        (void)ask_rs(p, false, TIMEOUT_PROMPT_US);
         ask_for_list(p, SIZE_MAX, PEER_CALL_US);
     }
     await_list(p);
@@ -282,7 +281,9 @@ static enum di_err get_documents(struct peer *p, const struct peer_get *what, st
 {
     struct call call = {.peer = p, .what = what, .get = get, .start_us = clock_mono_us()};
     call.noted_us = call.start_us;
-    enum di_err err = holder_search_for_get(&p->queries, what, on_news, &call);
+    enum di_err err = holder_search_for_get(&p->queries, what, true, on_news, &call);
+    if (err == DI_OK && walled_has_more(p, what, trust_is_on() && !trust_is_strict()))
+        err = holder_search_for_get(&p->queries, what, false, on_news, &call);
     if (call.needs_seeker)
         seeker_need(p->seeker, false);
     waits_set_growing(p->waits, get, false);
@@ -316,9 +317,9 @@ static bool look_whole(struct peer *p, const struct numbers *held)
  */
 static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
-    const int64_t short_us = GLANCE_US + GLANCE_JOINS * joining_us;
-    bool is_short = joining_us > 0 && short_us < PEER_PROMPT_US && look_whole(p, held);
-    return is_short ? short_us : PEER_PROMPT_US;
+    const int64_t short_us = TIMEOUT_SILENCE_US + GLANCE_JOINS * joining_us;
+    bool is_short = joining_us > 0 && short_us < TIMEOUT_PROMPT_US && look_whole(p, held);
+    return is_short ? short_us : TIMEOUT_PROMPT_US;
 }
 
 /* Asks which editions others have of these documents, which are here. Those that fail are left out. */
@@ -332,9 +333,50 @@ static void ask_about_held(struct peer *p, const struct numbers *held, int64_t j
                                 .scope = RFC_SCOPE_OWN,
                                 .patience = {.deadline_us = now_us + PEER_CALL_US,
                                              .first_us = now_us + wait_us,
+                                             .hurries_walled = true,
                                              .waker = p->env.stop.waker}};
     (void)query_many(&p->queries, &query);
     downloads_close_unused(p->downloads);
+}
+
+static void list_cut(struct peer *p, const struct peer_get *what, struct numbers *out)
+{
+    size_t count = 0;
+    select_held(p->catalog, what, out);
+    for (size_t i = 0; i < out->count && !trust_is_strict(); i++)
+        if (!copies_look_whole(&p->env, out->n[i]))
+            out->n[count++] = out->n[i];
+    out->count = count;
+}
+
+static bool is_one_busy(struct peer *p)
+{
+    struct sched_tried silent[PEER_SILENT_MAX] = {0};
+    bool is = false;
+    (void)neighbours_silent(p->neighbours, NULL, silent, PEER_SILENT_MAX);
+    for (size_t i = 0; i < PEER_SILENT_MAX; i++)
+        is = is || silent[i].why == SCHED_BUSY;
+    return is;
+}
+
+/* For texts that look cut, the neighbours that were not heard since then get some seconds. */
+static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
+{
+    const int64_t until_us = clock_mono_us() + timeout_for(NULL, STAKE_VERDICT);
+    struct numbers cut = {0};
+    list_cut(p, what, &cut);
+    struct query query = {
+        .whom = {.kind = WHOM_UNHEARD, .since_us = since_us, .others = ASKED_ABOUT_HELD},
+        .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
+        .scope = RFC_SCOPE_OWN,
+        .patience = {.deadline_us = until_us, .first_us = until_us}};
+    while (cut.count > 0 && (query.prompt_us = until_us - clock_mono_us()) > 0) {
+        (void)query_many(&p->queries, &query);
+        if (!is_one_busy(p) ||
+            stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_RETRY_US) != DI_OK)
+            break;
+    }
+    numbers_fini(&cut);
 }
 
 /*
@@ -346,6 +388,7 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
 {
     struct numbers held = {0};
     struct copies_result checked = {0};
+    const int64_t start_us = clock_mono_us();
     if (trust_is_on())
         get_list(p);
     if (trust_is_on() && trust_serial() == 0)
@@ -370,6 +413,8 @@ static enum di_err get_and_check(struct peer *p, const struct peer_get *what, st
         }
         if (held.count > 0)
             ask_about_held(p, &held, joining_us);
+        if (select_is_final(p->catalog, what)) /* otherwise the search has waited for all */
+            ask_about_cut(p, what, start_us);
         err = copies_check(p->copies, what, replace, &checked);
         if (err != DI_OK && err != DI_CANCELLED)
             emit_trouble(&p->env, "the copies here were not checked", err);
@@ -430,8 +475,11 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
     if (joining)
         end_joining(p);
     get.result.us = clock_mono_us() - start_us;
-    get.result.silent_count = neighbours_silent(p->neighbours, what->has_from ? &what->from : NULL,
-                                                get.result.silent, PEER_SILENT_MAX);
+    struct numbers cut = {0};
+    if (!what->has_from && neighbours_silent(p->neighbours, NULL, NULL, 0) > 0)
+        list_cut(p, what, &cut);
+    walled_sort_silent(p, what, &cut, &get.result);
+    numbers_fini(&cut);
     if (get.result.silent_count > 0 && get.result.silent_count >= neighbours_active(p->neighbours))
         get.result.nobody = 0; /* they may well have them */
     bool ok = err == DI_OK && !get.result.cancelled && get.result.failed == 0;

@@ -86,4 +86,13 @@ void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count
 void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
                     struct peer_result *r);
 
+/* Peers that their server cannot reach (walled.c). The first two are about this peer; arg is p. */
+bool walled_may_tell(struct peer *p);
+void walled_write_holds(void *arg, struct buf *out);
+/* Is a walled peer silent that has more than the others? any: whatever it has. */
+bool walled_has_more(struct peer *p, const struct peer_get *what, bool any);
+/* Sets all that r tells of silent peers. cut: the texts here that look cut. */
+void walled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
+                        struct peer_result *r);
+
 #endif

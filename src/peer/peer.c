@@ -26,6 +26,13 @@
 
 /* ---- events of the library ------------------------------------------------------------------- */
 
+static void on_holds_changed(void *arg)
+{
+    struct peer *p = arg;
+    if (walled_may_tell(p))
+        registrar_on_library_changed(p->registrar);
+}
+
 static void on_added(void *arg, const struct library_doc *doc)
 {
     struct peer *p = arg;
@@ -38,6 +45,7 @@ static void on_added(void *arg, const struct library_doc *doc)
                                     .facts = doc->facts,
                                     .title = doc->title,
                                 });
+    on_holds_changed(p);
     if (doc->format == LIBRARY_TXT)
         downloads_on_here(p->downloads, doc->rfc);
 }
@@ -48,6 +56,7 @@ static void on_removed(void *arg, uint32_t rfc)
     indexer_on_change(p->indexer);
     prepared_on_change(p->prepared);
     catalog_own_drop(p->catalog, rfc);
+    on_holds_changed(p);
 }
 
 /* Called once the library was read, and once the peer listens. The second call acts. */
@@ -69,6 +78,7 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     p->left_out = left_out;
     tell_library(p);
     catalog_on_scanned(p->catalog);
+    on_holds_changed(p);
     indexer_start(p->indexer);
 }
 
@@ -99,6 +109,7 @@ static const struct library_events library_events = {
     .scanned = on_scanned,
     .listed = on_listed,
     .away = on_away,
+    .companions = on_holds_changed,
 };
 
 /* ---- events that modules send each other ----------------------------------------------------- */
@@ -262,7 +273,8 @@ static enum di_err make_serving(struct peer *p)
 
 static enum di_err make_joining(struct peer *p)
 {
-    const struct join_events join_events = {.numbered = on_numbered, .arg = p};
+    const struct join_events join_events = {
+        .numbered = on_numbered, .write_holds = walled_write_holds, .arg = p};
     enum di_err err = rs_client_new(&p->env, &p->rs);
     if (err == DI_OK)
         err = registrar_new(&p->env, p->rs, &join_events, &p->registrar);

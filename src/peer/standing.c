@@ -50,6 +50,10 @@ void peer_standing(struct peer *p, struct peer_standing *out)
         STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->pending);
     if (out->is_busy)
         return;
+    struct peer_result r = {0};
+    walled_sort_silent(p, &(struct peer_get){.all = true}, &(struct numbers){0}, &r);
+    if (!out->is_trusting && r.walled.range_count == 0 && r.walled.companions == 0)
+        out->silent = r.silent_count - r.walled.count;
     find_lacking(p, &lacking);
     out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;
     out->lacking = sorted.count;

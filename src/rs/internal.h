@@ -83,6 +83,8 @@ void tethers_cut(struct tethers *t, const struct sha256 *cookie);
 void tethers_cut_at(struct tethers *t, const struct addr *at);
 /* Handles an event of the poller. If the tether has closed, frees its descriptor and plans a check. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
+/* Plans a check of a peer whose tether has ended with the last run of the RS. false: no room. */
+bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /* Moves the check of a closed tether behind all others. check_us 0: cancels it. */
 void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
 /* Tells when the earliest check is due, and of which peer. INT64_MAX: none is planned. */
@@ -192,6 +194,8 @@ bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t
 struct liveness;
 /* interval_us 0: the default. */
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out) DI_MUST_CHECK;
+/* Plans a check of each peer that an earlier run had reached. Call it once the server runs. */
+void liveness_resume(struct liveness *l);
 /* Worker. Starts the thread, unless it runs. */
 void liveness_start(struct liveness *l);
 /* Call it after the server has stopped. NULL is fine. */

@@ -22,7 +22,7 @@ struct liveness {
     struct thread thread;    /* is started under the registry's lock */
     struct net_waker *waker; /* ends the attempts to connect */
     _Atomic(bool) stop;
-    struct bell bell; /* wakes the thread, so that it sees stop */
+    struct bell bell; /* wakes the thread, so that it sees stop and new checks */
     struct peer_record suspects[SUSPECTS_MAX];
 };
 
@@ -47,7 +47,7 @@ static size_t take_suspects_locked(struct liveness *l, struct registry_time t)
     while (count < SUSPECTS_MAX && tethers_next_check(&g->tethers, &cookie) <= t.mono_us) {
         struct peer_record *r = &l->suspects[count];
         const bool was_reached =
-            peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->reachable;
+            peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->was_reached;
         tethers_plan_check(&g->tethers, &cookie, was_reached ? t.mono_us + l->interval_us : 0);
         if (was_reached)
             count++;
@@ -61,9 +61,10 @@ static void run(void *arg)
     struct registry *g = l->rs->registry;
     struct poller_event events[POLLER_EVENTS];
     struct sha256 cookie;
-    int timeout_ms = -1;
+    int timeout_ms = 0;
     while (!l->stop) {
         const int ready = poller_wait(g->tethers.poller, events, timeout_ms);
+        bell_clear(l->bell);
         lock_acquire(&g->lock);
         const struct registry_time t = registry_tick_locked(g);
         for (int i = 0; i < ready; i++)
@@ -106,6 +107,26 @@ void liveness_start(struct liveness *l)
     if (!l->thread.started)
         (void)!thread_start(&l->thread, "liveness", run, l); /* the next tether tries again */
     lock_release(&l->rs->registry->lock);
+}
+
+static bool restore_tether(void *arg, const struct peer_record *r)
+{
+    const struct liveness *l = arg;
+    return !r->was_reached || r->dead ||
+           tethers_restore(&l->rs->registry->tethers, &r->cookie, clock_mono_us() + l->interval_us);
+}
+
+void liveness_resume(struct liveness *l)
+{
+    struct registry *g = l->rs->registry;
+    lock_acquire(&g->lock);
+    peer_index_walk(g->index, PEER_WALK_ACTIVE, clock_mono_us(), clock_wall_s(), restore_tether, l);
+    const bool has_checks = g->tethers.to_check != NULL;
+    lock_release(&g->lock);
+    if (has_checks) {
+        liveness_start(l);
+        bell_ring(l->bell);
+    }
 }
 
 void liveness_free(struct liveness *l)

@@ -35,7 +35,8 @@ static bool copy_record(void *arg, const struct peer_record *r)
     struct records *all = arg;
     if (all->count == all->room)
         return false;
-    all->at[all->count++] = *r;
+    all->at[all->count] = *r;
+    all->at[all->count++].holds = r->holds != NULL ? strdup(r->holds) : NULL;
     return true;
 }
 
@@ -64,6 +65,7 @@ static void write_row(struct buf *b, const struct peer_record *r)
         .peer = r->peer,
         .active = r->active,
         .dead = r->dead,
+        .holds = r->holds,
         .ttl_s = r->ttl_s,
         .registrations = r->registrations,
         .last_registered_s = r->last_registered_s,
@@ -177,6 +179,8 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
         write_json(&all, text);
     else if (err == DI_OK)
         rs_page_write(text, about, ctx, &key->local, all.at);
+    for (size_t i = 0; i < all.count; i++)
+        free(all.at[i].holds);
     free(all.at);
     return err == DI_NOT_FOUND ? DI_OK : err;
 }

@@ -11,13 +11,8 @@
 #define THREADS 8
 /* Then many firewalls drop what we send, and each costs PROBE_US. Others need not wait for that. */
 #define WAITING_MAX 64
-#define PROBE_US CLOCK_US_PER_S
-/*
- * A connection is there after one round trip, or not before the system repeats its first packet after
- * a second. So a peer behind a firewall does not wait that long for its registration.
- */
-#define TRIPS 4
-#define BUSY_US (200 * CLOCK_US_PER_MS) /* a busy machine answers late */
+#define PROBE_US TIMEOUT_PROMPT_US
+#define TRIPS 4 /* a peer that registers waits for the verdict, so a near one gets less time */
 
 struct question {
     struct addr at;
@@ -105,7 +100,7 @@ void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
     const bool is_urgent = trip_us >= 0;
-    int64_t wait_us = is_urgent ? BUSY_US + TRIPS * trip_us : PROBE_US;
+    int64_t wait_us = is_urgent ? TIMEOUT_SILENCE_US + TRIPS * trip_us : PROBE_US;
     wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
     lock_acquire(&p->lock);
     if (p->idle <= p->count && p->started < THREADS &&

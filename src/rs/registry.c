@@ -278,17 +278,31 @@ static bool is_on_each_card(const struct addr *at)
            net_knock(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
 }
 
+/* Stores that a peer was reached, or is dead. Nobody waits for that. */
+static void store_finding_locked(struct registry *g, const struct peer_record *r)
+{
+    g->unsaved_count = 0;
+    changed_locked(g, r);
+    (void)!registry_save_locked(g, NULL, NULL);
+}
+
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable)
 {
     const bool on_each_card = reachable == WIRE_REACHABLE_YES && is_on_each_card(at);
     struct peer_record r;
     lock_acquire(&g->lock);
+    const bool was_reached =
+        peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK &&
+        r.was_reached;
     if (reachable != WIRE_REACHABLE_UNKNOWN)
         peer_index_set_reachable(g->index, cookie, at, reachable == WIRE_REACHABLE_YES,
                                  on_each_card);
-    if (g->changed != NULL &&
-        peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK)
+    const bool is_known =
+        peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK;
+    if (is_known && r.was_reached != was_reached)
+        store_finding_locked(g, &r);
+    else if (is_known && g->changed != NULL)
         g->changed(g->changed_arg, &r);
     lock_release(&g->lock);
 }
@@ -305,8 +319,7 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
         tethers_cut(&g->tethers, &r.cookie);
         uncover_locked(g, &r.addr);
         r.dead = r.active;
-        if (g->changed != NULL)
-            g->changed(g->changed_arg, &r);
+        store_finding_locked(g, &r);
     }
     lock_release(&g->lock);
     return is_dead;
@@ -391,6 +404,8 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     }
     if (err == DI_OK && g->changed != NULL)
         g->changed(g->changed_arg, r);
+    if (err == DI_OK && w->method == WIRE_KEEP_ALIVE)
+        peer_index_set_holds(g->index, &cookie, w->holds);
     bool written =
         err != DI_OK || !r->active || store_renewal_locked(g, &cookie, t.wall_s) == DI_OK;
     lock_release(&g->lock);

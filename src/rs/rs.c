@@ -105,6 +105,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256]
         rs_stop(rs);
         return err;
     }
+    liveness_resume(rs->liveness);
     *out = rs;
     return DI_OK;
 }

@@ -12,8 +12,8 @@
 #include <utlist.h>
 
 struct tether {
-    struct sha256 cookie; /* its first 8 bytes are the key, and the id in the poller */
-    uint32_t run;
+    struct sha256 cookie;   /* its first 8 bytes are the key, and the id in the poller */
+    uint32_t run;           /* 0: see tethers_restore */
     struct addr at, before; /* where that process is listed, and where it was before */
     int fd;                 /* -1: the connection has closed */
     int64_t check_us;       /* 0: it is not in to_check */
@@ -157,6 +157,16 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
         disconnect(t, e, check_us);
 }
 
+bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
+{
+    if (HASH_COUNT(t->by_cookie) + 1 >= net_tethers_max())
+        return false;
+    struct tether *e = find(t, cookie) == NULL ? add(t, cookie) : NULL;
+    if (e != NULL)
+        plan_check(t, e, check_us);
+    return true;
+}
+
 void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
 {
     struct tether *e = find(t, cookie);
@@ -174,7 +184,8 @@ int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie)
 
 bool tethers_has(struct tethers *t, const struct sha256 *cookie)
 {
-    return find(t, cookie) != NULL;
+    const struct tether *e = find(t, cookie);
+    return e != NULL && e->run != 0;
 }
 
 void tethers_cut(struct tethers *t, const struct sha256 *cookie)

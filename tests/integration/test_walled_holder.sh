@@ -20,3 +20,31 @@ expect 1 get get 8601 8602 --json --rs "$rs" --share got --state "$work/got.stat
 line=$(grep '"complete"' get.log)
 in_time "$(field us)" 8000000 'the get'
 grep '"failed"' get.log | grep -qF 10.9.0.2:20001 || fail "the holder that does not answer is not named"
+
+get_all() { timeout "$patience" "$P2PDI" get all --rs "$rs" --share got --state "$work/got.state" 2>all.err </dev/null; }
+fails_with() { ! get_all && grep -qF "$1" all.err; }
+echo 'get all says what only that peer has'
+eventually fails_with 'nobody else has its RFC 8602'
+has all.err 10.9.0.2:20001 'p2pdi doctor on that machine'
+
+echo 'it succeeds once another peer offers that'
+cp walled.rfcs/rfc8602.txt here.rfcs
+eventually get_all
+has all.err 10.9.0.2:20001 'nothing is missing'
+has_not all.err 'looks cut'
+expect 4 range get 8700-8710 --rs "$rs" --share got --state "$work/got.state"
+
+echo 'it warns of a text that looks cut'
+document walled.rfcs 8603
+eventually fails_with 'nobody else has its RFC 8603'
+head -c 1500 walled.rfcs/rfc8603.txt >here.rfcs/rfc8603.txt
+eventually get_all
+has all.err 'RFC 8603 here looks cut'
+
+echo 'a newer index counts as more'
+printf '(CREATED ON: 01/02/2020.)\n\n8601 A Title. A. Author. May 2019. (Status: UNKNOWN)\n\n' >walled.rfcs/rfc-index.txt
+eventually fails_with 'a newer rfc-index.txt'
+
+echo 'a library with more gaps than the field can name is overstated'
+for n in {10000..11000..2}; do document walled.rfcs "$n" 5; done
+eventually fails_with 'its RFC 10000-11000'

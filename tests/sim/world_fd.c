@@ -239,11 +239,11 @@ static int look(struct pollfd *p, nfds_t n)
 
 static int poll_until(struct pollfd *p, nfds_t n, int64_t due_us)
 {
-    const void *keys[2] = {NULL, NULL};
+    const void *keys[TASK_KEYS] = {NULL};
 
-    CHECK(n <= 2, "poll for %ju descriptors", (uintmax_t)n);
+    CHECK(n <= TASK_KEYS, "poll for %ju descriptors", (uintmax_t)n);
     /* By number and not by pointer: the table may move. */
-    for (nfds_t i = 0; i < n && i < 2; i++)
+    for (nfds_t i = 0; i < n && i < TASK_KEYS; i++)
         if (p[i].fd >= 0)
             keys[i] = fd_of(p[i].fd)->kind == FD_SOCK ? key_of(fd_of(p[i].fd))
                                                       : (const void *)(uintptr_t)p[i].fd;
@@ -252,7 +252,7 @@ static int poll_until(struct pollfd *p, nfds_t n, int64_t due_us)
 
         if (found > 0 || due_us <= w.now_us)
             return found;
-        if (!task_wait(keys[0], keys[1], due_us))
+        if (!task_wait_any(keys, due_us))
             return look(p, n);
     }
 }

@@ -159,6 +159,8 @@ struct proc *task_proc(void);     /* of the current task */
 void task_yield(void);
 /* Until one of the keys (NULL: none) is woken; false: the time has come. */
 bool task_wait(const void *key, const void *other, int64_t due_us);
+#define TASK_KEYS 3
+bool task_wait_any(const void *const keys[TASK_KEYS], int64_t due_us);
 void task_wake(const void *key);
 void host_sleep(struct host *h);
 void host_wake(struct host *h);

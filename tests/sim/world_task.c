@@ -36,7 +36,7 @@ struct task {
     enum task_state state;
     bool in_time; /* the wait ended by a wake-up */
     bool is_detached;
-    const void *keys[2];
+    const void *keys[TASK_KEYS];
     int64_t due_us;
     struct proc *proc;
     char name[16];
@@ -307,6 +307,11 @@ static unsigned *waiting_for(const void *key)
 
 bool task_wait(const void *key, const void *other, int64_t due_us)
 {
+    return task_wait_any((const void *[TASK_KEYS]){key, other}, due_us);
+}
+
+bool task_wait_any(const void *const keys[TASK_KEYS], int64_t due_us)
+{
     struct task *t = w.current;
 
     if (due_us <= w.now_us) {
@@ -314,10 +319,9 @@ bool task_wait(const void *key, const void *other, int64_t due_us)
         return false;
     }
     t->state = TASK_WAITING;
-    t->keys[0] = key;
-    t->keys[1] = other;
+    memcpy(t->keys, keys, sizeof(t->keys));
     t->due_us = due_us;
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; i < TASK_KEYS; i++)
         if (t->keys[i] != NULL)
             ++*waiting_for(t->keys[i]);
     if (due_us < w.next_due_us)
@@ -328,7 +332,7 @@ bool task_wait(const void *key, const void *other, int64_t due_us)
 
 static void go_on(struct task *t, bool in_time)
 {
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; i < TASK_KEYS; i++)
         if (t->keys[i] != NULL)
             --*waiting_for(t->keys[i]);
     t->in_time = in_time;
@@ -337,7 +341,8 @@ static void go_on(struct task *t, bool in_time)
 
 static bool waits_for(const struct task *t, const void *key)
 {
-    return t->state == TASK_WAITING && (t->keys[0] == key || t->keys[1] == key);
+    return t->state == TASK_WAITING &&
+           (t->keys[0] == key || t->keys[1] == key || t->keys[2] == key);
 }
 
 void task_wake(const void *key)

@@ -1,6 +1,6 @@
 """Hosts with a round trip between them, which holds for connecting, too. Run it under `unshare -rn`.
 
-Each host is a network namespace with a tun device. One thread holds each IP packet back, and loses none.
+Each host is a network namespace with a tun device. One thread holds each IP packet back.
 """
 import fcntl
 import heapq
@@ -14,6 +14,7 @@ import time
 
 TUNSETIFF, BARE_IP_PACKETS = 0x400454CA, 0x1001
 DEVICES = itertools.count()
+QUEUE_MIN_S = 0.05
 
 
 class Host:
@@ -28,20 +29,33 @@ class Host:
         self.enter = ["nsenter", "-t", str(self.keeper.pid), "-n"]
         subprocess.run(["ip", "link", "set", device, "netns", str(self.keeper.pid)], check=True)
         subprocess.run([*self.enter, "ip", "-batch", "-"], text=True, check=True,
-                       input=f"link set lo up\naddr add {self.ip}/24 dev {device}\nlink set {device} up\n")
+                       input=f"link set lo up\naddr add {self.ip}/24 dev {device}\n"
+                             f"link set {device} txqueuelen 10000 up\n")
 
 
 class Network:
-    """The round trip between two hosts is that of the farther one."""
+    """The round trip between two hosts is that of the farther one. A rate comes with a queue of one round trip."""
 
-    def __init__(self):
+    def __init__(self, mbit=0):
         self.hosts, self.is_closed = [], False
+        self.mbit, self.free_at, self.carried = mbit, {}, 0
+        self.loses = lambda sender, receiver: False
         self.thread = threading.Thread(target=self.carry)
         self.thread.start()
 
     def add(self, trip_ms):
         self.hosts.append(Host(len(self.hosts) + 1, trip_ms))
         return self.hosts[-1]
+
+    def arrival(self, sender, to, size):
+        """Returns when a packet arrives, or None."""
+        now, trip = time.monotonic(), max(to.trip_ms, sender.trip_ms) / 1000
+        start = max(now, self.free_at.get(sender, 0))
+        if self.loses(sender, to) or start - now > max(trip, QUEUE_MIN_S):
+            return None
+        self.free_at[sender] = start + (size * 8e-6 / self.mbit if self.mbit else 0)
+        self.carried += size
+        return self.free_at[sender] + trip / 2
 
     def carry(self):
         held, senders, poll = [], {}, select.poll()
@@ -51,9 +65,9 @@ class Network:
                 poll.register(host.fd, select.POLLIN)
             for fd, _ in poll.poll(min(20, max(0, held[0][0] - time.monotonic()) * 1000) if held else 20):
                 packet = os.read(fd, 65536)
+                ip = ".".join(map(str, packet[16:20]))
                 for to in self.hosts:
-                    if to.ip == ".".join(map(str, packet[16:20])):
-                        due = time.monotonic() + max(to.trip_ms, senders[fd].trip_ms) / 2000
+                    if to.ip == ip and (due := self.arrival(senders[fd], to, len(packet))):
                         heapq.heappush(held, (due, to.fd, packet))
             while held and held[0][0] <= time.monotonic():
                 os.write(*heapq.heappop(held)[1:])

@@ -352,7 +352,8 @@ static void fake_document(struct fake *f, struct net_conn *c, const struct wire_
         return;
     }
     int status = wire_range_apply(&q->range, f->size, &first, &len);
-    f->range_first = (size_t)first;
+    if (first > 0 || len > 1) /* otherwise it is only asked whether it has the document */
+        f->range_first = (size_t)first;
     bool is_kept = f->manner == FAKE_WRONG_ROWS && !q->has_port;
     if (f->manner == FAKE_BUSY || f->manner == FAKE_LACKS || q->rfc != f->rfc || is_kept) {
         fake_refuse(f, c);

@@ -8,31 +8,33 @@
 #define TRIP_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
 #define TRIP_VALID_US (30 * CLOCK_US_PER_S)
 #define REQUEST_TRIPS 5 /* TCP, TLS, the request, and two for TCP's slow start */
+#define MOMENT_US (50 * CLOCK_US_PER_MS)
+#define VERDICT_US (4 * CLOCK_US_PER_S)
 
 /*
- * Until a machine accepts the connection, nobody knows whether it is far or gone: 800 ms are enough
- * for a round trip of 600 ms. One that has accepted is there, and gets time to work, and round trips.
+ * Until a machine accepts the connection, nobody knows whether it is far or gone. One that has accepted
+ * is there, and gets time to work, and round trips.
  */
 static const struct {
-    int connect_ms, work_ms, trips;
+    int64_t connect_us, work_us;
+    int trips;
 } waits[] = {
-    [STAKE_NOTHING] = {50, 50, 0},
-    [STAKE_MORE] = {800, 150, REQUEST_TRIPS},
-    [STAKE_HINT] = {800, 500, 2 * REQUEST_TRIPS},
-    [STAKE_ANSWER] = {800, 800, 2 * REQUEST_TRIPS},
-    [STAKE_VERDICT] = {4000, 4000, 3 * REQUEST_TRIPS},
+    [STAKE_NOTHING] = {MOMENT_US, MOMENT_US, 0},
+    [STAKE_MORE] = {TIMEOUT_CONNECT_US, TIMEOUT_SILENCE_US, REQUEST_TRIPS},
+    [STAKE_HINT] = {TIMEOUT_CONNECT_US, TIMEOUT_SILENCE_US, 2 * REQUEST_TRIPS},
+    [STAKE_ANSWER] = {TIMEOUT_CONNECT_US, TIMEOUT_CONNECT_US, 2 * REQUEST_TRIPS},
+    [STAKE_VERDICT] = {VERDICT_US, VERDICT_US, 3 * REQUEST_TRIPS},
 };
 
-int64_t distance_begin(struct distance *d)
+void distance_begin(struct distance *d)
 {
     d->connecting++;
-    return clock_mono_us();
 }
 
-int64_t distance_end(struct distance *d, int64_t began_us, enum di_err outcome)
+int64_t distance_end(struct distance *d, int64_t took_us, enum di_err outcome)
 {
     const int64_t now_us = clock_mono_us();
-    const int64_t trip_us = now_us - began_us < TRIP_MAX_US ? now_us - began_us : TRIP_MAX_US;
+    const int64_t trip_us = took_us < TRIP_MAX_US ? took_us : TRIP_MAX_US;
     const bool has_answered = outcome == DI_OK || outcome == DI_REFUSED;
     int64_t known_us = d->trip_us;
 
@@ -54,9 +56,10 @@ int64_t timeout_extra_us(const struct distance *d)
 
 int64_t timeout_for(const struct distance *d, enum stake stake)
 {
-    const int ms = d != NULL && d->connecting > 0 ? waits[stake].connect_ms : waits[stake].work_ms;
+    const int64_t us =
+        d != NULL && d->connecting > 0 ? waits[stake].connect_us : waits[stake].work_us;
 
-    return ms * CLOCK_US_PER_MS + (d != NULL ? waits[stake].trips * d->trip_us : 0);
+    return us + (d != NULL ? waits[stake].trips * d->trip_us : 0);
 }
 
 bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)

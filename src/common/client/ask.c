@@ -68,6 +68,14 @@ void asker_note_peer(struct asker *a, const struct wire_peer_row *row)
     originals_note(a->sink.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
 }
 
+void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t count)
+{
+    a->sink.peers = rows;
+    a->sink.peer_count = count;
+    for (size_t i = 0; i < count; i++)
+        asker_note_peer(a, &rows[i]);
+}
+
 const struct distance *asker_distance(const struct asker *a)
 {
     return &a->sink.distance;

@@ -9,6 +9,7 @@
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/wire/line.h"
+#include "p2pdi/common/wire/rows.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -40,6 +41,15 @@ struct client {
     char data[];
 };
 
+static int64_t accept_by_us(const struct sink *sink, const struct addr *to)
+{
+    for (size_t i = 0; i < sink->peer_count; i++)
+        if (sink->peers[i].reachable != WIRE_REACHABLE_YES && addr_equal(&sink->peers[i].addr, to))
+            return clock_mono_us() +
+                   (sink->peers[i].is_walled ? TIMEOUT_CONNECT_US : TIMEOUT_UNREACHED_US);
+    return INT64_MAX;
+}
+
 static enum di_err open_measured(struct sink *sink, struct distance *d, const struct addr *to,
                                  size_t cap, struct net_waker *waker, int64_t deadline_us,
                                  struct client **out)
@@ -55,7 +65,8 @@ static enum di_err open_measured(struct sink *sink, struct distance *d, const st
         *out = c;
         return DI_OK;
     }
-    enum di_err err = net_stream_open_measured(to, deadline_us, waker, d, &c->stream);
+    enum di_err err =
+        net_stream_open_measured(to, accept_by_us(sink, to), deadline_us, waker, d, &c->stream);
     if (err != DI_OK) {
         free(c);
         return err;

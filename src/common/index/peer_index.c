@@ -18,6 +18,8 @@ _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the wheel is too small");
 /* So many run out at a time, so that a million at once are no long pause. */
 #define EXPIRE_AT_ONCE 10000
 
+#define HOLDS_BYTES_MAX ((size_t)512 << 10) /* 400 whole libraries; each list carries them */
+
 enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index **out)
 {
     struct peer_index *ix = calloc(1, sizeof(*ix));
@@ -54,6 +56,37 @@ void peer_index_free(struct peer_index *ix)
     free(ix);
 }
 
+static void set_holds(struct peer_index *ix, struct record *r, struct slice holds)
+{
+    const size_t at = (size_t)(peer_record_holds(r) - r->names);
+    const struct slice old = slice_of(r->has_holds ? r->names + at : "");
+
+    if (ix->holds_bytes - old.n + holds.n > HOLDS_BYTES_MAX)
+        holds.n = 0;
+    if (old.n == holds.n && (old.n == 0 || slice_equal(old, holds)))
+        return;
+    char *names = realloc(r->names, at + holds.n + 1);
+
+    ix->holds_bytes -= old.n;
+    r->names = names != NULL ? names : r->names;
+    r->has_holds = false;
+    if (names != NULL && holds.n > 0) {
+        memcpy(names + at, holds.p, holds.n);
+        names[at + holds.n] = '\0';
+        ix->holds_bytes += holds.n;
+        r->has_holds = true;
+    }
+    changes_touch(&ix->changes, &r->change);
+}
+
+void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds)
+{
+    struct record *r = table_find(&ix->by_cookie, cookie);
+
+    if (r != NULL && r->active_at != INACTIVE && !r->is_reachable)
+        set_holds(ix, r, holds);
+}
+
 /* ---- becoming active and inactive ------------------------------------------------------------ */
 
 static void idle_append(struct peer_index *ix, struct record *r)
@@ -88,6 +121,7 @@ static void deactivate(struct peer_index *ix, struct record *r)
 {
     struct record *last = ix->active[--ix->active_count];
 
+    set_holds(ix, r, SLICE(""));
     ix->active[r->active_at] = last;
     last->active_at = r->active_at;
     r->active_at = INACTIVE;
@@ -234,6 +268,8 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     for (size_t i = 0; i < count; i++)
         stamps_add(&r->stamps, stamps[i].at_s, stamps[i].count);
     r->addr = from->addr;
+    r->was_reached = from->was_reached;
+    r->is_dead = from->dead;
     if (full)
         drop(ix, ix->idle);
     enter(ix, r);
@@ -287,9 +323,12 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
 {
     struct record *r = table_find(&ix->by_cookie, cookie);
 
-    if (r == NULL || r->active_at == INACTIVE || !addr_equal(&r->addr, addr) ||
-        (r->is_reachable == reachable && r->is_on_each_card == on_each_card))
+    if (r == NULL || r->active_at == INACTIVE || !addr_equal(&r->addr, addr))
         return;
+    r->was_reached = reachable;
+    if (r->is_reachable == reachable && r->is_on_each_card == on_each_card)
+        return;
+    set_holds(ix, r, SLICE(""));
     r->is_reachable = reachable;
     r->is_on_each_card = on_each_card;
     changes_touch(&ix->changes, &r->change);
@@ -331,6 +370,8 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
 
     if (reserve(ix) != DI_OK)
         return DI_NOMEM;
+    if (!is_new)
+        set_holds(ix, r, SLICE(""));
 
     enum di_err err = is_new ? register_new(ix, cookie, rival != NULL, name, os, &r)
                              : set_names(&r->names, name, os);
@@ -350,6 +391,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
         table_remove(&ix->by_addr, r);
     }
     r->is_reachable = r->is_reachable && addr_equal(&r->addr, addr);
+    r->was_reached = r->is_reachable;
     r->is_dead = false;
     r->addr = *addr;
     if (r->active_at == INACTIVE) {

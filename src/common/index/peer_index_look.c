@@ -11,6 +11,12 @@ bool peer_record_is_active(const struct record *r, int64_t now_us)
     return r->active_at != INACTIVE && expiry_left_s(&r->expiry, now_us) > 0;
 }
 
+char *peer_record_holds(const struct record *r)
+{
+    char *os = r->names + strlen(r->names) + 1;
+    return os + strlen(os) + 1;
+}
+
 enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
@@ -27,6 +33,8 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .active = active,
         .dead = active && r->is_dead,
         .reachable = active && r->is_reachable,
+        .was_reached = active && r->was_reached,
+        .holds = r->has_holds ? peer_record_holds(r) : NULL,
         .on_each_card = r->is_reachable && r->is_on_each_card,
         .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
         .expires_us = active ? r->expiry.at_s * CLOCK_US_PER_S : 0,

@@ -22,6 +22,8 @@ struct record {
     bool is_reachable : 1;
     bool is_on_each_card : 1;
     bool is_dead : 1;
+    bool was_reached : 1;
+    bool has_holds : 1;
     uint32_t peer;
     uint32_t active_at; /* in ix->active; INACTIVE */
     uint32_t all_at;    /* in ix->all */
@@ -33,7 +35,7 @@ struct record {
         } idle;
     };
     struct change change;
-    char *names; /* Host, NUL, OS, NUL */
+    char *names; /* Host, NUL, OS, NUL; and Holds, NUL if has_holds */
     struct stamps stamps;
 };
 _Static_assert(sizeof(struct record) <= 136, "a record has grown");
@@ -51,6 +53,7 @@ struct peer_index {
     struct expiry expiry;
     struct changes changes;
     size_t records_max;
+    size_t holds_bytes; /* of all records */
     uint32_t peer_last;
     char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* the first one is empty: unknown */
     size_t version_count;
@@ -58,6 +61,8 @@ struct peer_index {
     struct sha256 dropped;
 };
 
+/* Returns where its Holds is, or would be. */
+char *peer_record_holds(const struct record *r);
 /* Is its registration still valid? */
 bool peer_record_is_active(const struct record *r, int64_t now_us);
 /* DI_NOT_FOUND: r is NULL. */

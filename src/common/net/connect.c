@@ -103,90 +103,108 @@ static enum di_err outcome(int fd)
     return errnum == 0 ? DI_OK : socket_error(errnum);
 }
 
+/* Attempts 2 * i and 2 * i + 1 go to address i. The second begins only if the first is silent. */
 struct race {
-    struct pollfd fds[CONNECT_MAX + 1]; /* one for each address, then the waker's */
+    struct pollfd fds[2 * CONNECT_MAX + 1]; /* one for each attempt, then the waker's */
+    int64_t began_us[2 * CONNECT_MAX];
     size_t count, begun, open;
+    size_t won;      /* the attempt that was accepted; count: none yet */
+    int64_t took_us; /* the attempt that has ended last */
     int64_t next_us; /* when the next one begins */
     enum di_err err; /* DI_REFUSED if any address refused, for somebody is there; else the last */
 };
 
-static void on_failure(struct race *r, enum di_err err)
+/* An address that has failed is given up with both of its attempts. */
+static void end_attempt(struct race *r, size_t i, enum di_err err)
 {
+    r->took_us = clock_mono_us() - r->began_us[i];
+    if (err == DI_OK) {
+        r->won = i;
+        return;
+    }
+    for (size_t k = i - i % 2; k < i - i % 2 + 2; k++) {
+        r->open -= r->fds[k].fd >= 0;
+        close_if_open(r->fds[k].fd);
+        r->fds[k].fd = -1;
+    }
     if (r->err != DI_REFUSED)
         r->err = err;
     r->next_us = 0;
 }
 
-/* Returns the place of an address that has accepted; count: none yet. */
-static size_t look(struct race *r)
+static void begin_attempt(struct race *r, const struct addr *all)
 {
-    for (size_t i = 0; i < r->begun; i++) {
-        if (r->fds[i].fd < 0 || r->fds[i].revents == 0)
-            continue;
+    const size_t i = r->begun++;
+    const struct addr *to = &all[i / 2];
+    const bool from_own = i / 2 + 1 < r->count / 2 && addr_equal(to, to + 1); /* see connect_one */
+    const bool is_second = i % 2 == 1;
+    bool is_open = false;
 
-        enum di_err err = outcome(r->fds[i].fd);
-
-        if (err == DI_OK)
-            return i;
-        close(r->fds[i].fd);
-        r->fds[i].fd = -1;
-        r->open--;
-        on_failure(r, err);
-    }
-    return r->count;
+    if (is_second && r->fds[i - 1].fd < 0)
+        return;
+    r->began_us[i] = clock_mono_us();
+    const enum di_err err = begin(to, from_own, &r->fds[i].fd, &is_open);
+    r->open += err == DI_OK;
+    if (!is_second)
+        r->next_us = r->began_us[i] + NET_STAGGER_US;
+    if (is_open || (err != DI_OK && !is_second))
+        end_attempt(r, i, err);
 }
 
-/* Begins with the next address if it is time, else waits for the others. *won as look returns it. */
-static enum di_err step(struct race *r, const struct addr *to, int64_t deadline_us, size_t *won)
+/* Begins the next attempt if it is time, else waits for the others. */
+static enum di_err step(struct race *r, const struct addr *to, int64_t deadline_us)
 {
-    bool is_more = r->begun < r->count;
+    const bool is_more = r->begun < r->count, is_short = is_more && r->next_us < deadline_us;
 
-    if (is_more && (r->open == 0 || clock_mono_us() >= r->next_us)) {
-        size_t i = r->begun++;
-        bool is_open = false;
-        bool from_own = i + 1 < r->count && addr_equal(&to[i], &to[i + 1]); /* see connect_one */
-        enum di_err err = begin(&to[i], from_own, &r->fds[i].fd, &is_open);
-
-        r->next_us = clock_mono_us() + NET_STAGGER_US;
-        r->open += err == DI_OK;
-        if (err != DI_OK)
-            on_failure(r, err);
-        if (is_open)
-            *won = i;
+    if (is_more && r->open == 0) {
+        begin_attempt(r, to);
         return DI_OK;
     }
-
-    bool is_short = is_more && r->next_us < deadline_us;
+    /* On a busy machine the time may be over although the answer is here. */
     enum di_err err = poll_until(r->fds, r->count + 1, is_short ? r->next_us : deadline_us);
-
+    if (err == DI_TIMEOUT && is_short) {
+        err = DI_OK;
+        if (system_poll(r->fds, r->count + 1, 0) <= 0) {
+            begin_attempt(r, to);
+            return DI_OK;
+        }
+    }
     if (err != DI_OK)
-        return err == DI_TIMEOUT && is_short ? DI_OK : err;
+        return err;
     if (r->fds[r->count].revents != 0)
         return DI_CANCELLED;
-    *won = look(r);
+    for (size_t i = 0; i < r->begun && r->won == r->count; i++)
+        if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
+            end_attempt(r, i, outcome(r->fds[i].fd));
     return DI_OK;
 }
 
-enum di_err connect_first(const struct addr *to, size_t count, int64_t deadline_us,
-                          const struct net_waker *cancel, int *fd, size_t *won)
+/*
+ * Connects to the first of the addresses that accepts (RFC 8305): begins with the first one, and
+ * with each other one 200 ms later, or as soon as all before it have failed. *won is the place of
+ * the one that did.
+ */
+static enum di_err connect_first(const struct addr *to, size_t count, int64_t deadline_us,
+                                 const struct net_waker *cancel, int *fd, size_t *won,
+                                 int64_t *took_us)
 {
-    struct race r = {.count = count < CONNECT_MAX ? count : CONNECT_MAX, .err = DI_UNREACHABLE};
+    struct race r = {.count = 2 * (count < CONNECT_MAX ? count : CONNECT_MAX),
+                     .err = DI_UNREACHABLE};
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < r.count; i++)
         r.fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
     r.fds[r.count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
     r.fds[r.count].events = POLLIN;
-    *fd = -1;
-    *won = r.count;
-    while (err == DI_OK && *won == r.count && (r.begun < r.count || r.open > 0))
-        err = step(&r, to, deadline_us, won);
-    for (size_t i = 0; i < r.begun; i++) {
-        if (i == *won)
-            *fd = r.fds[i].fd;
-        else if (r.fds[i].fd >= 0)
-            close(r.fds[i].fd);
-    }
+    r.won = r.count;
+    while (err == DI_OK && r.won == r.count && (r.begun < r.count || r.open > 0))
+        err = step(&r, to, deadline_us);
+    for (size_t i = 0; i < r.begun; i++)
+        if (i != r.won)
+            close_if_open(r.fds[i].fd);
+    *fd = r.won < r.count ? r.fds[r.won].fd : -1;
+    *won = r.won / 2;
+    *took_us = r.took_us;
     if (*fd >= 0)
         return DI_OK;
     return err != DI_OK ? err : r.err;
@@ -197,7 +215,7 @@ bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
     int fd = -1;
     size_t won = 0;
 
-    if (connect_first(list, count, deadline_us, NULL, &fd, &won) != DI_OK)
+    if (connect_first(list, count, deadline_us, NULL, &fd, &won, &(int64_t){0}) != DI_OK)
         return false;
     close(fd);
 
@@ -246,7 +264,7 @@ void net_connect_from(const struct addr *own)
 }
 
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
-                        int *fd)
+                        int *fd, int64_t *took_us)
 {
     struct addr all[CONNECT_MAX];
     size_t won = 0, count = on_each_link(to, all);
@@ -255,7 +273,7 @@ enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct
     if (count == 1 && !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to))
         all[count++] = all[0];
 
-    enum di_err err = connect_first(all, count, deadline_us, cancel, fd, &won);
+    enum di_err err = connect_first(all, count, deadline_us, cancel, fd, &won, took_us);
 
     if (err == DI_OK && addr_is_link_local(to))
         atomic_store(&last_link, addr_zone(&all[won]));

@@ -11,15 +11,11 @@
 #define CONNECT_MAX 32 /* addresses at once */
 
 /*
- * Connects to the first of the addresses that accepts (RFC 8305): begins with the first one, and
- * with each other one 200 ms later, or as soon as all before it have failed. *won is the place of
- * the one that did. cancel may be NULL.
+ * Connects, with a second attempt if the first is silent. An address that is link-local and has no zone
+ * is tried on every link. *took_us: how long the attempt took that ended last. cancel may be NULL.
  */
-enum di_err connect_first(const struct addr *to, size_t count, int64_t deadline_us,
-                          const struct net_waker *cancel, int *fd, size_t *won) DI_MUST_CHECK;
-/* The same for one address. One that is link-local and has no zone is tried on every link. */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
-                        int *fd) DI_MUST_CHECK;
+                        int *fd, int64_t *took_us) DI_MUST_CHECK;
 
 /*
  * Lists a link-local address without a zone with the zone of each link, the likeliest first; any

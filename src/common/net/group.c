@@ -12,6 +12,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -91,6 +92,22 @@ static size_t find_links(const struct net_group *g, bool ipv4, unsigned out[LINK
     return count;
 }
 
+/* Has it a default route or a gateway, even if a VPN overrides them? Only Linux tells that. */
+static bool leads_outside(const char *adapter)
+{
+    FILE *routes = fopen("/proc/net/route", "re");
+    char name[32], gateway[9], mask[9];
+    bool does = false;
+
+    while (routes != NULL && !does &&
+           fscanf(routes, "%31s %*s %8s %*s %*s %*s %*s %8s%*[^\n]", name, gateway, mask) == 3)
+        does = strcmp(name, adapter) == 0 &&
+               (strcmp(mask, "00000000") == 0 || strcmp(gateway, "00000000") != 0);
+    if (routes != NULL)
+        (void)fclose(routes);
+    return does;
+}
+
 bool net_own_address(struct addr *out)
 {
     const struct addr far = addr_ipv4(192, 0, 2, 1, 9); /* nothing is sent there */
@@ -108,7 +125,9 @@ bool net_own_address(struct addr *out)
         if (!address_of(i, &a) || addr_is_link_local(&a))
             continue;
         bool is_tunnel = (i->ifa_flags & IFF_POINTOPOINT) != 0;
-        int worth = is_tunnel ? 1 : 2 + addr_is_ipv4(&a) + 2 * addr_same_host(&a, &source);
+        int worth = is_tunnel ? 1
+                              : 2 + addr_is_ipv4(&a) + 2 * addr_same_host(&a, &source) +
+                                    2 * leads_outside(i->ifa_name);
         if (worth > best) {
             best = worth;
             *out = a;

@@ -20,6 +20,7 @@ struct net_stream {
     struct net_limit *limit; /* NULL: none */
     int64_t resume_us;       /* when the limit lets it receive again */
     int64_t extra_us;        /* see net_stream_extend */
+    int64_t accept_by_us;    /* see net_stream_open_measured */
     bool joined;             /* in the limit */
 };
 
@@ -74,11 +75,14 @@ int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us)
 static enum di_err connect_measured(struct net_stream *s, const struct addr *to, struct distance *d,
                                     int64_t deadline_us)
 {
-    const int64_t began_us = distance_begin(d);
-    const enum di_err err =
-        connect_one(to, net_stream_extend(s, deadline_us), s->cancel, &s->link.fd);
+    const int64_t by_us = s->accept_by_us < deadline_us ? s->accept_by_us : deadline_us;
+    int64_t took_us = 0;
 
-    s->extra_us += distance_end(d, began_us, err); /* each key that is tried takes its time */
+    distance_begin(d);
+    const enum di_err err =
+        connect_one(to, net_stream_extend(s, by_us), s->cancel, &s->link.fd, &took_us);
+    s->accept_by_us = INT64_MAX;
+    s->extra_us += distance_end(d, took_us, err); /* each key that is tried takes its time */
     return err;
 }
 
@@ -123,12 +127,13 @@ static enum di_err try_keys(struct net_stream *s, const struct addr *to, struct 
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out)
 {
-    return net_stream_open_measured(to, deadline_us, cancel, &(struct distance){0}, out);
+    return net_stream_open_measured(to, deadline_us, deadline_us, cancel, &(struct distance){0},
+                                    out);
 }
 
-enum di_err net_stream_open_measured(const struct addr *to, int64_t deadline_us,
-                                     struct net_waker *cancel, struct distance *d,
-                                     struct net_stream **out)
+enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us,
+                                     int64_t deadline_us, struct net_waker *cancel,
+                                     struct distance *d, struct net_stream **out)
 {
     struct net_stream *s;
     enum di_err err;
@@ -139,7 +144,7 @@ enum di_err net_stream_open_measured(const struct addr *to, int64_t deadline_us,
     s = malloc(sizeof(*s));
     if (s == NULL)
         return DI_NOMEM;
-    *s = (struct net_stream){.link.fd = -1, .cancel = cancel};
+    *s = (struct net_stream){.link.fd = -1, .cancel = cancel, .accept_by_us = accept_by_us};
     err = net_keys_are_used() ? try_keys(s, to, d, deadline_us)
                               : connect_measured(s, to, d, deadline_us);
     if (err != DI_OK) {
@@ -157,7 +162,7 @@ enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_wak
     if (cancel != NULL && net_waker_is_awake(cancel))
         return DI_CANCELLED;
 
-    enum di_err err = connect_one(to, deadline_us, cancel, &fd);
+    enum di_err err = connect_one(to, deadline_us, cancel, &fd, &(int64_t){0});
 
     close_if_open(fd);
     return err;

@@ -179,6 +179,8 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         append_field(out, HEAD_DELTA, SLICE("numbers"));
     append_accept(out, r);
     append_conditions(out, r);
+    if (r->holds.n > 0)
+        append_field(out, HEAD_HOLDS, r->holds);
     if (r->nonce.n > 0)
         append_field(out, HEAD_NONCE, r->nonce);
     if (r->close)

@@ -20,6 +20,7 @@
     X(COOKIE, "Cookie")                                                                            \
     X(DELTA, "Delta")                                                                              \
     X(EXPECT, "Expect")                                                                            \
+    X(HOLDS, "Holds")                                                                              \
     X(HOST, "Host")                                                                                \
     X(IF_MATCH, "If-Match")                                                                        \
     X(IF_MODIFIED_SINCE, "If-Modified-Since")                                                      \

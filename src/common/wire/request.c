@@ -12,7 +12,8 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
     HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_SCOPE) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT);
+    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) |
+    HEAD_BIT(HEAD_HOLDS);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -191,6 +192,16 @@ static void parse_date(struct slice value, struct slice *date)
     *date = (struct slice){value.p, date->p == NULL ? value.n : 0};
 }
 
+/* A value that cannot be repeated in a row counts as none. */
+static struct slice parse_holds(struct slice value)
+{
+    bool is_fit = value.n <= WIRE_HOLDS_MAX;
+
+    for (size_t i = 0; i < value.n && is_fit; i++)
+        is_fit = value.p[i] >= ' ' && value.p[i] <= '~';
+    return is_fit ? value : (struct slice){0};
+}
+
 static int parse_nonce(struct slice value, struct wire_request *r, struct wire_fault *fault)
 {
     bool printable = value.n > 0 && value.n <= NONCE_MAX;
@@ -252,6 +263,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         break;
     case HEAD_IF_UNMODIFIED_SINCE:
         parse_date(line.value, &r->if_unmodified_since);
+        break;
+    case HEAD_HOLDS:
+        r->holds = parse_holds(line.value);
         break;
     case HEAD_LIMIT:
         return parse_number(line, 1, UINT64_MAX, &r->limit, fault);

@@ -8,7 +8,7 @@
 
 /* These came later: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
-#define PEER_HEADER_MORE "\tVersion\tName\tDead"
+#define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds"
 #define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_FACTS_HEADER
 #define PEER_COLUMNS 8
 #define INDEX_COLUMNS 5 /* before the facts */
@@ -69,10 +69,12 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     buf_append_str(out, wire_reachable_word(row->reachable));
     buf_append_char(out, '\t');
     buf_append_str(out, row->version[0] != '\0' ? row->version : unknown_version);
-    if (row->name[0] != '\0' || row->dead) {
+    if (row->name[0] != '\0' || row->dead || row->holds != NULL) {
         buf_append_char(out, '\t');
         buf_append_str(out, row->name);
     }
+    if (row->holds != NULL && !row->dead)
+        buf_printf(out, "\t\t%s", row->holds);
     buf_append_str(out, row->dead ? "\t1\n" : "\n");
 }
 
@@ -214,7 +216,10 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         (void)text_clean(row->version, sizeof(row->version), slice_split(more, '\t', &others));
     if (others.p != NULL)
         (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &last));
-    row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &more), SLICE("1"));
+    row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &last), SLICE("1"));
+    c->holds = last.p != NULL ? slice_split(last, '\t', &more) : last;
+    row->is_walled =
+        c->holds.n > 0 && c->holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
     if (strcmp(row->version, unknown_version) == 0)
         row->version[0] = '\0';
     return true;

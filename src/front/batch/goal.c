@@ -119,7 +119,8 @@ static bool has_found_nothing(const struct goal *g)
 
     if (r->done > 0 || r->nobody < r->failed)
         return false;
-    if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > 0))
+    if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > r->walled.count ||
+                           r->walled.range_count > 0))
         return false;
     here.others = r->failed == 0; /* another check tells why their offers were not taken */
     return !batch_knows(g->session, here);
@@ -255,17 +256,18 @@ static enum cli_exit tell_unheard(const struct goal *g, const char *hint, const 
 static enum cli_exit check_unheard(const struct goal *g)
 {
     const struct peer_result *r = g->result;
-    const size_t named = r->silent_count < PEER_SILENT_MAX ? r->silent_count : PEER_SILENT_MAX;
+    const size_t silent = r->silent_count - r->walled.count;
+    const size_t named = silent < PEER_SILENT_MAX ? silent : PEER_SILENT_MAX;
     const char *hint = PEER_LONG_INDEX_HINT;
     char name[ADDR_TEXT_SIZE];
     struct buf names;
 
-    if ((r->silent_count == 0 && !r->is_sample) || select_is_final(g->catalog, g->get))
+    if ((silent == 0 && !r->is_sample) || select_is_final(g->catalog, g->get))
         return CLI_EXIT_OK;
     if (r->is_sample && !g->get->has_from && !g->events->is_mute)
         log_write(LOG_WARN, "there are too many peers to ask them all, and others may have more; "
                             "a get of single numbers asks all");
-    if (r->silent_count == 0)
+    if (silent == 0)
         return CLI_EXIT_OK;
     buf_init(&names, 1024);
     buf_append_str(&names, "no answer from ");
@@ -275,12 +277,52 @@ static enum cli_exit check_unheard(const struct goal *g)
         addr_format(&r->silent[i].holder, name);
         buf_printf(&names, "%s%s (%s)", i > 0 ? ", " : "", name, sched_why_text(r->silent[i].why));
     }
-    if (r->silent_count > named)
-        buf_printf(&names, " and %zu more", r->silent_count - named);
+    if (silent > named)
+        buf_printf(&names, " and %zu more", silent - named);
     const enum cli_exit code = tell_unheard(g, hint, "what nobody else has is missing here",
                                             (struct slice){buf_bytes(&names), names.len});
     buf_fini(&names);
     return code;
+}
+
+/* What a server repeats is not signed, so it excuses nobody under --trust. */
+static enum cli_exit check_walled(const struct goal *g)
+{
+    const struct peer_result *r = g->result;
+    char name[ADDR_TEXT_SIZE], what[ADDR_TEXT_SIZE + 100], why[NAMES_SIZE + 50] = "";
+
+    if (r->walled.count == 0 || select_is_final(g->catalog, g->get))
+        return CLI_EXIT_OK;
+    addr_format(&r->walled.one, name);
+    snprintf(what, sizeof(what), "no answer from %s%s, which the server cannot reach either", name,
+             r->walled.count > 1 ? " and others" : "");
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if ((r->walled.companions & 1U << c) != 0)
+            snprintf(why, sizeof(why), "it has a newer %s than anybody else", companion_name(c));
+    if (r->walled.range_count > 0)
+        snprintf(why, sizeof(why), "nobody else has its RFC %s",
+                 name_ranges(r->walled.ranges, r->walled.range_count, (char[NAMES_SIZE]){0}));
+    if (why[0] != '\0' || trust_is_on())
+        return tell_unheard(g, "p2pdi doctor on that machine, which says how it can be reached",
+                            why[0] != '\0' ? why : "it may have a newer signed list",
+                            slice_of(what));
+    events_say(g->events, "%s; nothing is missing because of that", what);
+    return CLI_EXIT_OK;
+}
+
+/* Some RFCs were published that way, so this only warns. */
+static enum cli_exit check_cut(const struct goal *g)
+{
+    char name[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0; i < g->result->cut_count && !g->events->is_mute; i++) {
+        addr_format(&g->result->cut[i].holder, name);
+        log_write(LOG_WARN,
+                  "RFC %" PRIu32
+                  " here looks cut or converted; %s may have a better copy, but does not answer",
+                  g->result->cut[i].rfc, name);
+    }
+    return CLI_EXIT_OK;
 }
 
 /* Dead peers count as having left. But a get is no success while it lacks what they are known to have. */
@@ -338,7 +380,7 @@ static const struct {
     {check_unlisted, FAILURE}, {check_differing, FAILURE},    {check_downloads, FAILURE},
     {check_listed, SHORTFALL}, {check_companions, SHORTFALL}, {check_size, SHORTFALL},
     {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},    {check_server, SHORTFALL},
-    {check_dead, SHORTFALL},
+    {check_dead, SHORTFALL},   {check_walled, SHORTFALL},     {check_cut, SHORTFALL},
 };
 
 /* Without this "0 files" looks as if something had gone wrong. */

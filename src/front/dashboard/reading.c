@@ -211,8 +211,13 @@ static struct fetch *find_free_locked(struct fetches *f)
 
 void fetches_begin(struct fetches *f, uint32_t rfc)
 {
+    const bool is_cancelled = downloads_is_cancelled(peer_modules(f->peer).downloads, rfc);
     lock_acquire(&f->lock);
     struct fetch *t = find(f, rfc);
+    if (t != NULL && !t->told.over && is_cancelled) { /* its thread has yet to end */
+        t->told.rfc = UINT32_MAX;
+        t = NULL;
+    }
     bool runs = t != NULL && !t->told.over;
     if (t == NULL)
         t = find_free_locked(f);

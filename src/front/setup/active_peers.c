@@ -27,7 +27,8 @@ static const struct limits {
     uint64_t sample;
 } limits[] = {
     [PEERS_FOR_LIST] = {10000, 0, 0},
-    [PEERS_FOR_EXTRAS] = {800, 400, 0},
+    [PEERS_FOR_EXTRAS] = {TIMEOUT_CONNECT_US / CLOCK_US_PER_MS,
+                          TIMEOUT_FALLBACK_US / CLOCK_US_PER_MS, 0},
     [PEERS_FOR_ANSWER] = {10000, 3000, 0},
     [PEERS_FOR_DOWNLOAD] = {4500, 3000, RECENT_PEERS_MAX},
 };

@@ -389,6 +389,7 @@ static struct peer_config config_of(const struct where *w, const struct role *ro
     struct peer_config cfg = {
         .library = w->library,
         .may_only_serve = role->may_only_serve && !options_flag(o, OPT_REPAIR),
+        .is_manual = options_flag(w->options, OPT_MANUAL),
         .hashes_anew = role->hashes_anew,
         .only_downloads = is_alone || !w->may_offer,
         .second_library = w->second,

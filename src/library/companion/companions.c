@@ -286,3 +286,13 @@ enum di_err companions_receive(struct companions *all, enum companion c, struct 
     }
     return err;
 }
+
+void companions_format_field(struct companions *all, char out[COMPANION_FIELD_SIZE])
+{
+    struct companion_edition editions[COMPANION_COUNT] = {0};
+    struct companion_file f;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (companions_newest(all, c, &f))
+            editions[c] = f.edition;
+    companion_format_field(editions, out);
+}

@@ -182,6 +182,8 @@ bool look_at_companions(struct library *lib)
     const bool was_refused = lib->is_index_refused;
     struct companion_file own;
     companions_look(lib->companions);
+    if (lib->events.companions != NULL)
+        lib->events.companions(lib->arg);
     companions_own(lib->companions, COMPANION_INDEX, &own);
     lib->is_index_refused =
         trust_judge(SUMS_COMPANION(COMPANION_INDEX), &own.sha256) == TRUST_DIFFERS;

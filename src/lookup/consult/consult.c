@@ -191,8 +191,7 @@ enum di_err consult_run_round(struct consult *c, struct consult_round *r)
     const enum di_err err = asker_new(c->cfg.trace, c->cfg.trace_arg, &r->asker);
     if (err != DI_OK)
         return err;
-    for (size_t i = 0; i < c->peer_count; i++)
-        asker_note_peer(r->asker, &c->peers[i]);
+    asker_know_peers(r->asker, c->peers, c->peer_count);
     r->asking.cancel = cancel_round;
     r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
     r->asking.distance = asker_distance(r->asker);

@@ -32,6 +32,7 @@ struct others *others_new(const struct consult_config *cfg, const struct search_
     if (o == NULL)
         return NULL;
     o->cfg = cfg;
+    o->peers = peers;
     o->place = place;
     lock_init(&o->lock);
     for (; o->count < count && o->count < OTHERS_MAX; o->count++) {
@@ -195,6 +196,7 @@ static void run_round(struct round *r)
             o->at[i].state = OTHER_SILENT;
         return;
     }
+    asker_know_peers(r->asker, o->peers, o->count);
     r->asking = (struct at_once){.count = o->count,
                                  .ask = ask_one,
                                  .cancel = cancel_round,

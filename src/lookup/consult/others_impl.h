@@ -36,13 +36,14 @@ struct other {
 
 struct others {
     struct other at[OTHERS_MAX];
+    const struct wire_peer_row *peers;
     size_t count;
     const struct consult_config *cfg;
     const struct search_place *place; /* says when to give up */
     struct lock lock;                 /* guards the states during a round */
 };
 
-/* Takes the first OTHERS_MAX peers, and keeps cfg and place. Returns NULL if there is no memory. */
+/* Takes the first OTHERS_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
                           const struct wire_peer_row *peers, size_t count);
 void others_free(struct others *o);

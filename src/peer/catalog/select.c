@@ -108,6 +108,13 @@ enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const
     return out->err;
 }
 
+bool select_can_have(struct catalog *c, uint32_t rfc)
+{
+    struct selection s = {.first = rfc, .last = rfc};
+    catalog_find(c, rfc, select_row, &s);
+    return s.known > 0;
+}
+
 bool select_means(const struct peer_get *what, uint32_t rfc)
 {
     for (size_t i = 0; i < what->count; i++)

@@ -19,7 +19,7 @@ static int64_t prompt_us(const struct query *query, const struct claim *claim)
 {
     if (query->prompt_us != 0)
         return query->prompt_us;
-    return claim->is_silent ? PEER_CALL_US : PEER_PROMPT_US;
+    return claim->is_silent ? PEER_CALL_US : TIMEOUT_PROMPT_US;
 }
 
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)
@@ -90,7 +90,7 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
 {
     const struct numbers *rfcs = query->few;
     enum di_err err = DI_PROTOCOL;
-    struct claim claim = {0};
+    struct claim claim = {.hurries_walled = query->patience.hurries_walled};
     if (!originals_has(q->env->sink.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK ||
             (rfcs->count >= INDEX_FROM && !claim.is_silent &&

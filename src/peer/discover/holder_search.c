@@ -51,6 +51,7 @@ enum policy_step holder_search_step(struct holder_search *s)
         struct query query = policy_query(&s->state, clock_mono_us());
         query.meanwhile = s->on_news != NULL ? follow_news : NULL;
         query.arg = s;
+        query.patience.hurries_walled = s->hurries_walled;
         /* The table of neighbours keeps all other errors. */
         s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
     }
@@ -79,7 +80,7 @@ static void ask_rs(struct holder_search *s)
     int64_t now_us = clock_mono_us();
     bool changed = false;
     const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
-                                      .first_us = now_us + PEER_PROMPT_US,
+                                      .first_us = now_us + TIMEOUT_PROMPT_US,
                                       .stake =
                                           s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
                                       .waker = s->with->env->stop.waker};
@@ -97,9 +98,14 @@ static void pause_search(struct holder_search *s)
 }
 
 enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
+                                  bool hurries_walled,
                                   enum di_err (*on_news)(void *arg, bool grows), void *arg)
 {
-    struct holder_search s = {.with = with, .what = what, .on_news = on_news, .arg = arg};
+    struct holder_search s = {.with = with,
+                              .what = what,
+                              .hurries_walled = hurries_walled,
+                              .on_news = on_news,
+                              .arg = arg};
     s.state.only = what->has_from ? &what->from : NULL;
     s.state.since_us = s.needed_us = clock_mono_us();
     list_few(with->catalog, what, &s.state.few);

@@ -72,6 +72,12 @@ static inline bool neighbour_has_told(const struct neighbour *e)
     return e->index == INDEX_KNOWN || e->index == INDEX_UPDATING;
 }
 
+/* Has neither the RS nor this peer reached it, while the RS repeats what it holds? */
+static inline bool neighbour_is_walled(const struct neighbour *e)
+{
+    return e->row.is_walled && !e->named && e->heard_us == 0;
+}
+
 /* Did its last answer not come, or was it useless? */
 static inline bool neighbour_has_failed(const struct neighbour *e)
 {

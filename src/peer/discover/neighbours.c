@@ -169,7 +169,9 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
         bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY;
-        d = (struct dealings){.asked = !neighbour_is_new(e), .failed = e->distrusted || !answered};
+        d = (struct dealings){.asked = !neighbour_is_new(e),
+                              .failed = e->distrusted || !answered,
+                              .is_walled = neighbour_is_walled(e)};
     }
     lock_release(&n->lock);
     return d;

@@ -10,12 +10,15 @@
 
 #include <string.h>
 
-#define TELL_US (PEER_PROMPT_US / 2) /* after that time the user is told for whom the peer waits */
+#define TELL_US                                                                                    \
+    (TIMEOUT_PROMPT_US / 2) /* after that time the user is told for whom the peer waits */
 
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
     out->is_silent = e->outcome == DI_TIMEOUT;
-    out->connect_us = policy_connect_us(e);
+    out->connect_us = out->hurries_walled && neighbour_is_walled(e)
+                          ? timeout_for(NULL, STAKE_NOTHING)
+                          : policy_connect_us(e);
     out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
     memcpy(out->since, e->version, sizeof(out->since));
@@ -59,7 +62,7 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct 
 void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err outcome,
                         const struct claim *claim)
 {
-    bool was_new = false, has_failed = false, is_back = false;
+    bool was_new = false, has_failed = false, is_back = false, has_left = false;
     const size_t progress = neighbours_progress(n);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
@@ -77,12 +80,15 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             /* A search that relied on this question has to ask itself. */
             e->asked_us = claim->asked_before_us;
         }
+        has_left = !e->listed && !e->named;
         changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
         e->index =
             policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
         neighbours_release_locked(n, e);
     }
     lock_release(&n->lock);
+    if (has_left) /* its answer was merged after that */
+        catalog_drop_holder(n->with.catalog, a);
     if (has_failed) {
         char name[ADDR_TEXT_SIZE];
         addr_format(a, name);
@@ -114,12 +120,15 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
     bool is_back = e != NULL && outcome == DI_OK && neighbour_has_failed(e);
+    const bool has_left = e == NULL || (!e->listed && !e->named);
     if (e != NULL && outcome != DI_CANCELLED) {
         end_locked(n, e, outcome, claim);
         if (outcome == DI_OK) /* it says nothing about documents that were wanted later */
             e->heard_us = claim->asked_us;
     }
     lock_release(&n->lock);
+    if (has_left)
+        catalog_drop_holder(n->with.catalog, a);
     if (is_back)
         downloads_holder_back(n->with.downloads, a);
     neighbours_tell_news(n);
@@ -267,7 +276,8 @@ static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, i
         if (sends_index && e->asked_us < first_us)
             first_us = e->asked_us;
         /* In a class, long round trips come from full links. No download waits them out. */
-        if ((!sends_index || n->active < SCHED_CLASS_MIN) && e->asked_us > last_us)
+        if ((!sends_index || n->active < SCHED_CLASS_MIN) && e->asked_us > last_us &&
+            !neighbour_is_walled(e))
             last_us = e->asked_us;
     }
     lock_release(&n->lock);

@@ -91,7 +91,7 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
         q = query_index(WHOM_FAILED, SIZE_MAX, now_us);
     } else if (s->only ==
                NULL) { /* most answer at once; a slow one gets its time in POLICY_RETRY */
-        q.patience.first_us = now_us + PEER_PROMPT_US;
+        q.patience.first_us = now_us + TIMEOUT_PROMPT_US;
     }
     return q;
 }
@@ -213,7 +213,6 @@ void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progr
  * attempt without a word. Then TCP tries again after one second and after three.
  */
 #define CONNECT_US (5 * CLOCK_US_PER_S)
-#define CONNECT_DOUBTFUL_US (2 * CLOCK_US_PER_S)
 /* If others answer and only this neighbour is silent, it has probably left. */
 #define ABSENCE_US (10 * CLOCK_US_PER_S)
 #define BUSY_US (60 * CLOCK_US_PER_S) /* it reads its library */
@@ -244,7 +243,9 @@ static bool is_doubtful(const struct neighbour *e)
 
 int64_t policy_connect_us(const struct neighbour *e)
 {
-    return is_doubtful(e) ? CONNECT_DOUBTFUL_US : CONNECT_US;
+    if (neighbour_is_walled(e))
+        return TIMEOUT_CONNECT_US;
+    return is_doubtful(e) ? TIMEOUT_UNREACHED_US : CONNECT_US;
 }
 
 int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,

@@ -115,7 +115,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
                               const struct patience *patience, struct client **kept, bool *changed,
                               bool *reused)
 {
-    struct claim claim = {0};
+    struct claim claim = {.hurries_walled = patience->hurries_walled};
     struct patience now = *patience;
     *changed = *reused = false;
     enum di_err err = neighbours_claim(q->neighbours, from, &claim);
@@ -124,7 +124,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     /* Other peers wait for the end of a round: it gives little time to one that was silent before.
      * A poll may take its time. */
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
-        now.first_us = clock_mono_us() + PEER_PROMPT_US;
+        now.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     claim.needs_rows = *changed && err == DI_NOT_FOUND;
     if (claim.needs_rows)

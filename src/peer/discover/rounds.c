@@ -62,7 +62,7 @@ static bool ask_rs(struct rounds *r)
                                 .waker = r->with->env->stop.waker};
     r->listed_us = clock_mono_us();
     if (r->rs_silent) /* a server that was silent before gets little time */
-        patience.first_us = clock_mono_us() + PEER_PROMPT_US;
+        patience.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
     enum di_err err = neighbours_refresh(r->with->neighbours, &patience, false, &changed);
     if (err == DI_OK) {
         r->rs_silent = false;
@@ -104,7 +104,7 @@ static void ask_for_news(struct rounds *r)
         (void)ask_rs(r);
     polls_keep(r->polls, POLL_MIN_S);
     struct query query =
-        policy_query_news(downloads_count_idle(d),
+        policy_query_news(downloads_are_paused(d) ? SIZE_MAX : downloads_count_idle(d),
                           downloads_wants_all(d) || downloads_pending(d) > 0, clock_mono_us());
     query.meanwhile = poll_meanwhile;
     query.arg = r;

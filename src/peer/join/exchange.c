@@ -224,9 +224,18 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->all->run)};
     struct reply reply;
+    struct buf holds;
     client_close(m->tether);
     m->tether = NULL;
+    lock_acquire(&m->all->lock);
+    m->holds_us = INT64_MAX;
+    lock_release(&m->all->lock);
+    buf_init(&holds, WIRE_HOLDS_MAX);
+    if (m->reachable == WIRE_REACHABLE_NO && m->all->events.write_holds != NULL)
+        m->all->events.write_holds(m->all->events.arg, &holds);
+    q.holds = (struct slice){buf_bytes(&holds), buf_status(&holds) == DI_OK ? holds.len : 0};
     enum di_err err = call(m, &q, deadline_us, &reply);
+    buf_fini(&holds);
     if (err != DI_OK)
         return err;
     int status = reply.head.status;

@@ -50,7 +50,8 @@ void membership_on_changed(struct membership *m, bool woke)
 
 static int64_t next_due_us_locked(const struct membership *m)
 {
-    return m->registered && m->tie_us < m->due_us ? m->tie_us : m->due_us;
+    const int64_t soon_us = m->holds_us < m->tie_us && m->backoff_us == 0 ? m->holds_us : m->tie_us;
+    return m->registered && soon_us < m->due_us ? soon_us : m->due_us;
 }
 
 /* When the thread has to do something. */

@@ -43,6 +43,7 @@ static enum di_err read_rows(const struct reply *reply, struct rows *out)
         place_row(&row, client_remote(reply->client));
         if (!ARRAY_ROOM(out->list, out->count, out->cap))
             return DI_NOMEM;
+        row.holds = row.is_walled ? strndup(cursor.holds.p, cursor.holds.n) : NULL;
         out->list[out->count++] = row;
     }
     return cursor.fault[0] != '\0' ? DI_PROTOCOL : DI_OK;
@@ -61,13 +62,15 @@ static void age_locked(struct roster *l)
 }
 
 /* A peer is at one place, and each place has one peer. */
-static enum di_err change_row(struct rows *rows, const struct wire_peer_row *row)
+static enum di_err change_row(struct rows *rows, struct wire_peer_row *row)
 {
     size_t kept = 0;
     for (size_t i = 0; i < rows->count; i++) {
         const struct wire_peer_row *old = &rows->list[i];
         if (old->peer != row->peer && !(row->active && addr_equal(&old->addr, &row->addr)))
             rows->list[kept++] = *old;
+        else
+            free(old->holds);
     }
     rows->count = kept;
     if (!row->active)
@@ -75,6 +78,7 @@ static enum di_err change_row(struct rows *rows, const struct wire_peer_row *row
     if (!ARRAY_ROOM(rows->list, rows->count, rows->cap))
         return DI_NOMEM;
     rows->list[rows->count++] = *row;
+    row->holds = NULL;
     return DI_OK;
 }
 
@@ -134,7 +138,7 @@ static enum di_err take_answer(struct membership *m, const struct reply *reply, 
     else
         m->roster.version[0] = '\0';
     lock_release(&m->all->lock);
-    free(rows.list);
+    registrar_free_rows(&rows);
     return err;
 }
 
@@ -344,6 +348,8 @@ static int by_place(const void *a, const void *b)
         return x->row.dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
+    if (x->row.is_walled != y->row.is_walled)
+        return x->row.is_walled ? -1 : 1;
     return (x->number > y->number) - (x->number < y->number);
 }
 
@@ -411,9 +417,10 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
         age_locked(l);
         out->is_sample = out->is_sample || l->is_sample;
         out->active = l->active > out->active ? l->active : out->active;
-        if (l->rows.count > 0)
-            memcpy(out->rows + out->count, l->rows.list, l->rows.count * sizeof(out->rows[0]));
-        out->count += l->rows.count;
+        for (size_t k = 0; k < l->rows.count; k++) {
+            out->rows[out->count] = l->rows.list[k];
+            out->rows[out->count++].holds = NULL;
+        }
     }
     out->number = ++r->lists;
     return DI_OK;
@@ -525,4 +532,18 @@ bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since
 bool registrar_names_dead(struct registrar *r, const struct addr *peer)
 {
     return names_as(r, peer, true, 0) && !names_as(r, peer, false, 0);
+}
+
+bool registrar_holds(struct registrar *r, const struct addr *peer, char out[WIRE_HOLDS_MAX + 1])
+{
+    out[0] = '\0';
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct roster *l = &r->with[i].roster;
+        for (size_t k = 0; k < l->rows.count && l->err == DI_OK; k++)
+            if (l->rows.list[k].holds != NULL && addr_equal(&l->rows.list[k].addr, peer))
+                (void)text_clean(out, WIRE_HOLDS_MAX + 1, slice_of(l->rows.list[k].holds));
+    }
+    lock_release(&r->lock);
+    return out[0] != '\0';
 }

@@ -42,6 +42,17 @@ static void on_silence(void *arg, size_t server)
     lock_release(&r->lock);
 }
 
+void registrar_on_library_changed(struct registrar *r)
+{
+    lock_acquire(&r->lock);
+    for (struct membership *m = r->with; m < r->with + r->count; m++)
+        if (m->reachable == WIRE_REACHABLE_NO && m->holds_us == INT64_MAX) {
+            m->holds_us = clock_mono_us() + 2 * SOON_US;
+            registrar_tell_locked(m);
+        }
+    lock_release(&r->lock);
+}
+
 /* ---- making it ------------------------------------------------------------------------------- */
 
 /*
@@ -84,7 +95,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
         struct membership *m = &r->with[i];
         m->all = r;
         m->server = i;
-        m->tie_us = INT64_MAX;
+        m->tie_us = m->holds_us = INT64_MAX;
         if (!env->cfg.only_downloads)
             load_cookie(m);
         err = net_waker_new(&m->waker);
@@ -97,6 +108,13 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     return DI_OK;
 }
 
+void registrar_free_rows(struct rows *rows)
+{
+    for (size_t i = 0; i < rows->count; i++)
+        free(rows->list[i].holds);
+    free(rows->list);
+}
+
 void registrar_free(struct registrar *r)
 {
     if (r == NULL)
@@ -104,7 +122,7 @@ void registrar_free(struct registrar *r)
     for (size_t i = 0; i < r->count; i++) {
         client_close(r->with[i].tether);
         net_waker_free(r->with[i].waker);
-        free(r->with[i].roster.rows.list);
+        registrar_free_rows(&r->with[i].roster.rows);
     }
     cond_fini(&r->changed);
     lock_fini(&r->lock);

@@ -18,7 +18,7 @@
 #include "p2pdi/peer/join/registrar.h"
 
 struct rows {
-    struct wire_peer_row *list;
+    struct wire_peer_row *list; /* each owns its holds */
     size_t count, cap;
 };
 
@@ -87,6 +87,7 @@ struct membership {
     enum wire_reachable reachable;
     char rs_version[WIRE_VERSION_SIZE];
     int64_t renewed_us; /* when the TTL started */
+    int64_t holds_us;   /* when it tells what this peer holds; INT64_MAX: nothing has changed */
 
     int64_t backoff_us; /* before the next try; 0: the last one succeeded */
     bool reported;      /* the user knows of the outage: it is reported once */
@@ -131,6 +132,8 @@ struct registrar {
 };
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */
+
+void registrar_free_rows(struct rows *rows);
 
 /* How far the servers are with something that all were asked for. */
 struct progress {

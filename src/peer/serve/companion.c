@@ -242,14 +242,10 @@ void serve_public_companion(struct service_request *q, const char *name)
 void serve_tell_companions(const struct serve *s, struct buf *head)
 {
     struct library *lib = s->env->library;
-    struct companion_edition editions[COMPANION_COUNT] = {0};
-    struct companion_file f;
     struct sums *list = trust_list();
-    char value[SUMS_FIELD_SIZE];
-    for (enum companion c = 0; lib != NULL && c < COMPANION_COUNT; c++)
-        if (companions_newest(library_companions(lib), c, &f))
-            editions[c] = f.edition;
-    companion_format_field(editions, value);
+    char value[SUMS_FIELD_SIZE] = "";
+    if (lib != NULL)
+        companions_format_field(library_companions(lib), value);
     if (list != NULL)
         sums_append_item(list, value);
     sums_unref(list);

@@ -397,6 +397,24 @@ unsigned travel_lacking(struct travel *t, bool *is_busy)
     return lacking;
 }
 
+unsigned travel_unoffered(struct travel *t, struct slice value)
+{
+    struct companion_edition editions[COMPANION_COUNT];
+    struct companion_file here;
+    unsigned bits = 0;
+    companion_parse_field(value, clock_wall_s(), editions);
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        (void)companions_newest(library_companions(t->env->library), c, &here);
+        bool is_newest = companion_is_newer(editions[c], here.edition);
+        for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++)
+            is_newest = is_newest && companion_is_newer(editions[c], o->edition);
+        bits |= is_newest ? 1U << c : 0;
+    }
+    lock_release(&t->lock);
+    return bits;
+}
+
 bool travel_retry_lost(struct travel *t)
 {
     bool any = false;

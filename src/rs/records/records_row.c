@@ -59,6 +59,20 @@ enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const stru
     return sqlite_step(stmt);
 }
 
+enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
+                                     const struct record_row *row)
+{
+    const struct peer_record *r = &row->record;
+    sqlite3_stmt *stmt = !row->forgotten && r->active && r->was_reached ? put : forget;
+    (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
+    if (stmt == put) {
+        (void)sqlite3_bind_blob(stmt, 2, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
+        (void)sqlite3_bind_int(stmt, 3, r->addr.port);
+        (void)sqlite3_bind_int64(stmt, 4, r->dead ? row->expires_s : 0);
+    }
+    return sqlite_step(stmt);
+}
+
 static bool read_blob(sqlite3_stmt *row, int column, void *out, size_t size)
 {
     const void *bytes = sqlite3_column_blob(row, column);
@@ -111,7 +125,7 @@ static uint32_t count_recent(const struct stored_record *r, int64_t wall_s)
 enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_record *out)
 {
     struct peer_record *r = &out->record;
-    int64_t peer = 0, port = 0, active = 0, expires_s = 0;
+    int64_t peer = 0, port = 0, active = 0, expires_s = 0, dead_until_s = 0;
     memset(r, 0, sizeof *r);
     out->forgotten = false;
     if (!read_blob(row, 0, &r->cookie, sizeof r->cookie) ||
@@ -129,6 +143,8 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     if (active == 1 && left_s > 0)
         r->ttl_s = left_s > PEER_TTL_S ? PEER_TTL_S : (uint32_t)left_s;
     r->active = r->ttl_s > 0;
+    r->was_reached = r->active && read_number(row, 10, INT64_MAX, &dead_until_s);
+    r->dead = r->was_reached && dead_until_s == expires_s;
     r->registrations = count_recent(out, wall_s);
     return DI_OK;
 }

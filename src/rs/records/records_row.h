@@ -16,6 +16,18 @@
     "active INTEGER NOT NULL, expires_s INTEGER NOT NULL, last_registered_s INTEGER NOT NULL,"     \
     "name TEXT NOT NULL, os TEXT NOT NULL, stamps BLOB NOT NULL) WITHOUT ROWID"
 /*
+ * The active peers that the RS has reached. Older servers ignore this table. So a row counts only while
+ * the peer has that address, and it is dead only while it runs out at dead_until_s.
+ */
+#define REACHED_CREATE                                                                             \
+    "CREATE TABLE IF NOT EXISTS reached (cookie BLOB PRIMARY KEY, ip BLOB NOT NULL,"               \
+    "port INTEGER NOT NULL, dead_until_s INTEGER NOT NULL) WITHOUT ROWID"
+#define REACHED_PUT "INSERT OR REPLACE INTO reached VALUES (?1,?2,?3,?4)"
+#define REACHED_FORGET "DELETE FROM reached WHERE cookie = ?1"
+#define REACHED_DELETE_OLD                                                                         \
+    "DELETE FROM reached WHERE NOT EXISTS (SELECT 1 FROM peer WHERE cookie = reached.cookie"       \
+    " AND active = 1 AND expires_s > ?1)"
+/*
  * May a row be deleted at the time ?1? Not the one with the highest id: the next start would give
  * that id to another peer.
  */
@@ -27,8 +39,8 @@
     " ORDER BY peer LIMIT max(0, (SELECT count(*) FROM peer) - ?2))"
 /* In the order that peer_index_restore needs. */
 #define RECORDS_SELECT                                                                             \
-    "SELECT cookie, peer, ip, port, active, expires_s, last_registered_s, name, os, stamps FROM "  \
-    "peer ORDER BY peer"
+    "SELECT cookie, peer, ip, port, active, expires_s, last_registered_s, name, os, stamps, "      \
+    "dead_until_s FROM peer LEFT JOIN reached USING (cookie, ip, port) ORDER BY peer"
 #define RECORDS_PUT "INSERT OR REPLACE INTO peer VALUES (?1,?2,?3,?4,?5,?6,?7,?8,?9,?10)"
 /* Corrects times that a wrong clock set too far in the future. */
 #define RECORDS_CLAMP "UPDATE peer SET expires_s = ?1 WHERE active = 1 AND expires_s > ?1"
@@ -52,6 +64,9 @@ struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s)
 /* put, forget: statements of RECORDS_PUT and RECORDS_FORGET. */
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
     DI_MUST_CHECK;
+/* The same with REACHED_PUT and REACHED_FORGET. */
+enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
+                                     const struct record_row *row) DI_MUST_CHECK;
 /* Reads the current row of a statement of RECORDS_SELECT. DI_CORRUPT: we did not write it. */
 enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_record *out)
     DI_MUST_CHECK;

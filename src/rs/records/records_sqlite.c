@@ -59,8 +59,8 @@ struct record_store {
 
     /* the writer thread's own; before the first put, that of the thread that loads */
     sqlite3 *db;
-    sqlite3_stmt *put;
-    sqlite3_stmt *forget;
+    sqlite3_stmt *put, *put_reached;
+    sqlite3_stmt *forget, *forget_reached;
     sqlite3_stmt *renew;
     bool failing; /* the last transaction failed, and that was logged */
 
@@ -209,8 +209,11 @@ static enum di_err write_renewal(struct record_store *s, const struct waiting_re
 static enum di_err write_batch(struct record_store *s, const struct batch *b)
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
-    for (const struct record_row *row = b->puts; row != NULL && err == DI_OK; row = row->next)
+    for (const struct record_row *row = b->puts; row != NULL && err == DI_OK; row = row->next) {
         err = record_row_write(s->put, s->forget, row);
+        if (err == DI_OK)
+            err = record_row_write_reached(s->put_reached, s->forget_reached, row);
+    }
     for (const struct waiting_renewal *w = b->renewals; w != NULL && err == DI_OK; w = w->hh.next)
         err = write_renewal(s, w);
     return sqlite_end(s->db, err);
@@ -292,6 +295,8 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
 static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
     enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
+    if (err == DI_OK)
+        err = run_once(s->db, REACHED_DELETE_OLD, wall_s, 0);
     int before = sqlite3_total_changes(s->db);
     if (err == DI_OK)
         err = run_once(s->db, RECORDS_DELETE_OLD, wall_s, wall_s - PEER_WINDOW_S);
@@ -352,6 +357,8 @@ static void store_free(struct record_store *s)
 {
     (void)sqlite3_finalize(s->put);
     (void)sqlite3_finalize(s->forget);
+    (void)sqlite3_finalize(s->put_reached);
+    (void)sqlite3_finalize(s->forget_reached);
     (void)sqlite3_finalize(s->renew);
     (void)sqlite3_close_v2(s->db);
     cond_fini(&s->work);
@@ -389,6 +396,12 @@ static enum di_err open_db(struct record_store *s)
         err = sqlite_prepare(s->db, RECORDS_FORGET, &s->forget);
     if (err == DI_OK)
         err = sqlite_prepare(s->db, RECORDS_RENEW, &s->renew);
+    if (err == DI_OK)
+        err = sqlite_run(s->db, REACHED_CREATE);
+    if (err == DI_OK)
+        err = sqlite_prepare(s->db, REACHED_PUT, &s->put_reached);
+    if (err == DI_OK)
+        err = sqlite_prepare(s->db, REACHED_FORGET, &s->forget_reached);
     return err;
 }
 

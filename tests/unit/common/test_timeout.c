@@ -8,15 +8,16 @@
 
 static void connect_in(struct distance *d, int64_t trip_us, enum di_err outcome)
 {
-    (void)distance_end(d, distance_begin(d) - trip_us, outcome);
+    distance_begin(d);
+    (void)distance_end(d, trip_us, outcome);
 }
 
 TEST(a_far_machine_gets_time_to_connect_and_then_to_answer)
 {
     struct distance d = {0};
-    const int64_t began_us = distance_begin(&d);
+    distance_begin(&d);
     assert_true(timeout_for(&d, STAKE_MORE) > FAR_US);
-    (void)distance_end(&d, began_us - FAR_US, DI_OK);
+    (void)distance_end(&d, FAR_US, DI_OK);
     connect_in(&d, 0, DI_OK);
     assert_true(timeout_for(&d, STAKE_MORE) > 3 * FAR_US);
     assert_int_equal(timeout_for(&d, STAKE_NOTHING), timeout_for(NULL, STAKE_NOTHING));

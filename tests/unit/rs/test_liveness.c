@@ -61,6 +61,77 @@ TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_
     caller_close(&c);
 }
 
+/* Returns how many are dead, once that is at least so many. */
+static size_t await_dead(size_t least)
+{
+    struct caller c;
+    struct wire_peer_row row;
+    size_t dead = 0;
+    caller_open(&c, rs_addr(rs));
+    do {
+        struct wire_rows cursor = {0};
+        clock_nap();
+        assert_int_equal(count_active(&c), 4);
+        for (dead = 0;
+             wire_peer_rows_next(&cursor, (struct slice){buf_bytes(&c.body), c.body.len}, &row);)
+            dead += row.dead ? 1 : 0;
+    } while (dead < least);
+    caller_close(&c);
+    return dead;
+}
+
+TEST_RS(a_restarted_server_finds_its_dead)
+{
+    struct canned peers[3];
+    struct caller c;
+    caller_open(&c, rs_addr(rs));
+    (void)enter(&c, 1024); /* was never reached */
+    for (size_t i = 0; i < 3; i++) {
+        canned_start(&peers[i]);
+        (void)enter(&c, peers[i].addr.port);
+    }
+    caller_close(&c);
+    for (size_t i = 0; i < 3; i++) {
+        canned_stop(&peers[i]);
+        restart(0);
+        assert_true(await_dead(0) >= i);
+        assert_int_equal(await_dead(i + 1), i + 1);
+    }
+}
+
+TEST_RS(holds_is_repeated_only_for_a_peer_that_is_not_reached)
+{
+    struct canned peer;
+    struct caller c;
+    struct wire_peer_row row;
+    caller_open(&c, rs_addr(rs));
+    canned_start(&peer);
+    const uint64_t reached = enter(&c, peer.addr.port), walled = enter(&c, 1024);
+    const struct {
+        const char *method, *fields;
+        uint64_t cookie;
+        bool is_walled;
+    } steps[] = {
+        {"KEEP-ALIVE", "Holds: 1-3,9\r\n", reached, false},
+        {"KEEP-ALIVE", "Holds: 1-3,9\r\n", walled, true},
+        {"PQUERY", "", walled, true},
+        {"KEEP-ALIVE", "", walled, false},
+        {"KEEP-ALIVE", "Holds: 1\t2\r\n", walled, false},
+        {"KEEP-ALIVE", "Holds: none\r\n", walled, true},
+        {"REGISTER", "Port: 1024\r\n", walled, false},
+    };
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        assert_int_equal(ask(&c, steps[i].method, steps[i].cookie, steps[i].fields), 200);
+        assert_int_equal(ask(&c, "PQUERY", steps[i].cookie == walled ? reached : walled, ""), 200);
+        assert_int_equal(rows(&c, &row), 1);
+        assert_int_equal(row.is_walled, steps[i].is_walled);
+        assert_int_equal(memmem(buf_bytes(&c.body), c.body.len, "\t1-3,9\n", 7) != NULL,
+                         i == 1 || i == 2);
+    }
+    canned_stop(&peer);
+    caller_close(&c);
+}
+
 static void ignore_news(void *arg)
 {
     (void)arg;

@@ -1,6 +1,10 @@
 /*
  * How long to wait for other machines. That depends on what is at stake, and on the round trip, which
  * is the time that connecting took. Any thread.
+ *
+ * Silence counts only after a second chance. TCP repeats a lost packet after 200 ms and a round trip,
+ * but the first one of a connection only after a second. So a second attempt to connect begins after
+ * TIMEOUT_RETRY_US, and each wait that decides an answer outlasts one of these repetitions.
  */
 #ifndef P2PDI_BASE_TIMEOUT_H
 #define P2PDI_BASE_TIMEOUT_H
@@ -10,6 +14,12 @@
 
 #include <stdint.h>
 
+#define TIMEOUT_RETRY_US INT64_C(200000)
+#define TIMEOUT_FALLBACK_US (2 * TIMEOUT_RETRY_US) /* for peers, after their server was silent */
+#define TIMEOUT_SILENCE_US INT64_C(500000)         /* for a machine that has nothing to work out */
+#define TIMEOUT_CONNECT_US INT64_C(800000)         /* is enough for a round trip of 600 ms */
+#define TIMEOUT_PROMPT_US INT64_C(1000000)         /* most answers have begun by then */
+#define TIMEOUT_UNREACHED_US INT64_C(1800000) /* to accept, if no server has reached that peer */
 #define TIMEOUT_LOOK_US INT64_C(20000) /* a timeout changes while one waits: ask again so often */
 
 /* What is lost if a machine is not heard. A later one never waits shorter. */
@@ -29,10 +39,10 @@ struct distance {
     _Atomic(bool) has_accepted;   /* the last one that ended */
 };
 
-/* Notes that an attempt to connect begins. Returns the time, for distance_end. */
-int64_t distance_begin(struct distance *d);
+/* Notes that an attempt to connect begins. */
+void distance_begin(struct distance *d);
 /* Notes how it has ended. Returns what a request on that connection adds to its deadline. */
-int64_t distance_end(struct distance *d, int64_t began_us, enum di_err outcome);
+int64_t distance_end(struct distance *d, int64_t took_us, enum di_err outcome);
 
 /* Returns what one request to the farthest of these machines adds to its deadline. */
 int64_t timeout_extra_us(const struct distance *d);

@@ -28,6 +28,11 @@ void asker_set_classic(struct asker *a, bool on);
 void asker_limit_peers(struct asker *a, uint64_t limit);
 /* Notes which form that peer speaks. asker_peers does so for the rows that it receives itself. */
 void asker_note_peer(struct asker *a, const struct wire_peer_row *row);
+/*
+ * Notes all these peers, and keeps the pointer. One that its server has not reached gets little time
+ * to accept a connection. Call it before the first request.
+ */
+void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t count);
 /* Returns how far the machines are that it has connected to. */
 const struct distance *asker_distance(const struct asker *a);
 /* Makes all calls return DI_CANCELLED, also later ones. Any thread. */

@@ -12,7 +12,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PEER_PROMPT_US CLOCK_US_PER_S /* most answers have begun by then */
 /* How late the answer to a long poll may be: servers look at deadlines once a second. */
 #define PEER_POLL_GRACE_US (3 * CLOCK_US_PER_S)
 #define PEER_BODY_MAX ((size_t)64 << 20)  /* of a list that this peer receives */
@@ -29,6 +28,7 @@ struct patience {
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
     bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
+    bool hurries_walled;       /* a walled peer (wire/rows.h) gets only a moment to accept */
     struct distance *distance; /* learns the round trip; NULL: that of the sink */
     enum stake stake; /* of a list of peers: if another server has answered, and this one not */
 };

@@ -13,6 +13,7 @@
 struct net_limit;
 struct net_waker;
 struct originals;
+struct wire_peer_row;
 
 /*
  * Sees the messages on all connections of the peer: heads and lists, but not the bytes of documents. The values of
@@ -40,7 +41,9 @@ struct sink {
     void *arg;
     struct service_tracer tracer;
     struct distance distance;
-    struct originals *originals; /* servers that speak only the one-line form; may be NULL */
+    struct originals *originals;       /* servers that speak only the one-line form; may be NULL */
+    const struct wire_peer_row *peers; /* see asker_know_peers */
+    size_t peer_count;
     /* Of the lists that are on their way: how long they are, and how much has come. */
     _Atomic(uint64_t) list_bytes, list_here;
 };

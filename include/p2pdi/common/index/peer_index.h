@@ -39,8 +39,9 @@ struct peer_record {
     struct sha256 cookie; /* digest of the cookie's decimal text; never shown */
     struct addr addr;     /* host the registration came from; port announced */
     bool active;
-    bool dead;                 /* active, but it has ended without leaving. Not stored */
+    bool dead;                 /* active, but it has ended without leaving */
     bool reachable;            /* the RS could connect to that address. Not stored */
+    bool was_reached;          /* the same, also before the RS restarted */
     bool on_each_card;         /* it listens on all addresses of the RS's machine. Not stored */
     uint32_t ttl_s;            /* left, 1 to 7200; 0 if inactive */
     int64_t expires_us;        /* monotonic; only while active */
@@ -49,6 +50,7 @@ struct peer_record {
     char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
     char os[PEER_NAME_SIZE];
     char version[PEER_VERSION_SIZE]; /* of its program; empty: unknown. Not stored */
+    char *holds; /* see peer_index_set_holds; valid until the index changes; NULL: none */
 };
 
 /*
@@ -96,6 +98,11 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
  */
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
                               const struct addr *addr, bool reachable, bool on_each_card);
+/*
+ * Keeps the field Holds of an active peer, until that is reached, registers or leaves. It is a change.
+ * All of them together have a limit; beyond it they are not kept.
+ */
+void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds);
 /* Marks that peer as dead, until it registers or renews. Both count as a change. */
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
 /* The cookie of the last record that was dropped to make room, told once. false: none since. */

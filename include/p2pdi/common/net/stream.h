@@ -38,7 +38,7 @@ bool net_prefer(struct addr *list, size_t count, int64_t deadline_us);
  * Each address is tried that long after the one before. RFC 8305 recommends 250 ms, and allows 100 ms
  * to 2 s.
  */
-#define NET_STAGGER_US INT64_C(200000)
+#define NET_STAGGER_US TIMEOUT_RETRY_US
 
 /*
  * Makes the streams of this process come from that address where they can: servers list a peer at
@@ -72,10 +72,10 @@ struct net_stream;
  */
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out) DI_MUST_CHECK;
-/* The same, and notes the round trip in d. */
-enum di_err net_stream_open_measured(const struct addr *to, int64_t deadline_us,
-                                     struct net_waker *cancel, struct distance *d,
-                                     struct net_stream **out) DI_MUST_CHECK;
+/* The same, and notes the round trip in d. The other machine must also accept by accept_by_us. */
+enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us,
+                                     int64_t deadline_us, struct net_waker *cancel,
+                                     struct distance *d, struct net_stream **out) DI_MUST_CHECK;
 /* Returns the deadline, put off by the round trips of one request. The handshake gets that, too. */
 int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
 /* Finds out whether a connection is accepted there, and sends nothing. Errors as without keys. */

@@ -21,6 +21,7 @@
 #define WIRE_HTTP_FIELDS_MAX 100 /* browsers and proxies send many that we ignore */
 #define WIRE_REQUEST_BODY_MAX (UINT64_C(1) << 20)
 #define WIRE_RFC_MAX 99999999u
+#define WIRE_HOLDS_MAX 2048 /* bytes of the field Holds */
 #define WIRE_WAIT_MAX_S 60
 #define WIRE_TTL_MAX_S 7200
 #define WIRE_NUMBERS_MAX 10000                   /* in a delta that has only numbers */
@@ -171,6 +172,7 @@ struct wire_request {
     /* WIRE_HTTP, as sent; p NULL: not sent */
     struct slice if_range, if_modified_since, if_unmodified_since;
     struct slice nonce;
+    struct slice holds; /* printable ASCII; empty: not sent */
 };
 
 /*

@@ -21,7 +21,9 @@ struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
     bool active;
-    bool dead; /* active, but it has ended without leaving */
+    bool dead;      /* active, but it has ended without leaving */
+    bool is_walled; /* the server cannot reach it, and repeats what it holds */
+    char *holds;    /* that column, or NULL; a parser leaves it in its cursor instead */
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
@@ -56,7 +58,8 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row);
 struct wire_rows {
     size_t offset;
     size_t line;
-    char fault[120]; /* empty: none */
+    struct slice holds; /* of the last peer */
+    char fault[120];    /* empty: none */
 };
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row);
 bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row);

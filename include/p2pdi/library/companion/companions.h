@@ -61,5 +61,7 @@ enum di_err companion_read(int dir_fd, const char *path, enum companion c, char 
                            struct file_id *id) DI_MUST_CHECK;
 /* May the same file be readable later, after companion_read has returned err and id? */
 bool companion_error_may_pass(enum companion c, enum di_err err, const struct file_id *id);
+/* Writes the newest editions as the field Companions has them. */
+void companions_format_field(struct companions *all, char out[COMPANION_FIELD_SIZE]);
 
 #endif

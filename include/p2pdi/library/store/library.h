@@ -63,6 +63,7 @@ struct library_events {
     void (*listed)(void *arg, uint64_t serial, const struct sums *list);
     /* The directory or its disk has gone; or one is there again, and was scanned. May be NULL. */
     void (*away)(void *arg, bool is_away);
+    void (*companions)(void *arg); /* they may have changed. May be NULL */
 };
 
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:

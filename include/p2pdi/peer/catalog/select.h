@@ -62,6 +62,8 @@ size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_
  */
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
                          struct numbers *out);
+/* Is that document here, or offered? */
+bool select_can_have(struct catalog *c, uint32_t rfc);
 /* Does the request name that document? */
 bool select_means(const struct peer_get *what, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */

@@ -91,8 +91,9 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 
 /* What this peer and one neighbour have exchanged. Zeroed: nothing. */
 struct dealings {
-    bool asked;  /* for its index */
-    bool failed; /* the last answer did not come or was useless */
+    bool is_walled; /* see wire/rows.h; and it has never answered here */
+    bool asked;     /* for its index */
+    bool failed;    /* the last answer did not come or was useless */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -132,6 +133,7 @@ struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of its own rows that we have */
     bool is_silent;                   /* it did not answer last time */
     int64_t connect_us;               /* so long a connection to it may take */
+    bool hurries_walled;              /* set by the caller beforehand: see struct patience */
     int64_t asked_us;
     bool heard;      /* set by the caller: an answer began to come, though it may have broken off */
     size_t rows;     /* set by the caller: of the index that came */

@@ -29,7 +29,17 @@ struct peer_result {
     bool is_sample;      /* there are too many peers, so only some were asked */
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
-    struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them, and why */
+    struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them that are not walled, and why */
+    struct {
+        size_t count;    /* of the silent ones; their server repeats what they hold */
+        struct addr one; /* if any of them has more than the others, this one has: */
+        struct rfc_range ranges[PEER_MISSING_MAX];
+        size_t range_count;
+        unsigned companions;
+    } walled;
+    struct holding
+        cut[PEER_SILENT_MAX]; /* a text here looks cut, and that silent peer may have it */
+    size_t cut_count;
     size_t missing_count;                       /* ranges of documents that failed */
     struct rfc_range missing[PEER_MISSING_MAX]; /* the first of them */
     bool cancelled;                             /* peer_drop cancelled some of its documents */

@@ -44,6 +44,7 @@ struct peer_config {
     bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;        /* never registers, and tells nobody where it listens */
     bool keeps_words;     /* its user has not chosen the servers, so their peers get no search */
+    bool is_manual;       /* tells no server unasked what it holds */
     bool hashes_anew;     /* reads all files, whatever the cache of hashes says */
     bool announces_later; /* the caller calls peer_announce */
     uint16_t twin_port;   /* of another peer that serves the same library; 0: there is none */

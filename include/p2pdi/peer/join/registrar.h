@@ -32,7 +32,8 @@ struct registration {
 
 /* Called by any thread, without a lock. */
 struct join_events {
-    void (*numbered)(void *arg); /* an RS gave this peer another peer id */
+    void (*numbered)(void *arg);                     /* an RS gave this peer another peer id */
+    void (*write_holds)(void *arg, struct buf *out); /* the field Holds, if any; may be NULL */
     void *arg;
 };
 
@@ -54,6 +55,9 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us) DI_MUST
 /* Lets the threads register while the caller goes on. registrar_await returns the result. */
 void registrar_begin(struct registrar *r);
 enum di_err registrar_await(struct registrar *r, int64_t deadline_us) DI_MUST_CHECK;
+
+/* The library has changed. A server that cannot reach this peer is told within seconds. */
+void registrar_on_library_changed(struct registrar *r);
 
 /* With any server? */
 bool registrar_is_registered(struct registrar *r);
@@ -96,6 +100,8 @@ size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_
 void registrar_want_whole_lists(struct registrar *r);
 /* Tells how many dead peers the last list has left out, and the address of one. */
 size_t registrar_dead(struct registrar *r, struct addr *one);
+/* Copies the column Holds of that peer. false: no server has one. */
+bool registrar_holds(struct registrar *r, const struct addr *peer, char out[WIRE_HOLDS_MAX + 1]);
 /* Does a server list that peer as dead, and none as living? */
 bool registrar_names_dead(struct registrar *r, const struct addr *peer);
 /* Makes the next request to each server ask for its list, not for the changes. */

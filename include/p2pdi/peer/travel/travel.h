@@ -35,6 +35,8 @@ void travel_sync(struct travel *t, bool on);
  * future counts only while no edition is here.
  */
 unsigned travel_get(struct travel *t);
+/* Returns those bits for the editions of a field Companions that are newer than all that can be had. */
+unsigned travel_unoffered(struct travel *t, struct slice value);
 /* Lets the next travel_get ask the holders again that may only be restarting. Are there any? */
 bool travel_retry_lost(struct travel *t);
 /* Returns those bits without waiting or logging. *is_busy: a download is due or under way. */

@@ -34,7 +34,7 @@
 #include <unistd.h>
 
 #define ASK_US (5 * CLOCK_US_PER_S)
-#define ALL_US CLOCK_US_PER_S /* for the other servers once one has answered */
+#define ALL_US TIMEOUT_PROMPT_US /* for the other servers once one has answered */
 #define CLOCK_MOST_S 60
 #define SEARCH_PORT PEER_RS_PORT /* UDP, whatever TCP port the server has */
 #define USUAL_PORT 40001         /* that the documents name for a peer behind a firewall */
