@@ -177,7 +177,7 @@ enum di_err tie_open(struct tie *t, const char *invitation, struct net_waker *ca
 void tie_close(struct tie *t, const char *why)
 {
     if (why != NULL && t->requests != NULL) {
-        net_stream_uncancel(t->requests);
+        net_stream_cancel_by(t->requests, NULL);
         /* If this fails, the leader notices the end of the connections. */
         (void)!tie_send(t, (struct lab_message){LAB_LEAVE, .text = why});
     }

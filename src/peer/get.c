@@ -230,9 +230,10 @@ struct call {
 static enum di_err on_news(void *arg, bool grows)
 {
     struct call *c = arg;
-    /* The index of a crowded holder takes long. Meanwhile the partners get documents to pass on. */
+    /* The index of a crowded or far holder takes long. Meanwhile the partners get documents to pass on. */
     if (grows && c->get->pool == NULL && !c->needs_seeker && !c->what->has_from &&
-        clock_mono_us() - c->start_us >= SLOW_INDEX_US) {
+        ((c->peer->env.has_far_server && !c->what->serial && !c->peer->env.cfg.is_manual) ||
+         clock_mono_us() - c->start_us >= SLOW_INDEX_US)) {
         c->needs_seeker = true;
         seeker_need(c->peer->seeker, true);
         seeker_look(c->peer->seeker);
@@ -441,6 +442,14 @@ static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
 enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
 {
     return neighbours_fix_list(p->neighbours, rows, count);
+}
+
+bool peer_begin_with(struct peer *p, struct wire_peer_row *rows, size_t count,
+                     struct client *kept[PEER_RS_MAX])
+{
+    const bool has_all = rs_client_adopt(p->rs, kept);
+    return p->env.has_far_server && count > 0 &&
+           neighbours_begin_with(p->neighbours, rows, count, !has_all);
 }
 
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)

@@ -5,6 +5,7 @@
 #include "world_impl.h"
 
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/peer/peer.h"
 
 #include <stdio.h>
@@ -256,14 +257,14 @@ static void judge(void *arg)
     free(s);
 }
 
-static void check_holder(struct proc *p, const struct addr *to, const char *what)
+static void check_holder(struct proc *p, const struct addr *to, const char *what, int64_t grace_us)
 {
     if (p->is_ghost || !p->knows)
         return;
 
     const struct contact *c = rules_contact(p, to);
 
-    if (may_ask(c) || w.now_us - c->gone_us < GRACE_US)
+    if (may_ask(c) || w.now_us - c->gone_us < grace_us)
         return;
 
     struct suspicion *s = must(malloc(sizeof(*s)));
@@ -277,14 +278,14 @@ static void check_holder(struct proc *p, const struct addr *to, const char *what
 void rules_on_connect(struct proc *p, const struct addr *to)
 {
     if (to->ip[15] != 1)
-        check_holder(p, to, "connects to");
+        check_holder(p, to, "connects to", GRACE_US + TIMEOUT_RETRY_US); /* a second attempt */
 }
 
 void rules_on_request(struct proc *p, const struct addr *to, const void *bytes, size_t len)
 {
     if (to->ip[15] != 1) {
         if (p->peer != NULL && len > 8 && memcmp(bytes, "GET RFC ", 8) == 0)
-            check_holder(p, to, "asks");
+            check_holder(p, to, "asks", GRACE_US);
         return;
     }
     if (p->is_ghost || len > 1000 || !chance(300))

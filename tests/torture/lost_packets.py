@@ -61,6 +61,8 @@ def drop_each(command, has_key, seed, step):
         for lost in numbers:
             answer, said, _ = office.run(command, lost.__eq__)
             assert answer == usual, f"{command}, key {has_key}, packet {lost} of {count}:\n{answer}\n{usual}\n{said}"
+        peers = office.run("peers")[0]["out"]
+        assert office.far.ip in peers and office.user.ip not in peers, f"{command} has not left: {peers}"
         return len(numbers)
 
 

@@ -92,6 +92,13 @@ enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out) DI
  */
 enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
     DI_MUST_CHECK;
+struct client;
+/*
+ * Saves round trips if a server is far: begins with the list that has just come over these connections
+ * (reply_detach), and takes those of them that it can use. Returns whether it has taken the list.
+ */
+bool peer_begin_with(struct peer *p, struct wire_peer_row *rows, size_t count,
+                     struct client *kept[PEER_RS_MAX]);
 /*
  * Downloads, and waits until each document is here or given up (man page, "get"). Registers first
  * if need be. With serial it gets one document at a time, in the order asked for. Always ends with

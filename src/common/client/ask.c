@@ -93,7 +93,7 @@ static enum di_err ask(struct asker *a, const struct addr *to, struct wire_reque
     char host[ADDR_HOST_SIZE];
     addr_format_host(to, host);
     request->host = slice_of(host);
-    request->close = true;
+    request->close = !request->keep_alive;
     struct patience patience = {.deadline_us = deadline_us, .waker = a->waker};
     enum di_err err = client_call(&a->sink, to, request, &patience, NULL, reply);
     if (err != DI_OK)
@@ -116,6 +116,7 @@ static enum di_err ask_list(struct asker *a, const struct addr *to, struct wire_
         request->since = slice_of(seen->version);
         request->wait_s = seen->wait_s;
     }
+    request->keep_alive = seen != NULL && seen->kept != NULL;
     enum di_err err = ask(a, to, request, deadline_us, reply);
     if (err == DI_OK && reply->head.delta) { /* there are news */
         reply_fini(reply);
@@ -125,6 +126,8 @@ static enum di_err ask_list(struct asker *a, const struct addr *to, struct wire_
     }
     if (err != DI_OK || seen == NULL)
         return err;
+    if (seen->kept != NULL)
+        *seen->kept = reply_detach(reply);
     struct slice version = reply->head.index_version;
     seen->changed = reply->head.status != 304;
     snprintf(seen->version, sizeof(seen->version), "%.*s",

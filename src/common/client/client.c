@@ -86,6 +86,11 @@ int64_t client_extend(const struct client *c, int64_t deadline_us)
     return c->stream != NULL ? net_stream_extend(c->stream, deadline_us) : deadline_us;
 }
 
+int64_t client_trip_us(const struct client *c)
+{
+    return c->stream != NULL ? net_stream_trip_us(c->stream) : 1;
+}
+
 void client_limit(struct client *c, struct net_limit *limit)
 {
     c->link.limit = limit;
@@ -374,7 +379,7 @@ static enum di_err exchange(struct client *c, const struct buf *message,
         return err;
     c->link.waker = NULL;
     if (c->stream != NULL)
-        net_stream_uncancel(c->stream);
+        net_stream_cancel_by(c->stream, NULL);
     return client_head(c, &out->head, client_extend(c, clock_mono_us() + patience->linger_us));
 }
 
@@ -394,6 +399,11 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
         wire_line_shield(&message);
     if (kept != NULL)
         *kept = NULL;
+    if (old != NULL && old->sink == NULL) {
+        old->sink = sink;
+        old->link.waker = patience->waker;
+        net_stream_cancel_by(old->stream, patience->waker);
+    }
     if (old != NULL && client_is_idle_alive(old))
         out->client = old;
     else
@@ -444,6 +454,18 @@ struct client *reply_release(struct reply *r)
     if (r->head.close)
         return NULL;
     r->client = NULL;
+    return c;
+}
+
+struct client *reply_detach(struct reply *r)
+{
+    struct client *c =
+        r->head.close || r->client->stream == NULL ? NULL : malloc(sizeof(*c) + CALL_BUFFER);
+    if (c != NULL) {
+        *c = (struct client){
+            .stream = r->client->stream, .remote = r->client->remote, .cap = CALL_BUFFER};
+        r->client->stream = NULL;
+    }
     return c;
 }
 

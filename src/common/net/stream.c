@@ -21,7 +21,8 @@ struct net_stream {
     int64_t resume_us;       /* when the limit lets it receive again */
     int64_t extra_us;        /* see net_stream_extend */
     int64_t accept_by_us;    /* see net_stream_open_measured */
-    bool joined;             /* in the limit */
+    int64_t trip_us;
+    bool joined; /* in the limit */
 };
 
 /* Until fd (-1: none) shows one of events, or an error that the next call will name. */
@@ -82,6 +83,10 @@ static enum di_err connect_measured(struct net_stream *s, const struct addr *to,
     const enum di_err err =
         connect_one(to, net_stream_extend(s, by_us), s->cancel, &s->link.fd, &took_us);
     s->accept_by_us = INT64_MAX;
+    /* The kernel's figure stays true on a busy machine. */
+    s->trip_us =
+        err == DI_OK && took_us >= DISTANCE_FAR_US ? system_tcp_facts(s->link.fd).round_trip_us : 0;
+    s->trip_us = s->trip_us != 0 ? s->trip_us : took_us + 1;
     s->extra_us += distance_end(d, took_us, err); /* each key that is tried takes its time */
     return err;
 }
@@ -185,9 +190,14 @@ void net_stream_limit(struct net_stream *s, struct net_limit *l)
     s->limit = l;
 }
 
-void net_stream_uncancel(struct net_stream *s)
+int64_t net_stream_trip_us(const struct net_stream *s)
 {
-    s->cancel = NULL;
+    return s->trip_us;
+}
+
+void net_stream_cancel_by(struct net_stream *s, struct net_waker *cancel)
+{
+    s->cancel = cancel;
 }
 
 enum di_err net_stream_send(struct net_stream *s, const void *bytes, size_t len,

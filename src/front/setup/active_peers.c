@@ -37,6 +37,7 @@ struct asking {
     const struct where *where;
     const struct options *options;
     const struct limits *limits;
+    struct client **kept;
     struct asker *asker; /* is cancelled after the first answers */
     struct at_once all;
     int64_t start_us, peers_until_us;
@@ -141,8 +142,11 @@ static void cancel(void *arg)
 
 static void ask_server(struct asking *a, struct server *s)
 {
-    s->err = asker_peers(a->asker, &s->addr, a->start_us + a->limits->server_ms * CLOCK_US_PER_MS,
-                         peer_table_add, &s->peers);
+    struct asker_seen seen = {.kept = a->kept != NULL ? &a->kept[s - a->servers] : NULL};
+
+    s->err = asker_peers_again(a->asker, &s->addr, &seen,
+                               a->start_us + a->limits->server_ms * CLOCK_US_PER_MS, peer_table_add,
+                               &s->peers);
     lock_acquire(&a->lock);
     a->has_list |= s->err == DI_OK;
     a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
@@ -304,7 +308,8 @@ enum peers_source active_peers(const struct where *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,
                                struct problem *p)
 {
-    struct asking a = {.where = w, .options = w->options, .limits = &limits[q->purpose]};
+    struct asking a = {
+        .where = w, .options = w->options, .limits = &limits[q->purpose], .kept = q->kept};
     enum peers_source source = PEERS_UNKNOWN;
 
     list_servers(&a, p);

@@ -88,7 +88,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
         nearby_server(q->where, q->events);
     const struct peers_question question = {need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
                                                                    : PEERS_FOR_EXTRAS,
-                                            q->is_cancelled, q->cancelled_arg, q->consult};
+                                            q->is_cancelled, q->cancelled_arg, q->consult, NULL};
     const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     q->has_failed_server = source == PEERS_UNKNOWN;

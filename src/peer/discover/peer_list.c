@@ -104,7 +104,7 @@ static enum di_err take_list(struct neighbours *n, const struct merged_list *lis
     int64_t now_us = clock_mono_us();
     enum di_err err = DI_OK;
     lock_acquire(&n->lock);
-    if (n->lists < list->number) { /* else another thread has got a newer list meanwhile */
+    if (n->lists <= list->number) { /* else another thread has got a newer list meanwhile */
         n->lists = list->number;
         for (size_t i = 0; i < list->count && err == DI_OK; i++)
             err = take_row_locked(n, &list->rows[i], now_us, seen);
@@ -152,13 +152,15 @@ static enum di_err copy_rows(struct neighbours *n, struct wire_peer_row **out, s
 
 void neighbours_tell_ids(struct neighbours *n)
 {
-    struct sched_neighbours neighbours = {0};
+    struct sched_neighbours neighbours = {.has_far_server = n->env->has_far_server};
     struct neighbour *e = NULL, *next = NULL;
     neighbours.self = registrar_look(n->with.registrar).peer_id;
     lock_acquire(&n->lock);
     n->self_id = neighbours.self;
     HASH_ITER (hh, n->table, e, next) {
         if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX) {
+            neighbours.renewed_us[neighbours.count] =
+                e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S;
             neighbours.at[neighbours.count] = e->addr;
             neighbours.others[neighbours.count++] = e->row.peer;
         }
@@ -224,15 +226,26 @@ void neighbours_want_ttls(struct neighbours *n)
     registrar_forget_versions(n->with.registrar);
 }
 
-enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
+static enum di_err take_first_list(struct neighbours *n, const struct merged_list *list)
 {
     struct changes_seen seen = {0};
-    n->is_fixed = true;
-    const enum di_err err =
-        take_list(n, &(struct merged_list){.rows = rows, .count = count, .number = 1}, &seen);
+    const enum di_err err = take_list(n, list, &seen);
     free(seen.list);
     neighbours_tell_ids(n);
     return err;
+}
+
+enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
+{
+    n->is_fixed = true;
+    return take_first_list(n, &(struct merged_list){.rows = rows, .count = count});
+}
+
+bool neighbours_begin_with(struct neighbours *n, struct wire_peer_row *rows, size_t count,
+                           bool is_partial)
+{
+    const struct merged_list list = {.rows = rows, .count = count, .is_partial = is_partial};
+    return count < LIST_MAX && take_first_list(n, &list) == DI_OK && emit_peers(n) == DI_OK;
 }
 
 bool neighbours_list_is_fixed(const struct neighbours *n)

@@ -62,6 +62,9 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = DI_CLOSED;
     }
     if (err == DI_OK) {
+        if (q->env->has_far_server && client_trip_us(*link) >= DISTANCE_FAR_US &&
+            !q->env->cfg.is_manual)
+            request.has_port = false; /* a relay takes three round trips */
         err = client_call(&q->env->sink, from, &request, patience, link, &reply);
         claim->heard = reply.head.status != 0;
     }

@@ -125,8 +125,9 @@ enum di_err dictionary_fetch(struct session *s)
     const int64_t now_us = clock_mono_us();
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
-    enum di_err err = client_companion(s->client, hex, true, env_offered_port(d->env),
-                                       now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
+    enum di_err err =
+        client_companion(s->client, hex, true, s->is_far ? 0 : env_offered_port(d->env),
+                         now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
     const struct slice text = {buf_bytes(&bytes), bytes.len};
     sha256_of(text.p, text.n, &name);
     if (err == DI_OK && sha256_equal(&name, &s->offered))

@@ -53,7 +53,8 @@ static enum di_err run(struct session *s)
     size_t asked = 0; /* requests that were in flight after the last were sent */
     while (err == DI_OK) {
         /* Of many requests, several go out at once: each message wakes threads on both sides. */
-        if (!s->changes_dictionary && (s->count <= asked / 2 || asked <= FEW_REQUESTS)) {
+        if (!s->changes_dictionary &&
+            (s->is_far || s->count <= asked / 2 || asked <= FEW_REQUESTS)) {
             err = requests_fill_window(s);
             asked = s->count;
         }

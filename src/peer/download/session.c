@@ -13,6 +13,8 @@ void session_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);
     sched_link_up(s->pool->sched, s->link);
+    s->is_far =
+        sched_link_trip(s->pool->sched, s->link, client_trip_us(s->client), clock_mono_us());
     lock_release(&s->owner->lock);
 }
 
@@ -117,7 +119,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
     if (t->have > t->request.offset)
         sched_on_resumed(s->pool->sched, s->link, t->request.id, t->have);
     DL_APPEND(s->pool->transfers, t);
-    if (t->ranges != NULL)
+    if (t->ranges != NULL || (s->is_far && s->count == 0))
         cond_signal(&s->pool->work); /* an idle thread may help soon */
     lock_release(&s->owner->lock);
     emit(s->owner->env, (struct peer_event){.kind = PEER_EV_START,
@@ -163,6 +165,14 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes)
     t->received += bytes;
     sched_on_progress(s->pool->sched, s->link, t->request.id, t->have, clock_mono_us());
     update_state_locked(s, t);
+    lock_release(&s->owner->lock);
+}
+
+void session_on_wire(struct session *s, size_t bytes)
+{
+    lock_acquire(&s->owner->lock);
+    if (sched_on_wire(s->pool->sched, s->link, bytes, clock_mono_us()))
+        cond_signal(&s->pool->work);
     lock_release(&s->owner->lock);
 }
 

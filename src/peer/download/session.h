@@ -8,7 +8,7 @@
 
 #include "transfers.h"
 
-#define SESSION_WINDOW 16 /* requests in flight */
+#define SESSION_WINDOW SCHED_FAR_WINDOW /* requests in flight */
 /* A holder that sends nothing for that long has failed. */
 #define SESSION_SILENCE_US (10 * CLOCK_US_PER_S)
 /* Before a busy holder is asked again, unless it says when. */
@@ -31,6 +31,7 @@ struct session {
      * nobody's failure: the requests in flight are sent again over a new one.
      */
     bool may_reconnect;
+    bool is_far;    /* see sched_link_trip */
     size_t pending; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the one that its requests name; NULL: none */
     bool fetches_dictionary;       /* it downloads that one, and other sessions wait for it */
@@ -87,6 +88,8 @@ void session_begin_transfer(struct session *s, struct transfer *t);
 
 /* Bytes were stored. Updates its state, too. */
 void session_progress(struct session *s, struct transfer *t, size_t bytes);
+/* So many bytes of an answer have come over the line. */
+void session_on_wire(struct session *s, size_t bytes);
 /* Bytes came that may not be stored for a while. */
 void session_on_bytes(struct session *s);
 /*

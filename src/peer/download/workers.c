@@ -11,6 +11,7 @@
 #include <utlist.h>
 
 #define LINKS_PER_HOLDER 2
+#define NEAR_WINDOW 16
 
 /* Reports that the pool is stuck, if nobody knows yet. false: the pool has changed meanwhile. */
 static bool report_stuck_locked(struct pool *pool)
@@ -118,7 +119,7 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
                                    struct pool **out)
 {
     struct sched_config cfg = {
-        .window_max = serial ? 1 : SESSION_WINDOW,
+        .window_max = serial ? 1 : NEAR_WINDOW,
         .links_per_holder_max = LINKS_PER_HOLDER,
         .serial = serial,
         .help = !serial,

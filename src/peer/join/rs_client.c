@@ -22,17 +22,21 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#define TRY_US (3 * CLOCK_US_PER_S) /* for one of several addresses */
+#define TRY_US (3 * CLOCK_US_PER_S)   /* for one of several addresses */
+#define KEPT_US (20 * CLOCK_US_PER_S) /* a NAT router may forget an idle connection */
 #define NAME_SIZE 64
 
 /* What is known about one server. */
 struct link {
     struct lookup *lookup;
-    struct server is; /* its addresses are guarded by the lock */
-    size_t at;        /* the address that answered last */
-    bool heard;       /* the last call had an answer, */
-    bool silent;      /* or none; both are false until the first call has ended */
-    bool reported;    /* the user was told of the outage */
+    struct server is;    /* its addresses are guarded by the lock */
+    size_t at;           /* the address that answered last */
+    bool heard;          /* the last call had an answer, */
+    bool silent;         /* or none; both are false until the first call has ended */
+    bool reported;       /* the user was told of the outage */
+    bool is_near;        /* a connection has shown that */
+    struct client *kept; /* see rs_client_adopt; NULL: none */
+    int64_t kept_us;
 };
 
 struct rs_client {
@@ -90,8 +94,10 @@ void rs_client_free(struct rs_client *c)
 {
     if (c == NULL)
         return;
-    for (size_t i = 0; i < c->count; i++)
+    for (size_t i = 0; i < c->count; i++) {
         lookup_free(c->links[i].lookup);
+        client_close(c->links[i].kept);
+    }
     lock_fini(&c->lock);
     free(c);
 }
@@ -158,11 +164,52 @@ static size_t list_addresses(struct rs_client *c, struct link *l, struct addr ou
     return count;
 }
 
-static void set_last_locked(struct rs_client *c, struct link *l, const struct addr *rs)
+/* That connection has brought an answer. */
+static void set_last_locked(struct rs_client *c, struct link *l, const struct client *by)
 {
+    bool is_any_far = false;
     lock_assert_held(&c->lock);
     for (size_t i = 0; i < l->is.count; i++)
-        l->at = addr_equal(&l->is.addr[i], rs) ? i : l->at;
+        l->at = addr_equal(&l->is.addr[i], client_remote(by)) ? i : l->at;
+    l->heard = true;
+    l->is_near = l->is_near || client_trip_us(by) < DISTANCE_FAR_US;
+    for (size_t i = 0; i < c->count; i++)
+        is_any_far = is_any_far || (c->links[i].heard && !c->links[i].is_near);
+    c->env->has_far_server = is_any_far;
+}
+
+bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
+{
+    bool has_all = true;
+    lock_acquire(&c->lock);
+    for (struct link *l = c->links; l < c->links + c->count; l++) {
+        for (size_t i = 0; i < PEER_RS_MAX && !l->heard; i++) {
+            if (kept[i] == NULL || !addr_is_among(l->is.addr, l->is.count, client_remote(kept[i])))
+                continue;
+            set_last_locked(c, l, kept[i]);
+            if (l->is_near || !addr_is_any(&c->env->addr)) /* REGISTER has to come from there */
+                continue;
+            l->kept = kept[i];
+            l->kept_us = clock_mono_us();
+            kept[i] = NULL;
+        }
+        has_all = has_all && l->heard;
+    }
+    lock_release(&c->lock);
+    return has_all;
+}
+
+/* Only the thread that registers with that server uses l->kept. *was_kept: the answer came over it. */
+static enum di_err call(struct sink *sink, struct link *l, const struct addr *rs,
+                        const struct wire_request *request, const struct patience *patience,
+                        struct reply *out, bool *was_kept)
+{
+    enum di_err err = DI_CLOSED;
+    if ((request->method == WIRE_REGISTER || request->method == WIRE_LEAVE) && l->kept != NULL &&
+        addr_equal(client_remote(l->kept), rs) && clock_mono_us() < l->kept_us + KEPT_US)
+        err = client_call(sink, rs, request, patience, &l->kept, out);
+    *was_kept = err == DI_OK;
+    return err == DI_CLOSED ? client_call(sink, rs, request, patience, NULL, out) : err;
 }
 
 /* Tries each address in turn, first the one that answered last. */
@@ -183,7 +230,8 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
             until.deadline_us = soon_us;
         if (patience->first_us != 0)
             until.first_us = clock_mono_us() + prompt_us;
-        err = client_call(&env->sink, &rs[i], request, &until, NULL, out);
+        bool was_kept = false;
+        err = call(&env->sink, l, &rs[i], request, &until, out, &was_kept);
         bool silent = is_transport(err);
         lock_acquire(&c->lock);
         bool is_back = err == DI_OK && l->reported;
@@ -192,10 +240,12 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
             l->heard = !silent;
         }
         if (err == DI_OK) {
-            set_last_locked(c, l, &rs[i]);
+            set_last_locked(c, l, out->client);
             l->reported = false;
         }
         lock_release(&c->lock);
+        if (was_kept)
+            l->kept = reply_detach(out);
         if (is_back)
             log_write(LOG_WARN, "the registration server answers again");
         if (err == DI_OK)

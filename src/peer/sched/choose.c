@@ -3,6 +3,7 @@
  * the document to ask it for: the rarest, and of equally rare ones that which this peer should take
  * before its neighbours. Among equals it draws at random. Pure, under the caller's lock.
  */
+#include "far.h"
 #include "pieces.h"
 #include "trouble.h"
 
@@ -65,7 +66,8 @@ static unsigned links_max(const struct sched *s, const struct holder *h)
 static void consider(struct sched *s, struct holder *h, struct wanted_doc *d, int64_t now_us,
                      struct choice *c)
 {
-    if (h->is_connecting || h->links >= links_max(s, h))
+    if ((h->is_connecting || h->links >= links_max(s, h)) &&
+        !far_wants_link(s, h, now_us, &c->retry_us))
         return;
     if (h->not_before_us > now_us) {
         not_before(c, h->not_before_us);
@@ -251,14 +253,16 @@ bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
 {
     struct link *l = link_find(s, link);
 
-    if (l == NULL || !l->is_up || l->help.piece >= 0 || is_window_full(s, l) ||
-        l->holder->busy_until_us > now_us)
+    if (l == NULL || !l->is_up || l->help.piece >= 0 || l->holder->busy_until_us > now_us)
         return false;
     if (holder_for_front(s, now_us) != NULL)
         return false; /* the link ends, so that its thread can go there */
 
     struct holder *h = l->holder;
-    struct offer *o = choose_offer(s, h);
+    struct offer *o = NULL;
+
+    if (!far_choose(s, l, now_us, &o) && !is_window_full(s, l))
+        o = choose_offer(s, h);
     struct request *r = o != NULL ? calloc(1, sizeof(*r)) : NULL;
 
     if (r == NULL) {

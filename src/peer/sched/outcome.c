@@ -2,6 +2,7 @@
  * What came of requests and links, and who is to blame if nothing did. Pure, under the caller's
  * lock.
  */
+#include "far.h"
 #include "late.h"
 #include "pieces.h"
 #include "trouble.h"
@@ -224,6 +225,7 @@ bool sched_on_done(struct sched *s, uint32_t link, uint32_t id, int64_t now_us)
     l->delivered++;
     l->useful_us = now_us;
     l->is_faulted = false;
+    far_on_done(s, h, r->edition->size_bytes - r->offset, now_us);
     late_learn(s, l, r, now_us);
     measure(s, l, r, now_us);
     trouble_forget(h);

@@ -26,11 +26,7 @@ static unsigned bucket_of(const struct offer *o)
     return (holders > 0 ? holders - 1 : 0) * (RANK_MAX + 1) + o->doc->rank;
 }
 
-/*
- * All peers compute the same number for a peer and a document: the peer with the least takes it
- * first.
- */
-static uint64_t draw(uint32_t rfc, uint32_t id)
+uint64_t plan_draw(uint32_t rfc, uint32_t id)
 {
     uint64_t x = (uint64_t)rfc << 32 | id;
 
@@ -43,14 +39,14 @@ static uint64_t draw(uint32_t rfc, uint32_t id)
 static unsigned rank_of(const struct sched *s, const struct wanted_doc *d)
 {
     const struct sched_neighbours *n = &s->neighbours;
-    uint64_t mine = draw(d->rfc, n->self);
+    uint64_t mine = plan_draw(d->rfc, n->self);
     unsigned rank = 0;
 
     if (d->offers == NULL)
         return 0; /* the first offer ranks it */
     for (size_t i = 0; i < n->count && rank < RANK_MAX; i++)
         if (!addr_equal(&n->at[i], &d->offers->holder->addr))
-            rank += draw(d->rfc, n->others[i]) < mine;
+            rank += plan_draw(d->rfc, n->others[i]) < mine;
     return rank;
 }
 

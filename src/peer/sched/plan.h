@@ -22,6 +22,7 @@
  *     link       connections and the requests in flight on them
  *     help       ranges of a large document from further holders
  *     late       requests that take too long
+ *     far        how many requests and links a far holder gets
  *     choose     which holder to connect to, which document to ask it for
  *     outcome    what came of a request or a link
  *     verdict    which edition is wanted if holders differ
@@ -111,6 +112,17 @@ struct wanted_doc {
 
 enum holder_state { HOLDER_GOOD, HOLDER_GONE, HOLDER_SHUNNED };
 
+/* What is measured of the line to a holder (far.c). */
+struct line {
+    int64_t trip_us;   /* the shortest; 0: not known */
+    int64_t began_us;  /* when its first link came up */
+    int64_t period_us; /* when the current period began; 0: with the next bytes */
+    uint64_t period_bytes;
+    double rate, best_rate; /* bytes a microsecond: in the last period, and the highest of late */
+    uint64_t wire_bytes, text_bytes; /* of all that has come */
+    unsigned links;                  /* that it may have */
+};
+
 struct holder {
     UT_hash_handle hh;
     struct addr addr;
@@ -127,6 +139,7 @@ struct holder {
     int64_t not_before_us; /* no new link until then */
     int64_t busy_until_us; /* no request on any link until then */
     int64_t no_help_until_us;
+    struct line line;
     bool is_first; /* it has named another peer for a document that only it was known to have */
     bool is_fast;  /* one link cannot keep it busy */
 };
@@ -149,6 +162,7 @@ struct sched {
     uint64_t usual_bytes, usual_us; /* what a link brought lately, and how long it took */
     uint32_t last_link, last_request, last_epoch;
     struct sched_neighbours neighbours;
+    int64_t shared_us; /* when neighbours last seemed to take their shares: see far.c */
 };
 
 struct wanted_doc *plan_doc(const struct sched *s, uint32_t rfc);
@@ -175,6 +189,8 @@ void plan_settle(struct sched *s, struct wanted_doc *d);
 void plan_park(struct sched *s, struct wanted_doc *d, bool on);
 /* Lists the blocked documents whose time has come. Returns the next such time, or INT64_MAX. */
 int64_t plan_unblock(struct sched *s, int64_t now_us);
+/* All peers compute the same number for a peer and a document. The one with the least takes it first. */
+uint64_t plan_draw(uint32_t rfc, uint32_t id);
 /* The neighbours changed: ranks all documents anew. */
 void plan_rank(struct sched *s);
 /* The first listed document at the front that h offers (NULL: any holder); NULL if there is none. */

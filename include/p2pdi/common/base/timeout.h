@@ -31,6 +31,8 @@ enum stake {
     STAKE_VERDICT  /* an all-clear would be wrong, or a flawed copy would stay */
 };
 
+#define DISTANCE_FAR_US INT64_C(10000) /* from this round trip on, saving round trips pays */
+
 /* What connecting has shown about one machine, or about several. Zeroed: nothing. */
 struct distance {
     _Atomic(int64_t) trip_us;     /* the longest round trip of late, */

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 struct asker;
+struct client;
 struct lookup;
 
 #define ASKER_VERSION_SIZE 40
@@ -50,8 +51,9 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
 /* What a caller that looks at a list again and again has seen. Begin with version empty. */
 struct asker_seen {
     char version[ASKER_VERSION_SIZE];
-    unsigned wait_s; /* how long the server may wait for news, if there are none */
-    bool changed;    /* the list differs from the one before, and was visited */
+    unsigned wait_s;      /* how long the server may wait for news, if there are none */
+    bool changed;         /* the list differs from the one before, and was visited */
+    struct client **kept; /* if set, gets the connection of a first request (reply_detach) */
 };
 /* The same as asker_peers. */
 enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct asker_seen *seen,

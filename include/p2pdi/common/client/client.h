@@ -44,6 +44,8 @@ enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
 void client_limit(struct client *c, struct net_limit *limit);
 void client_close(struct client *c);
 const struct addr *client_remote(const struct client *c);
+/* Returns the round trip of connecting; 1 for a program of the original. */
+int64_t client_trip_us(const struct client *c);
 /* Returns the deadline, put off by the round trips of one request. */
 int64_t client_extend(const struct client *c, int64_t deadline_us);
 /* Is it still open, with nothing left to read? */
@@ -88,7 +90,7 @@ struct reply {
  * Connects, sends the request and receives the answer; reply_fini closes the connection. After a failure there is
  * nothing to fini.
  *
- * *kept (kept may be NULL) is a connection to the same address from reply_keep, opened with the same waker, or NULL.
+ * *kept (kept may be NULL) is a connection to the same address from reply_keep or reply_detach, or NULL.
  * The call takes it and uses it if it is still open. DI_CLOSED: the server may have closed it because it was idle.
  *
  * DI_BUSY: with this one, the long bodies of all threads would take more than PEER_BODY_MAX.
@@ -103,6 +105,8 @@ size_t reply_length(const struct reply *r);
 enum di_err reply_decode(struct reply *r, size_t max) DI_MUST_CHECK;
 /* Gives the connection to the caller; head's slices are valid as long as it is. NULL: the server closes it. */
 struct client *reply_release(struct reply *r);
+/* The same, for client_call alone, with any sink. The reply stays valid by itself. */
+struct client *reply_detach(struct reply *r);
 /* Like reply_fini, but keeps the connection for the next call, unless the server closes it. */
 void reply_keep(struct reply *r, struct client **kept);
 /* What an unexpected status means: DI_BUSY (429, 503), DI_REMOTE (other 5xx), else DI_PROTOCOL. */

@@ -87,8 +87,10 @@ void net_stream_close(struct net_stream *s);
  * deadline. NULL: no limit.
  */
 void net_stream_limit(struct net_stream *s, struct net_limit *l);
-/* Its waits end at the deadline alone, not by the waker. */
-void net_stream_uncancel(struct net_stream *s);
+/* Replaces its waker. NULL: its waits end at the deadline alone. */
+void net_stream_cancel_by(struct net_stream *s, struct net_waker *cancel);
+/* Returns the round trip of connecting; at least 1. */
+int64_t net_stream_trip_us(const struct net_stream *s);
 /* Sends all of it. DI_CLOSED, DI_TIMEOUT, DI_CANCELLED, DI_IO. */
 enum di_err net_stream_send(struct net_stream *s, const void *bytes, size_t len,
                             int64_t deadline_us) DI_MUST_CHECK;

@@ -23,6 +23,8 @@ struct peers_question {
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
     void *cancelled_arg;
     struct consult *consult; /* tells whether the library is whole; may be NULL */
+    struct client *
+        *kept; /* PEER_RS_MAX places for the connections that brought lists; may be NULL */
 };
 
 enum peers_source {

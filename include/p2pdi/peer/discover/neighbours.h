@@ -50,6 +50,9 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
 /* Takes these rows as the list. From then on neighbours_refresh asks nobody and changes nothing. */
 enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
     DI_MUST_CHECK;
+/* Takes a first list, unless it may be a sample. is_partial: a server has yet to answer. */
+bool neighbours_begin_with(struct neighbours *n, struct wire_peer_row *rows, size_t count,
+                           bool is_partial);
 bool neighbours_list_is_fixed(const struct neighbours *n);
 /*
  * Tells the downloads the peer ids of this peer and its neighbours: those that begin together

@@ -44,7 +44,7 @@ struct peer_config {
     bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;        /* never registers, and tells nobody where it listens */
     bool keeps_words;     /* its user has not chosen the servers, so their peers get no search */
-    bool is_manual;       /* tells no server unasked what it holds */
+    bool is_manual;       /* sends no message that is not needed */
     bool hashes_anew;     /* reads all files, whatever the cache of hashes says */
     bool announces_later; /* the caller calls peer_announce */
     uint16_t twin_port;   /* of another peer that serves the same library; 0: there is none */
@@ -82,7 +82,8 @@ struct peer_env {
     struct peer_event early_list;
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
-    atomic_bool told_unstored; /* the user knows, and none was stored since */
+    atomic_bool has_far_server; /* each connection to it has taken DISTANCE_FAR_US or more */
+    atomic_bool told_unstored;  /* the user knows, and none was stored since */
     /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
     _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];
     atomic_size_t too_large_count; /* of all such offers */

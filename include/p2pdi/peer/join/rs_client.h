@@ -50,5 +50,10 @@ void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
 enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
 /* The same about one of several servers. */
 enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err);
+/*
+ * Notes that these connections (reply_detach) have brought answers. Takes those to far servers, for
+ * REGISTER and LEAVE. Returns whether each server had one.
+ */
+bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
 
 #endif

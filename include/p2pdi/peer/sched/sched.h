@@ -130,7 +130,9 @@ bool sched_on_heard(struct sched *s, const struct addr *holder);
 struct sched_neighbours {
     uint32_t self;
     uint32_t others[SCHED_NEIGHBOURS_MAX];
-    struct addr at[SCHED_NEIGHBOURS_MAX]; /* where these serve */
+    struct addr at[SCHED_NEIGHBOURS_MAX];     /* where these serve */
+    int64_t renewed_us[SCHED_NEIGHBOURS_MAX]; /* a peer that downloads renews all the time */
+    bool has_far_server;
     size_t count;
 };
 /*
@@ -151,6 +153,12 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
                             int64_t *retry_us) DI_MUST_CHECK;
 /* Connecting worked. Until then the holder gets no second link. */
 void sched_link_up(struct sched *s, uint32_t link);
+#define SCHED_FAR_WINDOW                                                                           \
+    64U /* requests in flight on a link to a far holder, whatever window_max says */
+/* Tells the round trip of connecting. Returns whether the holder is far: then call sched_on_wire. */
+bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us);
+/* So many bytes have come over the line. Returns whether the holder may get further links. */
+bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us);
 /*
  * The link ended, for whatever reason. The first request in flight failed because of why; those
  * behind it had no chance and are asked for again. why is ignored if the link was up and idle.

@@ -8,6 +8,7 @@
 #include "p2pdi/front/setup/related.h"
 #include "p2pdi/front/setup/setup.h"
 
+#include "p2pdi/common/client/client.h"
 #include "p2pdi/rfc/cite/place.h"
 #include "p2pdi/ui/tui/tui.h"
 
@@ -197,11 +198,14 @@ static enum cli_exit open_peer(const struct where *w, struct get *g, const struc
                                struct setup_peer *out, struct problem *p)
 {
     struct peer_table peers = {0};
+    struct client *kept[PEER_RS_MAX] = {0};
     enum peers_source source = PEERS_OF_SERVER;
     enum cli_exit code = CLI_EXIT_OK;
 
     if (c->from.n == 0 && !options_flag(w->options, OPT_CLASSIC))
-        source = active_peers(w, g->events, &(struct peers_question){.purpose = PEERS_FOR_DOWNLOAD},
+        source = active_peers(w, g->events,
+                              &(struct peers_question){.purpose = PEERS_FOR_DOWNLOAD,
+                                                       .kept = c->serial ? NULL : kept},
                               &peers, &g->server);
     /* In another folder than the library's, the user has no need to fill one. */
     if (source == PEERS_ALONE && w->remark == WHERE_BEGINS_SECOND)
@@ -212,7 +216,11 @@ static enum cli_exit open_peer(const struct where *w, struct get *g, const struc
         code = open_without_server(w, g, &peers, out, p);
     } else {
         code = setup_peer_open(w, on_event, on_trace, g, out, p);
+        if (code == CLI_EXIT_OK && peer_begin_with(out->peer, peers.rows, peers.count, kept))
+            successors_start(&g->successors, out->peer);
     }
+    for (size_t i = 0; i < PEER_RS_MAX; i++)
+        client_close(kept[i]);
     peer_table_fini(&peers);
     return code;
 }

@@ -1,0 +1,184 @@
+/*
+ * A far holder is asked for as much as its line carries in a few round trips. Its links double while
+ * the rate rises. Neighbours that download at the same time divide the documents among them, so that
+ * each crosses the line once. Pure, under the caller's lock.
+ */
+#include "far.h"
+
+#include "p2pdi/common/base/timeout.h"
+
+#include <limits.h>
+
+#define LINKS_MAX 8U
+#define AHEAD_TRIPS 4       /* TCP may double its rate in each of the next two */
+#define AHEAD_BYTES 50000.0 /* on a new link: what TCP's slow start sends in two round trips */
+#define PERIOD_TRIPS 2
+#define PERIOD_BYTES 20000 /* fewer tell no rate */
+#define RISE 1.2
+#define FADE 0.875      /* of the best rate, in each period */
+#define USUAL_RATIO 4   /* of a text to its compressed form */
+#define LOOK_MAX 256    /* offers that are compared */
+#define IDLE_US 3000000 /* a neighbour that has not renewed for so long does not download */
+#define PASS_US 300000  /* a neighbour offers a new document within this time */
+#define SWARM_MIN 3
+
+static bool is_distant(const struct holder *h)
+{
+    return h->line.trip_us >= DISTANCE_FAR_US;
+}
+
+/* If nothing has come from a neighbour by then, this peer takes their shares, too. */
+static int64_t shares_until_us(const struct sched *s, const struct holder *h)
+{
+    return s->shared_us + PASS_US + 2 * h->line.trip_us;
+}
+
+/* Counts the neighbours that seem to download, too. rfc: only those that take it before this peer. */
+static unsigned count_takers(const struct sched *s, const struct holder *h, uint32_t rfc)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+    unsigned count = 0;
+
+    for (size_t i = 0; i < n->count; i++)
+        if (n->renewed_us[i] > h->line.began_us - IDLE_US && !addr_equal(&n->at[i], &h->addr) &&
+            (rfc == 0 || plan_draw(rfc, n->others[i]) < plan_draw(rfc, n->self)))
+            count++;
+    return count;
+}
+
+/* Among how many peers is the line divided? 0: the rules for near holders apply. */
+static unsigned count_shares(const struct sched *s, const struct holder *h, int64_t now_us)
+{
+    if (!is_distant(h) || s->cfg.serial)
+        return 0;
+    const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
+    const unsigned shares = 1 + (is_shared ? count_takers(s, h, 0) : 0);
+    /* The full queues of a near swarm look like distance. Its server tells the two apart. */
+    const bool is_swarm = shares >= SWARM_MIN || HASH_COUNT(s->holders) >= SWARM_MIN;
+    return shares >= SCHED_CLASS_MIN || (is_swarm && !s->neighbours.has_far_server) ? 0 : shares;
+}
+
+/* Returns the largest document that no near peer has or should take. *bytes grows by all of these. */
+static struct offer *find_largest(const struct sched *s, const struct holder *h, unsigned shares,
+                                  uint64_t *bytes)
+{
+    struct offer *best = NULL;
+
+    for (size_t i = 0; i < ready_count(&h->ready) && i < LOOK_MAX; i++) {
+        struct offer *o = offer_of(h->ready.at[i]);
+        const struct offer *near = o->doc->offers;
+
+        while (near != NULL && (!ready_has(&near->ready) || is_distant(near->holder)))
+            near = near->doc_next;
+        if (near != NULL || o->failures > 0 || o->is_elsewhere ||
+            (shares > 1 && count_takers(s, h, o->doc->rfc) > 0))
+            continue;
+        *bytes += o->edition->size_bytes;
+        if (best == NULL || o->edition->size_bytes > best->edition->size_bytes)
+            best = o;
+    }
+    return best;
+}
+
+static bool is_another_waiting(const struct sched *s, int64_t now_us)
+{
+    for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
+        if (h->links == 0 && ready_count(&h->ready) > 0 && h->not_before_us <= now_us)
+            return true;
+    return false;
+}
+
+/* Returns how many bytes of text may be asked for on one of so many links. */
+static double window_bytes(const struct line *line, unsigned links)
+{
+    const double ratio = ((double)line->text_bytes + USUAL_RATIO * AHEAD_BYTES) /
+                         ((double)line->wire_bytes + AHEAD_BYTES);
+    const double last = line->rate * (double)line->trip_us,
+                 current = (double)line->period_bytes / PERIOD_TRIPS;
+
+    return ratio * (AHEAD_BYTES + AHEAD_TRIPS * (last > current ? last : current) / links);
+}
+
+bool far_wants_link(const struct sched *s, const struct holder *h, int64_t now_us,
+                    int64_t *retry_us)
+{
+    const unsigned shares = count_shares(s, h, now_us);
+    uint64_t left = 0;
+
+    if (shares > 1 && now_us < shares_until_us(s, h) && shares_until_us(s, h) < *retry_us)
+        *retry_us = shares_until_us(s, h);
+    /* A new link starts slowly, so near the end it would be the last to finish. */
+    return shares > 0 && h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
+           h->links < h->line.links && h->links * shares < LINKS_MAX &&
+           !is_another_waiting(s, now_us) && find_largest(s, h, shares, &left) != NULL &&
+           (ready_count(&h->ready) > LOOK_MAX || (double)left > window_bytes(&h->line, 1));
+}
+
+bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out)
+{
+    const struct holder *h = l->holder;
+    const unsigned shares = count_shares(s, h, now_us);
+    uint64_t waiting = 0;
+
+    *out = NULL;
+    if (shares == 0)
+        return false;
+    if (l->in_flight >= SCHED_FAR_WINDOW || (h->links > 1 && is_another_waiting(s, now_us)))
+        return true;
+    const struct wanted_doc *front = plan_front(s, h);
+    *out = front != NULL ? plan_find_offer(front, h) : find_largest(s, h, shares, &(uint64_t){0});
+    if (*out == NULL) /* the neighbours may fail, so it takes theirs one by one */
+        return shares > 1 && h->requests > 0;
+    /* Requests are sent when an answer ends, so the first one in flight does not count. */
+    for (const struct request *r = l->requests; r != NULL && r->next != NULL; r = r->next)
+        waiting += r->next->edition->size_bytes - r->next->have;
+    if (front == NULL &&
+        (double)waiting > window_bytes(&h->line, l->delivered > 0 ? h->links : UINT_MAX))
+        *out = NULL;
+    return true;
+}
+
+void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us)
+{
+    if (!is_distant(h) || h->line.text_bytes == 0)
+        s->shared_us = now_us;
+    h->line.text_bytes += bytes;
+}
+
+bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us)
+{
+    const struct link *l = link_find(s, link);
+
+    if (l == NULL)
+        return false;
+    struct line *line = &l->holder->line;
+    if (line->trip_us == 0)
+        *line = (struct line){.trip_us = trip_us, .began_us = now_us, .links = 2};
+    if (trip_us < line->trip_us)
+        line->trip_us = trip_us;
+    if (l->holder->links == 1)
+        line->period_us = 0;
+    return count_shares(s, l->holder, now_us) > 0;
+}
+
+bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us)
+{
+    const struct link *l = link_find(s, link);
+
+    if (l == NULL)
+        return false;
+    struct line *line = &l->holder->line;
+    line->wire_bytes += bytes;
+    line->period_bytes += bytes;
+    line->period_us = line->period_us != 0 ? line->period_us : now_us;
+    if (now_us - line->period_us <= PERIOD_TRIPS * line->trip_us ||
+        line->period_bytes < PERIOD_BYTES)
+        return false;
+    line->rate = (double)line->period_bytes / (double)(now_us - line->period_us);
+    line->period_us = now_us;
+    line->period_bytes = 0;
+    if (line->best_rate > 0 && line->rate > RISE * line->best_rate && line->links < LINKS_MAX)
+        line->links *= 2;
+    line->best_rate = line->rate > FADE * line->best_rate ? line->rate : FADE * line->best_rate;
+    return l->holder->links < line->links;
+}

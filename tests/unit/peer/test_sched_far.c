@@ -1,0 +1,102 @@
+/* The scheduler with a holder that is far away. */
+#include "../../support/test.h"
+
+#include "p2pdi/peer/sched/sched.h"
+
+#define TRIP_US 100000
+#define SIZE 20000
+#define RFCS 2000
+
+static struct sched *s;
+static int64_t now_us;
+static uint32_t links[32];
+static size_t link_count;
+
+static void offer(uint8_t host, uint32_t rfc)
+{
+    const struct addr holder = addr_ipv4(10, 0, 0, host, 4000);
+
+    assert_int_equal(sched_want(s, rfc, NULL), DI_OK);
+    assert_int_equal(sched_on_offer(s, rfc, &holder, SIZE, &(struct sha256){{1}}), DI_OK);
+}
+
+/* Opens all links that it wants, and returns how many requests it sends. */
+static size_t fill(void)
+{
+    struct sched_request r;
+    struct addr holder;
+    size_t count = 0;
+
+    for (;; link_count++) {
+        for (size_t i = 0; i < link_count; i++)
+            while (sched_next(s, links[i], now_us, &r))
+                count++;
+        if (sched_link_open(s, now_us, &holder, &links[link_count], &(int64_t){0}) != DI_OK)
+            return count;
+        sched_link_up(s, links[link_count]);
+        (void)sched_link_trip(s, links[link_count], TRIP_US, now_us);
+    }
+}
+
+/* Returns the first requests. Its neighbours have last renewed so long ago. */
+static size_t begin(size_t neighbours, int64_t idle_us, bool has_far_server)
+{
+    struct sched_neighbours n = {.self = 99, .count = neighbours, .has_far_server = has_far_server};
+
+    now_us = 1000000000;
+    link_count = 0;
+    for (size_t i = 0; i < neighbours; i++) {
+        n.others[i] = (uint32_t)i + 1;
+        n.renewed_us[i] = now_us - idle_us;
+    }
+    sched_free(s);
+    assert_int_equal(sched_new(&(struct sched_config){.window_max = 16}, 1, &s), DI_OK);
+    sched_set_neighbours(s, &n);
+    for (uint32_t rfc = 1; rfc <= RFCS; rfc++)
+        offer(1, rfc);
+    return fill();
+}
+
+static void receive(size_t bytes)
+{
+    (void)sched_on_wire(s, links[0], 0, now_us);
+    now_us += 2 * TRIP_US + 1;
+    (void)sched_on_wire(s, links[0], bytes, now_us);
+    (void)fill();
+}
+
+TEST(idle_peers_are_no_crowd_and_a_near_swarm_is_not_far)
+{
+    const size_t alone = begin(0, 0, true);
+
+    assert_in_range(alone, 16, 32);
+    assert_int_equal(begin(9, 60000000, true), alone);
+    assert_int_equal(begin(9, 0, true), 1);
+    assert_int_equal(begin(4, 0, false), 2);
+}
+
+TEST(links_are_added_only_while_the_rate_rises_and_are_at_most_eight)
+{
+    (void)begin(0, 0, true);
+    for (int i = 0; i < 20; i++)
+        receive(50000);
+    assert_int_equal(link_count, 2);
+    receive(100000);
+    assert_int_equal(link_count, 4);
+    for (size_t bytes = 200000; bytes < 9000000; bytes *= 2)
+        receive(bytes);
+    assert_int_equal(link_count, 8);
+}
+
+TEST(an_urgent_document_passes_the_window_and_further_links_yield_to_another_holder)
+{
+    struct sched_request r;
+
+    (void)begin(0, 0, true);
+    assert_true(sched_hurry(s, RFCS / 2));
+    offer(2, RFCS + 1);
+    assert_false(sched_next(s, links[1], now_us, &r));
+    sched_drop(s, RFCS + 1);
+    assert_true(sched_next(s, links[1], now_us, &r));
+    assert_int_equal(r.rfc, RFCS / 2);
+}
