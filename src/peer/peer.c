@@ -345,6 +345,7 @@ static enum di_err open_library(struct peer *p, char why[256])
     if (p->env.cfg.may_only_serve && (err == DI_ACCESS || err == DI_READ_ONLY)) {
         char ignored[256];
         cfg.write = false;
+        cfg.why_unwritable = err;
         if (library_open(&cfg, &library_events, p, &lib, ignored) == DI_OK) {
             log_write(cfg.hash_anew ? LOG_INFO : LOG_WARN,
                       "%s: it is served, but nothing can be downloaded into it", why);

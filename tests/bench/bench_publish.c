@@ -135,7 +135,8 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
 
 static double publish_all(const char *dir, unsigned threads)
 {
-    static const struct library_events events = {on_added, on_removed, on_scanned, NULL};
+    static const struct library_events events = {
+        .added = on_added, .removed = on_removed, .scanned = on_scanned};
     struct thread thread[THREADS_MAX];
     struct library *lib = NULL;
     char why[256], lib_dir[512], state[512];

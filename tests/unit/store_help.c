@@ -127,8 +127,8 @@ static void post_scanned(void *arg, size_t documents, size_t left_out)
     (void)sem_post(&scanned);
 }
 
-const struct library_events help_ignore_events = {ignore_doc, ignore_number, post_scanned, NULL,
-                                                  NULL};
+const struct library_events help_ignore_events = {
+    .added = ignore_doc, .removed = ignore_number, .scanned = post_scanned};
 
 void help_wait_scanned(void)
 {
@@ -138,7 +138,8 @@ void help_wait_scanned(void)
 
 void help_library_open(struct help_library *h, const char *dir, const char *state)
 {
-    static const struct library_events events = {on_added, on_removed, on_scanned, NULL, NULL};
+    static const struct library_events events = {
+        .added = on_added, .removed = on_removed, .scanned = on_scanned};
     char why[256] = "";
     *h = (struct help_library){0};
     (void)snprintf(h->dir, sizeof h->dir, "%s", dir);

@@ -57,18 +57,19 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
     return st.st_mtime;
 }
 
-/* shown: the real path of the library whose pages it must show; NULL: any peer will do. */
-static bool find(const char *root, const char *shown, struct state_running *out)
+/* library: NULL if any will do. */
+static bool find(const char *root, const char *library, bool needs_site, struct state_running *out)
 {
-    DIR *dir = opendir(root);
+    char real[PATH_MAX] = "";
+    DIR *dir = library == NULL || realpath(library, real) != NULL ? opendir(root) : NULL;
     time_t latest = 0;
     if (dir == NULL)
         return false;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
         struct state_running one = {0};
         time_t started = read_running(dirfd(dir), entry->d_name, &one);
-        if (started > latest &&
-            (shown == NULL || (one.site[0] != '\0' && strcmp(one.library, shown) == 0))) {
+        if (started > latest && (!needs_site || one.site[0] != '\0') &&
+            (library == NULL || strcmp(one.library, real) == 0)) {
             latest = started;
             *out = one;
             (void)snprintf(out->directory, sizeof out->directory, "%s/%s", root, entry->d_name);
@@ -78,17 +79,14 @@ static bool find(const char *root, const char *shown, struct state_running *out)
     return latest > 0;
 }
 
-bool state_running_find(const char *root, struct state_running *out)
+bool state_running_find(const char *root, const char *library, struct state_running *out)
 {
-    return find(root, NULL, out);
+    return find(root, library, false, out) || find(root, NULL, false, out);
 }
 
 bool state_running_find_site(const char *root, const char *library, struct state_running *out)
 {
-    char *real = realpath(library, NULL);
-    const bool is_found = real != NULL && find(root, real, out);
-    free(real);
-    return is_found;
+    return find(root, library, true, out);
 }
 
 /* ---- peers that have ended ------------------------------------------------------------------- */

@@ -398,7 +398,9 @@ static const char *why_nothing(const struct goal *g)
     if (batch_knows(g->session, (struct batch_search){.others = true}))
         return "everything that others have is here already";
     peer_status(g->session->peer, &status);
-    return status.peers == 0 ? "no other peer is active" : "no other peer has anything";
+    return status.peers == 0
+               ? "no other peer is active"
+               : "no other peer has any text; peers exchange no other format, such as PDF";
 }
 
 /* Of the codes 1, 4 and 5 the highest counts (manual, "EXIT STATUS"). */

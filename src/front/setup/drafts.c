@@ -7,6 +7,7 @@
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/text/parse.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +39,7 @@ size_t drafts_find_path(const char *argument)
             continue;
         memcpy(path, argument, n);
         path[n] = '\0';
-        if (access(path, F_OK) == 0)
+        if (access(path, F_OK) == 0 || (errno == EACCES && access(".", X_OK) == 0))
             return n;
     }
     return 0;

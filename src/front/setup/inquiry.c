@@ -9,8 +9,10 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/front/setup/home.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -131,7 +133,7 @@ static enum di_err begin(struct inquiry *q)
                                        .waiting = on_waiting,
                                        .progress = on_progress};
     if (!w->needs->skips_texts && w->must_exist && access(cfg.library, F_OK) != 0)
-        return DI_NOT_FOUND;
+        return di_err_from_errno(errno);
     return consult_new(&cfg, &q->consult);
 }
 
@@ -309,6 +311,8 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps,
     const char *library = q->where->library, *second = q->where->second;
     const char *peers = "", *hint = "";
     char why[sizeof q->server.why];
+    if (!gaps->has_texts)
+        home_tell_unusable(q->events, library);
     if (has_nothing(q, gaps)) {
         events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
         events_problem(q->events, &q->server);

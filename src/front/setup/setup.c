@@ -443,7 +443,8 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
     struct peer_config cfg = config_of(w, role, is_alone);
     char name[40] = "no-library", why[256] = "", site[BROWSER_SITE_SIZE];
     /* A look-up makes none. Its peer then takes its own state directory, which has no documents. */
-    const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0;
+    const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0 ||
+                             (errno == EACCES && w->must_exist);
 
     *out = (struct setup_peer){.state = {.lock_fd = -1}, .running_fd = -1};
     cfg.announces_later = true; /* when its port and its site are noted */

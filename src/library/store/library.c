@@ -161,6 +161,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     lib->mounts_fd = system_watch_mounts();
     lib->state_root = cfg->state_root;
     lib->write = cfg->write;
+    lib->why_unwritable = cfg->why_unwritable;
     if (cfg->hash_anew)
         hash_cache_delete(cfg->state);
     lib->events = *events;

@@ -64,6 +64,7 @@ struct library {
     int dir_fd;
     struct bell wake; /* wakes the library's thread */
     bool write;
+    enum di_err why_unwritable;
     unsigned hashers;
     struct library_events events;
     void *arg;

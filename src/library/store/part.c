@@ -98,7 +98,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     if (rfc == 0 || rfc > RFC_NUMBER_MAX || size_bytes > LIBRARY_DOCUMENT_MAX)
         return DI_INVALID;
     if (!lib->write)
-        return DI_READ_ONLY;
+        return lib->why_unwritable != DI_OK ? lib->why_unwritable : DI_READ_ONLY;
     if (lib->gone)
         return DI_NOT_FOUND;
     struct library_part *p = calloc(1, sizeof *p);

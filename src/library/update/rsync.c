@@ -47,7 +47,7 @@ struct rsync {
     bool has_skipped_list;
 
     /* Of one run. */
-    bool is_dry, shows_motd;
+    bool is_dry, shows_motd, has_lost_attributes;
     size_t done, total;  /* files */
     char complaint[200]; /* its first line that is no progress */
 };
@@ -89,6 +89,12 @@ static void on_file(struct rsync *r, struct slice name, bool is_skipped)
         u->cfg->progress(u->cfg->arg, ++r->done, r->total);
 }
 
+/* Some disks take a file, but not its date or mode. */
+static bool is_about_attributes(struct slice line)
+{
+    return memmem(line.p, line.n, " failed to set ", strlen(" failed to set ")) != NULL;
+}
+
 static bool is_complaint(const struct rsync *r, struct slice line)
 {
     if (slice_starts_with(line, SLICE("@ERROR")))
@@ -119,6 +125,8 @@ static void on_line(void *arg, struct slice line)
         struct item *item = find_item(r->update, slice_split(line, '"', &rest));
         if (item != NULL && item_is_text(item))
             item_refuse(r->update, item, "it is a link, or no regular file", HINT_COPY_AGAIN);
+    } else if (is_about_attributes(line)) {
+        r->has_lost_attributes = true;
     } else if (is_complaint(r, line)) {
         (void)text_clean(r->complaint, sizeof r->complaint, line);
     }
@@ -238,6 +246,7 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     argv[n++] = source;
     argv[n] = u->incoming;
     r->done = r->total = 0;
+    r->has_lost_attributes = false;
     r->complaint[0] = '\0';
     const enum di_err err = tool_start(u, &t, argv);
     if (err != DI_OK)
@@ -274,7 +283,9 @@ static enum di_err run(struct rsync *r, enum pass pass)
     int status = -1;
     enum di_err err = write_names(r->update, pass);
     while (err == DI_OK && (err = run_once(r, pass, &status)) == DI_OK) {
-        const bool is_done = status == 0 || status == RSYNC_VANISHED;
+        const bool is_done = status == 0 || status == RSYNC_VANISHED ||
+                             (status == RSYNC_PARTIAL && r->has_lost_attributes &&
+                              strstr(r->complaint, "(code 23)") != NULL); /* only its summary */
         if (is_done && !r->is_dry)
             return DI_OK;
         if (r->is_dry && (is_done || status == RSYNC_PARTIAL))

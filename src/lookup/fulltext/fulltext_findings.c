@@ -145,6 +145,14 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
 /* Adds the RFCs that cite a section of the hit, or one above that. */
 static void find_citers(struct fulltext *f, const struct search_hit *hit, struct number_set *out)
 {
+    for (size_t k = 0; k < hit->updaters.count;
+         k++) { /* a heading cites nothing, but may name it */
+        struct hit_update named[HIT_SECTIONS_MAX] = {0};
+        (void)mentions_find(f, hit->updaters.rfcs[k], hit, named);
+        for (size_t i = 0; i < hit->section_count; i++)
+            if (named[i].rfc != 0)
+                (void)number_set_add(out, named[i].rfc);
+    }
     for (size_t i = 0; i < hit->section_count; i++) {
         char number[RFC_SECTION_SIZE];
         memcpy(number, hit->sections[i].number, sizeof number);

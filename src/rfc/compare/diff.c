@@ -234,6 +234,12 @@ static bool goes_on(struct diff *d)
     return d->err == DI_OK && d->work > 0;
 }
 
+static bool is_contents(const struct diff_part *p)
+{
+    return p->section->number[0] == '\0' && p->end > p->section->line &&
+           p->in->text->lines[p->end - 1].part == RFC_PART_CONTENTS;
+}
+
 /* Compares a section and then its subsections. It is the same only if they all are. */
 static void compare_sections(struct diff *d, struct diff_part *first, const struct diff_part *end,
                              bool are_rows)
@@ -241,6 +247,8 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
     struct diff_part *old = first;
 
     for (; old < end && goes_on(d); old++) {
+        if (are_rows && is_contents(old))
+            continue;
         struct pair p = begin_pair(d);
 
         add_side(d, &p, old, old + 1);
@@ -252,7 +260,9 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
         compare(d, &p, are_rows);
     }
     for (size_t differing = SIZE_MAX; d->err == DI_OK && old > first;) {
-        struct rfc_diff_item *head = &d->out->items[(--old)->item];
+        if (is_contents(--old) && are_rows)
+            continue;
+        struct rfc_diff_item *head = &d->out->items[old->item];
 
         if (strcmp(head->change, "same") != 0) {
             differing = old->section->line;
@@ -271,7 +281,7 @@ static void add_new_sections(struct diff *d)
     add_note(d, "No section leads to these. They may have words of other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
         for (struct diff_part *at = t->parts; at < t->end && goes_on(d); at++)
-            if (at->takers == 0) {
+            if (at->takers == 0 && !is_contents(at)) {
                 struct pair p = begin_pair(d);
 
                 p.head.change = "new";

@@ -51,7 +51,8 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
         const char *text = lines[i].text + (i == s->line && !has_heading ? s->text_at : 0);
 
         if (lines[i].part == RFC_PART_CONTENTS && s->number[0] == '\0' &&
-            (is_contents_row(&lines[i]) || text_is_digit(*line_words(&lines[i]))))
+            (lines[i].len == 0 || lines[i].text[lines[i].len - 1] != '.' ||
+             is_contents_row(&lines[i]) || text_is_digit(*line_words(&lines[i]))))
             continue;
         if (i > first && t->flows[i]) {
             buf_append_str(out, rfc_line_joins_next(&lines[i - 1]) ? "" : " ");

@@ -15,6 +15,7 @@
 #define CORE_SECTION "B.1"
 #define SOURCES_MAX 48
 #define ITEMS_MAX 4096
+#define TWINS_MAX 32
 #define IMPORTS_MAX 8      /* in a chain */
 #define NEAR_LINES 8       /* between a word and the citation that it belongs to */
 #define CITED_MAX 4        /* RFCs that are tried for a word */
@@ -29,6 +30,8 @@ struct source {
     struct rfc_erratum_place *places;
     struct rfc_text *own_text;
     struct rfc_notes own_notes;
+    struct slice twins[TWINS_MAX]; /* see find_twins */
+    bool has_sought_twins;
 };
 
 /* A name as one text uses it. */
@@ -40,6 +43,7 @@ struct item {
     struct item *import;               /* what it stands for in another text */
     struct item *same;                 /* the item whose rule is printed for it, often itself */
     bool is_renamed;
+    unsigned twin; /* so many earlier items of its text differ from it only in case */
 };
 
 struct collection {
@@ -111,9 +115,18 @@ static const char *body_of(const struct source *s, const struct grammar_rule *r)
     return buf_bytes(&s->rules.bodies) + r->at;
 }
 
-static bool defines(const struct grammar_rule *r, struct slice name)
+/* ABNF ignores case, but "Host" and "host" are two names in a text that has a meaning for each. */
+static bool is_same_name(const struct source *s, struct slice a, struct slice b)
 {
-    return !r->adds && !r->is_broken && slice_equal_nocase(r->name, name);
+    bool is_same = slice_equal_nocase(a, b);
+    for (size_t i = 0; i < TWINS_MAX && s->twins[i].n > 0 && is_same; i++)
+        is_same = slice_equal(a, s->twins[i]) == slice_equal(b, s->twins[i]);
+    return is_same;
+}
+
+static bool defines(const struct source *s, const struct grammar_rule *r, struct slice name)
+{
+    return !r->adds && !r->is_broken && is_same_name(s, r->name, name);
 }
 
 /* Returns the first rule that refers to a name, or NULL. Those with "::=" may be ASN.1. */
@@ -147,7 +160,7 @@ static const struct grammar_rule *find_rule(struct collection *c, const struct s
     if (s == NULL || !may_work(c, 2 * s->rules.count))
         return NULL;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
-        if (!defines(r, name))
+        if (!defines(s, r, name))
             continue;
         if (is_within(r, s->preferred))
             return r;
@@ -238,21 +251,46 @@ static struct source *find_import(struct collection *c, const struct item *it, s
     return find_rule(c, s, *name, NULL) != NULL ? s : NULL;
 }
 
+/* Notes the spellings that differ from a rule's name only in case, and have a rule here or in a cited RFC. */
+static void find_twins(struct collection *c, struct source *s)
+{
+    struct slice *twin = s->twins;
+    s->has_sought_twins = true;
+    for (const struct grammar_rule *r = s->rules.at;
+         r != s->rules.end && twin < s->twins + TWINS_MAX && may_work(c, s->rules.count); r++) {
+        for (const struct grammar_rule *before = s->rules.at; before != r; before++)
+            if (defines(s, before, r->name) && defines(s, r, before->name) &&
+                before->sum != r->sum && !slice_equal(before->name, r->name))
+                *twin = r->name;
+        for (const char *rest = body_of(s, r); twin->n == 0 && !r->is_broken && *rest != '\0';) {
+            const struct slice used = next_name(&rest);
+            if (defines(s, r, used) && !slice_equal(used, r->name) &&
+                find_import(c, &(struct item){.source = s}, &(struct slice){used.p, used.n}) !=
+                    NULL)
+                *twin = used;
+        }
+        twin += twin->n > 0;
+    }
+}
+
 /* Finds or adds the item for a name. NULL: the collection has failed. */
 static struct item *resolve(struct collection *c, struct source *s, struct slice name,
                             const struct grammar_rule *user)
 {
     struct item *it = c->items;
+    if (!s->has_sought_twins)
+        find_twins(c, s);
     if (!may_work(c, c->item_count == ITEMS_MAX ? WORK_MAX : 2 * c->item_count))
         return NULL;
     for (; it < c->items + c->item_count; it++)
-        if (it->source == s && slice_equal_nocase(it->name, name))
+        if (it->source == s && is_same_name(s, it->name, name))
             return it;
     c->item_count++;
     *it = (struct item){s, name, .chosen = find_rule(c, s, name, user)};
     /* If an earlier rule says the same, that is the place that explains it. */
     it->rule = it->chosen == NULL || is_within(it->chosen, s->preferred) ? it->chosen : s->rules.at;
-    while (it->rule != it->chosen && (it->rule->sum != it->chosen->sum || !defines(it->rule, name)))
+    while (it->rule != it->chosen &&
+           (it->rule->sum != it->chosen->sum || !defines(s, it->rule, name)))
         it->rule++;
     struct source *from = c->depth < IMPORTS_MAX ? find_import(c, it, &name) : NULL;
     c->depth++;
@@ -267,7 +305,7 @@ static struct item *resolve(struct collection *c, struct source *s, struct slice
 /* Is it the rule of an item, or one that adds to it? */
 static bool is_of(const struct item *it, const struct grammar_rule *r)
 {
-    return r->adds ? !r->is_broken && slice_equal_nocase(r->name, it->name)
+    return r->adds ? !r->is_broken && is_same_name(it->source, r->name, it->name)
                    : r == it->rule && it->import == NULL;
 }
 
@@ -285,8 +323,10 @@ static void close_over(struct collection *c)
     }
     for (struct item *it = c->items; it < c->items + c->item_count; it++)
         for (const struct item *other = c->items; other < c->items + c->item_count; other++)
-            it->is_renamed |= other->source < it->source && other->same == other &&
-                              slice_equal_nocase(other->name, it->name);
+            if (other->same == other && slice_equal_nocase(other->name, it->name)) {
+                it->is_renamed |= other->source < it->source;
+                it->twin += other->source == it->source && other < it;
+            }
 }
 
 /* A formula or a sentence may parse as a rule, but has no literal and few names of rules. */
@@ -348,6 +388,8 @@ static void write_name(struct buf *out, const struct item *it)
         buf_append(out, it->same->name.p, it->same->name.n);
     if (it != NULL && it->same->is_renamed)
         buf_printf(out, "-rfc%u", it->same->source->rfc);
+    if (it != NULL && it->same->twin > 0)
+        buf_printf(out, "-case%u", it->same->twin + 1);
 }
 
 /* Does an erratum quote the rule, here or where the text repeats it, or give it anew? */
@@ -409,7 +451,7 @@ static void write_namesakes(struct collection *c, const struct item *it)
     const struct source *s = it->source;
     const struct grammar_rule *told = NULL;
     for (const struct grammar_rule *r = s->rules.at; r != s->rules.end; r++) {
-        if (!slice_equal_nocase(r->name, it->name) ||
+        if (!is_same_name(s, r->name, it->name) ||
             (s != c->sources && s->preferred != NULL && !is_within(r, s->preferred)))
             continue;
         if (r->adds && !r->is_broken) {

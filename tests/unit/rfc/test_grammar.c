@@ -63,6 +63,18 @@ static void expect(const struct example *examples, size_t count, const struct rf
     }
 }
 
+TEST(case_counts_only_where_both_spellings_have_a_meaning)
+{
+    static const struct example examples[] = {
+        {"   oil is from RFC 200.\n\n   Oil = \"Oil:\" oil\n", "Oil", "Oil = \"Oil:\" oil-rfc200\n",
+         NULL},
+        {"   a = \"x\"\n   A = \"y\" a\n", "A", "A = \"y\" a-case2\n", "another rule"},
+        {"   a = \"x\"\n   A = \"y\" a\n", "a", "a = \"x\"\n", "\"y\""},
+        {"   Note = \"(\" *note \")\"\n", "NOTE", "Note = \"(\" *Note \")\"\n", NULL},
+    };
+    expect(examples, COUNT(examples), &(struct rfc_notes){0});
+}
+
 TEST(a_rule_is_read_to_its_end_and_written_as_abnf)
 {
     static const struct example examples[] = {

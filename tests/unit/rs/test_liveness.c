@@ -2,6 +2,8 @@
 #include "../canned.h"
 #include "rs_fixture.h"
 
+#include <string.h>
+
 #include "p2pdi/common/stats/snapshot.h"
 
 static void open_tether(struct caller *tether, uint64_t cookie)

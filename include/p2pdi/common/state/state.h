@@ -77,8 +77,8 @@ struct state_running {
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
 /* Adds the site once the peer listens. */
 void state_running_tell_site(int fd, const char *site);
-/* Finds the peer that was started last of those that run with this state directory. */
-bool state_running_find(const char *root, struct state_running *out);
+/* Finds the latest peer that runs with this state directory. One on that library (or "") goes first. */
+bool state_running_find(const char *root, const char *library, struct state_running *out);
 /* The same among the peers that show the pages of that library. */
 bool state_running_find_site(const char *root, const char *library, struct state_running *out);
 /*

@@ -40,10 +40,11 @@ struct library_doc {
 };
 
 struct library_config {
-    const char *dir;        /* made if missing */
-    const char *state;      /* directory for hashes.db (hash cache); exists */
-    const char *state_root; /* see library_disk_is_away; outlives the library. May be NULL. */
-    bool write;             /* documents will be published: dir must be writable */
+    const char *dir;            /* made if missing */
+    const char *state;          /* directory for hashes.db (hash cache); exists */
+    const char *state_root;     /* see library_disk_is_away; outlives the library. May be NULL. */
+    bool write;                 /* documents will be published: dir must be writable */
+    enum di_err why_unwritable; /* without write: the error of a download; 0: DI_READ_ONLY */
     bool
         hash_anew; /* forgets the hash cache: a disk may change a file without changing its times */
 };
@@ -167,7 +168,7 @@ enum di_err library_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
 /*
  * Opens or continues the part of that edition; the file already has *have bytes. DI_IN_USE: another
  * owner has it, and *have is set. DI_NOT_FOUND: the library is away.
- * DI_INVALID: no such number, or too large. DI_READ_ONLY: without config.write.
+ * DI_INVALID: no such number, or too large. See also config.why_unwritable.
  * DI_NO_SPACE, DI_ACCESS, DI_IO, DI_NOMEM.
  */
 enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sha256 *edition,

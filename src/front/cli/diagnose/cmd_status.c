@@ -182,9 +182,9 @@ static void add_peer(struct sheet *s, const char *state)
         row(s, "key", "%s", names[0]);
         json_text(&s->json, "key", names[0]);
     }
-    if (state == NULL || !state_running_find(state, &peer)) {
+    if (state == NULL || !state_running_find(state, s->library, &peer)) {
         row(s, "peer", "none is running%s",
-            state_running_find(text_file_of_system(SERVICE_STATE, (char[PATH_MAX]){0}), &peer)
+            state_running_find(text_file_of_system(SERVICE_STATE, (char[PATH_MAX]){0}), "", &peer)
                 ? " but the system's service; `p2pdi top` shows it"
                 : "");
         return;
@@ -311,6 +311,8 @@ enum cli_exit cmd_status(struct where *w, struct events *e)
     event_json_end(&s.json);
     if (code == CLI_EXIT_OK)
         code = events_table(e, e->json ? &s.json : &s.text, true);
+    if (code == CLI_EXIT_OK && s.stock.texts.count == 0)
+        home_tell_unusable(e, w->library);
     number_set_fini(&s.stock.texts);
     buf_fini(&s.json);
     buf_fini(&s.text);

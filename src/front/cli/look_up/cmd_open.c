@@ -18,6 +18,7 @@
 #include "p2pdi/rfc/cite/place.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -95,7 +96,7 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
     char site[BROWSER_SITE_SIZE];
     struct setup_peer own;
     struct problem p;
-    const bool has_library = access(w->library, F_OK) == 0;
+    const bool has_library = access(w->library, F_OK) == 0 || (errno == EACCES && w->must_exist);
 
     if (!has_library && !w->must_exist)
         nearby_server(w, e);
