@@ -11,19 +11,20 @@
 #define COLUMN BATCH_HELP_COLUMN /* where explanations start */
 #define LINE_MOST 79
 
-/* The groups of commands, with daily use first. Each ends where the next begins in COMMAND_MAP. */
+/* The groups of commands, with the core first. Each ends where the next begins in COMMAND_MAP. */
 static const struct task {
     enum command first;
     const char *name;
     const char *summary; /* for all its commands, so that the help fits a screen; may be NULL */
 } tasks[] = {
+    {COMMAND_DEMO, "Share RFCs", NULL},
     {COMMAND_SEARCH, "Look up", NULL},
     {COMMAND_CHECK, "Implement", NULL},
     {COMMAND_UPDATE, "Get RFCs", NULL},
-    {COMMAND_RS, "Run a network", NULL},
+    {COMMAND_PEERS, "Watch", "List the peers, or show one that is running."},
     {COMMAND_STATUS, "Diagnose", "Find out how things stand."},
-    {COMMAND_KEY, "Protect it", "Keep strangers and false texts out."},
-    {COMMAND_DEMO, "Teach", "Watch peers at work, and time them."},
+    {COMMAND_KEY, "Protect it", "Restrict who may join, and sign documents."},
+    {COMMAND_EXPERIMENT, "Teach", NULL},
 };
 #define TASK_COUNT (sizeof(tasks) / sizeof(tasks[0]))
 
@@ -46,15 +47,15 @@ static void explain_task(struct buf *out, const struct task *t)
 
 void help_program(struct buf *out)
 {
-    buf_append_str(
-        out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-             "p2pdi shares RFCs peer to peer, by a distributed index, for an offline library.\n");
+    buf_append_str(out,
+                   "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
+                   "With p2pdi, computers get RFCs from each other. You can read them offline.\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
     buf_append_str(
         out, "Examples:\n"
              "  p2pdi 9110#8.3           Reads that section. `p2pdi` alone opens the library.\n"
-             "  p2pdi help search        Lists its options. `man p2pdi` tells more.\n");
+             "  p2pdi help peer          Lists its options. `man p2pdi` tells more.\n");
 }
 
 void help_batch(struct buf *out)

@@ -271,7 +271,7 @@ struct section {
 
 static const struct section sections[] = {
     {"DESCRIPTION",
-     "p2pdi shares RFCs peer to peer, by a distributed index, for an offline library. A "
+     "With p2pdi, computers get RFCs from each other. You can read them offline. A "
      "registration server knows which peers are there, and each peer downloads from all others at "
      "once. `p2pdi demo --try` shows that on one machine.\n"
      "The library takes you from a question to the section that answers it, and knows which RFC is "

@@ -21,6 +21,13 @@
  * X(ID, name, arguments, fewest, most, summary, first example, second example)
  */
 #define COMMAND_MAP(X)                                                                             \
+    X(DEMO, demo, "", 0, 0, "Runs a server and six peers for you to watch.", "p2pdi demo",         \
+      "p2pdi demo --try")                                                                          \
+    X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
+      "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
+    X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
+      "p2pdi peer --rs rs.example.org --share ~/rfcs --up 2m",                                     \
+      "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
     X(SEARCH, search, "WORD...", 1, INT_MAX, "Finds the best RFCs and sections for some words.",   \
       "p2pdi search private address space", "p2pdi search --current '\"must not\" cach*'")         \
     X(READ, read, "[N[#SECTION] | LINK | bcpN | FILE]", 0, INT_MAX,                                \
@@ -48,11 +55,6 @@
       "p2pdi get all --rs rs.example.org --share ~/rfcs")                                          \
     X(MIRROR, mirror, "", 0, 0, "Runs a peer that gets all RFCs, also new ones.",                  \
       "p2pdi mirror --share ~/rfcs", "p2pdi mirror --rs rs.example.org --listen :40001 --down 2m") \
-    X(RS, rs, "", 0, 0, "Runs a registration server.", "p2pdi rs",                                 \
-      "p2pdi rs --listen 127.0.0.1:0 --state /tmp/rs --json")                                      \
-    X(PEER, peer, "[FILE]", 0, 1, "Runs a peer: serves, finds and downloads RFCs.",                \
-      "p2pdi peer --rs rs.example.org --share ~/rfcs --up 2m",                                     \
-      "p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'")                                    \
     X(PEERS, peers, "", 0, 0, "Lists the active peers.", "p2pdi peers",                            \
       "p2pdi peers --rs rs.example.org --json")                                                    \
     X(TOP, top, "[PORT | HOST:PORT]", 0, 1, "Shows the dashboard of a running peer or server.",    \
@@ -69,8 +71,6 @@
       "p2pdi key new", "p2pdi key show | ssh OTHER-HOST p2pdi key add")                            \
     X(SIGN, sign, "", 0, 0, "Signs the list of a library's files, for --trust.",                   \
       "p2pdi sign --with ~/.ssh/id_ed25519", "p2pdi sign --with librarian --share ~/rfcs --yes")   \
-    X(DEMO, demo, "", 0, 0, "Runs a server and six peers for you to watch.", "p2pdi demo",         \
-      "p2pdi demo --try")                                                                          \
     X(EXPERIMENT, experiment, "", 0, 0, "Compares a server with peers, here or in a class.",       \
       "p2pdi experiment --up 1m", "p2pdi experiment --machines 6 --rfcs ~/rfcs --out results")
 
