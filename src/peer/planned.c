@@ -95,8 +95,10 @@ void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
     for (size_t i = 0; i < plans.queue.count; i++) {
         struct queue_line *l = &plans.queue.lines[i];
         const struct dealings holder = neighbours_dealings(p->neighbours, &l->holder);
-        /* What a holder has not delivered although it answers, it has withdrawn. */
-        const bool has_no_more = is_over && r->local == 0 && holder.asked && !holder.failed;
+        /* What nobody offers although its holder answers has been withdrawn. */
+        const bool has_no_more = is_over &&
+                                 neighbours_silent(p->neighbours, &l->holder, NULL, 0) == 0 &&
+                                 holder.asked && !holder.failed;
         const bool is_dead = registrar_names_dead(p->registrar, &l->holder);
         size_t kept = 0;
 
@@ -104,7 +106,8 @@ void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
             const uint32_t rfc = l->rfcs.at[k];
             const bool is_meant = !what->has_from && select_means(what, rfc);
 
-            if (catalog_has(p->catalog, rfc) || (is_meant && has_no_more))
+            if (catalog_has(p->catalog, rfc) ||
+                (is_meant && has_no_more && !select_can_have(p->catalog, rfc)))
                 continue;
             l->rfcs.at[kept++] = rfc;
             if (is_meant && is_dead)

@@ -138,7 +138,8 @@ void walled_sort_silent(struct peer *p, const struct peer_get *what, const struc
             c.cut_rfc = cut->count > 0 ? cut->n[0] : 0;
             if (untold < PEER_SILENT_MAX)
                 r->silent[untold++] = silent[i];
-        } else if (r->walled.count++ == 0 || c.lacking.count > 0 || c.companions != 0) {
+        } else if (r->walled.count++ == 0 || c.lacking.count > 0 ||
+                   (c.companions != 0 && r->walled.range_count == 0)) {
             r->walled.one = silent[i].holder;
             r->walled.companions = c.companions;
             r->walled.range_count = numbers_ranges(&c.lacking, r->walled.ranges, PEER_MISSING_MAX);

@@ -20,13 +20,13 @@ class Team(contextlib.ExitStack):
         super().__init__()
         self.top = Path(tempfile.mkdtemp(dir=".")).absolute()
         self.callback(shutil.rmtree, self.top)
-        self.network = far_network.Network(mbit)
-        self.callback(self.network.close)
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")}
+        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("XDG_", "P2PDI_KEY"))}
         self.env["XDG_CONFIG_HOME"] = str(self.top / "config")
         if has_key:
             subprocess.run([P2PDI, "key", "new"], env=dict(self.env, HOME=str(self.top)), check=True,
                            capture_output=True)
+        self.network = far_network.Network(mbit)
+        self.callback(self.network.close)
 
     def new_home(self):
         return Path(tempfile.mkdtemp(dir=self.top))

@@ -127,6 +127,7 @@ static void act_locked(struct membership *m, const struct addr *source)
         m->source = before;
     if (err != DI_OK && m->is_changed && !stop_is_requested(&r->env->stop)) {
         m->wish = wish > m->wish ? wish : m->wish; /* once more, from the new address */
+        m->tie_us = m->due_us;
         return;
     }
     if (is_wanted && err != DI_OK && err != DI_CANCELLED)

@@ -66,8 +66,8 @@ static unsigned links_max(const struct sched *s, const struct holder *h)
 static void consider(struct sched *s, struct holder *h, struct wanted_doc *d, int64_t now_us,
                      struct choice *c)
 {
-    if ((h->is_connecting || h->links >= links_max(s, h)) &&
-        !far_wants_link(s, h, now_us, &c->retry_us))
+    if (!far_wants_link(s, h, !h->is_connecting && h->links < links_max(s, h), now_us,
+                        &c->retry_us))
         return;
     if (h->not_before_us > now_us) {
         not_before(c, h->not_before_us);

@@ -21,6 +21,7 @@
 #define IDLE_US 3000000 /* a neighbour that has not renewed for so long does not download */
 #define PASS_US 300000  /* a neighbour offers a new document within this time */
 #define SWARM_MIN 3
+#define RUN_GAP_US 30000000 /* after such a rest, a new run of downloads begins */
 
 static bool is_distant(const struct holder *h)
 {
@@ -40,7 +41,7 @@ static unsigned count_takers(const struct sched *s, const struct holder *h, uint
     unsigned count = 0;
 
     for (size_t i = 0; i < n->count; i++)
-        if (n->renewed_us[i] > h->line.began_us - IDLE_US && !addr_equal(&n->at[i], &h->addr) &&
+        if (n->renewed_us[i] > s->began_us - IDLE_US && !addr_equal(&n->at[i], &h->addr) &&
             (rfc == 0 || plan_draw(rfc, n->others[i]) < plan_draw(rfc, n->self)))
             count++;
     return count;
@@ -49,13 +50,12 @@ static unsigned count_takers(const struct sched *s, const struct holder *h, uint
 /* Among how many peers is the line divided? 0: the rules for near holders apply. */
 static unsigned count_shares(const struct sched *s, const struct holder *h, int64_t now_us)
 {
-    if (!is_distant(h) || s->cfg.serial)
+    /* The full queues of a near swarm look like distance. Its server tells the two apart. */
+    if (!is_distant(h) || s->cfg.serial || (s->is_swarm && !s->neighbours.has_far_server))
         return 0;
     const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
     const unsigned shares = 1 + (is_shared ? count_takers(s, h, 0) : 0);
-    /* The full queues of a near swarm look like distance. Its server tells the two apart. */
-    const bool is_swarm = shares >= SWARM_MIN || HASH_COUNT(s->holders) >= SWARM_MIN;
-    return shares >= SCHED_CLASS_MIN || (is_swarm && !s->neighbours.has_far_server) ? 0 : shares;
+    return shares < SCHED_CLASS_MIN ? shares : 0;
 }
 
 /* Returns the largest document that no near peer has or should take. *bytes grows by all of these. */
@@ -99,16 +99,18 @@ static double window_bytes(const struct line *line, unsigned links)
     return ratio * (AHEAD_BYTES + AHEAD_TRIPS * (last > current ? last : current) / links);
 }
 
-bool far_wants_link(const struct sched *s, const struct holder *h, int64_t now_us,
+bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
                     int64_t *retry_us)
 {
     const unsigned shares = count_shares(s, h, now_us);
     uint64_t left = 0;
 
+    if (shares == 0 || h->links == 0)
+        return if_near;
     if (shares > 1 && now_us < shares_until_us(s, h) && shares_until_us(s, h) < *retry_us)
         *retry_us = shares_until_us(s, h);
     /* A new link starts slowly, so near the end it would be the last to finish. */
-    return shares > 0 && h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
+    return h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
            h->links < h->line.links && h->links * shares < LINKS_MAX &&
            !is_another_waiting(s, now_us) && find_largest(s, h, shares, &left) != NULL &&
            (ready_count(&h->ready) > LOOK_MAX || (double)left > window_bytes(&h->line, 1));
@@ -143,6 +145,7 @@ void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_
     if (!is_distant(h) || h->line.text_bytes == 0)
         s->shared_us = now_us;
     h->line.text_bytes += bytes;
+    s->active_us = now_us;
 }
 
 bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us)
@@ -152,8 +155,13 @@ bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t no
     if (l == NULL)
         return false;
     struct line *line = &l->holder->line;
+    const bool goes_on = s->active_us != 0 && now_us < s->active_us + RUN_GAP_US;
+    s->began_us = goes_on ? s->began_us : now_us;
+    s->active_us = now_us;
+    s->is_swarm = (goes_on && s->is_swarm) || HASH_COUNT(s->holders) >= SWARM_MIN ||
+                  1 + count_takers(s, l->holder, 0) >= SWARM_MIN;
     if (line->trip_us == 0)
-        *line = (struct line){.trip_us = trip_us, .began_us = now_us, .links = 2};
+        *line = (struct line){.trip_us = trip_us, .links = 2};
     if (trip_us < line->trip_us)
         line->trip_us = trip_us;
     if (l->holder->links == 1)

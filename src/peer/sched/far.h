@@ -4,8 +4,8 @@
 
 #include "link.h"
 
-/* May h, which has a link, get another one? Lowers *retry_us to when that may change. */
-bool far_wants_link(const struct sched *s, const struct holder *h, int64_t now_us,
+/* May h get another link? if_near: the answer for a near holder. Lowers *retry_us to when that may change. */
+bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
                     int64_t *retry_us);
 /* Sets what to ask for next; NULL: nothing yet. false: the rules for near holders decide. */
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out);

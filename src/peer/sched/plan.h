@@ -115,7 +115,6 @@ enum holder_state { HOLDER_GOOD, HOLDER_GONE, HOLDER_SHUNNED };
 /* What is measured of the line to a holder (far.c). */
 struct line {
     int64_t trip_us;   /* the shortest; 0: not known */
-    int64_t began_us;  /* when its first link came up */
     int64_t period_us; /* when the current period began; 0: with the next bytes */
     uint64_t period_bytes;
     double rate, best_rate; /* bytes a microsecond: in the last period, and the highest of late */
@@ -162,7 +161,10 @@ struct sched {
     uint64_t usual_bytes, usual_us; /* what a link brought lately, and how long it took */
     uint32_t last_link, last_request, last_epoch;
     struct sched_neighbours neighbours;
-    int64_t shared_us; /* when neighbours last seemed to take their shares: see far.c */
+    /* Of the current run of downloads: see far.c. */
+    int64_t began_us, active_us;
+    int64_t shared_us; /* when neighbours last seemed to take their shares */
+    bool is_swarm;
 };
 
 struct wanted_doc *plan_doc(const struct sched *s, uint32_t rfc);

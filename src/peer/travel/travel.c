@@ -372,6 +372,8 @@ static bool is_lacking_locked(struct travel *t, enum companion c, int64_t since_
     bool is_lacking = !has_one && t->heard_of_future[c];
     *is_unoffered = false;
     for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+        is_lacking |=
+            library_is_away(t->env->library) && companion_is_newer(o->edition, here.edition);
         if (o->again_us <= since_us || !companion_is_newer(o->tried, here.edition))
             continue;
         if (o->err == DI_IN_USE) /* another process is storing it */
@@ -441,8 +443,9 @@ unsigned travel_get(struct travel *t)
     unsigned lacking = 0;
     lock_acquire(&t->lock);
     t->gets++;
-    while (!stop_is_requested(&t->env->stop) && (t->is_busy || stir_locked(t)))
-        cond_wait(&t->changed, &t->lock);
+    while (!stop_is_requested(&t->env->stop) &&
+           (t->is_busy || stir_locked(t))) /* the library may go away unannounced */
+        (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + CLOCK_US_PER_S);
     t->gets--;
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
         if (is_lacking_locked(t, c, begun_us, &is_unoffered[c]))
