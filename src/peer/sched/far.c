@@ -109,11 +109,13 @@ bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near,
         return if_near;
     if (shares > 1 && now_us < shares_until_us(s, h) && shares_until_us(s, h) < *retry_us)
         *retry_us = shares_until_us(s, h);
+    const double scale =
+        ready_count(&h->ready) > LOOK_MAX ? (double)ready_count(&h->ready) / LOOK_MAX : 1;
     /* A new link starts slowly, so near the end it would be the last to finish. */
     return h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
            h->links < h->line.links && h->links * shares < LINKS_MAX &&
            !is_another_waiting(s, now_us) && find_largest(s, h, shares, &left) != NULL &&
-           (ready_count(&h->ready) > LOOK_MAX || (double)left > window_bytes(&h->line, 1));
+           (double)left * scale > 2 * window_bytes(&h->line, 1);
 }
 
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out)
