@@ -201,9 +201,9 @@ has_not() {
     local file=$1 text
     shift
     for text; do
-        local how=(-F -e "$text")
-        [[ $text == *[!0-9]* ]] || how=(-E "(^|[^0-9])$text([^0-9]|$)") # a port may have these digits by chance
-        ! grep -q "${how[@]}" "$file" || fail "$file says '$text'"
+        local matching=(-F -e "$text")
+        [[ $text == *[!0-9]* ]] || matching=(-E "(^|[^0-9])$text([^0-9]|$)") # a port may have these digits by chance
+        ! grep -q "${matching[@]}" "$file" || fail "$file says '$text'"
     done
 }
 
