@@ -210,6 +210,8 @@ static void take_step(int step, char kind)
         h->back_at = step + 1 + draw(ABSENCE_STEPS);
         print_message("   holder %d gets signal %d until %d\n", i % HOLDERS, h->signal, h->back_at);
         end(&h->vt, h->signal);
+        /* Otherwise a row could vanish under the next key, after its holder has returned. */
+        vt_wait_for(&v, "the RFCs of the holders", follows_holders, NULL);
     } else if (kind == 'q') {
         if (draw(2) == 0)
             program_quit(&v);
