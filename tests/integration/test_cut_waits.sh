@@ -7,6 +7,7 @@ offering whole 8609
 late=$at
 mkdir cut.rfcs
 head -c 1500 whole.rfcs/rfc8609.txt >cut.rfcs/rfc8609.txt
+touch -d 2020-01-01 cut.rfcs/rfc8609.txt # without leases a new, cut file waits
 start_peer cut
 offer cut 1
 kill -STOP "${pid[whole]}"

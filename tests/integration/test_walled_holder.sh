@@ -38,6 +38,7 @@ echo 'it warns of a text that looks cut'
 document walled.rfcs 8603
 eventually fails_with 'nobody else has its RFC 8603'
 head -c 1500 walled.rfcs/rfc8603.txt >here.rfcs/rfc8603.txt
+touch -d 2020-01-01 here.rfcs/rfc8603.txt # without leases a new, cut file waits
 eventually get_all
 has all.err 'RFC 8603 here looks cut'
 
