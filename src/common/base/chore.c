@@ -66,7 +66,9 @@ void chore_stop(struct chore *c)
 {
     lock_acquire(&c->lock);
     atomic_store(&c->stop, true);
-    cond_signal(&c->wake);
+    cond_broadcast(&c->wake);
+    while (c->is_running)
+        cond_wait(&c->wake, &c->lock);
     lock_release(&c->lock);
     thread_join(&c->thread);
 }
@@ -82,6 +84,8 @@ bool chore_stop_by(struct chore *c, int64_t until_us)
     lock_release(&c->lock);
     if (has_ended)
         thread_join(&c->thread);
+    else if (until_us != 0) /* the process may end without chore_stop */
+        thread_detach(&c->thread);
     return has_ended;
 }
 

@@ -101,6 +101,13 @@ void thread_join(struct thread *t)
     t->started = false;
 }
 
+void thread_detach(struct thread *t)
+{
+    if (t->started)
+        must(pthread_detach(t->id));
+    t->started = false;
+}
+
 void lock_init(struct lock *l)
 {
     must(pthread_mutex_init(&l->mutex, NULL));

@@ -26,6 +26,8 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
     DI_MUST_CHECK;
 /* Waits for the end; nothing if it never started. */
 void thread_join(struct thread *t);
+/* Lets it end by itself. A later thread_join does nothing. */
+void thread_detach(struct thread *t);
 
 struct lock {
     pthread_mutex_t mutex;
