@@ -12,14 +12,6 @@ get() {
     expect "$1" get get 8601 --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs --state "$work/a.state" --key "$2"
     (($1 != 0)) || cmp a.rfcs/rfc8601.txt b.rfcs/rfc8601.txt
 }
-# until_true COMMAND...
-until_true() {
-    local end=$((SECONDS + patience))
-    until "$@"; do
-        ((SECONDS < end)) || fail "not true: $*"
-        sleep 0.05
-    done
-}
 has_one_tether() { [[ $(metric tethers_held) == 1 && $(tethers | wc -l) == 1 ]]; }
 has_new_tether() { has_one_tether && [[ $(tethers) != "$tether" ]]; }
 
@@ -30,7 +22,7 @@ document b.rfcs 8601 60000 # more than the sockets take at once
 start_rs rs --key rs.key
 start_peer b --key b.key --compress never --search=no # on a busy machine, indexing so long a text delays its end
 offer b 1
-until_true has_one_tether
+eventually has_one_tether
 tether=$(tethers)
 
 # A client that has the new key before the others goes on with the old one.
@@ -50,11 +42,11 @@ cp both.key rs.key
 
 # The server ends the tether of the old key, and the peer comes back with the new one.
 expect 0 drop key drop "$old" --key rs.key
-until_true has_new_tether
+eventually has_new_tether
 get 3 old.key
 has get.err 'it does not know your key'
 expect 0 drop key drop "$old" --key b.key
-until_true grep -q "keys in use: $new$" b.err
+eventually grep -q "keys in use: $new$" b.err
 get 0 both.key
 (($(metric "key_connections_total.*$new") > 0)) || fail 'connections with the new key are not counted'
 say b quit

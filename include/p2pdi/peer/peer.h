@@ -131,7 +131,7 @@ void peer_sync_end(struct peer *p);
 void peer_watch(struct peer *p);
 void peer_watch_end(struct peer *p);
 
-/* For a dashboard, once: from now on a file keeps what gets with SCHED_ENDLESS still wait for. */
+/* Keeps the RFCs that are wanted with SCHED_ENDLESS in a file. A dashboard calls it once. */
 void peer_keep_queue(struct peer *p);
 /*
  * Wants what that file had, and returns how many documents these are. It may wait for the scan of the

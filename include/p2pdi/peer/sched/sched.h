@@ -91,7 +91,7 @@ struct sched_terms {
     struct addr only;           /* port 0: any holder */
     uint32_t only_id;           /* that the RS must list for it; 0: any. The caller checks this. */
 };
-/* Is sched_want with further terms. */
+/* Like sched_want, with further terms. */
 enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_terms *terms)
     DI_MUST_CHECK;
 /* Returns the terms of a document; all zero if it is not wanted. */
