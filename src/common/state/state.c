@@ -74,17 +74,15 @@ static enum di_err make_directories(const char *path, size_t *there)
     return DI_OK;
 }
 
-/* Why it could not be made. */
-static const char *why_not_made(const char *root, enum di_err err)
+const char *state_why_unusable(const char *dir, enum di_err err)
 {
     struct stat st;
-    bool there = stat(root, &st) == 0;
 
-    if (there && !S_ISDIR(st.st_mode))
-        return "there is a file in its place";
-    if (!there && errno == ENOTDIR)
+    if (stat(dir, &st) == 0)
+        return S_ISDIR(st.st_mode) ? di_err_text(err) : "there is a file in its place";
+    if (errno == ENOTDIR)
         return "a part of its path is a file";
-    return err == DI_LIMIT || err == DI_INVALID ? "its name is too long" : di_err_text(err);
+    return errno == ENOENT || errno == EACCES ? di_err_text(err) : strerror(errno);
 }
 
 static enum di_err lock_directory(const char *path, int *out_fd, char why[256])
@@ -122,7 +120,8 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
     if (err == DI_OK)
         err = make_directories(out->path, &out->there);
     if (err != DI_OK) {
-        (void)snprintf(why, 256, "%s", why_not_made(root, err));
+        (void)snprintf(why, 256, "%s",
+                       err == DI_LIMIT ? "its name is too long" : state_why_unusable(root, err));
         return err;
     }
     return lock_directory(out->path, &out->lock_fd, why);

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -69,6 +70,13 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
     buf_fini(&b);
 }
 
+static const char *why_unread(enum di_err err)
+{
+    if (err == DI_INVALID)
+        return "it is no text file";
+    return err == DI_LIMIT ? "it has more than 16 MiB" : di_err_text(err);
+}
+
 /* A folder, or another format such as rfc9110.html, stands for the RFC. */
 static enum di_err compare_file(struct inquiry *in, void *argument)
 {
@@ -78,10 +86,14 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
 
     memcpy(path, argument, drafts_find_path(argument));
     const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
-    if (rfc_place_parse(slice_of(argument), &place) != RFC_PLACE_SURE ||
-        (dot != NULL && scan_word(dot, ".htm|.xml|.json|.ps") > 0) ||
-        text_file_read(path, DRAFT_BYTES_MAX, &text) != DI_OK) {
-        events_gap(in->events, "the file cannot be read as plain text, so the RFC is taken");
+    const bool may_be_text = rfc_place_parse(slice_of(argument), &place) == RFC_PLACE_SURE &&
+                             (dot == NULL || scan_word(dot, ".htm|.xml|.json|.ps") == 0);
+    const enum di_err err = may_be_text ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_INVALID;
+    if (err != DI_OK) {
+        char sentence[160];
+        (void)snprintf(sentence, sizeof sentence,
+                       "the file cannot be read (%s), so the RFC is taken", why_unread(err));
+        events_gap(in->events, sentence);
         return DI_OK;
     }
     struct consult_rfc doc = {.rfc = place.rfc};
@@ -124,12 +136,10 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_pla
     }
     free(path);
     free(text);
-    return events_fail(e, CLI_EXIT_USAGE, "p2pdi read ./draft-x-04.txt",
-                       err == DI_OK        ? "it is empty"
-                       : err == DI_INVALID ? "it is no text file"
-                       : err == DI_LIMIT   ? "it has more than 16 MiB"
-                                           : di_err_text(err),
-                       "cannot read %.*s", (int)n, argument);
+    return events_fail(
+        e, CLI_EXIT_USAGE,
+        err == DI_ACCESS ? "ls -l, for its owner and mode" : "p2pdi read ./draft-x-04.txt",
+        err == DI_OK ? "it is empty" : why_unread(err), "cannot read %.*s", (int)n, argument);
 }
 
 const char *drafts_missing(struct slice argument)

@@ -192,6 +192,22 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
         problem_hint(p, "p2pdi %s --%s OTHER-DIR", command_info(o->command)->name, name);
 }
 
+static bool is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+void setup_library_failed(const struct where *w, const char *verb, enum di_err err,
+                          struct problem *p)
+{
+    problem_set(p, "", state_why_unusable(w->library, err), "cannot %s library %.150s", verb,
+                w->library);
+    if (is_missing(w->library))
+        problem_hint(p, "p2pdi %s --share OTHER-DIR", command_info(w->options->command)->name);
+    else
+        setup_hint_directory(w->options, OPT_SHARE, err, w->library, p);
+}
+
 /* Can `p2pdi top` show the program that has this directory? Not a peer that has a terminal. */
 static bool has_viewers(const char *dir)
 {
@@ -302,13 +318,9 @@ static enum cli_exit open_library(const struct where *w, struct setup_peer *out,
         err = state_peer_name(rs != NULL ? rs : "", path, name);
     if (err == DI_OK)
         return CLI_EXIT_OK;
-    bool is_below_file = err == DI_NOT_FOUND && access(path, F_OK) != 0 && errno == ENOTDIR;
-    problem_set(p, "", is_below_file ? "a part of its path is a file" : di_err_text(err),
-                "cannot open library %.150s", path);
-    if (err == DI_NOT_FOUND && !is_below_file)
+    setup_library_failed(w, "open", err, p);
+    if (err == DI_NOT_FOUND && is_missing(path))
         problem_hint(p, "mkdir -p %c%.200s%c", quote_of(path), path, quote_of(path));
-    else
-        setup_hint_directory(w->options, OPT_SHARE, err, path, p);
     return CLI_EXIT_OPEN;
 }
 

@@ -1,6 +1,8 @@
 /* From --trust to the list of the process. Main thread. */
 #include "p2pdi/front/setup/vouched.h"
 
+#include "p2pdi/front/setup/setup.h"
+
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
 
@@ -63,9 +65,7 @@ enum cli_exit vouched_open_library(const struct where *w, struct events *e, int 
     *out_fd = open(w->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (*out_fd >= 0)
         return CLI_EXIT_OK;
-    problem_set(&p, "", di_err_text(di_err_from_errno(errno)), "cannot open library %.150s",
-                w->library);
-    problem_hint(&p, "p2pdi %s --share OTHER-DIR", command_info(w->options->command)->name);
+    setup_library_failed(w, "open", di_err_from_errno(errno), &p);
     events_problem(e, &p);
     return CLI_EXIT_OPEN;
 }

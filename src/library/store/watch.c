@@ -88,8 +88,9 @@ void watch_directory(struct library *lib, const char *path)
         return;
     log_write(LOG_WARN,
               "%s%s%s cannot be watched (%s): the library is looked through every 5 seconds "
-              "instead; see fs.inotify.max_user_watches",
-              lib->path, path[0] == '\0' ? "" : "/", path, strerror(errno));
+              "instead%s",
+              lib->path, path[0] == '\0' ? "" : "/", path, strerror(errno),
+              errno == ENOSPC ? "; see fs.inotify.max_user_watches" : "");
     lib->scans_often = true;
 }
 

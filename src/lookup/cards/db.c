@@ -97,8 +97,8 @@ void db_fail(struct db *db, enum di_err err)
 {
     if (db->err != DI_OK)
         return;
-    db->err =
-        err == DI_CORRUPT && db->is_read_only ? DI_READ_ONLY : err; /* it cannot be made anew */
+    /* A damaged file cannot be made anew there. */
+    db->err = err == DI_CORRUPT && db->why_unwritable != DI_OK ? db->why_unwritable : err;
     if (db->err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
     if (inode_of(db->path) == db->inode) /* else another process has made it anew already */
@@ -124,8 +124,8 @@ static enum di_err open_locks(struct db *db, const char *name)
     (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
     db->lock_fd = open(locks, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
-    db->is_read_only = err == DI_ACCESS || err == DI_READ_ONLY;
-    if (db->is_read_only) /* to see whether others write */
+    db->why_unwritable = err == DI_ACCESS || err == DI_READ_ONLY ? err : DI_OK;
+    if (db->why_unwritable != DI_OK) /* to see whether others write */
         db->lock_fd = open(locks, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     return err;
 }
@@ -150,7 +150,7 @@ static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *sche
     (void)sqlite3_close_v2(db->sql);
     memset(db->prepared, 0, sizeof db->prepared);
     db->sql = NULL;
-    return DI_READ_ONLY;
+    return db->why_unwritable;
 }
 
 /* Without a usable log, SQLite cannot keep a reader and a writer apart. Then writers must wait. */
@@ -168,7 +168,7 @@ static enum di_err open_read_only(struct db *db, const struct sqlite_schema *sch
 static enum di_err open_file(struct db *db, const char *name, const struct sqlite_schema *schema)
 {
     enum di_err err = open_locks(db, name);
-    if (db->is_read_only)
+    if (db->why_unwritable != DI_OK)
         return open_read_only(db, schema) == DI_OK ? DI_OK : err;
     if (err == DI_OK)
         err = wait_for_lock(db, DB_LOCK_FILE);
@@ -201,7 +201,7 @@ void db_open(struct db *db, const struct search_place *place, const char *name,
 void db_make_writable(struct db *db)
 {
     sqlite3 *copy = NULL;
-    if (!db->is_read_only || db->err != DI_OK)
+    if (db->why_unwritable == DI_OK || db->err != DI_OK)
         return;
     db_fail(db, sqlite_copy(db->sql, &copy));
     if (copy == NULL)
@@ -334,7 +334,8 @@ void db_set_note(struct db *db, const char *name, int64_t value)
 void db_begin(struct db *db)
 {
     if (db->err == DI_OK)
-        db_fail(db, db->is_read_only ? DI_READ_ONLY : wait_for_lock(db, DB_LOCK_WRITE));
+        db_fail(db, db->why_unwritable != DI_OK ? db->why_unwritable
+                                                : wait_for_lock(db, DB_LOCK_WRITE));
     db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
 }
 

@@ -65,7 +65,7 @@ enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
         return DI_NOMEM;
     f->cards = cards;
     db_open(&f->db, cards_place(cards), "search.db", &schema);
-    if ((f->db.is_read_only || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY) &&
+    if ((fulltext_is_read_only(f) || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY) &&
         has_few_texts(cards) && !fulltext_is_complete(f)) {
         db_close(&f->db);
         db_open(&f->db, cards_place(cards), NULL, &schema);
@@ -100,7 +100,7 @@ bool fulltext_is_complete(struct fulltext *f)
 {
     const int64_t state = cards_state(f);
     return db_note(&f->db, NOTE_COMPLETE) == state &&
-           (f->db.is_read_only || db_note(&f->db, NOTE_MINED) == state);
+           (fulltext_is_read_only(f) || db_note(&f->db, NOTE_MINED) == state);
 }
 
 size_t fulltext_unread(struct fulltext *f)
@@ -120,7 +120,7 @@ bool fulltext_is_written(const struct fulltext *f)
 
 bool fulltext_is_read_only(const struct fulltext *f)
 {
-    return f->db.is_read_only;
+    return f->db.why_unwritable != DI_OK;
 }
 
 bool fulltext_take_over(struct fulltext *f, int64_t wait_us)

@@ -25,6 +25,8 @@ struct state_dir {
  * tells why.
  */
 enum di_err state_make_directory(const char *path, unsigned mode) DI_MUST_CHECK;
+/* Says why a directory has failed with err, which may stand for several errors of the system. */
+const char *state_why_unusable(const char *dir, enum di_err err);
 /* $XDG_STATE_HOME/p2pdi, else ~/.local/state/p2pdi. DI_NOT_FOUND without HOME. */
 enum di_err state_default_root(char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
 /* Makes root/name (and root), locks it. DI_IN_USE: another process has it; DI_ACCESS … with a

@@ -35,6 +35,9 @@ void setup_existing_part(const char *path, char out[STATE_PATH_SIZE]);
 /* Sets the hint for an error with a directory that is the value of that option. */
 void setup_hint_directory(const struct options *o, enum option_id option, enum di_err err,
                           const char *path, struct problem *p);
+/* For a library whose directory has failed. verb: what could not be done, such as "read". */
+void setup_library_failed(const struct where *w, const char *verb, enum di_err err,
+                          struct problem *p);
 /* For a peer or server that could not start; why may be empty. */
 enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *why,
                            struct problem *p) DI_MUST_CHECK;

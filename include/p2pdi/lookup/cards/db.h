@@ -21,7 +21,7 @@ struct db {
     char path[STATE_PATH_SIZE];
     ino_t inode; /* of the file that is open */
     int lock_fd;
-    bool is_read_only; /* the state directory is, so db_begin fails */
+    enum di_err why_unwritable; /* DI_ACCESS or DI_READ_ONLY: db_begin fails with that */
     struct {
         const char *text;
         sqlite3_stmt *stmt;

@@ -51,13 +51,12 @@ static void format(const struct events *e, const char *file, struct buf *out)
 
 enum cli_exit cmd_library(struct where *w, struct events *e)
 {
-    const char *dir = w->library;
     struct review l = {0};
     struct buf out;
     size_t documents = 0;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum di_err err = library_review(dir, add, &l, &documents);
+    enum di_err err = library_review(w->library, add, &l, &documents);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), by_name);
     for (size_t i = 0; i < l.count; i++) {
@@ -76,10 +75,7 @@ enum cli_exit cmd_library(struct where *w, struct events *e)
         events_peer(e, &ev);
     } else {
         struct problem p;
-        problem_set(&p, "p2pdi library --share OTHER-DIR", di_err_text(err),
-                    "cannot read library %.150s", dir);
-        if (err != DI_NOT_FOUND)
-            setup_hint_directory(w->options, OPT_SHARE, err, dir, &p);
+        setup_library_failed(w, "read", err, &p);
         events_problem(e, &p);
     }
     buf_fini(&out);

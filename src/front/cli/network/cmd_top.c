@@ -65,7 +65,7 @@ static enum cli_exit fail_none(const struct options *o, struct events *e, const 
     if (all->silent > 0)
         why = "the one that runs does not answer";
     else if (all->foreign > 0) {
-        why = "those that run belong to other users";
+        why = "permission denied for a state directory, which may be another user's";
         hint = "sudo p2pdi top";
     } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
         why = "none has its state in the directory of --state";
