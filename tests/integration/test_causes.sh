@@ -16,11 +16,54 @@ P2PDI=$modest expect 6 closed search walrus --share closed/rfcs
 has closed.err 'permission denied'
 chmod 755 a.rfcs closed
 
-echo 'files that are no use are mentioned'
-mkdir pdf
-echo '%PDF-1.4' >pdf/rfc8601.pdf
-expect 0 pdf status --share pdf
-has pdf.err 'only texts named like'
+echo 'so is that of a named file, and every other error of the system'
+document closed 8609
+chmod 0 closed
+P2PDI=$modest expect 0 file read closed/rfc8609.txt --share first.rfcs
+has file.err '(permission denied), so the RFC is taken'
+P2PDI=$modest expect 6 top top --state closed/state
+has top.err 'permission denied'
+chmod 755 closed
+ln -s circle circle
+touch plain
+ssh-keygen -q -t ed25519 -N '' -f librarian
+for command in status library verify 'get 8609' 'sign --with librarian'; do
+    # shellcheck disable=SC2086 # words
+    expect 6 circle $command --share circle
+    has circle.err 'ymbolic link'
+    # shellcheck disable=SC2086 # words
+    expect 6 plain $command --share plain/rfcs
+    has plain.err 'a part of its path is a file'
+done
+
+echo 'a command that finds no RFCs tells of the files that it cannot use'
+mkdir pdf packed empty
+echo '%PDF-1.4' >pdf/rfc8609.pdf
+touch packed/{notes.txt,rfc8609.txt.gz} empty/rfc8609.txt
+document secret 8609
+chmod 0 secret/rfc8609.txt
+while read -r folder cause; do
+    for command in '0 status' '3 search walrus' '3 info 8609'; do
+        # shellcheck disable=SC2086 # words
+        P2PDI=$modest expect ${command%% *} unusable ${command#* } --share "$folder"
+        has unusable.err "$cause"
+    done
+    P2PDI=$modest expect 2 unusable experiment --rfcs "$folder"
+    has unusable.err "$cause"
+done <<'END'
+pdf only as PDF
+packed such as rfc8609.txt.gz: it is packed
+empty rfc8609.txt, which cannot be used: it is empty
+secret permission denied
+END
+P2PDI=$modest expect 4 unusable read 8609 --share secret
+has unusable.err 'permission denied'
+expect 6 unusable sign --with librarian --share packed
+has unusable.err gunzip
+expect 6 unusable update --from packed --share f.rfcs
+has unusable.err gunzip
+expect 0 usable status --share first.rfcs
+[[ ! -s usable.err ]] || fail 'status complains of a good library'
 
 echo 'status tells of the peer on its library'
 declare -A address

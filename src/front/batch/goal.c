@@ -400,7 +400,7 @@ static const char *why_nothing(const struct goal *g)
     peer_status(g->session->peer, &status);
     return status.peers == 0
                ? "no other peer is active"
-               : "no other peer has any text; peers exchange no other format, such as PDF";
+               : "no other peer has any RFC as text (peers exchange no PDF, HTML or XML)";
 }
 
 /* Of the codes 1, 4 and 5 the highest counts (manual, "EXIT STATUS"). */

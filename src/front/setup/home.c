@@ -13,8 +13,6 @@
 #include "p2pdi/library/store/library.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,27 +53,6 @@ static enum di_err look_for_rfcs(const char *library)
 bool home_has_rfcs(const char *library)
 {
     return look_for_rfcs(library) == DI_OK;
-}
-
-void home_tell_unusable(struct events *e, const char *library)
-{
-    DIR *dir = opendir(library);
-    enum companion c = COMPANION_INDEX;
-    bool has = false, has_text = false;
-    if (dir == NULL && errno != ENOENT)
-        events_say(e, "p2pdi: cannot read %s: %s", library, di_err_text(di_err_from_errno(errno)));
-    for (const struct dirent *d; dir != NULL && (d = readdir(dir)) != NULL;) {
-        has = has || (d->d_name[0] != '.' && !companion_find(slice_of(d->d_name), &c));
-        has_text = has_text || fnmatch("rfc[0-9]*.txt", d->d_name, 0) == 0;
-    }
-    if (dir != NULL)
-        (void)closedir(dir);
-    if (has && !has_text)
-        events_say(
-            e,
-            "p2pdi: %s has files, but only texts named like rfc8609.txt count; unpack archives, "
-            "or get the texts with `p2pdi update`",
-            library);
 }
 
 static bool is_same(const char *one, const char *other)

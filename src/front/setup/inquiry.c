@@ -9,7 +9,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <errno.h>
@@ -154,8 +154,7 @@ static enum cli_exit report(const struct inquiry *q, enum di_err err)
     struct problem p;
     struct stat st;
     if (stat(library, &st) != 0 || !S_ISDIR(st.st_mode) || access(library, R_OK | X_OK) != 0) {
-        problem_set(&p, "", di_err_text(err), "cannot read library %.150s", library);
-        setup_hint_directory(o, OPT_SHARE, err, library, &p);
+        setup_library_failed(w, "read", err, &p);
     } else if (state == NULL) {
         problem_set(&p, "", "neither XDG_STATE_HOME nor HOME is set",
                     "no place to keep the search index");
@@ -312,7 +311,7 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps,
     const char *peers = "", *hint = "";
     char why[sizeof q->server.why];
     if (!gaps->has_texts)
-        home_tell_unusable(q->events, library);
+        unusable_tell(q->events, library);
     if (has_nothing(q, gaps)) {
         events_say(q->events, "p2pdi: %s has no RFCs; --share names another library", library);
         events_problem(q->events, &q->server);
@@ -348,12 +347,17 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum consult_l
         "cannot read RFC %u", rfc);
 }
 
-static bool has_file(const struct inquiry *q, uint32_t rfc)
+/* Says so if the library has a file of that RFC's name, and cannot use it. */
+static bool tell_left_out(const struct inquiry *q, uint32_t rfc)
 {
-    char path[STATE_PATH_SIZE];
+    char path[STATE_PATH_SIZE], why[UNUSABLE_WHY_SIZE];
 
     snprintf(path, sizeof(path), "%s/rfc%u.txt", q->where->library, rfc);
-    return access(path, F_OK) == 0;
+    if (access(path, F_OK) != 0 || !unusable_find(q->where->library, strrchr(path, '/') + 1, why))
+        return false;
+    (void)!events_fail(q->events, CLI_EXIT_NOBODY, "p2pdi library, with the same --share", why,
+                       "cannot read RFC %u: the library leaves out the file of that name", rfc);
+    return true;
 }
 
 enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)
@@ -403,10 +407,8 @@ enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
     if (err != DI_NOT_FOUND)
         return events_fail(e, CLI_EXIT_OPEN, "p2pdi doctor", di_err_text(err), "cannot read RFC %u",
                            rfc);
-    if (!is_trusting && has_file(q, rfc))
-        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi library, with the same --share, tells why",
-                           "the library leaves out the file of that name", "cannot read RFC %u",
-                           rfc);
+    if (!is_trusting && tell_left_out(q, rfc))
+        return CLI_EXIT_NOBODY;
     if (consult_open(q->consult, CONSULT_ABSENCE, doc) == DI_OK &&
         doc->info.absence != RFC_NOT_ABSENT)
         return inquiry_absent(q, rfc, doc->info.absence);

@@ -19,8 +19,6 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
                          struct facts *f, struct events *e);
 /* Does the directory have texts of RFCs, besides the generated samples? Quick if it has. */
 bool home_has_rfcs(const char *library);
-/* For a library in which no RFC was found: tells of files that are no use, or why it cannot be read. */
-void home_tell_unusable(struct events *e, const char *library);
 /*
  * Remembers the first library if it has RFCs, unless another one is remembered and still
  * there. Returns whether it is the home library. Any thread.

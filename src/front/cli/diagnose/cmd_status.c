@@ -8,6 +8,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/json.h"
@@ -312,7 +313,7 @@ enum cli_exit cmd_status(struct where *w, struct events *e)
     if (code == CLI_EXIT_OK)
         code = events_table(e, e->json ? &s.json : &s.text, true);
     if (code == CLI_EXIT_OK && s.stock.texts.count == 0)
-        home_tell_unusable(e, w->library);
+        unusable_tell(e, w->library);
     number_set_fini(&s.stock.texts);
     buf_fini(&s.json);
     buf_fini(&s.text);

@@ -3,6 +3,7 @@
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -15,6 +16,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
 #define NAMED_MAX 20  /* files that are lacking, and warnings; -v names all */
@@ -162,7 +164,10 @@ static void tell_result(struct telling *t, const struct update_result *r, bool i
 static enum cli_exit tell_failure(const struct where *w, struct events *e, enum di_err err,
                                   const struct update_result *r)
 {
+    const char *from = options_text(w->options, OPT_FROM);
     struct problem p;
+    if (err == DI_NOT_FOUND && from != NULL && access(from, R_OK | X_OK) == 0)
+        unusable_tell(e, from);
     problem_set(&p, r->hint, r->why, "%s", r->what);
     if (r->hint[0] == '\0' && err != DI_IN_USE && err != DI_REMOTE)
         setup_hint_directory(w->options, OPT_SHARE, err, w->library, &p);

@@ -12,7 +12,7 @@
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/drafts.h"
-#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/cite/place.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -363,7 +363,7 @@ static enum cli_exit fail_empty(const struct where *w, struct events *e)
     const bool has_team = w->source == SERVERS_NAMED;
     char why[512];
 
-    home_tell_unusable(e, w->library);
+    unusable_tell(e, w->library);
     snprintf(why, sizeof(why), "%.200s has no RFCs%s%.200s", w->library,
              has_team ? "; they come from the peers of the server " : "",
              has_team ? w->servers : "");

@@ -80,7 +80,7 @@ static enum phase describe(const struct peer_standing *s, bool takes_unlisted, s
     } else if (needs_peers && s->silent > 0) {
         buf_printf(out, "may lack RFCs: no answer from %zu peer%s", s->silent, plural(s->silent));
     } else if (needs_peers && (!s->has_heard || s->held == 0)) {
-        buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some", s->held,
+        buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some as text", s->held,
                    plural(s->held));
     } else {
         buf_printf(out, "has everything %s%s: %zu RFC%s",

@@ -6,6 +6,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/front/setup/vouched.h"
 #include "sign_key.h"
 
@@ -239,6 +240,8 @@ static enum cli_exit sign(const struct where *w, struct signing *s)
 
     if (err == DI_CANCELLED)
         return s->code;
+    if (err == DI_OK && s->next.count == 0)
+        unusable_tell(s->events, dir);
     if (err != DI_OK || s->next.count == 0)
         return events_fail(s->events, CLI_EXIT_OPEN, "p2pdi sign --share OTHER-DIR",
                            err != DI_OK ? di_err_text(err) : "it has no RFC",

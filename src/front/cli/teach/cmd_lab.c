@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/demo.h"
+#include "p2pdi/front/setup/unusable.h"
 
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/system/host.h"
@@ -131,6 +132,8 @@ static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
 
     enum di_err err = lab_open(cfg, &s->lab, s->why);
 
+    if (err == DI_NOT_FOUND && options_text(o, OPT_RFCS) != NULL)
+        unusable_tell(s->e, cfg->rfcs);
     return err == DI_OK ? CLI_EXIT_OK : fail(s, err);
 }
 

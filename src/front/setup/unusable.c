@@ -1,0 +1,69 @@
+/* Finds the files that a library leaves out, and tells why. Any thread. */
+#include "p2pdi/front/setup/unusable.h"
+
+#include "p2pdi/library/store/library.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct review {
+    const char *wanted; /* the only name that counts; NULL: all do */
+    size_t texts, left_out;
+    char name[200], why[UNUSABLE_WHY_SIZE]; /* of one that is left out */
+};
+
+static void count_text(void *arg, uint32_t rfc, const char *name)
+{
+    (void)rfc, (void)name;
+    ((struct review *)arg)->texts++;
+}
+
+/* A file that is named like an RFC makes the better example. */
+static void note_left_out(void *arg, const char *name, const char *why)
+{
+    struct review *r = arg;
+
+    if (r->wanted != NULL && strcmp(name, r->wanted) != 0)
+        return;
+    if (r->left_out++ > 0 && strcasestr(r->name, "rfc") != NULL)
+        return;
+    (void)text_clean(r->name, sizeof r->name, slice_of(name));
+    (void)text_clean(r->why, sizeof r->why, slice_of(why));
+}
+
+void unusable_tell(struct events *e, const char *dir)
+{
+    struct review r = {0};
+    size_t documents = 0;
+    enum di_err err = library_review(dir, note_left_out, &r, &documents);
+
+    if (err == DI_OK && documents > 0)
+        err = library_texts(dir, count_text, NULL, &r);
+    if (err != DI_OK && err != DI_NOT_FOUND)
+        events_say(e, "p2pdi: cannot read %s: %s", dir, state_why_unusable(dir, err));
+    if (err != DI_OK || r.texts > 0)
+        return;
+    if (documents > 0)
+        events_say(e,
+                   "p2pdi: %s has RFCs only as PDF, HTML or XML, but p2pdi needs texts like "
+                   "rfc8609.txt; `p2pdi update` gets them",
+                   dir);
+    if (r.left_out == 1)
+        events_say(e, "p2pdi: %s has the file %s, which cannot be used: %s", dir, r.name, r.why);
+    else if (r.left_out > 1)
+        events_say(e,
+                   "p2pdi: %s has %zu files that cannot be used, such as %s: %s\n"
+                   "  try: p2pdi library --share %c%s%c, which lists them",
+                   dir, r.left_out, r.name, r.why, quote_of(dir), dir, quote_of(dir));
+}
+
+bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
+{
+    struct review r = {.wanted = name};
+    size_t documents = 0;
+
+    if (library_review(library, note_left_out, &r, &documents) != DI_OK || r.left_out == 0)
+        return false;
+    memcpy(why, r.why, sizeof r.why);
+    return true;
+}
