@@ -6,25 +6,25 @@
  */
 #include "p2pdi/rfc/metadata/head.h"
 
-#include "p2pdi/rfc/text/lines.h"
+#include "p2pdi/rfc/text/parse.h"
 
 #include <ctype.h>
 #include <string.h>
 
-#define BLOCK_LINES 8   /* a longer block is text */
-#define TITLE_BLOCKS 3  /* that a title may have */
-#define HEADER_BLOCKS 8 /* that may come before it */
-#define LABEL_REST 8    /* between a label's word and its colon: "Obsoletes RFCs:" */
-#define COLUMN_GAP 4    /* spaces between two columns of a header */
-#define RIGHT_FROM 30   /* a line that begins here or later and ends ... */
-#define RIGHT_TO 60     /* ... here or later stands at the right margin */
+#define BLOCK_LINES 8     /* a longer block is text */
+#define TITLE_BLOCKS 3    /* that a title may have */
+#define HEADER_BLOCKS 8   /* that may come before it */
+#define LABEL_REST 8      /* between a label's word and its colon: "Obsoletes RFCs:" */
+#define COLUMN_GAP "    " /* between two columns of a header */
+#define RIGHT_FROM 30     /* a line that begins here or later and ends ... */
+#define RIGHT_TO 60       /* ... here or later stands at the right margin */
 #define PAGE_WIDTH 72
 #define OFF_CENTRE_MAX 20 /* of the lines of a title, in columns */
 #define CENTRED_FROM 6    /* title lines of a second block begin here or later */
 
 /* Lines without empty ones between, without blanks at their ends, with tabs as spaces. */
 struct block {
-    struct slice line[BLOCK_LINES];
+    struct slice line[BLOCK_LINES]; /* a NUL follows each */
     size_t count;
     bool longer; /* more lines than fit */
     char text[BLOCK_LINES][RFC_LINE_SIZE];
@@ -32,19 +32,13 @@ struct block {
 
 static size_t indent_of(struct slice line)
 {
-    size_t n = 0;
-    while (n < line.n && line.p[n] == ' ')
-        n++;
-    return n;
+    return strspn(line.p, " ");
 }
 
 /* Under or around a title: "-----", "=====". */
 static bool is_ruler(struct slice line)
 {
-    for (size_t i = 0; i < line.n; i++)
-        if (strchr("-=_*~+ ", line.p[i]) == NULL)
-            return false;
-    return true;
+    return strspn(line.p, "-=_*~+ ") == line.n;
 }
 
 /* The next block of *rest; false at the end. Form feeds separate blocks too. */
@@ -68,39 +62,15 @@ static bool next_block(struct slice *rest, struct block *out)
     return out->count > 0;
 }
 
-static bool starts_with(struct slice s, const char *word)
-{
-    size_t n = strlen(word);
-    return s.n >= n && slice_equal_nocase((struct slice){s.p, n}, slice_of(word));
-}
-
 /* A label at the left of the header: "Category: Informational", "NIC #7131". */
-static bool is_label(struct slice line)
+static bool is_label(const char *s)
 {
-    static const char *const labels[] = {"RFC",     "NWG/RFC",   "NIC",  "Category",
-                                         "Updates", "Obsoletes", "ISSN", "STD",
-                                         "BCP",     "FYI",       "IEN"};
-    if (starts_with(line, "Network Working Group") || starts_with(line, "Request for Comments"))
-        return true;
-    for (size_t i = 0; i < sizeof labels / sizeof labels[0]; i++) {
-        size_t n = strlen(labels[i]);
-        size_t end = line.n < n + LABEL_REST ? line.n : n + LABEL_REST;
-        if (starts_with(line, labels[i]) &&
-            (memchr(line.p + n, ':', end - n) != NULL || memchr(line.p + n, '#', end - n) != NULL))
-            return true;
-    }
-    return false;
-}
+    const size_t n =
+        scan_word(s, "RFC|NWG/RFC|NIC|Category|Updates|Obsoletes|ISSN|STD|BCP|FYI|IEN");
+    const char *mark = strpbrk(s + n, ":#");
 
-static bool has_columns(struct slice line)
-{
-    size_t gap = 0;
-    for (size_t i = indent_of(line); i < line.n; i++) {
-        gap = line.p[i] == ' ' ? gap + 1 : 0;
-        if (gap >= COLUMN_GAP)
-            return true;
-    }
-    return false;
+    return scan_word(s, "Network Working Group|Request for Comments") > 0 ||
+           (n > 0 && mark != NULL && mark - (s + n) < LABEL_REST);
 }
 
 static bool is_header_line(struct slice line)
@@ -108,7 +78,8 @@ static bool is_header_line(struct slice line)
     size_t indent = indent_of(line);
     if (indent >= RIGHT_FROM && line.n >= RIGHT_TO)
         return true;
-    return has_columns(line) || (indent < CENTRED_FROM && is_label(slice_trim(line)));
+    return strstr(line.p + indent, COLUMN_GAP) != NULL ||
+           (indent < CENTRED_FROM && is_label(line.p + indent));
 }
 
 static bool is_header(const struct block *b)
@@ -125,14 +96,10 @@ static bool is_header(const struct block *b)
  */
 static bool is_heading(struct slice line)
 {
-    static const char *const headings[] = {"Abstract",        "Introduction", "Overview",
-                                           "Preface",         "Contents",     "Table of Contents",
-                                           "Copyright Notice"};
+    static const char headings[] =
+        "Abstract|Introduction|Overview|Preface|Contents|Table of Contents|Copyright Notice";
     line = slice_trim(line);
-    for (size_t i = 0; i < sizeof headings / sizeof headings[0]; i++)
-        if (slice_equal_nocase(line, slice_of(headings[i])))
-            return true;
-    return starts_with(line, "Status of this");
+    return scan_word(line.p, headings) == line.n || scan_word(line.p, "Status of this") > 0;
 }
 
 static bool is_centred(const struct block *b)
@@ -211,7 +178,7 @@ static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
     /* Further blocks belong to the title if all blocks before the text are centred. */
     size_t whole = len;
     for (int n = 1; n < TITLE_BLOCKS && next_block(&head, &b); n++) {
-        if (starts_with(b.line[0], "Abstract") || starts_with(b.line[0], "Status of"))
+        if (scan_word(b.line[0].p, "Abstract|Status of") > 0)
             return whole;
         if (b.longer || !is_centred(&b))
             break;
@@ -246,23 +213,10 @@ bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])
 
 /* ---- the number ------------------------------------------------------------------------------ */
 
-static bool contains(struct slice line, const char *words)
-{
-    for (; line.n > 0; line = (struct slice){line.p + 1, line.n - 1})
-        if (starts_with(line, words))
-            return true;
-    return false;
-}
-
 static bool names_publisher(struct slice line)
 {
-    static const char *const publishers[] = {
-        "Working Group",          "Network Working",  "Task Force", "Architecture Board",
-        "Independent Submission", "Editorial Stream", "NWG/RFC"};
-    for (size_t i = 0; i < sizeof publishers / sizeof publishers[0]; i++)
-        if (contains(line, publishers[i]))
-            return true;
-    return false;
+    return contains_word(line.p, "Working Group|Network Working|Task Force|Architecture Board|"
+                                 "Independent Submission|Editorial Stream|NWG/RFC");
 }
 
 /*
@@ -271,25 +225,15 @@ static bool names_publisher(struct slice line)
  */
 static uint32_t number_in(struct slice line)
 {
-    static const char *const labels[] = {"Request for Comments: RFC", "Request for Comments",
-                                         "Request for Comment", "Requests for Comments", "NWG/RFC"};
-    line = slice_trim(line);
-    size_t at = 0, end = 0;
-    for (size_t i = 0; at == 0 && i < sizeof labels / sizeof labels[0]; i++)
-        if (starts_with(line, labels[i]))
-            at = strlen(labels[i]);
-    if (at == 0)
-        return 0;
-    while (at < line.n && strchr(" :#", line.p[at]) != NULL)
-        at++;
-    for (end = at; end < line.n && isdigit((unsigned char)line.p[end]);)
-        end++;
-    uint64_t n = 0;
-    bool alone =
-        end == line.n || (end + 1 < line.n && line.p[end] == ' ' && line.p[end + 1] == ' ');
-    return alone && text_parse_u64((struct slice){line.p + at, end - at}, UINT32_MAX, &n)
-               ? (uint32_t)n
-               : 0;
+    const char *s = line.p + indent_of(line);
+    const size_t label = scan_word(s, "Request for Comments: RFC|Request for Comments|"
+                                      "Request for Comment|Requests for Comments|NWG/RFC");
+    uint32_t rfc = 0;
+
+    s += label + strspn(s + label, " :#");
+    const size_t n = strspn(s, "0123456789");
+    const bool alone = s[n] == '\0' || strncmp(s + n, "  ", 2) == 0;
+    return label > 0 && alone && text_parse_u32((struct slice){s, n}, UINT32_MAX, &rfc) ? rfc : 0;
 }
 
 bool head_is_of_rfc(struct slice head, uint32_t *number)

@@ -1,6 +1,8 @@
 /* Files that are plainly no text of an RFC. Every published RFC passes these rules. Pure. */
 #include "p2pdi/rfc/metadata/no_text.h"
 
+#include "p2pdi/rfc/text/parse.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -43,17 +45,14 @@ static const struct {
 };
 
 /* What web pages begin with. Not every "<" will do: RFC 674 begins with "<GJOURNAL>". */
-static const char *const tags[] = {
-    "<!doctype", "<!--",   "<?xml", "<html",   "<head", "<body",  "<title", "<meta",
-    "<script",   "<style", "<pre",  "<center", "<div",  "<span",  "<h1",    "<h2",
-    "<p>",       "<br",    "<a ",   "<rfc",    "<link", "<error", "<table",
-};
+static const char tags[] =
+    "<!doctype|<!--|<?xml|<html|<head|<body|<title|<meta|<script|<style|<pre|<center|<div|<span|"
+    "<h1|<h2|<p>|<br|<a |<rfc|<link|<error|<table";
 
 /* What servers say in a line or two, in place of a document. */
-static const char *const refusals[] = {
-    "not found",   "forbidden", "denied",       "unauthorized", "too many requests", "rate limit",
-    "unavailable", "gateway",   "server error", "error code",   "bad request",
-};
+static const char refusals[] =
+    "not found|forbidden|denied|unauthorized|too many requests|rate limit|unavailable|gateway|"
+    "server error|error code|bad request";
 
 bool no_text_is_utf16(struct slice bytes)
 {
@@ -94,35 +93,12 @@ void no_text_add(struct no_text *t, struct slice bytes)
     }
 }
 
-static bool has_word_at(struct slice s, size_t at, const char *word)
-{
-    const struct slice w = slice_of(word);
-    return s.n - at >= w.n && slice_equal_nocase((struct slice){s.p + at, w.n}, w);
-}
-
-static bool has_word(struct slice s, const char *word)
-{
-    for (size_t at = 0; at < s.n; at++)
-        if (has_word_at(s, at, word))
-            return true;
-    return false;
-}
-
-static bool is_refusal(struct slice s)
-{
-    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++)
-        if (has_word(s, refusals[i]))
-            return true;
-    return false;
-}
-
 /* Browsers save a page in one file as a mail (RFC 2557). Its sender is "<Saved by Blink>" or the like. */
-static bool is_mhtml(struct slice s)
+static bool is_mhtml(const char *s)
 {
-    return has_word_at(s, 0, "From: <Saved by") ||
-           ((has_word_at(s, 0, "From:") || has_word_at(s, 0, "MIME-Version:") ||
-             has_word_at(s, 0, "Content-Type:")) &&
-            has_word(s, "multipart/related"));
+    return scan_word(s, "From: <Saved by") > 0 ||
+           (scan_word(s, "From:|MIME-Version:|Content-Type:") > 0 &&
+            contains_word(s, "multipart/related"));
 }
 
 static bool is_json(struct slice s)
@@ -141,6 +117,9 @@ static size_t count_lines(struct slice s)
 const char *no_text_why(const struct no_text *t)
 {
     const struct slice head = {t->head, t->head_len};
+    char text[sizeof t->head + 1] = ""; /* the same, with a NUL behind it */
+
+    memcpy(text, head.p, head.n);
     if (t->size_bytes == 0)
         return "it is empty";
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
@@ -150,14 +129,13 @@ const char *no_text_why(const struct no_text *t)
         return "it has zeros in place of text, as after a crash or an unfinished download";
     if (head.n == 0)
         return "it has only white space";
-    for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
-        if (has_word_at(head, 0, tags[i]))
-            return "it is a web page";
-    if (is_mhtml(head))
+    if (scan_word(text, tags) > 0)
+        return "it is a web page";
+    if (is_mhtml(text))
         return "it is a web page, saved as MHTML";
     if (is_json(head))
         return "it is JSON, such as the error message of a server";
-    if (head.n < sizeof t->head && count_lines(head) <= 2 && is_refusal(head))
+    if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, refusals))
         return "it is the error message of a server";
     return NULL;
 }

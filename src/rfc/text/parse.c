@@ -21,6 +21,13 @@ size_t scan_word(const char *s, const char *words)
     }
 }
 
+bool contains_word(const char *s, const char *words)
+{
+    while (*s != '\0' && scan_word(s, words) == 0)
+        s++;
+    return *s != '\0';
+}
+
 static size_t count_digits(const char *s)
 {
     size_t n = 0;

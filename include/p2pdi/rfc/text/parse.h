@@ -31,6 +31,8 @@ static inline bool is_alnum(char c)
 
 /* Does s begin with one of the words that "|" separates, in any case? Returns its length, or 0. */
 size_t scan_word(const char *s, const char *words);
+/* Does one of them begin anywhere in s? */
+bool contains_word(const char *s, const char *words);
 /* Reads the number of an RFC. Returns how many digits it has; 0: there is none. */
 size_t scan_number(const char *s, uint32_t *rfc);
 /* Reads "RFC 793", "RFC-793" or "RFC0793". Returns its length; 0: it is something else. */
