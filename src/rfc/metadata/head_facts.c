@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define TOP_LINES 48
 #define RIGHT_FROM 28 /* a column that begins here or later is the right one */
@@ -58,18 +59,16 @@ static void read_left(struct reading *r, const char *s)
 /* Reads "June 2022", "1 April 1990" or "August 13, 1982". */
 static bool read_date(struct rfc_head *h, const char *s)
 {
-    static const char *const months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     size_t len = strlen(s);
     uint32_t year;
 
     if (len < 8 || len > 20 || scan_number(s + len - 4, &year) != 4 || year < 1968 || year > 2199)
         return false;
     s += strspn(s, "0123456789 -");
-    for (int i = 0; i < 12; i++)
-        if (scan_word(s, months[i]) > 0) {
+    for (unsigned month = 1; month <= 12; month++)
+        if (strncasecmp(s, rfc_month_text(month), 3) == 0) {
             h->year = (int)year;
-            h->month = i + 1;
+            h->month = (int)month;
             return true;
         }
     return false;

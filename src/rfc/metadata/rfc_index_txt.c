@@ -13,6 +13,7 @@
 #include "p2pdi/rfc/metadata/head.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/text/parse.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -33,11 +34,6 @@ struct rfc_titles {
     size_t cap;
     struct buf text; /* titles, each with its NUL */
 };
-
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
 
 /* Does an author's name with initials start here: "S. Crocker", "M-K. Shin", "HF. Zhu", but not
  * "H.263"? */

@@ -56,11 +56,9 @@ static bool is_with_line_ends(const struct candidate *c, struct slice text, stru
 void verdict_read(struct candidate *all, size_t count, size_t which, struct slice text)
 {
     struct evidence *own = &all[which].evidence;
-    struct no_text seen = {0};
 
     own->text = ends_properly(text) ? TEXT_ENDS_PROPERLY : TEXT_ENDS_WITHIN_LINE;
-    no_text_add(&seen, text);
-    if (no_text_why(&seen) != NULL) {
+    if (no_text_of(text) != NULL) {
         own->flaw = FLAW_NO_TEXT;
         return;
     }

@@ -20,7 +20,8 @@ static const struct rfc_line *line_at(const struct rfc_text *t, size_t line)
     return line < t->count ? &t->lines[line] : &empty;
 }
 
-bool heading_is_ruler(const struct rfc_line *l)
+/* Is it "-----" or "====="? */
+static bool heading_is_ruler(const struct rfc_line *l)
 {
     return l->len >= l->indent + 3 && l->text[strspn(l->text, " -=_~*")] == '\0';
 }

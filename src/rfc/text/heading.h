@@ -25,7 +25,5 @@ struct heading {
 bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct heading *out);
 /* Does the line stand alone, and look like a title? *is_usual: many RFCs have this title. */
 bool heading_plain(const struct rfc_text *t, size_t line, struct heading *out, bool *is_usual);
-/* Is it "-----" or "====="? */
-bool heading_is_ruler(const struct rfc_line *l);
 
 #endif
