@@ -18,36 +18,6 @@ const char *system_name(enum experiment_task task)
     return names[task];
 }
 
-/* Microseconds in one unit of the last decimal. */
-static int64_t unit_us(unsigned decimals)
-{
-    int64_t unit = 1;
-
-    for (unsigned i = decimals; i < 6; i++)
-        unit *= 10;
-    return unit;
-}
-
-int64_t seconds_round(int64_t us, unsigned decimals)
-{
-    int64_t unit = unit_us(decimals);
-
-    return (us + unit / 2) / unit * unit;
-}
-
-struct value_text seconds_text(int64_t us, unsigned decimals)
-{
-    struct value_text out;
-    int64_t rounded = seconds_round(us, decimals);
-    long long whole = rounded / 1000000, rest = rounded % 1000000 / unit_us(decimals);
-
-    if (decimals == 0)
-        snprintf(out.s, sizeof(out.s), "%lld", whole);
-    else
-        snprintf(out.s, sizeof(out.s), "%lld.%0*lld", whole, (int)decimals, rest);
-    return out;
-}
-
 struct value_text digits_text(int64_t a, int64_t b)
 {
     struct value_text out = {"0"};

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
 
-/* A value to print, returned whole: printf("%s", seconds_text(us, 6).s). */
+/* A value to print, returned whole: printf("%s", seconds_digits(us).s). */
 struct value_text {
     char s[48];
 };
@@ -13,10 +13,6 @@ struct value_text {
 /* The system that a task measures, at the start of a sentence: "The swarm". */
 const char *system_name(enum experiment_task task);
 
-/* us to the nearest unit that so many decimals of a second show; 0 to 6. */
-int64_t seconds_round(int64_t us, unsigned decimals);
-/* Rounded, with so many decimals: "1.051502". */
-struct value_text seconds_text(int64_t us, unsigned decimals);
 /*
  * a / b with three significant digits: "0.00420", "15.2", "1230". "-" if b is 0. Nothing here uses
  * printf's %f, which follows the locale.

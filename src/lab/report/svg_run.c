@@ -65,14 +65,17 @@ static int64_t nice_step(int64_t max, int64_t count)
     return step;
 }
 
-/* How many decimals of a second show it exactly? */
-static unsigned step_decimals(int64_t step_us)
+/* Returns a multiple of step_us in seconds, with as many decimals as show the step exactly. */
+static struct value_text tick_text(int64_t us, int64_t step_us)
 {
-    unsigned decimals = 0;
+    struct value_text out;
+    int len = snprintf(out.s, sizeof(out.s), "%lld.%06lld", (long long)us / 1000000,
+                       (long long)us % 1000000);
 
-    while (seconds_round(step_us, decimals) != step_us)
-        decimals++;
-    return decimals;
+    for (; step_us % 10 == 0 && out.s[len - 1] != '.'; step_us /= 10)
+        len--;
+    out.s[out.s[len - 1] == '.' ? len - 1 : len] = '\0';
+    return out;
 }
 
 static void put_axes(struct buf *out, const struct plot *p)
@@ -85,8 +88,7 @@ static void put_axes(struct buf *out, const struct plot *p)
         int64_t y = y_of(p, us);
 
         svg_line(out, LEFT, y, LEFT + p->width, y, us == 0 ? "axis" : "grid");
-        svg_text(out, LEFT - 10 * PX, y + 4 * PX, SVG_END, "tick",
-                 seconds_text(us, step_decimals(us_step)).s);
+        svg_text(out, LEFT - 10 * PX, y + 4 * PX, SVG_END, "tick", tick_text(us, us_step).s);
     }
     for (int64_t files = 0; files <= p->files_max; files += files_step) {
         int64_t x = x_of(p, (size_t)files);
@@ -128,7 +130,8 @@ struct label {
     size_t peer;   /* NO_PEER: the centralised run */
     int64_t end_x; /* of the curve */
     int64_t end_y;
-    int64_t y; /* of the name */
+    int64_t y;  /* of the name */
+    int64_t us; /* that the peer took */
 };
 
 #define NO_PEER SIZE_MAX
@@ -136,8 +139,10 @@ struct label {
 static size_t add_label(const struct plot *p, struct label *labels, size_t count, size_t index,
                         const struct experiment_peer *peer)
 {
-    struct label l = {
-        .peer = index, .end_x = x_of(p, peer->count), .end_y = y_of(p, peer->elapsed_us)};
+    struct label l = {.peer = index,
+                      .end_x = x_of(p, peer->count),
+                      .end_y = y_of(p, peer->elapsed_us),
+                      .us = peer->elapsed_us};
     size_t at = count;
 
     for (; at > 0 && labels[at - 1].end_y > l.end_y; at--)
@@ -163,27 +168,23 @@ static void spread_labels(const struct plot *p, struct label *labels, size_t cou
     /* Then back between the upper edge and the axis, where there is room for all. */
     for (size_t i = 0; i < count; i++) {
         int64_t first = TOP + (int64_t)i * LABEL_GAP;
+        int64_t last = TOP + p->height - (int64_t)(count - 1 - i) * LABEL_GAP;
 
         if (labels[i].y < first)
             labels[i].y = first;
-    }
-    for (size_t i = 0; i < count; i++) {
-        int64_t last = TOP + p->height - (int64_t)(count - 1 - i) * LABEL_GAP;
-
         if (labels[i].y > last)
             labels[i].y = last;
     }
 }
 
-static void put_label(struct buf *out, const struct plot *p, const struct label *l, int64_t us,
-                      bool is_slowest)
+static void put_label(struct buf *out, const struct plot *p, const struct label *l, bool is_slowest)
 {
     char text[100], css_class[32] = "tick";
 
     if (l->peer == NO_PEER) {
-        snprintf(text, sizeof(text), "centralised" EN_SPACE "%s", seconds_text_short(us).s);
+        snprintf(text, sizeof(text), "centralised" EN_SPACE "%s", seconds_text_short(l->us).s);
     } else {
-        snprintf(text, sizeof(text), "P%zu" EN_SPACE "%s%s", l->peer, seconds_text_short(us).s,
+        snprintf(text, sizeof(text), "P%zu" EN_SPACE "%s%s", l->peer, seconds_text_short(l->us).s,
                  is_slowest ? EN_SPACE "slowest" : "");
         snprintf(css_class, sizeof(css_class), "f%u%s", (unsigned)(l->peer % SVG_COLOURS),
                  is_slowest ? " strong" : "");
@@ -205,12 +206,8 @@ static void put_labels(struct buf *out, const struct plot *p, const struct exper
     if (ref != NULL)
         count = add_label(p, labels, count, NO_PEER, ref);
     spread_labels(p, labels, count);
-    for (size_t i = 0; i < count; i++) {
-        const struct experiment_peer *peer =
-            labels[i].peer == NO_PEER ? ref : &run->peer[labels[i].peer];
-
-        put_label(out, p, &labels[i], peer->elapsed_us, labels[i].peer == slowest);
-    }
+    for (size_t i = 0; i < count; i++)
+        put_label(out, p, &labels[i], labels[i].peer == slowest);
 }
 
 void report_svg_run(struct buf *out, const struct experiment *e, enum experiment_task task)
