@@ -46,27 +46,20 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
         cfg->timeout_s = TIMEOUT_S_DEFAULT;
     if (cfg->program == NULL)
         cfg->program = host_program_path();
-    if ((cfg->tasks & EXPERIMENT_ALL) == 0) {
-        snprintf(why, 512, "no task to run");
-        return DI_INVALID;
-    }
-    if (cfg->repeat > EXPERIMENT_REPEAT_MAX) {
-        snprintf(why, 512, "a task can be repeated at most %d times", EXPERIMENT_REPEAT_MAX);
-        return DI_INVALID;
-    }
-    if (cfg->machines > EXPERIMENT_COMPUTERS_MAX) {
-        snprintf(why, 512, "at most %d computers can join this one", EXPERIMENT_COMPUTERS_MAX - 1);
-        return DI_INVALID;
-    }
-    if (cfg->machines > cfg->peers) {
-        snprintf(why, 512, "%zu computers need at least as many peers", cfg->machines);
-        return DI_INVALID;
-    }
-    if (cfg->peers < 2 || cfg->peers > EXPERIMENT_PEERS_MAX) {
-        snprintf(why, 512, "%zu peers are not possible: take 2 to %d", cfg->peers,
-                 EXPERIMENT_PEERS_MAX);
-        return DI_INVALID;
-    }
+    if ((cfg->tasks & EXPERIMENT_ALL) == 0)
+        return lab_fail(why, DI_INVALID, "no task to run");
+    if (cfg->repeat > EXPERIMENT_REPEAT_MAX)
+        return lab_fail(why, DI_INVALID, "a task can be repeated at most %d times",
+                        EXPERIMENT_REPEAT_MAX);
+    if (cfg->machines > EXPERIMENT_COMPUTERS_MAX)
+        return lab_fail(why, DI_INVALID, "at most %d computers can join this one",
+                        EXPERIMENT_COMPUTERS_MAX - 1);
+    if (cfg->machines > cfg->peers)
+        return lab_fail(why, DI_INVALID, "%zu computers need at least as many peers",
+                        cfg->machines);
+    if (cfg->peers < 2 || cfg->peers > EXPERIMENT_PEERS_MAX)
+        return lab_fail(why, DI_INVALID, "%zu peers are not possible: take 2 to %d", cfg->peers,
+                        EXPERIMENT_PEERS_MAX);
 
     size_t others = cfg->peers - 1;
 
@@ -75,13 +68,12 @@ static enum di_err settle(const struct lab_config *given, struct lab_config *cfg
         cfg->files = ((size_t)FILES_EACH * PEERS_DEFAULT + others) / cfg->peers * others;
     if (cfg->files == 0)
         cfg->files = FILES_EACH * others;
-    if (cfg->files % others != 0 || cfg->files > LAB_FILES_MAX) {
-        snprintf(why, 512,
-                 "%zu files cannot come in equal shares from %zu other peers: take a multiple of "
-                 "%zu, such as %zu",
-                 cfg->files, others, others, FILES_EACH * others);
-        return DI_INVALID;
-    }
+    if (cfg->files % others != 0 || cfg->files > LAB_FILES_MAX)
+        return lab_fail(
+            why, DI_INVALID,
+            "%zu files cannot come in equal shares from %zu other peers: take a multiple of "
+            "%zu, such as %zu",
+            cfg->files, others, others, FILES_EACH * others);
     return DI_OK;
 }
 

@@ -157,33 +157,29 @@ static void settle_times(struct run *r)
     }
 }
 
-/* Has the peer reported each of its documents once? */
-static bool is_complete(struct run *r, size_t i)
+/* Fails unless the peer has reported each of its documents once. */
+static enum di_err check_reports(struct run *r, size_t i)
 {
     const struct experiment_peer *peer = &r->out->peer[i];
     size_t want = plan_downloads(r->task, i) ? r->lab->cfg.files : 0;
 
-    if (peer->count != want) {
-        snprintf(r->why, 512, "%s reported %zu files done, not %zu", r->told[i].name, peer->count,
-                 want);
-        return false;
-    }
+    if (peer->count != want)
+        return lab_fail(r->why, DI_PROTOCOL, "%s reported %zu files done, not %zu", r->told[i].name,
+                        peer->count, want);
     for (size_t k = 0; k < peer->count; k++) {
         for (size_t other = 0; other < k; other++) {
-            if (peer->files[other].rfc == peer->files[k].rfc) {
-                snprintf(r->why, 512, "%s reported RFC %u done twice", r->told[i].name,
-                         peer->files[k].rfc);
-                return false;
-            }
+            if (peer->files[other].rfc == peer->files[k].rfc)
+                return lab_fail(r->why, DI_PROTOCOL, "%s reported RFC %u done twice",
+                                r->told[i].name, peer->files[k].rfc);
         }
     }
-    return true;
+    return DI_OK;
 }
 
 static enum di_err check(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++) {
-        if (!is_complete(r, i)) {
+        if (check_reports(r, i) != DI_OK) {
             r->lab->culprit = r->told[i].computer;
             return DI_PROTOCOL;
         }

@@ -28,11 +28,20 @@ enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
     return err == DI_OK && lab->remote != NULL ? remote_read(lab->remote, take, arg) : err;
 }
 
+enum di_err lab_fail(char why[512], enum di_err err, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(why, 512, fmt, ap);
+    va_end(ap);
+    return err;
+}
+
 enum di_err lab_blame(struct lab *lab, size_t computer, const char *what, char why[512])
 {
-    snprintf(why, 512, "%s %.380s", lab->out->computer[computer].name, what);
     lab->culprit = computer;
-    return DI_REMOTE;
+    return lab_fail(why, DI_REMOTE, "%s %.380s", lab->out->computer[computer].name, what);
 }
 
 size_t run_peers(const struct run *r)
@@ -78,10 +87,8 @@ static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev
     size_t holder = peer_at(r, &ev->addr);
     char what[512];
 
-    if (holder == run_peers(r) || r->told[holder].computer == 0) {
-        snprintf(r->why, 512, "%s could not get %s", r->told[i].name, ev->text);
-        return DI_PROTOCOL;
-    }
+    if (holder == run_peers(r) || r->told[holder].computer == 0)
+        return lab_fail(r->why, DI_PROTOCOL, "%s could not get %s", r->told[i].name, ev->text);
     snprintf(what, sizeof(what), "failed to serve %s with %s", r->told[i].name, ev->text);
     return lab_blame(r->lab, r->told[holder].computer, what, r->why);
 }
@@ -92,16 +99,13 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
     const struct lab_document *doc = documents_find(&r->lab->docs, ev->rfc);
     size_t holder = peer_at(r, &ev->addr);
 
-    if (doc == NULL || holder == run_peers(r) || peer->count == r->lab->cfg.files) {
-        snprintf(r->why, 512, "%s says it has RFC %u, which it was not asked to get%s",
-                 r->told[i].name, ev->rfc, holder == run_peers(r) ? " or not from there" : "");
-        return DI_PROTOCOL;
-    }
-    if (!sha256_equal(&ev->sha256, &doc->sha256)) {
-        snprintf(r->why, 512, "%s took RFC %u from P%zu with a wrong SHA-256", r->told[i].name,
-                 ev->rfc, holder);
-        return DI_MISMATCH;
-    }
+    if (doc == NULL || holder == run_peers(r) || peer->count == r->lab->cfg.files)
+        return lab_fail(r->why, DI_PROTOCOL,
+                        "%s says it has RFC %u, which it was not asked to get%s", r->told[i].name,
+                        ev->rfc, holder == run_peers(r) ? " or not from there" : "");
+    if (!sha256_equal(&ev->sha256, &doc->sha256))
+        return lab_fail(r->why, DI_MISMATCH, "%s took RFC %u from P%zu with a wrong SHA-256",
+                        r->told[i].name, ev->rfc, holder);
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
 
     /* On the peer's own clock: see run.c, settle_times. */
@@ -153,8 +157,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         if (strstr(ev->text, LAB_UNSTORED) == NULL)
             break;
         /* The event `failed` follows and names a holder, which is not to blame. */
-        snprintf(r->why, 512, "%s has failed: %s", t->name, ev->text);
-        return DI_PROTOCOL;
+        return lab_fail(r->why, DI_PROTOCOL, "%s has failed: %s", t->name, ev->text);
     default:
         break;
     }
@@ -170,8 +173,7 @@ static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t cl
     if (lab_event_parse(line, &ev) == DI_OK)
         return on_event(r, i, &ev, clock_us);
     text_clean(clean, sizeof(clean), slice_of(line));
-    snprintf(r->why, 512, "%s wrote what is no event: %s", r->told[i].name, clean);
-    return DI_PROTOCOL;
+    return lab_fail(r->why, DI_PROTOCOL, "%s wrote what is no event: %s", r->told[i].name, clean);
 }
 
 /* Fails unless the child was told to end and ended well; r->why says how it ended. */
@@ -191,10 +193,10 @@ static enum di_err on_end(struct run *r, size_t i, int status, const char *last_
         snprintf(how, sizeof(how), "exit code %d", code);
     else
         snprintf(how, sizeof(how), "signal %d", WTERMSIG(status));
-    snprintf(r->why, 512, "%s ended %s(%s)%s%.250s", t->name, t->may_end ? "" : "too early ", how,
-             t->complaint[0] != '\0' || words[0] != '\0' ? ": " : "",
-             t->complaint[0] != '\0' ? t->complaint : words);
-    return DI_PROTOCOL;
+    return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s)%s%.250s", t->name,
+                    t->may_end ? "" : "too early ", how,
+                    t->complaint[0] != '\0' || words[0] != '\0' ? ": " : "",
+                    t->complaint[0] != '\0' ? t->complaint : words);
 }
 
 static enum di_err on_child_report(struct run *r, size_t i, const struct lab_message *m)
@@ -268,9 +270,8 @@ static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_
     for (const struct told *t = &r->told[first]; t < &r->told[first + count]; t++) {
         while (err == DI_OK && t->said[kind] < least) {
             if (clock_mono_us() >= deadline) {
-                snprintf(r->why, 512, "%s took too long for %s", what, t->name);
                 r->lab->culprit = t->computer;
-                return DI_TIMEOUT;
+                return lab_fail(r->why, DI_TIMEOUT, "%s took too long for %s", what, t->name);
             }
             err = lab_listen(r->lab, run_on_report, r);
             show(r, false);
