@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -103,16 +102,6 @@ void child_fini(struct child *c)
     }
     buf_fini(&c->to);
     buf_fini(&c->from);
-}
-
-void child_send(struct child *c, const char *fmt, ...)
-{
-    va_list ap;
-
-    va_start(ap, fmt);
-    buf_vprintf(&c->to, fmt, ap);
-    va_end(ap);
-    buf_append_char(&c->to, '\n');
 }
 
 void child_close_input(struct child *c)

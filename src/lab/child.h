@@ -12,12 +12,12 @@
 #include <sys/types.h>
 
 struct child {
-    pid_t pid;   /* 0: not running (never started, or reaped) */
-    int in, out; /* our ends, non-blocking; -1: closed */
-    struct buf to, from;
-    bool closing;   /* in is closed as soon as to is empty */
-    int status;     /* of waitpid; valid once reaped */
-    char log[4200]; /* where its standard error goes */
+    pid_t pid;           /* 0: not running (never started, or reaped) */
+    int in, out;         /* our ends, non-blocking; -1: closed */
+    struct buf to, from; /* lines for its input, and from its output */
+    bool closing;        /* in is closed as soon as to is empty */
+    int status;          /* of waitpid; valid once reaped */
+    char log[4200];      /* where its standard error goes */
 };
 
 /* Starts program with argv. The caller's storage; child_fini in any case. */
@@ -28,8 +28,6 @@ void child_init(struct child *c);
 /* Kills it if it runs, reaps it, closes everything. */
 void child_fini(struct child *c);
 
-/* Queues a line for its standard input (printf's way, without the newline). */
-void child_send(struct child *c, const char *fmt, ...) DI_PRINTF(2, 3);
 /* End of its input once everything queued is written. */
 void child_close_input(struct child *c);
 

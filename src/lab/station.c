@@ -133,7 +133,7 @@ static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port, cha
     if (err == DI_OK)
         err = start_child(s, i, argv, why);
     if (err == DI_OK && share.count > 0)
-        child_send(&s->child[i], "wait rfcs %zu timeout %d", share.count, STEP_LIMIT_S);
+        buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count, STEP_LIMIT_S);
     return err;
 }
 
@@ -206,13 +206,13 @@ static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_m
     case LAB_REACH:
         return reach(s, i, order->text);
     case LAB_REGISTER:
-        child_send(&s->child[i], "register");
+        buf_append_str(&s->child[i].to, "register\n");
         return DI_OK;
     case LAB_PQUERY:
-        child_send(&s->child[i], "pquery");
+        buf_append_str(&s->child[i].to, "pquery\n");
         return DI_OK;
     case LAB_RFCQUERY:
-        child_send(&s->child[i], "rfcquery all");
+        buf_append_str(&s->child[i].to, "rfcquery all\n");
         return DI_OK;
     case LAB_GET:
         return send_get(s, i, (size_t)order->n[1], order->text);
