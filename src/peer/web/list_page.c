@@ -84,7 +84,7 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing)
+void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing, unsigned year)
 {
     const bool is_obsolete = standing == RFC_STANDING_OBSOLETE;
     bool is_standard = !is_obsolete && (status == RFC_STATUS_INTERNET_STANDARD ||
@@ -96,6 +96,8 @@ void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standin
     if (status != RFC_STATUS_UNKNOWN)
         html_put(out, "<span class=\"tag%s\">%s</span> ", is_standard ? " standard" : "",
                  rfc_status_text(status));
+    if (year != 0)
+        html_put(out, "%u", year);
 }
 
 void put_gaps(struct buf *out, const struct consult_gaps *gaps)
@@ -112,26 +114,27 @@ void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE
         catalog_title(from->catalog, rfc, out);
 }
 
-/* LIBRARY_TXT, unless the library has the RFC only in other formats: then the first of those. */
-static enum library_format held_format(struct library *library, uint32_t rfc)
+enum library_format held_format(struct library *library, uint32_t rfc)
 {
     for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
         const struct library_doc *doc = library_get(library, rfc, f);
+
         if (doc != NULL) {
             library_doc_unref(doc);
             return f;
         }
     }
-    return LIBRARY_TXT;
+    return LIBRARY_FORMATS;
 }
 
 static void put_book(struct buf *out, const struct page_source *from, const struct book *b)
 {
     char title[RFC_TITLE_SIZE];
     const enum library_format format = held_format(from->library, b->rfc);
+    const bool lacks_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
     find_title(from, b->rfc, title);
     html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
-    if (format != LIBRARY_TXT && title[0] == '\0') /* its page would have nothing but this link */
+    if (lacks_text && title[0] == '\0') /* its page would have nothing but this link */
         html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
                  library_format_suffix(format), b->rfc, library_format_suffix(format));
     else
@@ -140,11 +143,9 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
     html_put(out, " <span class=\"about\">");
     if (!b->is_here)
         html_put(out, "at another peer ");
-    else if (format != LIBRARY_TXT)
+    else if (lacks_text)
         html_put(out, "not here as text ");
-    put_tags(out, b->status, b->standing);
-    if (b->year != 0)
-        html_put(out, "%u", b->year);
+    put_tags(out, b->status, b->standing, b->year);
     html_put(out, "</span></li>\n");
 }
 
@@ -405,9 +406,7 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
                  "<span class=\"about\">",
                  b->rfc, b->rfc,
                  consult_title(from->consult, b->rfc, true, title) ? title : "Without a title");
-        put_tags(out, b->status, standing);
-        if (b->year != 0)
-            html_put(out, "%u", b->year);
+        put_tags(out, b->status, standing, b->year);
         html_put(out, "</span></li>\n");
     }
     html_put(out, "</ol>\n");

@@ -4,13 +4,17 @@
 
 #include "visit.h"
 
+#include "p2pdi/library/store/library.h"
+
 /* list_page.c */
 enum di_err front_page(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out);
 /* Lists the parts of the series that the query names. DI_NOT_FOUND: none is known, and out is as it was. */
 enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out);
-/* Writes an RFC's status, and a mark if it is obsolete or updated. */
-void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing);
+/* Writes an RFC's status, a mark if it is obsolete or updated, and the year unless that is 0. */
+void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing, unsigned year);
+/* Returns the first format in which the library has the RFC; LIBRARY_FORMATS: it has none. */
+enum library_format held_format(struct library *library, uint32_t rfc);
 
 /* read_page.c */
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out);

@@ -128,7 +128,7 @@ static void put_standing(struct buf *out, const struct reading *r)
              r->doc->info.card.rfc);
     /* Here the tag "Updated" is a link. */
     put_tags(out, r->doc->info.card.status,
-             is_obsolete(r) ? RFC_STANDING_OBSOLETE : RFC_STANDING_UNKNOWN);
+             is_obsolete(r) ? RFC_STANDING_OBSOLETE : RFC_STANDING_UNKNOWN, 0);
     if (is_obsolete(r) && current->count > 0) {
         html_put(out, "<span class=\"instead\">in force: ");
         put_numbers(out, r, current);
@@ -254,15 +254,6 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
     return err;
 }
 
-static bool is_held(struct library *library, uint32_t rfc)
-{
-    const struct library_doc *doc = NULL;
-    for (enum library_format f = 0; f < LIBRARY_FORMATS && doc == NULL; f++)
-        doc = library_get(library, rfc, f);
-    library_doc_unref(doc);
-    return doc != NULL;
-}
-
 /* Only a visitor who asks for the comparison waits for it. */
 static enum di_err read_notes(struct reading *r, bool compares)
 {
@@ -306,7 +297,8 @@ static enum di_err write_page(const struct visit *v, const struct page_source *f
         cited_init(&r.extras.cited, from, &r.doc->info, r.doc->text);
         err = put_page(out, &r);
     }
-    if (err == DI_OK && r.doc->text == NULL && !is_held(from->library, v->rfc))
+    if (err == DI_OK && r.doc->text == NULL &&
+        held_format(from->library, v->rfc) == LIBRARY_FORMATS)
         err = DI_NOT_FOUND;
     cited_fini(&r.extras.cited);
     return err;

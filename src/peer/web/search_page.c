@@ -78,9 +78,7 @@ static void put_hit(struct buf *out, const struct search_query *q, const struct 
 {
     html_put(out, "<li><h2><a href=\"read/%u\">RFC %u: %s</a></h2>\n<p class=\"about\">", hit->rfc,
              hit->rfc, hit->title);
-    put_tags(out, hit->status, hit->standing);
-    if (hit->year != 0)
-        html_put(out, "%u", hit->year);
+    put_tags(out, hit->status, hit->standing, hit->year);
     for (size_t i = 0; i < hit->current_count; i++)
         html_put(out, "%s<a href=\"read/%u\">RFC %u</a>", i == 0 ? " · replaced by " : ", ",
                  hit->current[i], hit->current[i]);

@@ -265,7 +265,7 @@ enum di_err web_new(const struct web_parts *parts, struct web **out)
     lock_init(&w->lock);
     for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
         l->web = w;
-        writer_init(&l->writer, &w->with, l > w->lanes);
+        l->writer = (struct writer){.with = &w->with, .asks_others = l > w->lanes};
         cond_init(&l->wake);
     }
     *out = w;
@@ -277,7 +277,7 @@ void web_stop(struct web *w)
     if (w == NULL)
         return;
     for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
-        writer_cancel(&l->writer);
+        atomic_store(&l->writer.stop, true);
         lock_acquire(&w->lock);
         w->stop = true;
         cond_signal(&l->wake);

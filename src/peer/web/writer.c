@@ -15,16 +15,6 @@
 #define LOOK_MIN_US (2 * CLOCK_US_PER_S)
 #define LOOK_MAX_US (30 * CLOCK_US_PER_S)
 
-void writer_init(struct writer *w, const struct web_parts *with, bool asks_others)
-{
-    *w = (struct writer){.with = with, .asks_others = asks_others};
-}
-
-void writer_cancel(struct writer *w)
-{
-    atomic_store(&w->stop, true);
-}
-
 static bool is_over(void *arg)
 {
     struct writer *w = arg;

@@ -8,14 +8,14 @@
 
 #include <stdatomic.h>
 
-/* One thread uses it. */
+/* One thread uses it. All but the first two members begin as zero. */
 struct writer {
     const struct web_parts *with;
     bool asks_others;
     int64_t deadline_us;   /* of the page under way */
     int64_t next_look_us;  /* until then the catalog is taken as it is */
     bool others_have_more; /* for the page under way */
-    _Atomic(bool) stop;
+    _Atomic(bool) stop;    /* any thread: ends this page and all later ones with DI_CANCELLED */
 };
 
 struct written {
@@ -24,9 +24,6 @@ struct written {
     struct sha256 text;
 };
 
-void writer_init(struct writer *w, const struct web_parts *with, bool asks_others);
-/* Ends the page under way, and all later ones, with DI_CANCELLED. Any thread. */
-void writer_cancel(struct writer *w);
 /* Appends to out->page. DI_BUSY: the library is not ready for it. DI_CANCELLED: it took too long. */
 enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
                          struct written *out) DI_MUST_CHECK;
