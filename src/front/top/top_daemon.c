@@ -138,7 +138,7 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 
 /*
  * Sends a request, and waits for the answer; one to an earlier request may come late. *answer is
- * for free(), also after an error.
+ * for free(); NULL after an error.
  */
 static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t number,
                        const void *bytes, size_t len, char **answer, size_t *answer_len)
@@ -154,8 +154,9 @@ static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t 
             err = DI_CLOSED;
         else if (!cond_wait_until(&d->screen.changed, &d->screen.lock, until_us))
             err = DI_TIMEOUT;
-    if (err == DI_OK) {
+    if (err == DI_OK)
         err = d->answer.err <= DI_CANCELLED ? (enum di_err)d->answer.err : DI_PROTOCOL;
+    if (err == DI_OK) {
         *answer = d->bytes;
         *answer_len = (size_t)d->answer.len;
         d->bytes = NULL;
@@ -216,13 +217,7 @@ static size_t on_cancel(void *ctx, const struct rfc_range *ranges, size_t range_
 
 static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
-    enum di_err err = ask(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
-
-    if (err != DI_OK) {
-        free(*bytes);
-        *bytes = NULL;
-    }
-    return err;
+    return ask(ctx, VIEWER_OPEN, rfc, NULL, 0, bytes, len);
 }
 
 static void on_fetch(void *ctx, uint32_t rfc)

@@ -133,11 +133,11 @@ static void move_rows(struct rows *from, struct rows *to)
     rows_init(from, to->type);
 }
 
-static void show_next_locked(struct top_far *f)
+static void show_next(struct top_far *f)
 {
     struct snap_content *c = &f->screen.board.content, *next = &f->next.content;
 
-    lock_assert_held(&f->screen.lock);
+    lock_acquire(&f->screen.lock);
     move_rows(&next->records, &c->records);
     move_rows(&next->rfcs, &c->rfcs);
     move_rows(&next->peers, &c->peers);
@@ -149,6 +149,7 @@ static void show_next_locked(struct top_far *f)
     snap_board_touch(&f->screen.board);
     f->screen.filled = true;
     top_screen_tell_locked(&f->screen);
+    lock_release(&f->screen.lock);
 }
 
 /* Asks for the list, and shows it if it has changed. */
@@ -168,18 +169,15 @@ static enum di_err look(struct top_far *f)
                  : asker_index_again(f->asker, &f->addr, &f->seen, until_us, add_document, f);
     if (err != DI_OK || f->failed)
         return f->failed ? DI_NOMEM : err;
-    if (f->seen.changed) {
-        lock_acquire(&f->screen.lock);
-        show_next_locked(f);
-        lock_release(&f->screen.lock);
-    }
+    if (f->seen.changed)
+        show_next(f);
     return DI_OK;
 }
 
-static void say(struct top_far *f, enum snap_level level, const char *text)
+static void say(struct top_far *f, enum snap_level level, struct slice text)
 {
     lock_acquire(&f->screen.lock);
-    snap_board_log(&f->screen.board, level, clock_wall_s(), slice_of(text));
+    snap_board_log(&f->screen.board, level, clock_wall_s(), text);
     top_screen_tell_locked(&f->screen);
     lock_release(&f->screen.lock);
 }
@@ -187,13 +185,8 @@ static void say(struct top_far *f, enum snap_level level, const char *text)
 /* For what --trace prints. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
-    struct top_far *f = arg;
-
     (void)level;
-    lock_acquire(&f->screen.lock);
-    snap_board_log(&f->screen.board, SNAP_DEBUG, clock_wall_s(), line);
-    top_screen_tell_locked(&f->screen);
-    lock_release(&f->screen.lock);
+    say(arg, SNAP_DEBUG, line);
 }
 
 /* Waits after a failure. false: the user has quit. */
@@ -223,7 +216,7 @@ static void keep_looking(void *arg)
         if (err != before && err != DI_CANCELLED) {
             snprintf(text, sizeof(text), "%s%s", err == DI_OK ? "it answers again" : "no answer: ",
                      err == DI_OK ? "" : di_err_text(err));
-            say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, text);
+            say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
         }
         before = err;
         /* A server that does not wait for news, or has many, is not asked all the time. */
@@ -237,7 +230,8 @@ static void keep_looking(void *arg)
 static void on_command(void *ctx, const char *line)
 {
     (void)line;
-    say(ctx, SNAP_ANSWER, "this peer can only be looked at from here; p2pdi get downloads to here");
+    say(ctx, SNAP_ANSWER,
+        SLICE("this peer can only be looked at from here; p2pdi get downloads to here"));
 }
 
 static void on_choose(void *ctx, uint32_t peer)
