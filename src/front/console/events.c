@@ -120,6 +120,15 @@ static void put_err_locked(struct events *e, enum log_level level, const char *p
         draw_locked(e, prefix, all, (struct slice){buf_bytes(&e->bar), e->bar.len});
 }
 
+/* Prints a text on standard error, and frees it. */
+static void put_err(struct events *e, enum log_level level, const char *prefix, struct buf *text)
+{
+    lock_acquire(&e->lock);
+    put_err_locked(e, level, prefix, text);
+    lock_release(&e->lock);
+    buf_fini(text);
+}
+
 void events_bar(struct events *e, struct slice lines)
 {
     lock_acquire(&e->lock);
@@ -185,10 +194,7 @@ static void on_log(void *arg, enum log_level level, const char *line)
 
     buf_init(&text, LINE_MAX_BYTES);
     buf_printf(&text, "%s\n", line);
-    lock_acquire(&e->lock);
-    put_err_locked(e, level, prefix[level], &text);
-    lock_release(&e->lock);
-    buf_fini(&text);
+    put_err(e, level, prefix[level], &text);
 }
 
 void events_init(struct events *e, int64_t start_us)
@@ -306,15 +312,6 @@ void events_peer(void *arg, const struct peer_event *ev)
     buf_fini(&text);
 }
 
-/* Prints a text on standard error, and frees it. */
-static void put_err(struct events *e, enum log_level level, struct buf *text)
-{
-    lock_acquire(&e->lock);
-    put_err_locked(e, level, "", text);
-    lock_release(&e->lock);
-    buf_fini(text);
-}
-
 static bool has_text(struct slice s, const char *text)
 {
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
@@ -354,7 +351,7 @@ void events_trace(void *arg, bool received, const struct addr *remote, const cha
     if (polls > 0)
         buf_printf(&text, "-- automatic polls: %zu (--verbose shows them)\n", polls);
     event_format_trace(&text, received, remote, bytes, len);
-    put_err(arg, LOG_DEBUG, &text);
+    put_err(arg, LOG_DEBUG, "", &text);
 }
 
 void events_say(struct events *e, const char *fmt, ...)
@@ -371,7 +368,7 @@ void events_say(struct events *e, const char *fmt, ...)
     va_end(ap);
     event_append_lines(&text, "", (struct slice){buf_bytes(&raw), raw.len});
     buf_fini(&raw);
-    put_err(e, LOG_INFO, &text);
+    put_err(e, LOG_INFO, "", &text);
 }
 
 void events_gap(struct events *e, const char *sentence)
@@ -380,7 +377,7 @@ void events_gap(struct events *e, const char *sentence)
 
     buf_init(&text, STDERR_MAX);
     event_append_lines(&text, PROGRAM, slice_of(sentence));
-    put_err(e, LOG_WARN, &text);
+    put_err(e, LOG_WARN, "", &text);
 }
 
 void events_listening(struct events *e, const struct addr *addr)

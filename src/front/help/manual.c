@@ -16,16 +16,11 @@
 /* Appends a character that means something to mdoc, or prints as another one. */
 static void put_char(struct buf *out, char c)
 {
-    const char *escape = c == '\\'   ? "\\e"
-                         : c == '-'  ? "\\-"
-                         : c == '^'  ? "\\(ha"
-                         : c == '~'  ? "\\(ti"
-                         : c == '\'' ? "\\(aq"
-                         : c == '"'  ? "\\(dq"
-                                     : NULL;
+    static const char *const escapes[256] = {['\\'] = "\\e",  ['-'] = "\\-",    ['^'] = "\\(ha",
+                                             ['~'] = "\\(ti", ['\''] = "\\(aq", ['"'] = "\\(dq"};
 
-    if (escape != NULL)
-        buf_append_str(out, escape);
+    if (escapes[(uint8_t)c] != NULL)
+        buf_append_str(out, escapes[(uint8_t)c]);
     else
         buf_append_char(out, c);
 }
