@@ -1,6 +1,8 @@
 /* See demo.h. */
 #include "demo.h"
 
+#include "layout.h"
+
 #include "p2pdi/ui/widget/grid.h"
 #include "p2pdi/ui/widget/hints.h"
 #include "p2pdi/ui/widget/parts.h"
@@ -19,16 +21,6 @@ void demo_key(struct demo *d, enum key_action action)
     /* Drawing corrects a place behind the end. */
     (void)keys_move(action, (size_t)d->page, 10000, &top);
     d->top = (int)top;
-}
-
-/* Cuts h rows off the top of r and returns them. */
-static struct rect cut_top(struct rect *r, int h)
-{
-    struct rect top = {r->y, r->x, h < r->h ? h : r->h, r->w};
-
-    r->y += top.h;
-    r->h -= top.h;
-    return top;
 }
 
 static bool has_frame(struct rect r)

@@ -50,12 +50,12 @@ static struct rect cut_bottom(struct rect *from, int h)
     return cut;
 }
 
-static struct rect cut_top(struct rect *from, int h)
+struct rect cut_top(struct rect *from, int h)
 {
-    struct rect cut = {from->y, from->x, h, from->w};
+    struct rect cut = {from->y, from->x, h < from->h ? h : from->h, from->w};
 
-    from->y += h;
-    from->h -= h;
+    from->y += cut.h;
+    from->h -= cut.h;
     return cut;
 }
 

@@ -33,6 +33,9 @@ struct layout_needs {
     bool has_log;                           /* from outside: the log has lines */
 };
 
+/* Cuts h rows off the top, or as many as there are, and returns them. */
+struct rect cut_top(struct rect *from, int h);
+
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n);
 /* Of a library, or of a peer or RS that is seen from outside. index: pane 2 has documents. */

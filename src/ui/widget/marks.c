@@ -4,7 +4,6 @@
 #include "p2pdi/common/base/array.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 void marks_fini(struct marks *m)
 {
@@ -19,14 +18,9 @@ static int compare(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-static uint64_t *find(const struct marks *m, uint64_t id)
-{
-    return m->count == 0 ? NULL : bsearch(&id, m->id, m->count, sizeof(id), compare);
-}
-
 bool marks_has(const struct marks *m, uint64_t id)
 {
-    return find(m, id) != NULL;
+    return m->count > 0 && bsearch(&id, m->id, m->count, sizeof(id), compare) != NULL;
 }
 
 void marks_put(struct marks *m, uint64_t id)
@@ -60,15 +54,12 @@ void marks_drop(struct marks *m, const struct marks *others)
 
 void marks_toggle(struct marks *m, uint64_t id)
 {
-    uint64_t *at = find(m, id);
-
-    if (at != NULL) {
-        m->count--;
-        memmove(at, at + 1, (size_t)(m->id + m->count - at) * sizeof(*at));
-        return;
+    if (marks_has(m, id)) {
+        marks_drop(m, &(struct marks){.id = &id, .count = 1});
+    } else {
+        marks_put(m, id);
+        marks_settle(m);
     }
-    marks_put(m, id);
-    marks_settle(m);
 }
 
 void marks_copy(struct marks *to, const struct marks *from)

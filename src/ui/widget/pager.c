@@ -36,13 +36,6 @@ static bool takes_line(const char *pager)
             slice_equal(name, SLICE("most")));
 }
 
-static bool start(const char *pager, int text, pid_t *pid)
-{
-    const char *argv[] = {"/bin/sh", "-c", pager, NULL};
-
-    return program_start(argv, &(struct program_setup){.input_fd = text}, pid) == 0;
-}
-
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
                       void *arg)
 {
@@ -62,7 +55,9 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
         pager = command;
     }
 
-    bool started = start(pager, fileno(text), &pid);
+    const char *argv[] = {"/bin/sh", "-c", pager, NULL};
+    bool started =
+        program_start(argv, &(struct program_setup){.input_fd = fileno(text)}, &pid) == 0;
 
     fclose(text);
     if (!started)
