@@ -134,7 +134,7 @@ static void peer_init(struct world *w, uint32_t i)
             p->holds[rfc] = p->known[rfc] = true;
             p->own[p->own_count++] = rfc;
         } else {
-            if (sched_want(p->sched, rfc, NULL) != DI_OK)
+            if (sched_want_on(p->sched, rfc, &(struct sched_terms){0}) != DI_OK)
                 abort();
             p->want++;
         }

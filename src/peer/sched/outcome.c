@@ -252,19 +252,11 @@ void sched_on_failed(struct sched *s, uint32_t link, uint32_t id, enum sched_why
     request_end(s, l, r);
 }
 
-struct sched_votes sched_votes(const struct sched *s, uint32_t link, uint32_t id)
+bool sched_takes_any_holder(const struct sched *s, uint32_t link, uint32_t id)
 {
     const struct request *r = link_request(link_find(s, link), id);
-    struct sched_votes votes = {0};
 
-    if (r == NULL)
-        return votes;
-    votes.own = r->edition->live;
-    votes.open = !r->doc->has_only;
-    for (const struct edition *ed = r->doc->editions; ed != NULL; ed = ed->next)
-        if (ed != r->edition && ed->live > votes.other)
-            votes.other = ed->live;
-    return votes;
+    return r != NULL && !r->doc->has_only;
 }
 
 void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kept, int64_t now_us)

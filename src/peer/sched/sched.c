@@ -79,12 +79,6 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
     return DI_OK;
 }
 
-enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only)
-{
-    return sched_want_on(
-        s, rfc, &(struct sched_terms){.only = only != NULL ? *only : (struct addr){.port = 0}});
-}
-
 struct sched_terms sched_terms(const struct sched *s, uint32_t rfc)
 {
     const struct wanted_doc *d = plan_doc(s, rfc);

@@ -493,7 +493,7 @@ TEST(a_serial_request_is_pinned_only_where_holders_redirect)
         struct sched *s = make_with(1, 1, true, 1);
 
         sched_set_neighbours(s, &(struct sched_neighbours){.count = others});
-        assert_int_equal(sched_want(s, 1, &only), DI_OK);
+        assert_int_equal(sched_want_on(s, 1, &(struct sched_terms){.only = only}), DI_OK);
         offer(s, 1, 1);
         struct opened o = up_at(s, 0);
         struct sched_request q = next_at(s, o, 0);

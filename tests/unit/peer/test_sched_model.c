@@ -192,7 +192,10 @@ static void populate(struct swarm *w)
         d->wrong_from = NONE;
         d->only = chance(w, 10) ? 1 + (unsigned)prng_below(&w->prng, HOLDERS) : 0;
         only = addr_of(d->only);
-        assert_int_equal(sched_want(w->sched, rfc, d->only != 0 ? &only : NULL), DI_OK);
+        assert_int_equal(sched_want_on(w->sched, rfc,
+                                       &(struct sched_terms){
+                                           .only = d->only != 0 ? only : (struct addr){.port = 0}}),
+                         DI_OK);
         for (unsigned h = 1; h <= HOLDERS; h++)
             if (chance(w, 60)) {
                 offer(w->sched, rfc, h);

@@ -327,12 +327,14 @@ TEST(a_download_gives_way_to_the_edition_of_more_holders_and_is_kept)
 
     struct opened o = up_at(s, 0);
     struct sched_request q = next_at(s, o, 0);
+    struct candidate all[VERDICT_CANDIDATES_MAX];
 
-    assert_int_equal(sched_votes(s, o.link, q.id).own, 1);
-    assert_int_equal(sched_votes(s, o.link, q.id).other, 0);
+    assert_int_equal(sched_candidates(s, o.link, q.id, all), 1);
+    assert_int_equal(all[0].holders, 1);
     offer_other(s, 1, 2, 5);
     offer_other(s, 1, 3, 5);
-    assert_int_equal(sched_votes(s, o.link, q.id).other, 2);
+    assert_int_equal(sched_candidates(s, o.link, q.id, all), 2);
+    assert_int_equal(all[1].holders, 2);
     sched_on_unwanted(s, o.link, q.id, SIZE, 0);
 
     /* One of them turns out not to have it. */

@@ -73,11 +73,6 @@ void sched_free(struct sched *s);
 
 /* ---- events: the caller tells ---------------------------------------------------------------- */
 
-/*
- * This document is wanted; `only` (may be NULL) is the one holder it may come from. A second call
- * replaces `only`. Tell the offers afterwards: offers of unwanted documents are not kept. DI_NOMEM.
- */
-enum di_err sched_want(struct sched *s, uint32_t rfc, const struct addr *only) DI_MUST_CHECK;
 /* How long a document waits when it cannot come. From the shortest to the longest. */
 enum sched_timeout {
     SCHED_NO_WAIT,     /* its caller tries again by itself */
@@ -91,7 +86,10 @@ struct sched_terms {
     struct addr only;           /* port 0: any holder */
     uint32_t only_id;           /* that the RS must list for it; 0: any. The caller checks this. */
 };
-/* Like sched_want, with further terms. */
+/*
+ * This document is wanted. A second call replaces `only`. Tell the offers afterwards: offers of
+ * unwanted documents are not kept. DI_NOMEM.
+ */
 enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_terms *terms)
     DI_MUST_CHECK;
 /* Returns the terms of a document; all zero if it is not wanted. */
@@ -219,16 +217,8 @@ void sched_on_resumed(struct sched *s, uint32_t link, uint32_t id, uint64_t have
 void sched_on_progress(struct sched *s, uint32_t link, uint32_t id, uint64_t have, int64_t now_us);
 /* Compressed bytes came. On a slow link it takes seconds until they can be decoded and stored. */
 void sched_on_bytes(struct sched *s, uint32_t link, int64_t now_us);
-/*
- * Holders may have different editions of a document. How many offer the one that this request
- * brought, and how many the next most common one? If more offer that, call sched_on_unwanted: then
- * it is asked for.
- */
-struct sched_votes {
-    unsigned own, other;
-    bool open; /* any holder may be asked */
-};
-struct sched_votes sched_votes(const struct sched *s, uint32_t link, uint32_t id);
+/* May the document of this request come from any holder? */
+bool sched_takes_any_holder(const struct sched *s, uint32_t link, uint32_t id);
 /*
  * Should this link be closed with SLOW? Yes, if
  *
