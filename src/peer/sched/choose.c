@@ -227,7 +227,7 @@ static void begin(const struct link *l, struct request *r)
 {
     const struct holder *h = l->holder;
     struct edition *ed = r->edition;
-    bool is_same = ed->kept_from == KEPT_ONE_HOLDER && addr_equal(&ed->kept_holder, &h->addr);
+    bool is_same = addr_equal(&ed->kept_holder, &h->addr);
 
     if (ed->have == 0 || is_same || ed->is_suspect) {
         if (!is_same && ed->have > 0) {
@@ -236,7 +236,7 @@ static void begin(const struct link *l, struct request *r)
         }
         link_answer_for_all(l, r);
     } else {
-        ed->kept_from = KEPT_UNKNOWN;
+        ed->kept_holder = (struct addr){0};
     }
     r->offset = ed->have;
     r->have = ed->have;
@@ -289,7 +289,7 @@ bool sched_next(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
         .edition = r->edition->sha256,
         .offset = r->offset,
         .len = r->edition->size_bytes - r->offset,
-        .is_pinned = r->doc->has_only && s->cfg.serial && may_redirect(s, h),
+        .is_pinned = r->doc->terms.only.port != 0 && s->cfg.serial && may_redirect(s, h),
     };
     return true;
 }

@@ -28,6 +28,5 @@ int64_t link_begun_us(const struct link *l, const struct request *r)
 void link_answer_for_all(const struct link *l, struct request *r)
 {
     r->is_answerable = true;
-    r->edition->kept_from = KEPT_ONE_HOLDER;
     r->edition->kept_holder = l->holder->addr;
 }

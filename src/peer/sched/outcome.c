@@ -147,7 +147,7 @@ void sched_on_resumed(struct sched *s, uint32_t link, uint32_t id, uint64_t have
         return;
     r->offset = r->have = r->mark = have;
     r->is_answerable = false;
-    r->edition->kept_from = KEPT_UNKNOWN;
+    r->edition->kept_holder = (struct addr){0};
 }
 
 void sched_on_bytes(struct sched *s, uint32_t link, int64_t now_us)
@@ -256,7 +256,7 @@ bool sched_takes_any_holder(const struct sched *s, uint32_t link, uint32_t id)
 {
     const struct request *r = link_request(link_find(s, link), id);
 
-    return r != NULL && !r->doc->has_only;
+    return r != NULL && r->doc->terms.only.port == 0;
 }
 
 void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kept, int64_t now_us)
@@ -284,7 +284,7 @@ void sched_on_blocked(struct sched *s, uint32_t link, uint32_t id, uint64_t byte
     if (d->grown_us == 0 || d->locked_bytes != bytes)
         d->grown_us = now_us;
     d->locked_bytes = bytes;
-    if (d->timeout < SCHED_ENDLESS && now_us - d->grown_us >= SCHED_OUTAGE_US) {
+    if (d->terms.timeout < SCHED_ENDLESS && now_us - d->grown_us >= SCHED_OUTAGE_US) {
         blame(s, l, r, SCHED_LOCKED, 0, 0, now_us);
     } else {
         d->blocked_until_us = now_us + BLOCKED_US;

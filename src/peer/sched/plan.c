@@ -122,7 +122,7 @@ void plan_settle(struct sched *s, struct wanted_doc *d)
 
     if (best != NULL) {
         set_parked(s, d, false);
-        d->has_time = d->timeout != SCHED_NO_WAIT;
+        d->has_time = d->terms.timeout != SCHED_NO_WAIT;
     }
     if (best == NULL || best != d->current)
         unlist(s, d);
@@ -346,21 +346,16 @@ void plan_forget(struct sched *s, struct wanted_doc *d)
     free(d);
 }
 
-void plan_limit(struct sched *s, struct wanted_doc *d, const struct addr *only)
+void plan_limit(struct sched *s, struct wanted_doc *d)
 {
     struct offer *o, *next;
 
-    d->has_only = only != NULL;
-    if (only != NULL) {
-        d->only = *only;
-        DL_FOREACH_SAFE2 (d->offers, o, next, doc_next) {
-            if (addr_equal(&o->holder->addr, only))
-                continue;
-            plan_fail_offer(s, o, SCHED_LEFT);
-            offer_free(s, o);
-        }
+    DL_FOREACH_SAFE2 (d->offers, o, next, doc_next) {
+        if (addr_equal(&o->holder->addr, &d->terms.only))
+            continue;
+        plan_fail_offer(s, o, SCHED_LEFT);
+        offer_free(s, o);
     }
-    plan_settle(s, d);
 }
 
 /* ---- offers ---------------------------------------------------------------------------------- */

@@ -40,9 +40,6 @@
 
 #include "ready.h"
 
-/* Whose bytes the kept ones are. */
-enum kept_from { KEPT_UNKNOWN, KEPT_ONE_HOLDER };
-
 /* Ranges of a document that helpers bring while a request brings it from the front: a bit each. */
 struct help_map {
     uint64_t asked, twice, here; /* twice: asked of two holders */
@@ -53,9 +50,8 @@ struct help_map {
 struct edition {
     struct sha256 sha256;
     uint64_t size_bytes;
-    uint64_t have; /* kept bytes, from the start */
-    enum kept_from kept_from;
-    struct addr kept_holder;
+    uint64_t have;           /* kept bytes, from the start */
+    struct addr kept_holder; /* all of them are from this one; zeroed: that is not known */
     bool is_suspect; /* bytes of several holders did not match: from then on each starts at 0 */
     unsigned live;   /* offers that did not fail */
     struct evidence evidence;
@@ -86,16 +82,13 @@ struct request;
 struct wanted_doc {
     UT_hash_handle hh;
     uint32_t rfc;
-    bool has_only;
     bool is_dropped;
     bool is_hopeless; /* it failed by a fault of this peer */
     bool is_listed;
     bool is_exhausted;
     bool is_parked;
     bool has_time; /* it may not fail before sched_apply_timeouts says so */
-    enum sched_timeout timeout;
-    struct addr only;
-    uint32_t only_id;
+    struct sched_terms terms;
     int64_t blocked_until_us; /* 0: it is not blocked */
     uint64_t locked_bytes;    /* the size of its file while another process has that, */
     int64_t grown_us;         /* and when that last changed; 0: nobody else has it */
@@ -174,8 +167,8 @@ struct edition *plan_find_edition(const struct wanted_doc *d, uint64_t size_byte
                                   const struct sha256 *sha256);
 /* Frees the document and all that was known of it. It has no request. */
 void plan_forget(struct sched *s, struct wanted_doc *d);
-/* Only that holder may be asked for it; NULL: any. */
-void plan_limit(struct sched *s, struct wanted_doc *d, const struct addr *only);
+/* Drops all offers but that of the only holder that its terms name. */
+void plan_limit(struct sched *s, struct wanted_doc *d);
 enum di_err plan_offer(struct sched *s, struct wanted_doc *d, const struct addr *holder,
                        uint64_t size_bytes, const struct sha256 *sha256) DI_MUST_CHECK;
 struct offer *plan_find_offer(const struct wanted_doc *d, const struct holder *h);

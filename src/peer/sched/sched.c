@@ -70,11 +70,14 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
 
     if (plan_want(s, rfc, &d) != DI_OK)
         return DI_NOMEM;
-    if (terms->timeout > d->timeout)
-        d->timeout = terms->timeout;
-    d->has_time = d->timeout != SCHED_NO_WAIT;
-    d->only_id = terms->only_id;
-    plan_limit(s, d, terms->only.port != 0 ? &terms->only : NULL);
+    d->terms.only = terms->only;
+    d->terms.only_id = terms->only_id;
+    if (terms->timeout > d->terms.timeout)
+        d->terms.timeout = terms->timeout;
+    d->has_time = d->terms.timeout != SCHED_NO_WAIT;
+    if (terms->only.port != 0)
+        plan_limit(s, d);
+    plan_settle(s, d);
     plan_park(s, d, false); /* a new wish gets a new search */
     return DI_OK;
 }
@@ -83,10 +86,7 @@ struct sched_terms sched_terms(const struct sched *s, uint32_t rfc)
 {
     const struct wanted_doc *d = plan_doc(s, rfc);
 
-    if (d == NULL || d->is_dropped)
-        return (struct sched_terms){0};
-    return (struct sched_terms){d->timeout, d->has_only ? d->only : (struct addr){.port = 0},
-                                d->only_id};
+    return d != NULL && !d->is_dropped ? d->terms : (struct sched_terms){0};
 }
 
 bool sched_hurry(struct sched *s, uint32_t rfc)
@@ -120,7 +120,8 @@ enum di_err sched_on_offer(struct sched *s, uint32_t rfc, const struct addr *hol
 {
     struct wanted_doc *d = plan_doc(s, rfc);
 
-    if (d == NULL || d->is_dropped || (d->has_only && !addr_equal(&d->only, holder)))
+    if (d == NULL || d->is_dropped ||
+        (d->terms.only.port != 0 && !addr_equal(&d->terms.only, holder)))
         return DI_OK;
     return plan_offer(s, d, holder, size_bytes, edition);
 }

@@ -45,8 +45,8 @@ static bool waits_without_end(const struct wanted_doc *d)
 {
     for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
         if (is_forgivable(o->why))
-            return d->timeout >= SCHED_ENDLESS;
-    return d->offers == NULL && d->timeout == SCHED_EVEN_UNKNOWN;
+            return d->terms.timeout >= SCHED_ENDLESS;
+    return d->offers == NULL && d->terms.timeout == SCHED_EVEN_UNKNOWN;
 }
 
 /* May one of its holders still be restarting? A silent one has had its time (trouble_is_outage). */
@@ -72,7 +72,7 @@ void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost)
 
     DL_FOREACH_SAFE (s->exhausted, d, next) {
         d->has_time =
-            !d->is_hopeless && d->timeout == SCHED_SHORT && awaits_return(d, now_us, lost);
+            !d->is_hopeless && d->terms.timeout == SCHED_SHORT && awaits_return(d, now_us, lost);
         if (!d->is_hopeless && waits_without_end(d))
             plan_park(s, d, true);
     }
