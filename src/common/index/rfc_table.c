@@ -116,17 +116,13 @@ static void document_release(struct rfc_table *t, struct rfc_document *d)
     free(d);
 }
 
-static enum di_err document_get(struct rfc_table *t, uint32_t rfc, struct rfc_document **out)
+static struct rfc_document *document_get(struct rfc_table *t, uint32_t rfc)
 {
-    *out = table_find(&t->documents, &rfc);
-    if (*out != NULL)
-        return DI_OK;
-    if (order_has_room(t))
-        *out = table_make(&t->documents, sizeof(**out), &rfc);
-    if (*out == NULL)
-        return DI_NOMEM;
-    order_append(t, *out);
-    return DI_OK;
+    struct rfc_document *d = table_find(&t->documents, &rfc);
+
+    if (d == NULL && order_has_room(t) && (d = table_make(&t->documents, sizeof(*d), &rfc)) != NULL)
+        order_append(t, d);
+    return d;
 }
 
 static void holder_release(struct rfc_table *t, struct rfc_holder *h)
@@ -137,12 +133,11 @@ static void holder_release(struct rfc_table *t, struct rfc_holder *h)
     free(h);
 }
 
-static enum di_err holder_get(struct rfc_table *t, const struct addr *addr, struct rfc_holder **out)
+static struct rfc_holder *holder_get(struct rfc_table *t, const struct addr *addr)
 {
-    *out = table_find(&t->holders, addr);
-    if (*out == NULL)
-        *out = table_make(&t->holders, sizeof(**out), addr);
-    return *out != NULL ? DI_OK : DI_NOMEM;
+    struct rfc_holder *h = table_find(&t->holders, addr);
+
+    return h != NULL ? h : table_make(&t->holders, sizeof(*h), addr);
 }
 
 static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
@@ -209,37 +204,27 @@ static enum di_err edition_retitle(struct rfc_edition *ed, const struct rfc_entr
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
-static enum di_err entry_new(struct rfc_table *t, struct rfc_document *d, struct rfc_holder *h,
-                             struct rfc_edition *ed, struct entry **out)
+/* NULL: no memory. */
+static struct entry *entry_new(struct rfc_table *t, struct rfc_document *d, struct rfc_holder *h,
+                               struct rfc_edition *ed)
 {
-    struct entry *e;
+    struct entry *e = NULL;
 
-    if (h == NULL) {
-        struct own_entry *own = calloc(1, sizeof(*own));
-
-        if (own == NULL)
-            return DI_NOMEM;
-        d->own = own;
-        e = &own->entry;
-    } else {
-        if (table_reserve(&t->entries, 1) != DI_OK)
-            return DI_NOMEM;
-        e = calloc(1, sizeof(*e));
-        if (e == NULL)
-            return DI_NOMEM;
-        h->refs++;
-    }
+    if (h != NULL)
+        e = table_make(&t->entries, sizeof(*e), &(struct entry_key){d, h});
+    else if ((d->own = calloc(1, sizeof(*d->own))) != NULL)
+        e = &d->own->entry;
+    if (e == NULL)
+        return NULL;
     ed->refs++;
     e->of.document = d;
-    e->of.holder = h;
     e->edition = ed;
     e->withdrawn = true;
     if (h != NULL) {
+        h->refs++;
         DL_APPEND2(d->entries, e, doc_prev, doc_next);
-        table_add(&t->entries, e);
     }
-    *out = e;
-    return DI_OK;
+    return e;
 }
 
 static struct entry *entry_there(const struct rfc_table *t, struct rfc_document *d,
@@ -253,25 +238,24 @@ static struct entry *entry_there(const struct rfc_table *t, struct rfc_document 
 enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, struct entry **out,
                           bool *is_other)
 {
-    struct rfc_document *d = NULL;
+    struct rfc_document *d = document_get(t, row->rfc);
     struct rfc_holder *h = NULL;
     struct rfc_edition *ed = NULL;
     struct entry *e = NULL;
 
     *is_other = false;
-    if (document_get(t, row->rfc, &d) != DI_OK || edition_get(t, d, row, &ed) != DI_OK)
+    if (d == NULL || edition_get(t, d, row, &ed) != DI_OK)
         goto no_memory;
-    if (!row->own && holder_get(t, &row->holder, &h) != DI_OK)
+    if (!row->own && (h = holder_get(t, &row->holder)) == NULL)
         goto no_memory;
     if (edition_retitle(ed, row, is_other) != DI_OK)
         goto no_memory;
     if (row->own)
         ed->facts = row->facts;
     e = entry_there(t, d, h);
-    if (e == NULL) {
-        if (entry_new(t, d, h, ed, &e) != DI_OK)
-            goto no_memory;
-    } else if (e->edition != ed) {
+    if (e == NULL && (e = entry_new(t, d, h, ed)) == NULL)
+        goto no_memory;
+    if (e->edition != ed) {
         struct rfc_edition *old = e->edition;
 
         e->edition = ed;

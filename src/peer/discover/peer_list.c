@@ -127,8 +127,8 @@ static int by_peer(const void *a, const void *b)
     return (x->peer > y->peer) - (x->peer < y->peer);
 }
 
-/* Heap array of the rows of all listed neighbours, by peer id, with what is left of their TTLs. */
-static enum di_err copy_rows(struct neighbours *n, struct wire_peer_row **out, size_t *count)
+/* Copies the rows of all listed neighbours, by peer id, with the TTLs left. NULL: no memory. */
+static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
 {
     int64_t now_us = clock_mono_us();
     struct neighbour *e = NULL, *next = NULL;
@@ -143,11 +143,9 @@ static enum di_err copy_rows(struct neighbours *n, struct wire_peer_row **out, s
         rows[(*count)++].ttl_s = left_us > 0 ? (uint32_t)(left_us / CLOCK_US_PER_S) : 0;
     }
     lock_release(&n->lock);
-    *out = rows;
-    if (rows == NULL)
-        return DI_NOMEM;
-    qsort(rows, *count, sizeof(*rows), by_peer);
-    return DI_OK;
+    if (rows != NULL)
+        qsort(rows, *count, sizeof(*rows), by_peer);
+    return rows;
 }
 
 void neighbours_tell_ids(struct neighbours *n)
@@ -171,11 +169,10 @@ void neighbours_tell_ids(struct neighbours *n)
 
 static enum di_err emit_peers(struct neighbours *n)
 {
-    struct wire_peer_row *rows = NULL;
     size_t count = 0;
-    enum di_err err = copy_rows(n, &rows, &count);
-    if (err != DI_OK)
-        return err;
+    struct wire_peer_row *rows = copy_rows(n, &count);
+    if (rows == NULL)
+        return DI_NOMEM;
     emit(n->env, (struct peer_event){.kind = PEER_EV_PEERS, .rows = rows, .count = count});
     free(rows);
     return DI_OK;
@@ -258,10 +255,8 @@ bool neighbours_list_is_fixed(const struct neighbours *n)
 void neighbours_walk(struct neighbours *n,
                      bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
-    struct wire_peer_row *rows = NULL;
     size_t count = 0;
-    if (copy_rows(n, &rows, &count) != DI_OK)
-        return;
+    struct wire_peer_row *rows = copy_rows(n, &count);
     for (size_t i = 0; i < count && visit(arg, &rows[i]); i++)
         continue;
     free(rows);

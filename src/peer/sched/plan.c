@@ -226,23 +226,19 @@ void plan_holder_release(struct sched *s, struct holder *h)
     free(h);
 }
 
-static enum di_err holder_get(struct sched *s, const struct addr *addr, struct holder **out)
+/* Adds the holder if it is new. NULL: no memory. */
+static struct holder *holder_get(struct sched *s, const struct addr *addr)
 {
     struct holder *h = plan_holder(s, addr);
 
-    if (h == NULL) {
-        h = calloc(1, sizeof(*h));
-        if (h == NULL)
-            return DI_NOMEM;
-        h->addr = *addr;
-        HASH_ADD(hh, s->holders, addr, sizeof(h->addr), h);
-        if (!hash_was_added(h)) {
-            free(h);
-            return DI_NOMEM;
-        }
-    }
-    *out = h;
-    return DI_OK;
+    if (h != NULL || (h = calloc(1, sizeof(*h))) == NULL)
+        return h;
+    h->addr = *addr;
+    HASH_ADD(hh, s->holders, addr, sizeof(h->addr), h);
+    if (hash_was_added(h))
+        return h;
+    free(h);
+    return NULL;
 }
 
 void plan_rank(struct sched *s)
@@ -370,21 +366,18 @@ struct edition *plan_find_edition(const struct wanted_doc *d, uint64_t size_byte
     return ed;
 }
 
-static enum di_err edition_get(struct wanted_doc *d, uint64_t size_bytes,
-                               const struct sha256 *sha256, struct edition **out)
+/* Adds the edition if it is new. NULL: no memory. */
+static struct edition *edition_get(struct wanted_doc *d, uint64_t size_bytes,
+                                   const struct sha256 *sha256)
 {
     struct edition *ed = plan_find_edition(d, size_bytes, sha256);
 
-    if (ed == NULL) {
-        ed = calloc(1, sizeof(*ed));
-        if (ed == NULL)
-            return DI_NOMEM;
-        ed->size_bytes = size_bytes;
-        ed->sha256 = *sha256;
-        LL_APPEND(d->editions, ed);
-    }
-    *out = ed;
-    return DI_OK;
+    if (ed != NULL || (ed = calloc(1, sizeof(*ed))) == NULL)
+        return ed;
+    ed->size_bytes = size_bytes;
+    ed->sha256 = *sha256;
+    LL_APPEND(d->editions, ed);
+    return ed;
 }
 
 /* A search, since there are few: OFFERS_MAX and those that failed. */
@@ -397,17 +390,14 @@ struct offer *plan_find_offer(const struct wanted_doc *d, const struct holder *h
     return o;
 }
 
-/* The offer begins as failed (LEFT); the caller revives it. */
-static enum di_err offer_new(struct wanted_doc *d, struct holder *h, struct edition *ed,
-                             struct offer **out)
+/* The offer begins as failed (LEFT); the caller revives it. NULL: no memory. */
+static struct offer *offer_new(struct wanted_doc *d, struct holder *h, struct edition *ed)
 {
-    if (!ARRAY_ROOM(h->ready.at, h->offer_count, h->ready.cap))
-        return DI_NOMEM;
-
-    struct offer *o = calloc(1, sizeof(*o));
+    struct offer *o =
+        ARRAY_ROOM(h->ready.at, h->offer_count, h->ready.cap) ? calloc(1, sizeof(*o)) : NULL;
 
     if (o == NULL)
-        return DI_NOMEM;
+        return NULL;
     *o = (struct offer){.doc = d,
                         .holder = h,
                         .edition = ed,
@@ -417,8 +407,7 @@ static enum di_err offer_new(struct wanted_doc *d, struct holder *h, struct edit
     DL_APPEND2(d->offers, o, doc_prev, doc_next);
     DL_APPEND2(h->offers, o, holder_prev, holder_next);
     h->offer_count++;
-    *out = o;
-    return DI_OK;
+    return o;
 }
 
 /* The holder offers other content than before. */
@@ -447,10 +436,9 @@ static bool is_of_interest(const struct wanted_doc *d, const struct offer *o, ui
 enum di_err plan_offer(struct sched *s, struct wanted_doc *d, const struct addr *holder,
                        uint64_t size_bytes, const struct sha256 *sha256)
 {
-    struct holder *h = NULL;
-    struct edition *ed = NULL;
+    struct holder *h = holder_get(s, holder);
 
-    if (holder_get(s, holder, &h) != DI_OK)
+    if (h == NULL)
         return DI_NOMEM;
     if (h->state == HOLDER_GONE) {
         h->state = HOLDER_GOOD;
@@ -464,8 +452,10 @@ enum di_err plan_offer(struct sched *s, struct wanted_doc *d, const struct addr 
         plan_holder_release(s, h);
         return DI_OK;
     }
-    if (edition_get(d, size_bytes, sha256, &ed) != DI_OK ||
-        (o == NULL && offer_new(d, h, ed, &o) != DI_OK)) {
+
+    struct edition *ed = edition_get(d, size_bytes, sha256);
+
+    if (ed == NULL || (o == NULL && (o = offer_new(d, h, ed)) == NULL)) {
         plan_holder_release(s, h);
         return DI_NOMEM;
     }
