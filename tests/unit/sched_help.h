@@ -126,7 +126,7 @@ static inline size_t pop_one(struct sched *s, uint32_t rfc, struct sched_tried *
     uint32_t popped = 0;
     size_t count = 0;
 
-    assert_true(sched_pop_exhausted(s, &popped, tried, max, &count));
+    assert_true(sched_pop_exhausted(s, false, &popped, tried, max, &count));
     assert_int_equal(popped, rfc);
     return count;
 }
@@ -136,7 +136,7 @@ static inline bool is_exhausted(struct sched *s)
     uint32_t rfc;
     size_t count;
 
-    return sched_pop_exhausted(s, &rfc, NULL, 0, &count);
+    return sched_pop_exhausted(s, false, &rfc, NULL, 0, &count);
 }
 
 #endif

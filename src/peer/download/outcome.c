@@ -56,8 +56,8 @@ static bool give_up(struct downloads *d, const struct plan_mark *since)
         bool has_new_plan = since != NULL && d->planned.count != since->count;
         if (!has_new_plan && !d->is_paused) /* by the end of a pause a holder may be back */
             DL_FOREACH (d->pools, pool)
-                if (pool->plans == 0 && (since != NULL ? sched_pop_exhausted : sched_pop_hopeless)(
-                                            pool->sched, &rfc, tried, TRIED_MAX, &count))
+                if (pool->plans == 0 &&
+                    sched_pop_exhausted(pool->sched, since == NULL, &rfc, tried, TRIED_MAX, &count))
                     break;
         if (pool != NULL)
             transfers_drop_locked(pool, rfc, &unused);

@@ -83,9 +83,13 @@ size_t sched_parked(const struct sched *s)
     return s->parked;
 }
 
-static bool pop(struct sched *s, struct wanted_doc *d, uint32_t *rfc, struct sched_tried *tried,
-                size_t max, size_t *count)
+bool sched_pop_exhausted(struct sched *s, bool only_local, uint32_t *rfc, struct sched_tried *tried,
+                         size_t max, size_t *count)
 {
+    struct wanted_doc *d = s->exhausted;
+
+    while (d != NULL && (only_local ? !d->is_hopeless : d->has_time))
+        d = d->next;
     if (d == NULL)
         return false;
     *rfc = d->rfc;
@@ -99,22 +103,4 @@ static bool pop(struct sched *s, struct wanted_doc *d, uint32_t *rfc, struct sch
     }
     plan_forget(s, d);
     return true;
-}
-
-bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
-                         size_t *count)
-{
-    struct wanted_doc *d = NULL;
-
-    DL_SEARCH_SCALAR(s->exhausted, d, has_time, false);
-    return pop(s, d, rfc, tried, max, count);
-}
-
-bool sched_pop_hopeless(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
-                        size_t *count)
-{
-    struct wanted_doc *d = NULL;
-
-    DL_SEARCH_SCALAR(s->exhausted, d, is_hopeless, true);
-    return pop(s, d, rfc, tried, max, count);
 }

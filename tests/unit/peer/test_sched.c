@@ -104,7 +104,7 @@ TEST(a_holder_that_left_is_asked_for_nothing)
     uint32_t rfc;
     size_t count;
 
-    assert_true(sched_pop_exhausted(s, &rfc, tried, 2, &count));
+    assert_true(sched_pop_exhausted(s, false, &rfc, tried, 2, &count));
     assert_int_equal(count, 1);
     assert_int_equal(tried[0].why, SCHED_LEFT);
     assert_true(addr_equal(&tried[0].holder, &gone));
@@ -350,7 +350,7 @@ TEST(offers_of_very_many_holders_are_not_kept)
     offer(s, 1, 999); /* heard of again */
     assert_int_equal(up_at(s, 0).holder, 999);
     sched_drop(s, 1);
-    assert_false(sched_pop_exhausted(s, &(uint32_t){0}, tried, 1, &(size_t){0}));
+    assert_false(sched_pop_exhausted(s, false, &(uint32_t){0}, tried, 1, &(size_t){0}));
     sched_free(s);
 }
 

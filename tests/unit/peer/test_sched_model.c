@@ -177,7 +177,7 @@ static void pop_exhausted(struct swarm *w)
     uint32_t rfc;
     size_t count;
 
-    while (sched_pop_exhausted(w->sched, &rfc, tried, HOLDERS, &count))
+    while (sched_pop_exhausted(w->sched, false, &rfc, tried, HOLDERS, &count))
         assert_false(w->doc[rfc].has_honest || w->doc[rfc].is_here || w->doc[rfc].is_asked);
 }
 

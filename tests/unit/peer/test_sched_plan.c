@@ -40,7 +40,7 @@ TEST(a_holder_of_wrong_content_is_asked_for_nothing_again)
         uint32_t rfc;
         size_t count;
 
-        assert_true(sched_pop_exhausted(s, &rfc, tried, 2, &count));
+        assert_true(sched_pop_exhausted(s, false, &rfc, tried, 2, &count));
         assert_int_equal(count, 1);
         assert_int_equal(tried[0].why, rfc == q.rfc ? SCHED_MISMATCH : SCHED_SHUNNED);
     }

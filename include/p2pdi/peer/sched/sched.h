@@ -282,10 +282,10 @@ struct sched_tried {
 /*
  * Takes out one wanted document that no known holder can deliver. Copies at most max of the holders
  * that failed; *count becomes their number (0: nobody has it). false: no such document. Tell all
- * known offers first.
+ * known offers first. only_local: one that has failed by a fault of this machine.
  */
-bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
-                         size_t *count);
+bool sched_pop_exhausted(struct sched *s, bool only_local, uint32_t *rfc, struct sched_tried *tried,
+                         size_t max, size_t *count);
 /*
  * A search for holders was in vain: applies the timeouts of the exhausted documents. Those that wait
  * without end are parked: they do not count as exhausted, and an offer brings them back.
@@ -294,9 +294,6 @@ bool sched_pop_exhausted(struct sched *s, uint32_t *rfc, struct sched_tried *tri
  */
 void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost);
 size_t sched_parked(const struct sched *s);
-/* Is sched_pop_exhausted for the documents that have failed by a fault of this machine. */
-bool sched_pop_hopeless(struct sched *s, uint32_t *rfc, struct sched_tried *tried, size_t max,
-                        size_t *count);
 bool sched_has_exhausted(const struct sched *s);
 /* Is a document wanted for which no request is in flight? Does that holder offer such a one? */
 bool sched_has_unrequested(const struct sched *s);
