@@ -3,25 +3,23 @@
 
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
 {
-    struct numbers wanted = {0}, each = {0}; /* two calls may want the same document */
+    struct numbers wanted = {0};
     bool all = false;
     lock_acquire(&p->wishes);
     for (size_t i = 0; i < range_count; i++) {
         downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
         all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
     }
-    enum di_err err = numbers_sorted(&wanted, &each);
-    err = wanted.err != DI_OK ? wanted.err : err;
-    size_t count = each.count;
-    downloads_cancel(p->downloads, &each);
+    const enum di_err err = numbers_sort(&wanted); /* two calls may want the same document */
+    const size_t count = wanted.count;
+    downloads_cancel(p->downloads, &wanted);
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
-             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = each.n[i], .count = count});
+             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
     chosen_remove(p, ranges, range_count, true);
     planned_remove(p, ranges, range_count);
-    waits_cancel(p->waits, &each, all);
+    waits_cancel(p->waits, &wanted, all);
     lock_release(&p->wishes);
-    numbers_fini(&each);
     numbers_fini(&wanted);
     if (err != DI_OK)
         emit_trouble(&p->env, "not all downloads could be cancelled", err);

@@ -34,22 +34,21 @@ static void write_ranges(const struct numbers *s, uint32_t step, struct buf *out
 void walled_write_holds(void *arg, struct buf *out)
 {
     struct peer *p = arg;
-    struct numbers held = {0}, sorted = {0};
+    struct numbers held = {0};
     char editions[COMPANION_FIELD_SIZE];
 
     if (!walled_may_tell(p))
         return;
     companions_format_field(library_companions(p->env.library), editions);
     select_held(p->catalog, &(struct peer_get){.all = true}, &held);
-    bool is_due = held.err == DI_OK && numbers_sorted(&held, &sorted) == DI_OK;
+    bool is_due = numbers_sort(&held) == DI_OK;
     for (uint32_t step = 1; is_due; step *= 2) { /* to overstate is safe */
         buf_clear(out);
-        write_ranges(&sorted, step, out);
-        buf_printf(out, "%s%s%s", sorted.count == 0 ? "none" : "", editions[0] != '\0' ? "; " : "",
+        write_ranges(&held, step, out);
+        buf_printf(out, "%s%s%s", held.count == 0 ? "none" : "", editions[0] != '\0' ? "; " : "",
                    editions);
         is_due = buf_status(out) == DI_LIMIT && step <= WIRE_RFC_MAX;
     }
-    numbers_fini(&sorted);
     numbers_fini(&held);
 }
 

@@ -26,28 +26,38 @@ int numbers_compare(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-enum di_err numbers_sorted(const struct numbers *s, struct numbers *out)
+enum di_err numbers_sort(struct numbers *s)
 {
     size_t kept = 0;
+    if (s->count > 0)
+        qsort(s->n, s->count, sizeof(*s->n), numbers_compare);
+    for (size_t i = 0; i < s->count; i++)
+        if (kept == 0 || s->n[kept - 1] != s->n[i])
+            s->n[kept++] = s->n[i];
+    s->count = kept;
+    return s->err;
+}
+
+enum di_err numbers_sorted(const struct numbers *s, struct numbers *out)
+{
     for (size_t i = 0; i < s->count; i++)
         numbers_add(out, s->n[i]);
-    if (out->count > 0)
-        qsort(out->n, out->count, sizeof(*out->n), numbers_compare);
-    for (size_t i = 0; i < out->count; i++)
-        if (kept == 0 || out->n[kept - 1] != out->n[i])
-            out->n[kept++] = out->n[i];
-    out->count = kept;
-    return out->err;
+    return numbers_sort(out);
+}
+
+bool numbers_have(const struct numbers *sorted, uint32_t n)
+{
+    return sorted->count > 0 &&
+           bsearch(&n, sorted->n, sorted->count, sizeof(n), numbers_compare) != NULL;
 }
 
 void numbers_remove(struct numbers *s, const struct numbers *those)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < s->count && those->count > 0; i++)
-        if (bsearch(&s->n[i], those->n, those->count, sizeof(s->n[i]), numbers_compare) == NULL)
+    for (size_t i = 0; i < s->count; i++)
+        if (!numbers_have(those, s->n[i]))
             s->n[kept++] = s->n[i];
-    if (those->count > 0)
-        s->count = kept;
+    s->count = kept;
 }
 
 size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max)
@@ -227,9 +237,7 @@ struct collection {
 static bool collect_row(void *arg, const struct rfc_entry *e)
 {
     struct collection *c = arg;
-    if (e->own ||
-        bsearch(&e->rfc, c->of->n, c->of->count, sizeof(e->rfc), numbers_compare) == NULL ||
-        !trust_allows(e->rfc, &e->sha256))
+    if (e->own || !numbers_have(c->of, e->rfc) || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (!ARRAY_ROOM(c->offers, c->count, c->cap)) {
         c->err = DI_NOMEM;

@@ -62,12 +62,6 @@ const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc)
     return m != NULL ? m : &none;
 }
 
-static bool is_refused_locked(const struct downloads *d, uint32_t rfc)
-{
-    return d->refused.count > 0 &&
-           bsearch(&rfc, d->refused.n, d->refused.count, sizeof(rfc), numbers_compare) != NULL;
-}
-
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
 {
     struct numbers sorted = {0};
@@ -77,7 +71,7 @@ void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
         if (m != NULL)
             HASH_DEL(d->missing, m);
         free(m);
-        any = any || is_refused_locked(d, rfcs->n[i]);
+        any = any || numbers_have(&d->refused, rfcs->n[i]);
     }
     if (any && numbers_sorted(rfcs, &sorted) == DI_OK)
         numbers_remove(&d->refused, &sorted);
@@ -86,18 +80,11 @@ void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
 
 void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs)
 {
-    struct numbers all = {0};
-    size_t before = d->refused.count;
     missing_forget_locked(d, rfcs);
     for (size_t i = 0; i < rfcs->count; i++)
         numbers_add(&d->refused, rfcs->n[i]);
-    if (numbers_sorted(&d->refused, &all) == DI_OK) {
-        numbers_fini(&d->refused);
-        d->refused = all;
-    } else { /* no memory: sync wants them again */
-        numbers_fini(&all);
-        d->refused.count = before;
-    }
+    if (numbers_sort(&d->refused) != DI_OK) /* no memory: sync wants the others again */
+        d->refused.err = DI_OK;
 }
 
 void downloads_failed(struct downloads *d, struct numbers *out)
@@ -114,7 +101,7 @@ void downloads_failed(struct downloads *d, struct numbers *out)
 bool downloads_is_cancelled(struct downloads *d, uint32_t rfc)
 {
     lock_acquire(&d->lock);
-    const bool is = is_refused_locked(d, rfc);
+    const bool is = numbers_have(&d->refused, rfc);
     lock_release(&d->lock);
     return is;
 }

@@ -224,11 +224,8 @@ void wait_fini(struct get_wait *w)
 
 void wait_tell_missing(struct get_wait *w)
 {
-    struct peer_result *r = &w->result;
-    struct numbers sorted = {0};
-    if (numbers_sorted(&w->failed, &sorted) == DI_OK)
-        r->missing_count = numbers_ranges(&sorted, r->missing, PEER_MISSING_MAX);
-    numbers_fini(&sorted);
+    (void)numbers_sort(&w->failed); /* without memory it names fewer */
+    w->result.missing_count = numbers_ranges(&w->failed, w->result.missing, PEER_MISSING_MAX);
     numbers_fini(&w->failed);
 }
 

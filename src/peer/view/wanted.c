@@ -59,9 +59,7 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
     lock_acquire(&v->lock);
     for (size_t i = rows->count; i-- > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0;) {
         const struct snap_transfer *t = rows_at(rows, i);
-        if (t->state == SNAP_TRANSFER_QUEUED &&
-            (wanted->count == 0 ||
-             bsearch(&t->rfc, wanted->n, wanted->count, sizeof(t->rfc), numbers_compare) == NULL))
+        if (t->state == SNAP_TRANSFER_QUEUED && !numbers_have(wanted, t->rfc))
             view_unqueue_locked(v, t->rfc);
     }
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
@@ -75,7 +73,7 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
 
 void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
 {
-    struct numbers all = {0}, wanted = {0};
+    struct numbers wanted = {0};
     if ((pending == 0 && !v->was_pending) ||
         !rows_are_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
         return;
@@ -83,14 +81,13 @@ void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, in
     size_t count = 0;
     struct sched_queued *list = downloads_queue(peer_modules(p).downloads, &count);
     for (size_t i = 0; i < count; i++)
-        numbers_add(&all, list[i].rfc);
-    if (list != NULL && all.err == DI_OK && numbers_sorted(&all, &wanted) == DI_OK) {
+        numbers_add(&wanted, list[i].rfc);
+    if (list != NULL && numbers_sort(&wanted) == DI_OK) {
         add_up(v, &wanted);
         queue(v, &wanted, list, count, begin_us);
         v->was_pending = pending + count > 0;
     }
     free(list);
-    numbers_fini(&all);
     numbers_fini(&wanted);
     v->wanted_at_us = now_us;
     v->wanted_cost_us = clock_mono_us() - begin_us;

@@ -52,7 +52,10 @@ void numbers_add(struct numbers *s, uint32_t n);
 int numbers_compare(const void *a, const void *b);
 /* Removes the numbers in `those`, which are ascending. */
 void numbers_remove(struct numbers *s, const struct numbers *those);
-/* Copies the numbers in ascending order, each once. out is empty before. */
+bool numbers_have(const struct numbers *sorted, uint32_t n);
+/* Puts the numbers in ascending order, each once. Returns s->err. */
+enum di_err numbers_sort(struct numbers *s);
+/* The same with a copy. out is empty before. */
 enum di_err numbers_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
 /* Joins ascending numbers into ranges. Writes the first max, and returns how many there are. */
 size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max);
