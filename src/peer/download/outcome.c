@@ -131,23 +131,16 @@ static void on_published(void *arg, enum di_err err, const char *kept)
     if (err == DI_OK) {
         d->env->told_unstored = false;
         STATS_ADD(&d->env->stats, downloads_done_total, 1);
-        STATS_ADD(&d->env->stats, download_bytes_total, (int64_t)p->bytes);
-        emit(d->env, (struct peer_event){.kind = PEER_EV_DONE,
-                                         .rfc = p->rfc,
-                                         .addr = p->holder,
-                                         .bytes = p->bytes,
-                                         .wire_bytes = p->wire_bytes,
-                                         .us = p->us,
-                                         .own_us = p->own_us,
-                                         .sha256 = p->sha256});
+        STATS_ADD(&d->env->stats, download_bytes_total, (int64_t)p->done.bytes);
+        emit(d->env, p->done);
         if (kept != NULL) /* a file that the library did not offer */
             emit(d->env,
                  (struct peer_event){
-                     .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->holder, .what = kept});
+                     .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->done.addr, .what = kept});
         downloads_drop(d, p->rfc);
-        waits_on_done(d->with.waits, p->rfc, p->bytes);
+        waits_on_done(d->with.waits, p->rfc, p->done.bytes);
     } else if (again == NULL || pool_want(d, again, &one, &one, &p->terms) != DI_OK) {
-        struct sched_tried tried[TRIED_MAX] = {{.holder = p->holder, .why = SCHED_LOCAL}};
+        struct sched_tried tried[TRIED_MAX] = {{.holder = p->done.addr, .why = SCHED_LOCAL}};
         emit_unstored(d->env, err);
         report_failed(d, NULL, p->rfc, tried, 1);
     }
@@ -166,9 +159,11 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
     *p = (struct publishing){
         .owner = d,
         .rfc = t->request.rfc,
-        .holder = t->holder,
-        .bytes = t->request.size_bytes,
-        .sha256 = t->request.edition,
+        .done = {.kind = PEER_EV_DONE,
+                 .rfc = t->request.rfc,
+                 .addr = t->holder,
+                 .bytes = t->request.size_bytes,
+                 .sha256 = t->request.edition},
     };
     lock_acquire(&d->lock);
     while (is_publishing_locked(d, p->rfc)) /* another pool's, for example */
@@ -179,9 +174,9 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
         pool_wake_locked(pool);
     DL_DELETE(pool->transfers, t);
     struct peer_transfer finished = transfer_snapshot_locked(d, t, now_us, true);
-    p->us = finished.us;
-    p->own_us = finished.own_us;
-    p->wire_bytes = missing_look_locked(d, p->rfc)->wire_bytes + t->wire_bytes;
+    p->done.us = finished.us;
+    p->done.own_us = finished.own_us;
+    p->done.wire_bytes = missing_look_locked(d, p->rfc)->wire_bytes + t->wire_bytes;
     d->finished[d->finished_count++ % TRANSFERS_KEPT] = finished;
     lock_release(&d->lock);
     catalog_title(d->with.catalog, p->rfc, title);

@@ -46,10 +46,7 @@ struct transfer {
 struct publishing {
     uint32_t rfc; /* key */
     struct downloads *owner;
-    struct addr holder;
-    uint64_t bytes, wire_bytes;
-    int64_t us, own_us;
-    struct sha256 sha256;
+    struct peer_event done; /* is reported once it is durable */
     struct sched_terms terms;
     UT_hash_handle hh;
 };
