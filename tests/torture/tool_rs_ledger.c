@@ -79,7 +79,7 @@ static enum di_err call(struct client *c, enum wire_method method, const struct 
     if (err == DI_OK)
         err = client_head(c, out, deadline_us);
     if (err == DI_OK)
-        err = client_skip(c, out->content_length, deadline_us);
+        err = client_read(c, out->content_length, NULL, deadline_us);
     if (err == DI_TIMEOUT || err == DI_PROTOCOL)
         die(wire_method_words(method), di_err_text(err));
     return err;

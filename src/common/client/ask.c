@@ -25,20 +25,16 @@ enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
     struct asker *a = calloc(1, sizeof(*a));
     if (a == NULL)
         return DI_NOMEM;
-    enum di_err err = net_waker_new(&a->waker);
-    if (err != DI_OK) {
-        free(a);
-        return err;
-    }
-    err = originals_new(false, &a->sink.originals);
-    if (err != DI_OK) {
-        net_waker_free(a->waker);
-        free(a);
-        return err;
-    }
     a->sink.tracer.trace = trace;
     a->sink.tracer.arg = trace_arg;
     lock_init(&a->sink.tracer.lock);
+    enum di_err err = net_waker_new(&a->waker);
+    if (err == DI_OK)
+        err = originals_new(false, &a->sink.originals);
+    if (err != DI_OK) {
+        asker_free(a);
+        return err;
+    }
     *out = a;
     return DI_OK;
 }

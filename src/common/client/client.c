@@ -231,11 +231,6 @@ enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t
     return out != NULL ? buf_status(out) : DI_OK;
 }
 
-enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us)
-{
-    return client_read(c, len, NULL, deadline_us);
-}
-
 enum di_err client_request(struct client *c, struct wire_request request, int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];
@@ -467,13 +462,6 @@ struct client *reply_detach(struct reply *r)
         r->client->stream = NULL;
     }
     return c;
-}
-
-void reply_keep(struct reply *r, struct client **kept)
-{
-    if (kept != NULL)
-        *kept = reply_release(r);
-    reply_fini(r);
 }
 
 void reply_fini(struct reply *r)

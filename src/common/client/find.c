@@ -23,10 +23,7 @@ struct found {
 
 static void add(struct found *f, const struct addr *a)
 {
-    for (size_t i = 0; i < f->count; i++)
-        if (addr_equal(&f->at[i], a))
-            return;
-    if (f->count < f->max)
+    if (f->count < f->max && !addr_is_among(f->at, f->count, a))
         f->at[f->count++] = *a;
 }
 

@@ -117,13 +117,6 @@ static void end(struct original_link *l, struct slice body, bool is_shown)
     buf_append(&l->given, body.p, body.n);
 }
 
-static enum di_err refuse(struct original_link *l, int status)
-{
-    begin(l, status);
-    end(l, SLICE(""), false);
-    return DI_OK;
-}
-
 /* ---- the registration server ----------------------------------------------------------------- */
 
 struct peer_rows {
@@ -460,7 +453,9 @@ static enum di_err get_document(struct original_link *l, const struct wire_reque
     enum di_err err = read_document(l, q->rfc, &text, &facts);
     int status = wire_range_apply(&q->range, text.len, &first, &len);
     if (err == DI_NOT_FOUND || (err == DI_OK && status == 416)) {
-        err = refuse(l, err == DI_OK ? status : 404);
+        begin(l, err == DI_OK ? status : 404);
+        end(l, SLICE(""), false);
+        err = DI_OK;
     } else if (err == DI_OK) {
         begin(l, status);
         sha256_format(&facts.sha256, hex);

@@ -10,9 +10,6 @@ struct pace pace_begin(int64_t deadline_us)
 void pace_on_bytes(struct pace *p, size_t count)
 {
     p->bytes += count;
-    if (p->bytes < PACE_BYTES)
-        return;
-    int64_t later_us = clock_mono_us() + PEER_CALL_US;
-    p->bytes = 0;
-    p->deadline_us = p->deadline_us > later_us ? p->deadline_us : later_us;
+    if (p->bytes >= PACE_BYTES)
+        *p = pace_begin(p->deadline_us);
 }

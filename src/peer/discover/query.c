@@ -110,7 +110,9 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         version[0] = '\0';
     else if (err == DI_OK && now[0] != '\0')
         memcpy(version, now, sizeof(now));
-    reply_keep(&reply, kept);
+    if (kept != NULL)
+        *kept = reply_release(&reply);
+    reply_fini(&reply);
     return err;
 }
 

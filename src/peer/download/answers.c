@@ -79,7 +79,7 @@ static enum di_err skip_body(struct session *s, const struct wire_response *head
         return DI_OK;
     if (head->content_length > SKIP_MAX)
         return DI_CLOSED;
-    return client_skip(s->client, head->content_length, clock_mono_us() + SESSION_SILENCE_US);
+    return client_read(s->client, head->content_length, NULL, clock_mono_us() + SESSION_SILENCE_US);
 }
 
 /* Stores the body of len bytes. What cannot be stored for a reason of our own is in body->local. */

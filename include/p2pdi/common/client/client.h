@@ -62,11 +62,9 @@ enum di_err client_head(struct client *c, struct wire_response *out, int64_t dea
 /* Waits for the next bytes, at least one and at most max. They are valid until the next call. */
 enum di_err client_bytes(struct client *c, uint64_t max, const char **bytes, size_t *len,
                          int64_t deadline_us) DI_MUST_CHECK;
-/* Reads len bytes and appends them to out. A slow line gets more time (struct pace). */
+/* Reads len bytes and appends them to out, unless it is NULL. A slow line gets more time (struct pace). */
 enum di_err client_read(struct client *c, uint64_t len, struct buf *out, int64_t deadline_us)
     DI_MUST_CHECK;
-/* The same, but throws them away. */
-enum di_err client_skip(struct client *c, uint64_t len, int64_t deadline_us) DI_MUST_CHECK;
 /* Gets the relayed body that this head announces, before end_us. out is empty, and has the limit. */
 enum di_err client_read_relayed(struct client *c, const struct wire_response *head, int64_t end_us,
                                 struct buf *out) DI_MUST_CHECK;
@@ -90,7 +88,7 @@ struct reply {
  * Connects, sends the request and receives the answer; reply_fini closes the connection. After a failure there is
  * nothing to fini.
  *
- * *kept (kept may be NULL) is a connection to the same address from reply_keep or reply_detach, or NULL.
+ * *kept (kept may be NULL) is a connection to the same address from reply_release or reply_detach, or NULL.
  * The call takes it and uses it if it is still open. DI_CLOSED: the server may have closed it because it was idle.
  *
  * DI_BUSY: with this one, the long bodies of all threads would take more than PEER_BODY_MAX.
@@ -107,8 +105,6 @@ enum di_err reply_decode(struct reply *r, size_t max) DI_MUST_CHECK;
 struct client *reply_release(struct reply *r);
 /* The same, for client_call alone, with any sink. The reply stays valid by itself. */
 struct client *reply_detach(struct reply *r);
-/* Like reply_fini, but keeps the connection for the next call, unless the server closes it. */
-void reply_keep(struct reply *r, struct client **kept);
 /* What an unexpected status means: DI_BUSY (429, 503), DI_REMOTE (other 5xx), else DI_PROTOCOL. */
 enum di_err reply_fault(const struct reply *r);
 
