@@ -111,7 +111,7 @@ static void await_list(struct peer *p)
 {
     uint64_t seen = neighbours_news(p->neighbours);
     while (p->list_serial < trust_serial() && !stop_is_requested(&p->env.stop)) {
-        (void)neighbours_wait_news(p->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
+        neighbours_wait_news(p->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
         seen = neighbours_news(p->neighbours);
     }
 }

@@ -63,22 +63,15 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
                 (struct askable){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
     }
     lock_release(&n->lock);
-    struct addr *addresses = malloc((found + 1) * sizeof(*addresses));
-    *out = addresses;
+    *out = all != NULL ? malloc((found + 1) * sizeof(**out)) : NULL;
     *count = 0;
-    if (all != NULL && addresses != NULL) {
+    if (*out != NULL) {
         qsort(all, found, sizeof(*all), by_time_asked);
-        while (*count < found && (all[*count].asked_us == ALWAYS || others-- > 0)) {
-            addresses[*count] = all[*count].addr;
-            (*count)++;
-        }
-        free(all);
-        return DI_OK;
+        for (size_t i = 0; i < found && (all[i].asked_us == ALWAYS || others-- > 0); i++)
+            (*out)[(*count)++] = all[i].addr;
     }
     free(all);
-    free(addresses);
-    *out = NULL;
-    return DI_NOMEM;
+    return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us)

@@ -40,7 +40,7 @@ static void follow_news(void *arg, uint64_t seen)
     tell_news(s);
     int64_t end_us = clock_mono_us(), pause_us = LOOK_SHARE * (end_us - start_us);
     pause_us = pause_us > LOOK_EVERY_US ? pause_us : LOOK_EVERY_US;
-    (void)neighbours_wait_news(s->with->neighbours, seen, end_us + pause_us);
+    neighbours_wait_news(s->with->neighbours, seen, end_us + pause_us);
 }
 
 enum policy_step holder_search_step(struct holder_search *s)

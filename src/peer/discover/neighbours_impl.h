@@ -26,7 +26,6 @@ struct neighbours {
     uint64_t too_many; /* active peers at the RS if they are more than LIST_MAX; else 0 */
     bool want_all;     /* the next PQUERY asks for all of too many */
     uint64_t lists;    /* whole lists received */
-    char version[CHANGES_VERSION_SIZE]; /* of the list; empty: none yet */
     struct addr self[SELF_MAX];
     size_t self_count;
     int64_t heard_us; /* when any neighbour last answered */

@@ -198,14 +198,12 @@ uint64_t neighbours_news(struct neighbours *n)
     return news;
 }
 
-bool neighbours_wait_news(struct neighbours *n, uint64_t seen, int64_t until_us)
+void neighbours_wait_news(struct neighbours *n, uint64_t seen, int64_t until_us)
 {
     lock_acquire(&n->lock);
     while (n->news == seen && cond_wait_until(&n->more_news, &n->lock, until_us))
         continue;
-    bool more = n->news != seen;
     lock_release(&n->lock);
-    return more;
 }
 
 size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct sched_tried *out,
@@ -291,7 +289,7 @@ void neighbours_await_answers(struct neighbours *n, const struct addr *holder, i
     uint64_t news = neighbours_news(n);
     while (clock_mono_us() < votes_until_us(n, holder, start_us) &&
            !stop_is_requested(&n->env->stop)) {
-        (void)neighbours_wait_news(n, news, clock_mono_us() + TIMEOUT_LOOK_US);
+        neighbours_wait_news(n, news, clock_mono_us() + TIMEOUT_LOOK_US);
         news = neighbours_news(n);
     }
 }

@@ -70,14 +70,6 @@ void polls_free(struct polls *p)
 
 /* ---- one partner ----------------------------------------------------------------------------- */
 
-/* The processor time of this thread. */
-static int64_t processor_us(void)
-{
-    struct timespec t = {0};
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return t.tv_sec * CLOCK_US_PER_S + t.tv_nsec / 1000;
-}
-
 static enum di_err poll_once(const struct poller *poller, struct client **kept, bool *changed)
 {
     struct polls *p = poller->owner;
@@ -105,10 +97,10 @@ static void poll_partner(void *arg)
     while (err == DI_OK && downloads_await_need(p->with->downloads, &poller->partner,
                                                 asked_us + BUSY_PAUSE_US, &p->over)) {
         bool changed = false;
-        int64_t before_us = processor_us();
+        int64_t before_us = clock_thread_us();
         asked_us = clock_mono_us();
         err = poll_once(poller, &kept, &changed);
-        int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (processor_us() - before_us);
+        int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (clock_thread_us() - before_us);
         if (changed ? rest_us > REST_MAX_US : now_us - asked_us < QUIET_US)
             break;
         int64_t again_us = asked_us + PAUSE_US;

@@ -91,7 +91,7 @@ static void poll_meanwhile(void *arg, uint64_t seen)
 {
     struct rounds *r = arg;
     polls_keep(r->polls, POLL_MIN_S);
-    (void)neighbours_wait_news(r->with->neighbours, seen, clock_mono_us() + ROUND_EVERY_US);
+    neighbours_wait_news(r->with->neighbours, seen, clock_mono_us() + ROUND_EVERY_US);
 }
 
 /* The table of neighbours keeps the errors. */

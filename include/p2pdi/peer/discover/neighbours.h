@@ -171,8 +171,8 @@ size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t ma
 void neighbours_tell_news(struct neighbours *n);
 /* How often there were news. */
 uint64_t neighbours_news(struct neighbours *n);
-/* Waits until there were more than `seen`. false: until_us came first. */
-bool neighbours_wait_news(struct neighbours *n, uint64_t seen, int64_t until_us);
+/* Waits until there were more than `seen`, at most until then. */
+void neighbours_wait_news(struct neighbours *n, uint64_t seen, int64_t until_us);
 /*
  * Neighbours that do not answer, and whose index has never come. only: looks at no other; may be
  * NULL. Copies the first max, with the reasons, and returns how many there are.
