@@ -214,12 +214,11 @@ enum di_err peer_wait_rfcs(struct peer *p, size_t n, int64_t timeout_us)
 
 enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 {
-    bool changed = false;
     struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
                                 .waker = p->env.stop.waker,
                                 .stake = STAKE_MORE};
     registrar_forget_versions(p->registrar); /* a list of changes lacks renewed TTLs */
-    enum di_err err = neighbours_refresh(p->neighbours, &patience, true, &changed);
+    enum di_err err = neighbours_refresh(p->neighbours, &patience, true, NULL);
     return rs_report(p->rs, "the peer list could not be had", err);
 }
 
@@ -227,8 +226,7 @@ void peer_hear_servers(struct peer *p, enum stake stake)
 {
     const struct patience patience = {
         .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
-    bool changed = false;
-    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed);
+    (void)!neighbours_refresh(p->neighbours, &patience, false, NULL);
 }
 
 static void report_no_index(struct peer *p, const struct addr *from, enum di_err err,

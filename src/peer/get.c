@@ -31,7 +31,6 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
 {
     struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
                                 .waker = p->env.stop.waker};
-    bool changed = false;
     enum di_err err = DI_OK;
     if (joining) {
         registrar_begin(p->registrar);
@@ -41,7 +40,7 @@ static enum di_err ask_rs(struct peer *p, bool joining, int64_t first_us)
     if (err == DI_REFUSED)
         return err;
     patience.first_us = clock_mono_us() + first_us;
-    return neighbours_refresh(p->neighbours, &patience, false, &changed);
+    return neighbours_refresh(p->neighbours, &patience, false, NULL);
 }
 
 /* If the network seems to be gone, it goes on trying for a while. */

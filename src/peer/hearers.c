@@ -33,7 +33,6 @@ bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wir
     struct hearers h = {p, clock_mono_us(), visit, arg, false};
     const struct patience patience = {.deadline_us = h.since_us + timeout_for(NULL, STAKE_ANSWER),
                                       .waker = p->env.stop.waker};
-    bool changed = false;
     if (p->env.cfg.keeps_words)
         return true;
     if (net_keys_are_used()) {
@@ -41,7 +40,7 @@ bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wir
         return true;
     }
     registrar_want_whole_lists(p->registrar);
-    (void)!neighbours_refresh(p->neighbours, &patience, false, &changed); /* else it names nobody */
+    (void)!neighbours_refresh(p->neighbours, &patience, false, NULL); /* else it names nobody */
     neighbours_walk(p->neighbours, pass_if_named, &h);
     return !h.has_left_out;
 }

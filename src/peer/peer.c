@@ -162,11 +162,10 @@ static void look_around(void *arg)
 {
     struct peer *p = arg;
     struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
-    bool changed = false;
     all.patience = (struct patience){.deadline_us = clock_mono_us() + LOOK_FIRST_US,
                                      .waker = p->env.stop.waker};
     /* Without an answer from the RS, the peers that are known are asked. */
-    if (neighbours_refresh(p->neighbours, &all.patience, false, &changed) == DI_CANCELLED)
+    if (neighbours_refresh(p->neighbours, &all.patience, false, NULL) == DI_CANCELLED)
         return;
     all.patience.first_us = clock_mono_us() + LOOK_FIRST_US;
     all.patience.deadline_us = clock_mono_us() + LOOK_US;

@@ -50,12 +50,11 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 {
     const size_t progress = neighbours_progress(n);
     size_t found = 0, others = whom->others;
-    struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
     struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
     if (all != NULL)
         policy_choose_partners(n->table, n->self_id, progress);
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         bool always = e->partner || e->named ||
                       (whom->newcomers && e->asked_us == 0 && HASH_COUNT(n->table) <= CLASS_MAX);
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
@@ -77,9 +76,8 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us)
 {
     struct neighbours_survey s = {0};
-    struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         bool is_being_asked = neighbour_is_being_asked(e);
         if (!neighbour_is_usable(e))
             continue;

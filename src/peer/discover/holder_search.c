@@ -78,7 +78,6 @@ static void list_few(struct catalog *c, const struct peer_get *what, struct numb
 static void ask_rs(struct holder_search *s)
 {
     int64_t now_us = clock_mono_us();
-    bool changed = false;
     const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
                                       .first_us = now_us + TIMEOUT_PROMPT_US,
                                       .stake =
@@ -86,7 +85,7 @@ static void ask_rs(struct holder_search *s)
                                       .waker = s->with->env->stop.waker};
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);
-    if (neighbours_refresh(s->with->neighbours, &patience, false, &changed) == DI_CANCELLED)
+    if (neighbours_refresh(s->with->neighbours, &patience, false, NULL) == DI_CANCELLED)
         s->err = DI_CANCELLED;
 }
 

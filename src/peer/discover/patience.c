@@ -149,8 +149,7 @@ size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t ma
 {
     size_t count = 0;
     lock_acquire(&n->lock);
-    struct neighbour *e = NULL, *next = NULL;
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (neighbour_is_new(e) && e->heard_us == 0)
             continue;
         enum sched_why why = e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_why(e->outcome);
@@ -210,9 +209,8 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
                          size_t max)
 {
     size_t count = 0;
-    struct neighbour *e = NULL, *next = NULL;
     lock_acquire(&n->lock);
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         bool is_silent = neighbour_has_failed(e) && !neighbour_has_told(e);
         if (!is_silent || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
@@ -236,12 +234,11 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
     bool is_online = false, any = false;
-    struct neighbour *e = NULL, *next = NULL;
     struct neighbour told = {0};
     for (size_t i = 0; i < rs_client_count(n->with.rs); i++)
         is_online = is_online || rs_client_is_heard(n->with.rs, i);
     lock_acquire(&n->lock);
-    HASH_ITER (hh, n->table, e, next) {
+    for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         int64_t left = policy_await_until_us(e, since_us, n->heard_us, is_online) - now_us;
         if (left <= 0 || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;

@@ -131,11 +131,10 @@ static int by_peer(const void *a, const void *b)
 static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
 {
     int64_t now_us = clock_mono_us();
-    struct neighbour *e = NULL, *next = NULL;
     *count = 0;
     lock_acquire(&n->lock);
     struct wire_peer_row *rows = malloc((n->active + 1) * sizeof(*rows));
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (rows == NULL || !e->listed || *count >= n->active)
             continue;
         int64_t left_us = e->expires_us - now_us;
@@ -151,11 +150,10 @@ static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
 void neighbours_tell_ids(struct neighbours *n)
 {
     struct sched_neighbours neighbours = {.has_far_server = n->env->has_far_server};
-    struct neighbour *e = NULL, *next = NULL;
     neighbours.self = registrar_look(n->with.registrar).peer_id;
     lock_acquire(&n->lock);
     n->self_id = neighbours.self;
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX) {
             neighbours.renewed_us[neighbours.count] =
                 e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S;
@@ -193,7 +191,6 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
 {
     struct changes_seen seen = {0};
     struct merged_list list;
-    *changed = false;
     if (n->is_fixed)
         return DI_OK;
     enum di_err err = registrar_ask_lists(n->with.registrar, take_limit(n), patience, &list);
@@ -214,7 +211,8 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct patience *pati
         neighbours_tell_ids(n);
     if (err == DI_OK && (always || seen.changed))
         err = emit_peers(n);
-    *changed = seen.changed;
+    if (changed != NULL && seen.changed)
+        *changed = true;
     return err;
 }
 
@@ -285,8 +283,7 @@ enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct a
     if (!text_parse_u64(word, UINT32_MAX, &id))
         return addr_parse(word, out) && out->port != 0 ? DI_OK : DI_NOT_FOUND;
     lock_acquire(&n->lock);
-    struct neighbour *e = NULL, *next = NULL;
-    HASH_ITER (hh, n->table, e, next) {
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (e->listed && e->row.peer == id) {
             *out = e->addr;
             err = DI_OK;

@@ -9,7 +9,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define POLLERS_MAX 64
 /* A partner is quiet after that long without news. One that answers sooner holds nothing back. */

@@ -44,7 +44,10 @@ void neighbours_free(struct neighbours *n);
 
 /* ---- the list of the RS (peer_list.c) -------------------------------------------------------- */
 
-/* Sends PQUERY. *changed: peers came or went; then, or with always, it emits PEER_EV_PEERS. */
+/*
+ * Sends PQUERY. If peers came or went, it sets *changed (changed may be NULL). Then, or with always,
+ * it emits PEER_EV_PEERS.
+ */
 enum di_err neighbours_refresh(struct neighbours *n, const struct patience *patience, bool always,
                                bool *changed) DI_MUST_CHECK;
 /* Takes these rows as the list. From then on neighbours_refresh asks nobody and changes nothing. */
