@@ -20,34 +20,24 @@ static void mark(struct rows *rows, size_t i, bool wanted)
         row->state = state;
 }
 
-/* Counts wanted documents that the index does not have below that number. Returns the next one. */
-static size_t skip_unknown(struct peer_view *v, const struct numbers *wanted, size_t at,
-                           uint32_t below)
-{
-    for (; at < wanted->count && wanted->n[at] < below; at++)
-        v->left_unsized++;
-    return at;
-}
-
 /* Both the index and the numbers are in ascending order. */
 static void add_up(struct peer_view *v, const struct numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
     size_t at = 0;
     v->left_bytes = 0;
-    v->left_unsized = 0;
+    v->left_unsized = wanted->count;
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_rfc *r = rows_at(rows, i);
-        at = skip_unknown(v, wanted, at, r->rfc);
-        bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
-        if (is_wanted) {
-            v->left_bytes += r->size_bytes;
-            v->left_unsized += r->size_bytes == 0;
+        while (at < wanted->count && wanted->n[at] < r->rfc) /* the index does not have these */
             at++;
+        bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
+        if (is_wanted && r->size_bytes > 0) {
+            v->left_bytes += r->size_bytes;
+            v->left_unsized--;
         }
         mark(rows, i, is_wanted);
     }
-    (void)skip_unknown(v, wanted, at, UINT32_MAX);
 }
 
 /* listed_us: before the numbers were asked for. */
