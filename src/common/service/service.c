@@ -25,26 +25,18 @@ enum net_verdict service_frame(void *ctx, struct net_frame *f, const char *data,
 
 void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)
 {
+    static const struct wire_fault faults[] = {
+        [NET_REFUSE_BAD] = {400, "the request could not be understood"},
+        [NET_REFUSE_TIMEOUT] = {408, "the request did not arrive in time"},
+        [NET_REFUSE_BUSY] = {503, "too many requests are waiting: try again in a second"},
+        [NET_REFUSE_LIMIT] = {429, "too many connections from your address: try again in a second"},
+    };
     (void)ctx;
     /* Looking at the same bytes once more tells the form to answer in, and what was wrong. */
     struct wire_frame frame = {0};
     enum wire_verdict verdict = wire_any_frame(&frame, data, len);
-    switch (why) {
-    case NET_REFUSE_BAD:
-        if (verdict != WIRE_BAD)
-            wire_fault_set(&frame.fault, 400, "the request could not be understood");
-        break;
-    case NET_REFUSE_TIMEOUT:
-        wire_fault_set(&frame.fault, 408, "the request did not arrive in time");
-        break;
-    case NET_REFUSE_BUSY:
-        wire_fault_set(&frame.fault, 503, "too many requests are waiting: try again in a second");
-        break;
-    case NET_REFUSE_LIMIT:
-        wire_fault_set(&frame.fault, 429,
-                       "too many connections from your address: try again in a second");
-        break;
-    }
+    if (why != NET_REFUSE_BAD || verdict != WIRE_BAD)
+        frame.fault = faults[why];
     const struct wire_request request = {
         .form = frame.form,
         .method = frame.is_head ? WIRE_HTTP_HEAD : WIRE_HTTP_GET,
