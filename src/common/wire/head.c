@@ -77,25 +77,20 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
 
     if (slice_starts_with(version, SLICE("P2P-DI/")) &&
         parse_version((struct slice){version.p + 7, version.n - 7}, &major, &minor)) {
-        if (major != 1 || minor != 0) {
-            wire_fault_set(fault, 505, "this server speaks P2P-DI/1.0");
-            return 505;
-        }
+        if (major != 1 || minor != 0)
+            return wire_fault_set(fault, 505, "this server speaks P2P-DI/1.0");
         return 0;
     }
     if (slice_starts_with(version, SLICE("HTTP/")) &&
         parse_version((struct slice){version.p + 5, version.n - 5}, &major, &minor)) {
         first->form = WIRE_HTTP;
-        if (major != 1) {
-            wire_fault_set(fault, 505, "this server speaks HTTP/1.1");
-            return 505;
-        }
+        if (major != 1)
+            return wire_fault_set(fault, 505, "this server speaks HTTP/1.1");
         /* A later minor version can be talked to as ours is (RFC 9110, 2.5). */
         first->http_minor = minor > 0;
         return 0;
     }
-    wire_fault_set(fault, 400, "the first line ends in neither P2P-DI/1.0 nor HTTP/1.1");
-    return 400;
+    return wire_fault_set(fault, 400, "the first line ends in neither P2P-DI/1.0 nor HTTP/1.1");
 }
 
 bool head_parse_status(struct slice line, int *status, struct wire_fault *fault)

@@ -95,7 +95,7 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
     int status = 0;
 
     if (buf_status(&framed) != DI_OK)
-        wire_fault_set(fault, status = 431, "the line has too many fields");
+        status = wire_fault_set(fault, 431, "the line has too many fields");
     else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_WHOLE)
         status = (*fault = frame.fault).status;
     else if (!slice_equal_nocase(words, SLICE("CLOSE CONNECTION")))

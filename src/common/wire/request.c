@@ -21,12 +21,6 @@ static const uint64_t http_fields =
     HEAD_BIT(HEAD_IF_MODIFIED_SINCE) | HEAD_BIT(HEAD_IF_NONE_MATCH) | HEAD_BIT(HEAD_IF_RANGE) |
     HEAD_BIT(HEAD_IF_UNMODIFIED_SINCE) | HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_TRANSFER_ENCODING);
 
-static int fail(struct wire_fault *fault, int status, const char *what)
-{
-    wire_fault_set(fault, status, "%s", what);
-    return status;
-}
-
 /* ---- the first line -------------------------------------------------------------------------- */
 
 static int parse_document(struct slice document, struct wire_request *r, struct wire_fault *fault)
@@ -44,9 +38,9 @@ static int parse_document(struct slice document, struct wire_request *r, struct 
         return 0;
     }
     if (!slice_equal_nocase(word, SLICE("RFC")) || number.p == NULL)
-        return fail(fault, 400, "GET asks for neither RFC-Index nor RFC and a number");
+        return wire_fault_set(fault, 400, "GET asks for neither RFC-Index nor RFC and a number");
     if (!text_parse_u32(number, WIRE_RFC_MAX, &r->rfc))
-        return fail(fault, 400, "the RFC's number is not one, or too large");
+        return wire_fault_set(fault, 400, "the RFC's number is not one, or too large");
     r->method = WIRE_GET_RFC;
     return 0;
 }
@@ -59,18 +53,18 @@ static int parse_framed_first(struct slice words, struct wire_request *r, struct
     struct slice method = slice_split(words, ' ', &document);
 
     if (!head_is_token(method))
-        return fail(fault, 400, "the method is empty or has a character it may not have");
+        return wire_fault_set(fault, 400, "the method is empty or has a character it may not have");
     if (slice_equal(method, SLICE("GET")))
         return parse_document(document, r, fault);
     for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
         if (!slice_equal(method, slice_of(wire_method_words(plain[i]))))
             continue;
         if (document.p != NULL)
-            return fail(fault, 400, "only GET asks for a document");
+            return wire_fault_set(fault, 400, "only GET asks for a document");
         r->method = plain[i];
         return 0;
     }
-    return fail(fault, 405, "the method is none of this protocol's");
+    return wire_fault_set(fault, 405, "the method is none of this protocol's");
 }
 
 bool wire_decode_percent(struct slice sent, bool is_query, char *room, size_t size,
@@ -143,12 +137,12 @@ static int parse_http_first(struct slice words, struct wire_request *r, struct w
     int status;
 
     if (!head_is_token(name) || rest.p == NULL)
-        return fail(fault, 400, "the first line is not a method, a path and a version");
+        return wire_fault_set(fault, 400, "the first line is not a method, a path and a version");
     status = parse_http_method(name, &r->method);
     if (status != 0)
-        return fail(fault, status, "over HTTP there are only GET and HEAD");
+        return wire_fault_set(fault, status, "over HTTP there are only GET and HEAD");
     if (!parse_target(rest, r))
-        return fail(fault, 400, "the path does not begin with a slash or has a blank");
+        return wire_fault_set(fault, 400, "the path does not begin with a slash or has a blank");
     return 0;
 }
 
@@ -159,9 +153,9 @@ static int parse_number(struct head_line line, uint64_t min, uint64_t max, uint6
 {
     if (text_parse_u64(line.value, max, out) && *out >= min)
         return 0;
-    wire_fault_set(fault, 400, "%s is not a number from %llu to %llu", head_field_name(line.id),
-                   (unsigned long long)min, (unsigned long long)max);
-    return 400;
+    return wire_fault_set(fault, 400, "%s is not a number from %llu to %llu",
+                          head_field_name(line.id), (unsigned long long)min,
+                          (unsigned long long)max);
 }
 
 /* "host" or "host:port", or empty (RFC 9110, 7.2). */
@@ -173,7 +167,7 @@ static int parse_host(struct slice value, struct wire_request *r, struct wire_fa
     for (size_t i = 0; r->form == WIRE_HTTP && i < value.n; i++) {
         unsigned char c = (unsigned char)value.p[i];
         if (c >= 128 || !(allowed[c / 64] >> (c % 64) & 1))
-            return fail(fault, 400, "Host is not the name of a host");
+            return wire_fault_set(fault, 400, "Host is not the name of a host");
     }
     r->host = value;
     return 0;
@@ -209,7 +203,7 @@ static int parse_nonce(struct slice value, struct wire_request *r, struct wire_f
     for (size_t i = 0; printable && i < value.n; i++)
         printable = value.p[i] > ' ' && value.p[i] < 0x7f;
     if (!printable)
-        return fail(fault, 400, "Nonce is not 1 to 64 printable characters");
+        return wire_fault_set(fault, 400, "Nonce is not 1 to 64 printable characters");
     r->nonce = value;
     return 0;
 }
@@ -281,11 +275,11 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         break;
     case HEAD_RANGE:
         if (!head_parse_range(line.value, r->form, &r->range) && r->form == WIRE_FRAMED)
-            return fail(fault, 400, "Range is not bytes=first-last");
+            return wire_fault_set(fault, 400, "Range is not bytes=first-last");
         break;
     case HEAD_SCOPE:
         if (!slice_equal_nocase(line.value, SLICE("own")))
-            return fail(fault, 400, "Scope is not own");
+            return wire_fault_set(fault, 400, "Scope is not own");
         r->scope_own = true;
         break;
     case HEAD_SHARED_DICTIONARY:
@@ -318,11 +312,11 @@ static int check_fields(const struct wire_request *r, uint64_t seen, struct wire
     if (r->form == WIRE_HTTP)
         return 0;
     if (r->method == WIRE_REGISTER && !r->has_port)
-        return fail(fault, 400, "REGISTER needs a Port");
+        return wire_fault_set(fault, 400, "REGISTER needs a Port");
     if (r->method == WIRE_PROBE && r->nonce.p == NULL)
-        return fail(fault, 400, "PROBE needs a Nonce");
+        return wire_fault_set(fault, 400, "PROBE needs a Nonce");
     if (r->limit != 0 && (seen & (HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_WAIT))))
-        return fail(fault, 400, "Limit goes with neither Since nor Wait");
+        return wire_fault_set(fault, 400, "Limit goes with neither Since nor Wait");
     return 0;
 }
 

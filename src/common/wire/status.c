@@ -33,7 +33,7 @@ bool wire_status_closes(int status)
            status == 431 || status == 503 || status == 505;
 }
 
-void wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...)
+int wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...)
 {
     va_list ap;
 
@@ -41,4 +41,5 @@ void wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(f->text, sizeof(f->text), fmt, ap);
     va_end(ap);
+    return status;
 }

@@ -251,8 +251,8 @@ void wire_error_format(struct buf *out, enum wire_form form, const struct wire_f
  */
 void wire_error_end(struct buf *out, enum wire_form form, const struct wire_fault *fault,
                     bool has_body);
-/* Sets status and text. */
-void wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...) DI_PRINTF(3, 4);
+/* Sets status and text. Returns the status. */
+int wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...) DI_PRINTF(3, 4);
 
 /* ---- conditions ---------------------------------------------------------------------------- */
 
