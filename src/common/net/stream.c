@@ -177,15 +177,14 @@ void net_stream_close(struct net_stream *s)
 {
     if (s == NULL)
         return;
-    if (s->limit != NULL)
-        net_limit_leave(s->limit, &s->joined);
+    net_limit_leave(s->limit, &s->joined);
     net_link_close(&s->link);
     free(s);
 }
 
 void net_stream_limit(struct net_stream *s, struct net_limit *l)
 {
-    if (s->limit != NULL && s->limit != l)
+    if (s->limit != l)
         net_limit_leave(s->limit, &s->joined);
     s->limit = l;
 }
@@ -250,8 +249,7 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
             return DI_OK;
         }
         /* While it has nothing to receive, its share of the limit is for the other streams. */
-        if (s->limit != NULL)
-            net_limit_leave(s->limit, &s->joined);
+        net_limit_leave(s->limit, &s->joined);
         err = wait_or_fail(s, result, deadline_us);
         if (err != DI_OK)
             return err;
@@ -260,7 +258,6 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
 
 bool net_stream_is_idle_alive(struct net_stream *s)
 {
-    if (s->limit != NULL)
-        net_limit_leave(s->limit, &s->joined);
+    net_limit_leave(s->limit, &s->joined);
     return net_link_is_quiet(&s->link);
 }
