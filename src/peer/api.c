@@ -331,34 +331,24 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
 
 /* ---- documents ------------------------------------------------------------------------------- */
 
-static enum di_err read_held(struct library *lib, const struct library_doc *doc, char **bytes)
-{
-    struct library_file *file = NULL;
-    enum di_err err = library_file_open(lib, doc, &file);
-    if (err != DI_OK)
-        return err;
-    *bytes = malloc((size_t)doc->size_bytes + 1);
-    if (*bytes == NULL)
-        err = DI_NOMEM;
-    else if (!library_file_read(file, 0, *bytes, (size_t)doc->size_bytes))
-        err = DI_IN_USE;
-    library_file_release(file);
-    if (err != DI_OK) {
-        free(*bytes);
-        *bytes = NULL;
-    }
-    return err;
-}
-
 enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len)
 {
     struct library *lib = p->env.library;
     const struct library_doc *doc = lib == NULL ? NULL : library_get(lib, rfc, LIBRARY_TXT);
+    struct library_file *file = NULL;
     *bytes = NULL;
     if (doc == NULL)
         return DI_NOT_FOUND;
     *len = (size_t)doc->size_bytes;
-    enum di_err err = read_held(lib, doc, bytes);
+    enum di_err err = library_file_open(lib, doc, &file);
+    if (err == DI_OK && (*bytes = malloc(*len + 1)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK && !library_file_read(file, 0, *bytes, *len)) {
+        err = DI_IN_USE;
+        free(*bytes);
+        *bytes = NULL;
+    }
+    library_file_release(file);
     library_doc_unref(doc);
     return err;
 }

@@ -347,30 +347,22 @@ void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
 }
 
 /* Others can download only texts. So what is no text is withdrawn in the scope of all. */
-static void copy_out(const struct entry *e, enum rfc_scope scope, int64_t now_us,
-                     struct rfc_entry *out)
+static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,
+                        bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     bool own = e->of.holder == NULL;
-
-    *out = (struct rfc_entry){
+    struct rfc_entry copy = {
         .rfc = e->of.document->rfc,
         .own = own,
         .withdrawn = e->withdrawn || (scope == RFC_SCOPE_ALL && !is_text(e)),
         .facts = e->edition->facts,
         .title = e->edition->title,
     };
+
     if (!own)
-        out->holder = e->of.holder->addr;
+        copy.holder = e->of.holder->addr;
     if (!e->withdrawn && is_text(e))
-        out->ttl_s = own ? RFC_TTL_S : left_s(e, now_us);
-}
-
-static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,
-                        bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
-{
-    struct rfc_entry copy;
-
-    copy_out(e, scope, now_us, &copy);
+        copy.ttl_s = own ? RFC_TTL_S : left_s(e, now_us);
     return visit(arg, &copy);
 }
 
