@@ -52,12 +52,9 @@ void slots_free(struct slots *t)
 
     if (t == NULL)
         return;
-    s = t->order;
     HASH_CLEAR(hh, t->table);
-    for (; s != NULL; s = next) {
-        next = s->next;
+    DL_FOREACH_SAFE (t->order, s, next)
         free(s);
-    }
     free(t);
 }
 
