@@ -30,7 +30,7 @@ class Case:
 
 CASES = {"30ms": Case(trip_ms=30), "100ms": Case(), "300ms": Case(trip_ms=300), "crowd": Case(idle_peers=9),
          "one": Case(is_single=True), "key": Case(has_key=True), "600": Case(mbit=100, folder="600"),
-         "loss": Case(loss=0.03), "four": Case(gets=4)}
+         "loss": Case(loss=0.03), "four": Case(gets=4), "slow": Case(mbit=2)}
 
 
 def await_rest(process):
