@@ -138,17 +138,24 @@ bool options_parse_typed_flag(struct slice word, bool *out)
     return options_parse_flag(text, out);
 }
 
-bool options_parse_compress(const char *text, enum peer_compress *out)
-{
-    static const char *const words[] = {[PEER_COMPRESS_AUTO] = "auto",
-                                        [PEER_COMPRESS_ALWAYS] = "always",
-                                        [PEER_COMPRESS_NEVER] = "never",
-                                        NULL};
-    size_t at = 0;
-    bool found = find_word(text, words, &at);
+/* The kinds whose value is one word of a list. Each list ends with NULL. */
+static const char *const choices[][5] = {
+    [KIND_COMPRESS] = {[PEER_COMPRESS_AUTO] = "auto",
+                       [PEER_COMPRESS_ALWAYS] = "always",
+                       [PEER_COMPRESS_NEVER] = "never"},
+    [KIND_WEB] = {[GATE_WEB_ALL] = "all", [GATE_WEB_LOCAL] = "local", [GATE_WEB_OFF] = "off"},
+    [KIND_FORMAT] = {[FORMAT_TEXT] = "text",
+                     [FORMAT_JSON] = "json",
+                     [FORMAT_SARIF] = "sarif",
+                     [FORMAT_BASELINE] = "baseline"},
+};
 
-    *out = found ? (enum peer_compress)at : PEER_COMPRESS_AUTO;
-    return found;
+unsigned options_choice(const struct options *o, enum option_id id)
+{
+    size_t at = 0;
+
+    (void)find_word(options_text(o, id), choices[option_info(id)->kind], &at);
+    return (unsigned)at;
 }
 
 bool options_parse_references(const char *text, enum references *out)
@@ -159,31 +166,6 @@ bool options_parse_references(const char *text, enum references *out)
         return false;
     *out = is_all ? REFERENCES_ALL : yes ? REFERENCES_NORMATIVE : REFERENCES_NONE;
     return true;
-}
-
-bool options_parse_web(const char *text, enum gate_web *out)
-{
-    static const char *const words[] = {
-        [GATE_WEB_ALL] = "all", [GATE_WEB_LOCAL] = "local", [GATE_WEB_OFF] = "off", NULL};
-    size_t at = 0;
-    bool found = find_word(text, words, &at);
-
-    *out = found ? (enum gate_web)at : GATE_WEB_OFF;
-    return found;
-}
-
-bool options_parse_format(const char *text, enum check_format *out)
-{
-    static const char *const words[] = {[FORMAT_TEXT] = "text",
-                                        [FORMAT_JSON] = "json",
-                                        [FORMAT_SARIF] = "sarif",
-                                        [FORMAT_BASELINE] = "baseline",
-                                        NULL};
-    size_t at = 0;
-    bool found = find_word(text, words, &at);
-
-    *out = found ? (enum check_format)at : FORMAT_TEXT;
-    return found;
 }
 
 static bool is_number(const char *text, uint64_t least, uint64_t most)
@@ -243,19 +225,11 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_FORMAT] = "text, json, sarif or baseline",
         [KIND_SCRIPT] = "", /* its commands are checked before any of them runs */
     };
-    struct slice host = {0};
-    enum peer_compress compress;
-    enum check_format format;
-    enum gate_web web;
-    enum references references;
-    unsigned tasks = 0;
-    uint16_t port = 0;
-    bool yes;
 
     *need = needs[kind];
     switch (kind) {
     case KIND_FLAG:
-        return options_parse_flag(text, &yes);
+        return options_parse_flag(text, &(bool){false});
     case KIND_THREADS:
         return is_number(text, 1, 256);
     case KIND_COUNTED:
@@ -273,19 +247,17 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
     case KIND_SERVERS:
         return are_servers(text);
     case KIND_LISTEN:
-        return *text != '\0' && addr_split(slice_of(text), &host, &port);
-    case KIND_WEB:
-        return options_parse_web(text, &web);
+        return *text != '\0' && addr_split(slice_of(text), &(struct slice){0}, &(uint16_t){0});
     case KIND_REFERENCES:
-        return options_parse_references(text, &references);
+        return options_parse_references(text, &(enum references){0});
     case KIND_SIGNERS:
         return sshsig_parse_signers(text, &(struct sshsig_signers){0});
     case KIND_TASK:
-        return experiment_parse_tasks(slice_of(text), &tasks);
-    case KIND_FORMAT:
-        return options_parse_format(text, &format);
+        return experiment_parse_tasks(slice_of(text), &(unsigned){0});
     case KIND_COMPRESS:
-        return options_parse_compress(text, &compress);
+    case KIND_WEB:
+    case KIND_FORMAT:
+        return find_word(text, choices[kind], &(size_t){0});
     default:
         return kind == KIND_SCRIPT || *text != '\0';
     }

@@ -376,15 +376,11 @@ bool options_parse_flag(const char *text, bool *out);
 bool options_parse_typed_flag(struct slice word, bool *out);
 /* Parses a value of KIND_RATE. */
 bool options_parse_rate(struct slice text, uint64_t *out);
-/* "auto", "always" or "never". */
-bool options_parse_compress(const char *text, enum peer_compress *out);
 enum references { REFERENCES_NONE, REFERENCES_NORMATIVE, REFERENCES_ALL };
 /* "normative" or "all"; also as a flag. */
 bool options_parse_references(const char *text, enum references *out);
 enum check_format { FORMAT_TEXT, FORMAT_JSON, FORMAT_SARIF, FORMAT_BASELINE };
-/* "text", "json", "sarif" or "baseline". */
-bool options_parse_format(const char *text, enum check_format *out);
-/* "local", "all" or "off". */
-bool options_parse_web(const char *text, enum gate_web *out);
+/* Returns the enum peer_compress, gate_web or check_format that an option names. It must be set. */
+unsigned options_choice(const struct options *o, enum option_id id);
 
 #endif

@@ -413,10 +413,9 @@ static enum cli_exit load_baseline(struct check *c, const char *path)
 enum cli_exit cmd_check(struct where *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct check c = {.events = e};
+    struct check c = {.events = e, .format = (enum check_format)options_choice(o, OPT_FORMAT)};
     enum cli_exit code = CLI_EXIT_OK;
 
-    (void)options_parse_format(options_text(o, OPT_FORMAT), &c.format);
     if (e->json && o->set[OPT_FORMAT].source != SOURCE_LINE)
         c.format = FORMAT_JSON;
     events_configure(e, c.format == FORMAT_JSON, e->level);
