@@ -450,10 +450,11 @@ static enum cli_exit find_addresses(const struct where *w, const struct role *ro
 
 static enum cli_exit open_as(const struct where *w, const struct role *role, bool is_alone,
                              peer_event_fn *on_event, peer_trace_fn *trace, void *arg,
-                             struct setup_peer *out, struct problem *p)
+                             struct setup_peer *out, struct events *e)
 {
     struct peer_config cfg = config_of(w, role, is_alone);
     char name[40] = "no-library", why[256] = "", site[BROWSER_SITE_SIZE];
+    struct problem p;
     /* A look-up makes none. Its peer then takes its own state directory, which has no documents. */
     const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0 ||
                              (errno == EACCES && w->must_exist);
@@ -463,11 +464,11 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
     cfg.on_event = on_event;
     cfg.trace = options_flag(w->options, OPT_TRACE) ? trace : NULL;
     cfg.arg = arg;
-    enum cli_exit code = find_addresses(w, role, &cfg, p);
+    enum cli_exit code = find_addresses(w, role, &cfg, &p);
     if (code == CLI_EXIT_OK)
-        code = has_library ? open_library(w, out, name, p) : CLI_EXIT_OK;
+        code = has_library ? open_library(w, out, name, &p) : CLI_EXIT_OK;
     if (code == CLI_EXIT_OK)
-        code = open_peer_state(w, role, name, &cfg, out, p);
+        code = open_peer_state(w, role, name, &cfg, out, &p);
     if (code == CLI_EXIT_OK) {
         cfg.state = &out->state;
         cfg.library = has_library ? cfg.library : out->state.path;
@@ -477,10 +478,11 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
         net_connect_from(&cfg.listen);
         enum di_err err = start_peer(w->options, role, &cfg, &out->peer, why);
         if (err != DI_OK)
-            code = setup_failed(w, err, why, p);
+            code = setup_failed(w, err, why, &p);
     }
     if (code != CLI_EXIT_OK) {
         release(out);
+        events_problem(e, &p);
         return code;
     }
     if (browser_site(peer_addr(out->peer), false, site))
@@ -491,9 +493,9 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
 
 enum cli_exit setup_peer_open_unannounced(const struct where *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                          struct problem *p)
+                                          struct events *e)
 {
-    return open_as(w, &w->needs->peer, false, on_event, trace, arg, out, p);
+    return open_as(w, &w->needs->peer, false, on_event, trace, arg, out, e);
 }
 
 static enum cli_exit announce(enum cli_exit opened, const struct setup_peer *s)
@@ -504,19 +506,19 @@ static enum cli_exit announce(enum cli_exit opened, const struct setup_peer *s)
 }
 
 enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
-                              void *arg, struct setup_peer *out, struct problem *p)
+                              void *arg, struct setup_peer *out, struct events *e)
 {
-    return announce(setup_peer_open_unannounced(w, on_event, trace, arg, out, p), out);
+    return announce(setup_peer_open_unannounced(w, on_event, trace, arg, out, e), out);
 }
 
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                      struct problem *p)
+                                      struct events *e)
 {
     struct role role = w->needs->peer;
 
     role.is_private = role.keeps_aside = true;
-    return announce(open_as(w, &role, true, on_event, trace, arg, out, p), out);
+    return announce(open_as(w, &role, true, on_event, trace, arg, out, e), out);
 }
 
 void setup_peer_close(struct setup_peer *s)

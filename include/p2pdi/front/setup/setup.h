@@ -50,17 +50,17 @@ struct setup_peer {
     bool is_temporary; /* the state is, since the usual one cannot be written */
     const char *made;  /* the library, if it had to be made; otherwise NULL */
 };
-/* Starts a peer. trace is used only with --trace. A signal cancels what the peer waits for. */
+/* Starts a peer, or tells e why not. trace is used only with --trace. A signal cancels its waits. */
 enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
-                              void *arg, struct setup_peer *out, struct problem *p) DI_MUST_CHECK;
+                              void *arg, struct setup_peer *out, struct events *e) DI_MUST_CHECK;
 /* The same for a peer that knows no server, listens only on loopback, and offers nothing. */
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                      struct problem *p) DI_MUST_CHECK;
+                                      struct events *e) DI_MUST_CHECK;
 /* As setup_peer_open, for a caller that has more to prepare before it calls peer_announce. */
 enum cli_exit setup_peer_open_unannounced(const struct where *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                          struct problem *p) DI_MUST_CHECK;
+                                          struct events *e) DI_MUST_CHECK;
 /* Leaves the server, stops the peer and unlocks the state. */
 void setup_peer_close(struct setup_peer *s);
 /*

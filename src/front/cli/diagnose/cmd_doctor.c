@@ -378,13 +378,12 @@ enum cli_exit cmd_doctor(struct where *w, struct events *e)
     struct problem p;
 
     enum di_err err = asker_new(options_flag(o, OPT_TRACE) ? events_trace : NULL, e, &d.asker);
-    if (err == DI_OK)
-        asker_set_classic(d.asker, options_flag(o, OPT_CLASSIC));
     if (err != DI_OK) {
         enum cli_exit code = setup_failed(w, err, "", &p);
         events_problem(e, &p);
         return code;
     }
+    asker_set_classic(d.asker, options_flag(o, OPT_CLASSIC));
     if (e->level == EVENTS_NORMAL)
         log_set_level(LOG_ERROR); /* the results tell the same */
     check_key(&d);

@@ -418,16 +418,13 @@ static enum cli_exit repair_by_list(const struct where *w, struct events *e, str
 enum cli_exit cmd_verify(struct where *w, struct events *e)
 {
     struct setup_peer own;
-    struct problem p;
 
     if (trust_is_on() && !options_flag(w->options, OPT_REPAIR))
         return signals_exit_or(verify_by_list(w, e, 0));
     nearby_server(w, e);
-    enum cli_exit code = setup_peer_open(w, on_event, events_trace, e, &own, &p);
-    if (code != CLI_EXIT_OK) {
-        events_problem(e, &p);
+    enum cli_exit code = setup_peer_open(w, on_event, events_trace, e, &own, e);
+    if (code != CLI_EXIT_OK)
         return code;
-    }
     if (own.made != NULL)
         code = events_fail(e, CLI_EXIT_OPEN, "p2pdi verify --share OTHER-DIR",
                            di_err_text(DI_NOT_FOUND), "cannot open library %.150s", own.made);

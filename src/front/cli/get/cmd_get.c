@@ -180,22 +180,24 @@ static enum cli_exit download_references(const struct where *w, struct get *g,
 
 /* In another network the remembered addresses are strangers, so nothing is offered to them. */
 static enum cli_exit open_without_server(const struct where *w, struct get *g,
-                                         const struct peer_table *peers, struct setup_peer *out,
-                                         struct problem *p)
+                                         const struct peer_table *peers, struct setup_peer *out)
 {
-    const enum cli_exit code = setup_peer_open_private(w, on_event, on_trace, g, out, p);
+    struct problem p;
+    enum cli_exit code = setup_peer_open_private(w, on_event, on_trace, g, out, g->events);
     if (code != CLI_EXIT_OK)
         return code;
     const enum di_err err = peer_do_without_server(out->peer, peers->rows, peers->count);
     if (err == DI_OK)
         return CLI_EXIT_OK;
     setup_peer_close(out);
-    return setup_failed(w, err, "", p);
+    code = setup_failed(w, err, "", &p);
+    events_problem(g->events, &p);
+    return code;
 }
 
 /* Asks the server before the peer starts, since the answer decides what the peer may offer. */
 static enum cli_exit open_peer(const struct where *w, struct get *g, const struct batch_command *c,
-                               struct setup_peer *out, struct problem *p)
+                               struct setup_peer *out)
 {
     struct peer_table peers = {0};
     struct client *kept[PEER_RS_MAX] = {0};
@@ -213,9 +215,9 @@ static enum cli_exit open_peer(const struct where *w, struct get *g, const struc
                      w->facts->remembered);
     if (source == PEERS_REMEMBERED || source == PEERS_ALONE) {
         g->no_server = &g->server;
-        code = open_without_server(w, g, &peers, out, p);
+        code = open_without_server(w, g, &peers, out);
     } else {
-        code = setup_peer_open(w, on_event, on_trace, g, out, p);
+        code = setup_peer_open(w, on_event, on_trace, g, out, g->events);
         if (code == CLI_EXIT_OK && peer_begin_with(out->peer, peers.rows, peers.count, kept))
             successors_start(&g->successors, out->peer);
     }
@@ -231,15 +233,12 @@ static enum cli_exit run(struct where *w, struct get *g, const struct batch_comm
     const char *with = options_text(w->options, OPT_WITH_REFERENCES);
     enum references which = REFERENCES_NONE;
     struct setup_peer own;
-    struct problem p;
 
     if (with != NULL && !c->all)
         (void)options_parse_references(with, &which);
-    enum cli_exit code = open_peer(w, g, c, &own, &p);
-    if (code != CLI_EXIT_OK) {
-        events_problem(g->events, &p);
+    enum cli_exit code = open_peer(w, g, c, &own);
+    if (code != CLI_EXIT_OK)
         return code;
-    }
     g->peer = own.peer;
     code = download(g, own.peer, c);
     if (code != CLI_EXIT_OK && signals_exit_code() == 0)

@@ -95,7 +95,6 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
 {
     char site[BROWSER_SITE_SIZE];
     struct setup_peer own;
-    struct problem p;
     const bool has_library = access(w->library, F_OK) == 0 || (errno == EACCES && w->must_exist);
 
     if (!has_library && !w->must_exist)
@@ -109,12 +108,10 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
             "p2pdi update fills one, --share names one, and --rs the server of a team", "",
             "there is no library %.150s", w->library);
     gate_set_web(GATE_WEB_LOCAL);
-    enum cli_exit code = is_alone ? setup_peer_open_private(w, on_event, NULL, e, &own, &p)
-                                  : setup_peer_open(w, on_event, NULL, e, &own, &p);
-    if (code != CLI_EXIT_OK) {
-        events_problem(e, &p);
+    enum cli_exit code = is_alone ? setup_peer_open_private(w, on_event, NULL, e, &own, e)
+                                  : setup_peer_open(w, on_event, NULL, e, &own, e);
+    if (code != CLI_EXIT_OK)
         return code;
-    }
     if (peer_wait_scanned(own.peer) == DI_OK && browser_site(peer_addr(own.peer), false, site)) {
         events_say(e, "showing %s%s to this machine until Ctrl-C",
                    has_library ? w->library : "the RFCs of the server ",

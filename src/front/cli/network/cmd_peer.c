@@ -134,17 +134,14 @@ static enum cli_exit run(const struct where *w, struct events *e, const struct s
     const struct options *o = w->options;
     struct screen *screen = a->screen;
     struct setup_peer own;
-    struct problem p;
     struct input input;
     char site[BROWSER_SITE_SIZE];
     const bool mirrors = is_mirror(o, source);
 
     e->is_mirror = mirrors;
-    enum cli_exit code = setup_peer_open_unannounced(w, on_event, on_trace, a, &own, &p);
-    if (code != CLI_EXIT_OK) {
-        events_problem(e, &p);
+    enum cli_exit code = setup_peer_open_unannounced(w, on_event, on_trace, a, &own, e);
+    if (code != CLI_EXIT_OK)
         return code;
-    }
     if (screen_is_hidden(screen))
         screen_serve_peer(screen, own.peer, own.state.path, w->library);
     peer_announce(own.peer);
