@@ -180,25 +180,8 @@ bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TE
     return false;
 }
 
-static void cancel_round(void *arg)
-{
-    asker_cancel(((struct consult_round *)arg)->asker);
-}
-
-/* Each round has an asker of its own, since one that was cancelled stays so. */
 enum di_err consult_run_round(struct consult *c, struct consult_round *r)
 {
-    const enum di_err err = asker_new(c->cfg.trace, c->cfg.trace_arg, &r->asker);
-    if (err != DI_OK)
-        return err;
-    asker_know_peers(r->asker, c->peers, c->peer_count);
-    r->asking.cancel = cancel_round;
-    r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
-    r->asking.distance = asker_distance(r->asker);
-    r->asking.arg = r;
-    r->asking.is_cancelled = is_cancelled;
-    r->asking.cancelled_arg = c;
-    at_once_run(&r->asking);
-    asker_free(r->asker);
-    return c->is_cancelled ? DI_CANCELLED : DI_OK;
+    const enum di_err err = others_run_round(&c->cfg, &c->at->place, c->peers, c->peer_count, r);
+    return err == DI_OK && c->is_cancelled ? DI_CANCELLED : err;
 }

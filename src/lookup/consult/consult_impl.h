@@ -70,12 +70,7 @@ struct others *consult_others(struct consult *c, enum consult_need need);
 /* The same for a question with the user's words. */
 struct others *consult_hearers(struct consult *c, enum consult_need need);
 
-/* One question to many peers, in the threads "ask N". */
-struct consult_round {
-    struct at_once asking; /* the caller sets count, ask and perhaps stake */
-    struct asker *asker;
-};
-/* The argument of ask is r, so the caller makes it the first member of its own struct. */
+/* Runs a round with all peers, as others_run_round does. DI_CANCELLED: the caller has given up. */
 enum di_err consult_run_round(struct consult *c, struct consult_round *r) DI_MUST_CHECK;
 
 /* ---- gaps.c ---------------------------------------------------------------------------------- */

@@ -15,14 +15,12 @@
 
 /* One question to the peers. */
 struct round {
+    struct consult_round all;
     struct others *others;
     const struct number_set *held; /* by this library; NULL: nobody is asked what it holds */
     bool has_answer;               /* this library has one, so nobody is waited for long */
     bool is_any_reply_enough;      /* also a 404 */
     enum stake stake;
-
-    struct at_once asking;
-    struct asker *asker;
 };
 
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
@@ -92,7 +90,7 @@ static enum di_err fetch(const struct round *r, struct other *p, struct slice pa
     enum di_err err = DI_OK;
     do {
         buf_clear(&p->answer);
-        err = asker_page(r->asker, &p->addr, path, request_ends_us(), &p->answer);
+        err = asker_page(r->all.asker, &p->addr, path, request_ends_us(), &p->answer);
     } while (err == DI_BUSY && tries_again(began_us));
     return err;
 }
@@ -158,7 +156,7 @@ static void ask_for_errata(const struct round *r, struct other *p)
                    buf_bytes(&p->question) + 7);
     buf_init(&info, ANSWER_MAX);
     p->has_told_info =
-        asker_page(r->asker, &p->addr, slice_of(path), request_ends_us(), &info) == DI_OK;
+        asker_page(r->all.asker, &p->addr, slice_of(path), request_ends_us(), &info) == DI_OK;
     p->has_errata = has_words(&info, ",\"errata_known\":true");
     buf_fini(&info);
 }
@@ -169,7 +167,7 @@ static void ask_one(void *arg, size_t i)
     struct other *p = &r->others->at[i];
     const int64_t began_us = clock_mono_us();
     if (r->has_answer)
-        at_once_enough(&r->asking);
+        at_once_enough(&r->all.asking);
     if (p->question.len == 0 || (r->held != NULL && !ask_holdings(r, p, began_us)))
         return;
     const enum di_err err =
@@ -180,33 +178,41 @@ static void ask_one(void *arg, size_t i)
     p->state = err == DI_NOT_FOUND ? OTHER_NEEDLESS : state_after(err);
     lock_release(&r->others->lock);
     if (err == DI_OK || (r->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
-        at_once_enough(&r->asking);
+        at_once_enough(&r->all.asking);
 }
 
 static void cancel_round(void *arg)
 {
-    asker_cancel(((struct round *)arg)->asker);
+    asker_cancel(((struct consult_round *)arg)->asker);
+}
+
+/* Each round has an asker of its own, since one that was cancelled stays so. */
+enum di_err others_run_round(const struct consult_config *cfg, const struct search_place *place,
+                             const struct wire_peer_row *peers, size_t count,
+                             struct consult_round *r)
+{
+    const enum di_err err = asker_new(cfg->trace, cfg->trace_arg, &r->asker);
+    if (err != DI_OK)
+        return err;
+    asker_know_peers(r->asker, peers, count);
+    r->asking.cancel = cancel_round;
+    r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
+    r->asking.distance = asker_distance(r->asker);
+    r->asking.arg = r;
+    r->asking.is_cancelled = place->is_cancelled;
+    r->asking.cancelled_arg = place->arg;
+    at_once_run(&r->asking);
+    asker_free(r->asker);
+    return DI_OK;
 }
 
 static void run_round(struct round *r)
 {
     struct others *o = r->others;
-    if (asker_new(o->cfg->trace, o->cfg->trace_arg, &r->asker) != DI_OK) {
+    r->all.asking = (struct at_once){.count = o->count, .ask = ask_one, .stake = r->stake};
+    if (others_run_round(o->cfg, o->place, o->peers, o->count, &r->all) != DI_OK)
         for (size_t i = 0; i < o->count; i++)
             o->at[i].state = OTHER_SILENT;
-        return;
-    }
-    asker_know_peers(r->asker, o->peers, o->count);
-    r->asking = (struct at_once){.count = o->count,
-                                 .ask = ask_one,
-                                 .cancel = cancel_round,
-                                 .stake = r->stake != STAKE_NOTHING ? r->stake : STAKE_ANSWER,
-                                 .distance = asker_distance(r->asker),
-                                 .arg = r,
-                                 .is_cancelled = o->place->is_cancelled,
-                                 .cancelled_arg = o->place->arg};
-    at_once_run(&r->asking);
-    asker_free(r->asker);
 }
 
 static void write_questions(struct others *o, struct slice path)

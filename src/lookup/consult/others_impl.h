@@ -43,6 +43,16 @@ struct others {
     struct lock lock;                 /* guards the states during a round */
 };
 
+/* One question to many peers, in the threads "ask N". */
+struct consult_round {
+    struct at_once asking; /* the caller sets count, ask and perhaps stake */
+    struct asker *asker;
+};
+/* The argument of ask is r, so the caller makes it the first member of its own struct. */
+enum di_err others_run_round(const struct consult_config *cfg, const struct search_place *place,
+                             const struct wire_peer_row *peers, size_t count,
+                             struct consult_round *r) DI_MUST_CHECK;
+
 /* Takes the first OTHERS_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
                           const struct wire_peer_row *peers, size_t count);
