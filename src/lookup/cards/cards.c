@@ -236,7 +236,8 @@ void cards_each(struct cards *c, uint32_t first, uint32_t last,
 
 void cards_hold(struct cards *c, bool on)
 {
-    db_script(&c->db, on ? "SAVEPOINT reading" : "RELEASE reading");
+    if (c != NULL)
+        db_script(&c->db, on ? "SAVEPOINT reading" : "RELEASE reading");
 }
 
 void cards_each_of(struct cards *c, const struct number_set *rfcs,
@@ -332,7 +333,17 @@ bool cards_has_text(struct cards *c, uint32_t rfc)
 
 void cards_texts(struct cards *c, struct number_set *out)
 {
-    db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);
+    if (c != NULL)
+        db_numbers(&c->db, db_ask(&c->db, "SELECT rfc FROM text ORDER BY rfc", ""), out);
+}
+
+size_t cards_text_count(struct cards *c)
+{
+    struct number_set texts = {0};
+    cards_texts(c, &texts);
+    const size_t count = texts.count;
+    number_set_fini(&texts);
+    return count;
 }
 
 const struct search_place *cards_place(const struct cards *c)

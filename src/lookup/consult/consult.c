@@ -124,8 +124,7 @@ bool consult_is_whole(struct consult *c)
 {
     struct number_set texts = {0};
     for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
-        if (c->libraries[i].from.cards != NULL)
-            cards_texts(c->libraries[i].from.cards, &texts);
+        cards_texts(c->libraries[i].from.cards, &texts);
     const bool is_whole = texts.count >= WHOLE_TEXTS;
     number_set_fini(&texts);
     return is_whole;

@@ -1,5 +1,5 @@
 /* Finds the RFCs of an author. Run by the thread that asks. */
-#include "consult_authors.h"
+#include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/companion/kind.h"

@@ -2,7 +2,7 @@
  * Finds out who holds which documents, for `ls`. Run by the thread that asks, which waits for the
  * threads "ask N".
  */
-#include "consult_authors.h"
+#include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"

@@ -125,7 +125,7 @@ enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rf
 enum di_err borrow_text(struct asker *asker, const struct wire_index_row *offers, size_t count,
                         int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 
-/* ---- consult_facts.c ------------------------------------------------------------------------- */
+/* ---- consult_facts.c, consult_authors.c ------------------------------------------------------ */
 
 /* DI_NOT_FOUND and DI_BUSY as for info_err. Frees what out has. */
 enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
@@ -144,6 +144,9 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
                         struct briefs *to);
 /* Does what consult_title does without peers, within another answer. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
+/* Does what consult_author does, within an answer that has begun. */
+enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out,
+                                struct consult_gaps *gaps) DI_MUST_CHECK;
 
 /* ---- consult_changes.c ----------------------------------------------------------------------- */
 

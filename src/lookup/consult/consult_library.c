@@ -77,10 +77,9 @@ static enum di_err ask_cards(struct consult *c, void *arg)
     struct number_set texts = {0};
     const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
     for (size_t k = 0; k < 2; k++) {
-        if (both[k] != NULL && q->rfcs == NULL)
+        if (q->rfcs == NULL)
             cards_texts(both[k], &texts);
-        if (both[k] != NULL)
-            cards_hold(both[k], true);
+        cards_hold(both[k], true);
     }
     for (size_t i = number_set_place(rfcs, q->next); i < rfcs->count && !q->is_over; i++) {
         q->has_card = false;
@@ -89,8 +88,7 @@ static enum di_err ask_cards(struct consult *c, void *arg)
                 cards_each(both[k], rfcs->at[i], rfcs->at[i], pass_card, q);
     }
     for (size_t k = 0; k < 2; k++)
-        if (both[k] != NULL)
-            cards_hold(both[k], false);
+        cards_hold(both[k], false);
     number_set_fini(&texts);
     return err;
 }
@@ -130,8 +128,7 @@ static enum di_err ask_stock(struct consult *c, void *arg)
     struct search *from = &c->at->from;
     struct number_set pending = {0};
     number_set_fini(&out->texts);
-    if (from->cards != NULL)
-        cards_texts(from->cards, &out->texts);
+    cards_texts(from->cards, &out->texts);
     out->unindexed = out->texts.count;
     if (out->texts.count == 0 || !c->cfg.may_index)
         return DI_OK;

@@ -53,16 +53,6 @@ struct search_question {
     struct search from;             /* of the last try */
 };
 
-static size_t count_texts(const struct consult_library *l)
-{
-    struct number_set texts = {0};
-    if (l->from.cards != NULL)
-        cards_texts(l->from.cards, &texts);
-    const size_t count = texts.count;
-    number_set_fini(&texts);
-    return count;
-}
-
 /* The larger library comes first: a few texts tell little of how rare a word is. */
 static enum di_err open_libraries(struct consult *c, struct search_question *s)
 {
@@ -72,7 +62,8 @@ static enum di_err open_libraries(struct consult *c, struct search_question *s)
         if (err == DI_OK)
             err = consult_open_index(c, s->own[i]);
     }
-    if (s->own[1] != NULL && count_texts(s->own[1]) > count_texts(s->own[0])) {
+    if (s->own[1] != NULL &&
+        cards_text_count(s->own[1]->from.cards) > cards_text_count(s->own[0]->from.cards)) {
         struct consult_library *larger = s->own[1];
         s->own[1] = s->own[0];
         s->own[0] = larger;

@@ -52,7 +52,8 @@ bool consult_allows_after_asking(struct asker *asker, const struct wire_index_ro
 struct signed_request {
     struct consult_round round;
     struct others *others;
-    enum companion file;
+    enum companion file; /* that is asked for, */
+    const char *dir;     /* and where it is stored */
 };
 
 static bool is_worth_asking(const struct other *p)
@@ -94,21 +95,16 @@ void consult_fetch_list(struct consult *c, enum consult_need need)
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
 
-struct file_request {
-    struct signed_request from;
-    const char *dir;
-};
-
-static bool store_if_signed(const struct file_request *r, struct slice bytes)
+static bool store_if_signed(const struct signed_request *r, struct slice bytes)
 {
     struct sha256 digest;
     struct file_id id;
     sha256_of(bytes.p, bytes.n, &digest);
-    if (trust_judge(SUMS_COMPANION(r->from.file), &digest) != TRUST_RIGHT)
+    if (trust_judge(SUMS_COMPANION(r->file), &digest) != TRUST_RIGHT)
         return false;
     const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd >= 0) { /* after a failure the facts come from the peers, and are marked */
-        (void)!beneath_store(dir_fd, dir_fd, companion_name(r->from.file), bytes, &id);
+        (void)!beneath_store(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
         (void)close(dir_fd);
     }
     return true;
@@ -117,15 +113,15 @@ static bool store_if_signed(const struct file_request *r, struct slice bytes)
 /* Asks one peer after another, so that the file comes only once. */
 static void ask_for_file(void *arg, size_t unused)
 {
-    const struct file_request *r = arg;
-    const struct others *o = r->from.others;
+    const struct signed_request *r = arg;
+    const struct others *o = r->others;
     bool has_come = false;
     (void)unused;
     for (const struct other *p = o->at; p < o->at + o->count && !has_come; p++) {
         struct buf file;
-        buf_init(&file, (size_t)companion_max_bytes(r->from.file));
+        buf_init(&file, (size_t)companion_max_bytes(r->file));
         has_come = is_worth_asking(p) &&
-                   asker_companion(r->from.round.asker, &p->addr, companion_name(r->from.file),
+                   asker_companion(r->round.asker, &p->addr, companion_name(r->file),
                                    clock_mono_us() + FILE_US, &file) == DI_OK &&
                    store_if_signed(r, (struct slice){buf_bytes(&file), file.len});
         buf_fini(&file);
@@ -145,12 +141,12 @@ static bool is_lacking(struct consult *c, enum cards_part part, enum companion f
 
 static void fetch_file(struct consult *c, enum cards_part part, enum companion file)
 {
-    struct file_request r = {.from = {.others = c->others, .file = file}, .dir = c->signed_dir};
+    struct signed_request r = {.others = c->others, .file = file, .dir = c->signed_dir};
     if (c->others == NULL || !is_lacking(c, part, file))
         return;
     consult_step(c, "getting the signed titles and errata, for this and all later answers");
-    r.from.round.asking = (struct at_once){.count = 1, .ask = ask_for_file};
-    (void)!consult_run_round(c, &r.from.round);
+    r.round.asking = (struct at_once){.count = 1, .ask = ask_for_file};
+    (void)!consult_run_round(c, &r.round);
     consult_close_files(&c->libraries[CONSULT_SIGNED]);
 }
 

@@ -178,12 +178,10 @@ static void make_hits(const struct searching *s, struct search_results *out)
     }
     if (needs_peers)
         ask_for_hits(s, s->from->others, out->hits);
-    if (s->from->cards != NULL) /* or each statement locks the file */
-        cards_hold(s->from->cards, true);
+    cards_hold(s->from->cards, true); /* or each statement locks the file */
     for (size_t i = 0; i < out->count; i++)
         add_card(s->from, r->lineage, &out->hits[i]);
-    if (s->from->cards != NULL)
-        cards_hold(s->from->cards, false);
+    cards_hold(s->from->cards, false);
     for (size_t i = 0; i < s->own_count; i++)
         locate(s, i, out);
     for (size_t i = 0; i < out->count; i++)

@@ -49,15 +49,6 @@ static const struct sqlite_schema schema = {
     " PRIMARY KEY (rfc, own, kind, later)) WITHOUT ROWID;",
 };
 
-static bool has_few_texts(struct cards *cards)
-{
-    struct number_set texts = {0};
-    cards_texts(cards, &texts);
-    const bool has_few = texts.count < PRIVATE_MAX;
-    number_set_fini(&texts);
-    return has_few;
-}
-
 enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
 {
     struct fulltext *f = calloc(1, sizeof *f);
@@ -66,7 +57,7 @@ enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
     f->cards = cards;
     db_open(&f->db, cards_place(cards), "search.db", &schema);
     if ((fulltext_is_read_only(f) || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY) &&
-        has_few_texts(cards) && !fulltext_is_complete(f)) {
+        cards_text_count(cards) < PRIVATE_MAX && !fulltext_is_complete(f)) {
         db_close(&f->db);
         db_open(&f->db, cards_place(cards), NULL, &schema);
     }

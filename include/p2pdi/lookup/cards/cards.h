@@ -72,7 +72,7 @@ struct card_brief {
 /* Visits the cards from first to last in ascending order, until visit returns false. */
 void cards_each(struct cards *c, uint32_t first, uint32_t last,
                 bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
-/* Between on and off the file is locked once, not for each card that is read. */
+/* Between on and off the file is locked once, not for each card that is read. c may be NULL. */
 void cards_hold(struct cards *c, bool on);
 /* Visits all cards of these RFCs, whatever visit returns. */
 void cards_each_of(struct cards *c, const struct number_set *rfcs,
@@ -105,8 +105,9 @@ bool cards_is_listed(uint32_t rfc);
 
 bool cards_has_texts(struct cards *c);
 bool cards_has_text(struct cards *c, uint32_t rfc);
-/* Adds the RFCs whose texts are here. */
+/* Adds the RFCs whose texts are here, or counts them. c may be NULL. */
 void cards_texts(struct cards *c, struct number_set *out);
+size_t cards_text_count(struct cards *c);
 /* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */
 enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /*
