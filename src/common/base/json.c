@@ -57,8 +57,7 @@ void json_slice(struct buf *b, const char *key, struct slice value)
         size_t taken = plain(value);
 
         buf_append(b, value.p, taken);
-        value.p += taken;
-        value.n -= taken;
+        value = slice_after(value, taken);
         if (value.n == 0)
             break;
         taken = text_utf8_next(value, &cp);
@@ -72,8 +71,7 @@ void json_slice(struct buf *b, const char *key, struct slice value)
         } else {
             buf_append(b, value.p, taken);
         }
-        value.p += taken;
-        value.n -= taken;
+        value = slice_after(value, taken);
     }
     buf_append_char(b, '"');
 }

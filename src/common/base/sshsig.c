@@ -16,14 +16,6 @@
 
 /* ---- the encoding ---------------------------------------------------------------------------- */
 
-static bool skip(struct slice *s, struct slice prefix)
-{
-    if (s->n < prefix.n || memcmp(s->p, prefix.p, prefix.n) != 0)
-        return false;
-    *s = (struct slice){s->p + prefix.n, s->n - prefix.n};
-    return true;
-}
-
 /* Takes a string of RFC 4251, section 5: four bytes of length, then the bytes. */
 static bool take_string(struct slice *s, struct slice *out)
 {
@@ -60,7 +52,7 @@ static bool unarmour(struct slice text, unsigned char blob[SSHSIG_MAX], struct s
     const struct slice end = SLICE(SSHSIG_END);
     unsigned char digits[SSHSIG_MAX];
     int count = 0, padding = 0;
-    if (text.n > SSHSIG_MAX || !skip(&text, SLICE(BEGIN)) || text.n < end.n ||
+    if (text.n > SSHSIG_MAX || !slice_take(&text, SLICE(BEGIN)) || text.n < end.n ||
         memcmp(text.p + text.n - end.n, end.p, end.n) != 0)
         return false;
     for (size_t i = 0; i < text.n - end.n; i++) {
@@ -114,7 +106,7 @@ const char *sshsig_check(struct slice signature, const char *namespace, struct s
     unsigned char blob[SSHSIG_MAX];
     struct slice s, public_key, space, reserved, hash, sealed, key, seal;
     struct buf data;
-    if (!unarmour(signature, blob, &s) || !skip(&s, SLICE(MAGIC VERSION)) ||
+    if (!unarmour(signature, blob, &s) || !slice_take(&s, SLICE(MAGIC VERSION)) ||
         !take_string(&s, &public_key) || !take_string(&s, &space) || !take_string(&s, &reserved) ||
         !take_string(&s, &hash) || !take_string(&s, &sealed) || s.n > 0)
         return "the signature is damaged, or none of ssh-keygen";
@@ -145,7 +137,7 @@ bool sshsig_parse_signer(struct slice text, struct sha256 *out)
     unsigned char digits[SIGNER_DIGITS + 1], bytes[sizeof out->byte + 1];
     char again[SSHSIG_SIGNER_SIZE];
     struct slice rest = text;
-    if (!skip(&rest, SLICE(SIGNER_PREFIX)) || rest.n != SIGNER_DIGITS)
+    if (!slice_take(&rest, SLICE(SIGNER_PREFIX)) || rest.n != SIGNER_DIGITS)
         return false;
     memcpy(digits, rest.p, SIGNER_DIGITS);
     digits[SIGNER_DIGITS] = '=';

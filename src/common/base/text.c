@@ -21,6 +21,14 @@ bool slice_starts_with(struct slice s, struct slice start)
     return s.n >= start.n && slice_equal((struct slice){s.p, start.n}, start);
 }
 
+bool slice_take(struct slice *s, struct slice start)
+{
+    if (!slice_starts_with(*s, start))
+        return false;
+    *s = slice_after(*s, start.n);
+    return true;
+}
+
 bool slice_equal_nocase(struct slice a, struct slice b)
 {
     if (a.n != b.n)

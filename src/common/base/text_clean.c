@@ -95,8 +95,7 @@ size_t text_clean(char *dst, size_t dst_size, struct slice src)
             used += put.n;
         }
         in_run = harmful;
-        src.p += taken;
-        src.n -= taken;
+        src = slice_after(src, taken);
     }
     dst[used] = '\0';
     return used;

@@ -55,15 +55,10 @@ void sums_format(const struct sums *s, struct buf *out)
     }
 }
 
-static struct slice after(struct slice s, size_t n)
-{
-    return (struct slice){s.p + n, s.n - n};
-}
-
 static bool take_serial(struct slice *text, uint64_t *serial)
 {
     return slice_starts_with(*text, SLICE(HEAD)) &&
-           text_parse_u64(slice_split(after(*text, strlen(HEAD)), '\n', text), SERIAL_MAX,
+           text_parse_u64(slice_split(slice_after(*text, strlen(HEAD)), '\n', text), SERIAL_MAX,
                           serial) &&
            *serial > 0;
 }
@@ -78,7 +73,7 @@ static bool find_file(struct slice name, uint32_t *file)
         return true;
     }
     return slice_starts_with(name, SLICE("rfc")) &&
-           text_parse_u32(slice_split(after(name, 3), '.', &suffix), RFC_NUMBER_MAX, file) &&
+           text_parse_u32(slice_split(slice_after(name, 3), '.', &suffix), RFC_NUMBER_MAX, file) &&
            name.p[3] != '0' && slice_equal(suffix, SLICE("txt"));
 }
 
@@ -97,13 +92,14 @@ const char *sums_parse(struct slice text, struct sums *out)
         const struct slice line = slice_split(text, '\n', &text);
         struct sums_entry e;
         if (slice_starts_with(line, SLICE(EDITIONS)))
-            companion_parse_field(after(line, strlen(EDITIONS)), SERIAL_MAX, out->editions);
+            companion_parse_field(slice_after(line, strlen(EDITIONS)), SERIAL_MAX, out->editions);
         if (slice_starts_with(line, SLICE("#")))
             continue;
-        if (line.n < HEX_DIGITS + 2 || !slice_starts_with(after(line, HEX_DIGITS), SLICE("  ")) ||
+        if (line.n < HEX_DIGITS + 2 ||
+            !slice_starts_with(slice_after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
             return "one of its lines is no SHA-256 with a name";
-        if (!find_file(after(line, HEX_DIGITS + 2), &e.file))
+        if (!find_file(slice_after(line, HEX_DIGITS + 2), &e.file))
             continue; /* a later version may list more */
         if (!ARRAY_ROOM(out->entries, out->count, cap))
             return di_err_text(DI_NOMEM);
@@ -140,7 +136,7 @@ const char *sums_new(struct slice body, struct sums **out)
     s->references = 1;
     s->body = (struct slice){memcpy(s->owned, body.p, body.n), body.n};
     sha256_of(body.p, body.n, &s->sha256);
-    s->text = after(s->body, signature_len);
+    s->text = slice_after(s->body, signature_len);
     const char *why =
         sshsig_check((struct slice){s->owned, signature_len}, SUMS_NAMESPACE, s->text, &s->signer);
     if (why == NULL)

@@ -30,11 +30,6 @@ static bool parse_number(struct slice digits, uint32_t *out)
     return text_parse_u32(digits, RFC_NUMBER_MAX, out) && *out != 0;
 }
 
-static struct slice skip(struct slice s, size_t n)
-{
-    return (struct slice){s.p + n, s.n - n};
-}
-
 static size_t count_digits(struct slice s)
 {
     size_t n = 0;
@@ -56,7 +51,7 @@ static bool cut_suffix(struct slice *s, enum library_format *format)
         dot--;
     if (dot == 0)
         return false;
-    const struct slice suffix = skip(t, dot);
+    const struct slice suffix = slice_after(t, dot);
     bool known = false;
     for (int f = 0; f < LIBRARY_FORMATS && !known; f++) {
         known = slice_equal_nocase(suffix, slice_of(formats[f].suffix));
@@ -76,8 +71,9 @@ static bool is_copy_mark(struct slice s)
 {
     s = slice_trim(s);
     if (s.n > 1 && s.p[0] == '.')
-        return count_digits(skip(s, 1)) == s.n - 1;
-    return s.n > 2 && s.p[0] == '(' && count_digits(skip(s, 1)) == s.n - 2 && s.p[s.n - 1] == ')';
+        return count_digits(slice_after(s, 1)) == s.n - 1;
+    return s.n > 2 && s.p[0] == '(' && count_digits(slice_after(s, 1)) == s.n - 2 &&
+           s.p[s.n - 1] == ')';
 }
 
 /*
@@ -96,8 +92,9 @@ static bool cut_mark(struct slice *s)
         at--;
     if (at < 2)
         return false;
-    const struct slice mark = skip(*s, at - 1);
-    if (!is_copy_mark(mark) && (mark.p[0] != ';' || count_digits(skip(mark, 1)) != mark.n - 1))
+    const struct slice mark = slice_after(*s, at - 1);
+    if (!is_copy_mark(mark) &&
+        (mark.p[0] != ';' || count_digits(slice_after(mark, 1)) != mark.n - 1))
         return false;
     *s = slice_trim((struct slice){s->p, at - 1});
     return true;
@@ -124,8 +121,8 @@ static struct slice find_rfc(struct slice stem, bool *first)
         if (!slice_equal_nocase((struct slice){stem.p + i, 3}, SLICE("rfc")) ||
             (i > 0 && isalnum((unsigned char)stem.p[i - 1])))
             continue;
-        struct slice rest = skip(stem, i + 3);
-        rest = skip(rest, count_gap(rest));
+        struct slice rest = slice_after(stem, i + 3);
+        rest = slice_after(rest, count_gap(rest));
         *first = i == 0;
         if (count_digits(rest) > 0)
             return rest;
@@ -193,7 +190,7 @@ static bool parse(const char *path, struct doc_name *out, struct slice *words)
         return false;
     bool has_words_before = rest.p != stem.p && !first;
     bool is_dotted = rest.p != stem.p && rest.p[-1] == '.'; /* "rfc.1.txt" may be another rfc.txt */
-    rest = skip(rest, digits);
+    rest = slice_after(rest, digits);
     if (rest.n > 0 && isalnum((unsigned char)rest.p[0])) /* "3com.txt" */
         return false;
     *words = has_words_before ? stem : rest;

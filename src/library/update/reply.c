@@ -99,14 +99,11 @@ static void read_field(struct reply_head *h, struct slice name, struct slice val
 
 bool reply_read(struct reply *r, struct slice line, int64_t now_s)
 {
-    struct slice rest;
-    if (slice_starts_with(line, SLICE("="))) {
-        const struct slice status = slice_split((struct slice){line.p + 1, line.n - 1}, ' ', &rest);
-        return text_parse_u32(status, STATUS_MAX, &r->status) &&
+    struct slice rest = line;
+    if (slice_take(&rest, SLICE("=")))
+        return text_parse_u32(slice_split(rest, ' ', &rest), STATUS_MAX, &r->status) &&
                text_parse_u32(rest, STATUS_MAX, &r->proxy_status);
-    }
-    if (slice_starts_with(line, ERROR_BEGINS)) {
-        rest = (struct slice){line.p + ERROR_BEGINS.n, line.n - ERROR_BEGINS.n};
+    if (slice_take(&rest, ERROR_BEGINS)) {
         if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->error))
             (void)text_clean(r->complaint, sizeof r->complaint, line);
     } else if (slice_starts_with(line, SLICE("curl: ")) && r->complaint[0] == '\0') {

@@ -54,22 +54,14 @@ struct rsync {
 
 /* ---- what it says ---------------------------------------------------------------------------- */
 
-static bool take_prefix(struct slice *s, struct slice prefix)
-{
-    if (s->n < prefix.n || memcmp(s->p, prefix.p, prefix.n) != 0)
-        return false;
-    *s = (struct slice){s->p + prefix.n, s->n - prefix.n};
-    return true;
-}
-
 static struct item *find_item(struct update *u, struct slice name)
 {
     enum companion c = COMPANION_INDEX;
     uint32_t rfc = 0;
-    (void)take_prefix(&name, SLICE(HIDDEN_FOLDER "/"));
+    (void)slice_take(&name, SLICE(HIDDEN_FOLDER "/"));
     if (companion_find(name, &c))
         return items_get(u, SUMS_COMPANION(c));
-    const bool is_text = take_prefix(&name, SLICE("rfc")) &&
+    const bool is_text = slice_take(&name, SLICE("rfc")) &&
                          text_parse_u32(slice_split(name, '.', &name), RFC_NUMBER_MAX, &rfc);
     return is_text && rfc != 0 ? items_get(u, rfc) : NULL;
 }
@@ -82,7 +74,7 @@ static void on_file(struct rsync *r, struct slice name, bool is_skipped)
         item->is_offered |= !r->is_dry;
         /* The source may have a companion twice. */
         item->is_skipped = is_skipped || (item->is_skipped && !item_is_text(item));
-    } else if (take_prefix(&name, SLICE(SUMS_FILE))) {
+    } else if (slice_take(&name, SLICE(SUMS_FILE))) {
         r->has_skipped_list |= is_skipped;
     }
     if (!r->is_dry)
@@ -121,7 +113,7 @@ static void on_line(void *arg, struct slice line)
             on_file(r, slice_trim(rest), r->is_dry || strchr("<>", line.p[1]) == NULL);
     } else if (!r->shows_motd && text_parse_u32(first, UINT32_MAX, &count)) {
         r->total = count > 0 ? count - 1 : 0; /* without the directory */
-    } else if (take_prefix(&line, SLICE(SKIPS))) {
+    } else if (slice_take(&line, SLICE(SKIPS))) {
         struct item *item = find_item(r->update, slice_split(line, '"', &rest));
         if (item != NULL && item_is_text(item))
             item_refuse(r->update, item, "it is a link, or no regular file", HINT_COPY_AGAIN);

@@ -29,6 +29,13 @@ struct slice slice_of(const char *str);
 bool slice_equal(struct slice a, struct slice b);
 bool slice_equal_nocase(struct slice a, struct slice b); /* ASCII letters only */
 bool slice_starts_with(struct slice s, struct slice start);
+/* Takes start off the front of *s. false: *s does not begin so, and stays as it is. */
+bool slice_take(struct slice *s, struct slice start);
+/* Returns what follows the first n bytes; n <= s.n. */
+static inline struct slice slice_after(struct slice s, size_t n)
+{
+    return (struct slice){s.p + n, s.n - n};
+}
 struct slice slice_trim(struct slice s); /* spaces and tabs at both ends */
 /*
  * Splits at the first sep: returns what is before it, *rest what follows (p NULL if there was

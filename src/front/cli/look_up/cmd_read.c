@@ -91,10 +91,8 @@ static enum cli_exit parse_draft(const struct options *o, struct events *e, stru
     const size_t n = strlen(o->args[0]);
     const enum cli_exit code = drafts_read(e, o->args[0], place);
 
-    if (words.n > n &&
-        !rfc_place_section((struct slice){words.p + n, words.n - n}, true, place->anchor))
-        (void)text_clean(place->anchor, sizeof(place->anchor),
-                         slice_trim((struct slice){words.p + n, words.n - n}));
+    if (words.n > n && !rfc_place_section(slice_after(words, n), true, place->anchor))
+        (void)text_clean(place->anchor, sizeof(place->anchor), slice_trim(slice_after(words, n)));
     return code;
 }
 
