@@ -97,7 +97,7 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
     err = buf_status(&text);
     snprintf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid()); /* others may write, too */
     if (err == DI_OK) /* these settings are not worth waiting for the disk */
-        err = sync_replace(path, fresh, (struct slice){buf_bytes(&text), text.len}, false);
+        err = sync_replace(path, fresh, buf_slice(&text), false);
     buf_fini(&text);
     free(old);
     return err;

@@ -279,8 +279,8 @@ static enum cli_exit check_unheard(const struct goal *g)
     }
     if (silent > named)
         buf_printf(&names, " and %zu more", silent - named);
-    const enum cli_exit code = tell_unheard(g, hint, "what nobody else has is missing here",
-                                            (struct slice){buf_bytes(&names), names.len});
+    const enum cli_exit code =
+        tell_unheard(g, hint, "what nobody else has is missing here", buf_slice(&names));
     buf_fini(&names);
     return code;
 }

@@ -58,8 +58,7 @@ enum cli_exit script_run_input(struct batch_session *s)
             break;
         buf_clear(&copy);
         buf_append(&copy, line.p, line.n);
-        code = script_run_text(s, "standard input", number,
-                               (struct slice){buf_bytes(&copy), copy.len});
+        code = script_run_text(s, "standard input", number, buf_slice(&copy));
         if (isatty(STDIN_FILENO) == 1) /* who types a command wrong types it again */
             code = CLI_EXIT_OK;
     }

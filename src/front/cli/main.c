@@ -74,7 +74,7 @@ static void print_settings(struct buf *out, const struct options *o)
     }
     buf_init(&raw, EVENTS_RESULT_MAX);
     help_settings(&raw, o);
-    event_append_lines(out, "", (struct slice){buf_bytes(&raw), raw.len});
+    event_append_lines(out, "", buf_slice(&raw));
     buf_fini(&raw);
 }
 

@@ -59,7 +59,7 @@ struct slice options_words(const struct options *o, struct buf *out)
 {
     for (int i = 0; i < o->arg_count; i++)
         buf_printf(out, "%s%s", i > 0 ? " " : "", o->args[i]);
-    return (struct slice){buf_bytes(out), out->len};
+    return buf_slice(out);
 }
 
 const char *options_text(const struct options *o, enum option_id id)

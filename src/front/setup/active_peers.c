@@ -77,7 +77,7 @@ static void remember(const struct options *o, const struct server *s)
         wire_peer_row_format(&rows, &s->peers.rows[i]);
     if (buf_status(&rows) == DI_OK && !s->peers.failed)
         recent_peers_save(&(struct recent_peers){options_text(o, OPT_STATE), s->name, key},
-                          (struct slice){buf_bytes(&rows), rows.len});
+                          buf_slice(&rows));
     buf_fini(&rows);
 }
 

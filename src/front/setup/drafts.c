@@ -101,9 +101,8 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
                          doc.text_err == DI_OK;
 
     buf_init(&b, SIZE_MAX / 2);
-    (void)text_decode(&(struct text_decoder){0},
-                      (struct slice){buf_bytes(&doc.bytes), doc.bytes.len}, true, &b);
-    if (!has_rfc || !slice_equal(slice_of(text), (struct slice){buf_bytes(&b), b.len}))
+    (void)text_decode(&(struct text_decoder){0}, buf_slice(&doc.bytes), true, &b);
+    if (!has_rfc || !slice_equal(slice_of(text), buf_slice(&b)))
         differing[differing[0] == NULL ? 0 : 1] = argument;
     if (drafts_is_file(argument) && scan_word(slash != NULL ? slash + 1 : path, "rfc") > 0 &&
         consult_open(in->consult, CONSULT_NOTES, &doc) == DI_OK)

@@ -195,7 +195,7 @@ static void append_restored(struct slice bytes, struct buf *out)
     struct buf text;
     buf_init(&text, SUMS_MAX);
     (void)text_decode(&(struct text_decoder){0}, bytes, true, &text);
-    for (struct slice rest = {buf_bytes(&text), text.len}; rest.p != NULL;) {
+    for (struct slice rest = buf_slice(&text); rest.p != NULL;) {
         const struct slice line = slice_trim(slice_split(rest, '\n', &rest));
         if (line.n > 0)
             buf_printf(out, "%.*s\n", (int)line.n, line.p);
@@ -214,9 +214,8 @@ static const char *join(struct slice signature, struct slice text, bool restores
         buf_append(&body, signature.p, signature.n);
         buf_append(&body, text.p, text.n);
     }
-    const char *why = buf_status(&body) == DI_OK
-                          ? sums_new((struct slice){buf_bytes(&body), body.len}, out)
-                          : di_err_text(buf_status(&body));
+    const char *why = buf_status(&body) == DI_OK ? sums_new(buf_slice(&body), out)
+                                                 : di_err_text(buf_status(&body));
     buf_fini(&body);
     return why;
 }

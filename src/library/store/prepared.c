@@ -149,7 +149,7 @@ static struct place *find_place(struct place *all, size_t count, uint32_t rfc,
 static void publish(struct prepared *p, const struct buf *dictionary, struct place *places,
                     size_t count)
 {
-    const struct slice bytes = {buf_bytes(dictionary), dictionary->len};
+    const struct slice bytes = buf_slice(dictionary);
     struct sha256 name;
     sha256_of(bytes.p, bytes.n, &name);
     compressed_set_dictionary(p->cache, DICTIONARY_OWN,
@@ -268,7 +268,7 @@ static enum di_err add_text(struct prepared *p, struct pass *w, struct encoder *
 
 static enum di_err add_missing(struct prepared *p, struct pass *w)
 {
-    const struct slice dictionary = {buf_bytes(&w->dictionary), w->dictionary.len};
+    const struct slice dictionary = buf_slice(&w->dictionary);
     struct encoder *encoder = encoder_new(dictionary, ENCODER_BEST);
     enum di_err err = encoder != NULL ? DI_OK : DI_NOMEM;
     for (size_t i = 0; i < w->count && err == DI_OK; i++)
@@ -377,9 +377,7 @@ struct compressed *prepared_get(struct prepared *p, const struct library_doc *do
                                         : DI_IO;
     if (fd >= 0)
         (void)close(fd);
-    struct compressed *d =
-        err == DI_OK ? compressed_copy(&doc->sha256, (struct slice){buf_bytes(&frame), frame.len})
-                     : NULL;
+    struct compressed *d = err == DI_OK ? compressed_copy(&doc->sha256, buf_slice(&frame)) : NULL;
     buf_fini(&frame);
     if (err == DI_CORRUPT) {
         lock_acquire(&p->lock);

@@ -212,7 +212,7 @@ enum di_err update_unpack(const struct update *u, const char *name)
     enum di_err err = load(u->incoming_fd, name, &c);
     if (err == DI_OK)
         err = coding_gunzip(c.bytes, &text);
-    c.bytes = (struct slice){buf_bytes(&text), text.len};
+    c.bytes = buf_slice(&text);
     if (err == DI_OK)
         err = unlinkat(u->incoming_fd, name, 0) == 0 ? copy_in(u, name, &c) : DI_IO;
     buf_fini(&text);

@@ -256,7 +256,7 @@ static void read_first_pages(struct cards *c)
         buf_clear(&page);
         if (cards_read_text(c, card.rfc, &page) != DI_OK)
             continue;
-        db_fail(&c->db, rfc_card_from_head((struct slice){buf_bytes(&page), page.len}, &card));
+        db_fail(&c->db, rfc_card_from_head(buf_slice(&page), &card));
         cards_put(c, &card, false);
     }
     buf_fini(&page);

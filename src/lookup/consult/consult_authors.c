@@ -64,8 +64,7 @@ static void ask_peers(void *arg, size_t unused)
                        asker_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
                                        clock_mono_us() + INDEX_US, &file) == DI_OK;
         if (q->has_index)
-            (void)rfc_index_txt_read((struct slice){buf_bytes(&file), file.len}, clock_wall_s(),
-                                     add_if_author, q);
+            (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
         buf_fini(&file);
     }
 }

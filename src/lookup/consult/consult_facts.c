@@ -216,10 +216,10 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
         return;
     buf_init(&path, WIRE_HEAD_MAX);
     append_briefs_path(&path, q);
-    others_ask_all(o, false, (struct slice){buf_bytes(&path), path.len}, c->cfg.stake);
+    others_ask_all(o, false, buf_slice(&path), c->cfg.stake);
     buf_fini(&path);
     for (struct other *p = o->at; p < o->at + o->count; p++)
-        if (p->state == OTHER_ANSWERED && !search_json_read_briefs(other_answer(p), &heard))
+        if (p->state == OTHER_ANSWERED && !search_json_read_briefs(buf_slice(&p->answer), &heard))
             p->state = OTHER_SILENT;
     if (!is_signed(c, CARDS_INDEX))
         briefs_add_standings(to, &heard);
@@ -368,7 +368,8 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     /* A peer that has just started needs seconds to read errata.json. */
     others_ask_all(o, true, slice_of(path), is_patient ? STAKE_VERDICT : c->cfg.stake);
     for (struct other *p = o->at; p < o->at + o->count; p++) {
-        if (p->state == OTHER_ANSWERED && !search_json_read_notes(other_answer(p), rfc, &heard))
+        if (p->state == OTHER_ANSWERED &&
+            !search_json_read_notes(buf_slice(&p->answer), rfc, &heard))
             p->state = OTHER_SILENT;
         /* Version 1.0.0 never tells of its index. Only a first page says "Standards Track". */
         if (p->state == OTHER_ANSWERED && p->has_errata) {

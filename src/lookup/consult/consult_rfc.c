@@ -40,7 +40,7 @@ static enum di_err add_text(struct consult *c, struct consult_rfc *doc)
     if (doc->text_err != DI_OK)
         return DI_OK;
     doc->text_err =
-        rfc_text_new_cancellable(doc->rfc, (struct slice){buf_bytes(&doc->bytes), doc->bytes.len},
+        rfc_text_new_cancellable(doc->rfc, buf_slice(&doc->bytes),
                                  (struct rfc_cancel){place->is_cancelled, place->arg}, &doc->text);
     doc->shown = doc->text;
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;

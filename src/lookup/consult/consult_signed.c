@@ -38,7 +38,7 @@ static void get_list(struct asker *asker, const struct addr *peer)
     struct buf list;
     buf_init(&list, SUMS_MAX);
     if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + LIST_US, &list) == DI_OK)
-        (void)trust_receive((struct slice){buf_bytes(&list), list.len});
+        (void)trust_receive(buf_slice(&list));
     buf_fini(&list);
 }
 
@@ -75,8 +75,7 @@ static void ask_for_list(void *arg, size_t i)
         asker_companions_field(r->round.asker, &p->addr, clock_mono_us() + FIELD_US, &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
         p->state = OTHER_SILENT;
-    if (err == DI_OK &&
-        sums_find_item((struct slice){buf_bytes(&field), field.len}, &serial, &signer) &&
+    if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
         trust_has_signer(&signer) && serial > trust_serial())
         get_list(r->round.asker, &p->addr);
     if (err == DI_OK && trust_serial() != 0)
@@ -123,7 +122,7 @@ static void ask_for_file(void *arg, size_t unused)
         has_come = is_worth_asking(p) &&
                    asker_companion(r->round.asker, &p->addr, companion_name(r->file),
                                    clock_mono_us() + FILE_US, &file) == DI_OK &&
-                   store_if_signed(r, (struct slice){buf_bytes(&file), file.len});
+                   store_if_signed(r, buf_slice(&file));
         buf_fini(&file);
     }
 }

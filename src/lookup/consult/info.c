@@ -66,7 +66,7 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     info->is_cut = file.len == INFO_TEXT_MAX;
     info->is_unchecked |= info->has_text && verdict != TRUST_RIGHT;
     if (info->has_text)
-        err = rfc_text_new_cancellable(info->card.rfc, (struct slice){buf_bytes(&file), file.len},
+        err = rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
                                        (struct rfc_cancel){place->is_cancelled, place->arg}, &t);
     if (t != NULL)
         err = add_text(info, t);
@@ -170,7 +170,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
             lineage_add_all(lineage, &p->holdings.lineage);
         if (p->state != OTHER_ANSWERED)
             continue;
-        if (search_json_read_info(other_answer(p), &theirs) && theirs.card.rfc == rfc)
+        if (search_json_read_info(buf_slice(&p->answer), &theirs) && theirs.card.rfc == rfc)
             merge(s, info, &theirs, is_index_signed);
         else
             p->state = OTHER_SILENT;

@@ -126,7 +126,7 @@ static bool ask_holdings(const struct round *r, struct other *p, int64_t began_u
     do {
         holdings_fini(&p->holdings);
         err = fetch(r, p, SLICE("/holdings.json"), began_us);
-        if (err == DI_OK && !search_json_read_holdings(other_answer(p), &p->holdings))
+        if (err == DI_OK && !search_json_read_holdings(buf_slice(&p->answer), &p->holdings))
             err = DI_PROTOCOL;
     } while (err == DI_OK && p->holdings.is_indexing && tries_again(began_us));
     lock_acquire(&r->others->lock);
@@ -170,8 +170,7 @@ static void ask_one(void *arg, size_t i)
         at_once_enough(&r->all.asking);
     if (p->question.len == 0 || (r->held != NULL && !ask_holdings(r, p, began_us)))
         return;
-    const enum di_err err =
-        fetch(r, p, (struct slice){buf_bytes(&p->question), p->question.len}, began_us);
+    const enum di_err err = fetch(r, p, buf_slice(&p->question), began_us);
     if (err == DI_OK)
         ask_for_errata(r, p);
     lock_acquire(&r->others->lock);

@@ -74,9 +74,4 @@ void others_ask_all(struct others *o, bool has_answer, struct slice path, enum s
 /* Have the peers that answered the last question indexed all these RFCs, and finished indexing? */
 bool others_cover(const struct others *o, const struct number_set *rfcs);
 
-static inline struct slice other_answer(const struct other *peer)
-{
-    return (struct slice){buf_bytes(&peer->answer), peer->answer.len};
-}
-
 #endif

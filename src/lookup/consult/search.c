@@ -61,7 +61,7 @@ static void ask_for_scores(struct searching *s, struct others *o)
     const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
-    others_ask(o, held, held->count > 0, (struct slice){buf_bytes(&path), path.len});
+    others_ask(o, held, held->count > 0, buf_slice(&path));
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
         struct other *p = &o->at[i];
@@ -69,7 +69,7 @@ static void ask_for_scores(struct searching *s, struct others *o)
             lineage_add_all(&s->lineage, &p->holdings.lineage);
         if (p->state != OTHER_ANSWERED)
             continue;
-        if (!search_json_read_scores(other_answer(p), &s->libraries[s->own_count + i])) {
+        if (!search_json_read_scores(buf_slice(&p->answer), &s->libraries[s->own_count + i])) {
             p->state = OTHER_SILENT;
             continue;
         }
@@ -98,7 +98,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
     for (size_t i = 0; i < o->count; i++) {
         struct search_results theirs = {0};
         if (o->at[i].question.len > 0 && o->at[i].state == OTHER_ANSWERED &&
-            !search_json_read_results(other_answer(&o->at[i]), &theirs))
+            !search_json_read_results(buf_slice(&o->at[i].answer), &theirs))
             o->at[i].state = OTHER_SILENT;
         for (size_t k = 0; k < s->described; k++)
             for (size_t h = 0; h < theirs.count && r->best[k].library == s->own_count + i; h++)

@@ -311,8 +311,7 @@ static void note_held(struct db *db)
     db_numbers(db, db_ask(db, "SELECT rfc FROM doc ORDER BY rfc", ""), &held);
     number_set_format(&held, &ranges);
     db_fail(db, buf_status(&ranges));
-    (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD,
-                 (struct slice){buf_bytes(&ranges), ranges.len});
+    (void)db_run(db, "REPLACE INTO note VALUES (?, ?)", "st", NOTE_HELD, buf_slice(&ranges));
     db_set_note(db, NOTE_CUT, db_run(db, "SELECT count(*) FROM doc WHERE is_cut", ""));
     buf_fini(&ranges);
     number_set_fini(&held);

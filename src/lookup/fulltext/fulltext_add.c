@@ -41,11 +41,6 @@ static void append_folded(struct buf *out, struct slice text, uint32_t *words)
         buf_commit(out, words_fold(text, room, words));
 }
 
-static struct slice held_by(const struct buf *b)
-{
-    return (struct slice){buf_bytes(b), b->len};
-}
-
 /* ---- links ----------------------------------------------------------------------------------- */
 
 /* Returns the last words of a text, and takes their number off *wanted. */
@@ -144,7 +139,7 @@ static void add_citations(struct db *db, struct adding *a, int64_t row)
         add_cite(db, row, link->rfc, 0);
         db_fail(db, buf_status(&a->run));
         (void)db_run(db, "INSERT INTO called (rowid, words) VALUES (?, ?)", "it",
-                     row << CITED_BITS | link->rfc, held_by(&a->run));
+                     row << CITED_BITS | link->rfc, buf_slice(&a->run));
         buf_clear(&a->run);
     }
 }
@@ -201,7 +196,7 @@ static void add_passage(struct adding *a, struct passage p, size_t first, size_t
         buf_append(&a->run, line->text + line->indent, (size_t)(line->len - line->indent));
         buf_append_char(&a->run, ' ');
         if ((i + 1 == end || column_of(line + 1) != c) && buf_status(&a->run) == DI_OK) {
-            append_words(&a->columns[c], held_by(&a->run), &p.words[c]);
+            append_words(&a->columns[c], buf_slice(&a->run), &p.words[c]);
             buf_clear(&a->run);
         }
     }
@@ -296,11 +291,11 @@ void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
     (void)db_run(db,
                  "INSERT INTO texts (rowid, title, abstract, headings, body, rest, links)"
                  " VALUES (?, ?, ?, ?, ?, ?, ?)",
-                 "itttttt", row, held_by(&a->columns[0]), held_by(&a->columns[1]),
-                 held_by(&a->columns[2]), held_by(&a->columns[3]), held_by(&a->columns[4]),
-                 held_by(&a->columns[5]));
+                 "itttttt", row, buf_slice(&a->columns[0]), buf_slice(&a->columns[1]),
+                 buf_slice(&a->columns[2]), buf_slice(&a->columns[3]), buf_slice(&a->columns[4]),
+                 buf_slice(&a->columns[5]));
     (void)db_run(db, "REPLACE INTO passages VALUES (?, ?, ?)", "ubb", a->t->rfc,
-                 held_by(&a->passages), held_by(&a->run));
+                 buf_slice(&a->passages), buf_slice(&a->run));
     add_citations(db, a, row);
 }
 

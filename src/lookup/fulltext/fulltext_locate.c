@@ -42,7 +42,7 @@ static void read_headings(struct locating *l)
 /* Returns the title of a section, and its number in *number. */
 static struct slice heading_of(const struct locating *l, uint32_t section, struct slice *number)
 {
-    struct slice rest = {buf_bytes(&l->headings), l->headings.len}, line = SLICE(""), title;
+    struct slice rest = buf_slice(&l->headings), line = SLICE(""), title;
     for (uint32_t i = 0; i < section; i++)
         line = rest.n > 0 ? slice_split(rest, '\n', &rest) : SLICE("");
     *number = slice_split(line, '\t', &title);
@@ -54,7 +54,7 @@ static struct slice whole_text(struct locating *l)
     if (l->text.p == NULL) {
         enum di_err err = cards_read_text(l->f->cards, l->rfc, &l->file);
         db_fail(&l->f->db, err == DI_NOMEM ? err : DI_OK);
-        l->text = titles_plain((struct slice){buf_bytes(&l->file), l->file.len}, &l->plain);
+        l->text = titles_plain(buf_slice(&l->file), &l->plain);
     }
     return l->text;
 }

@@ -119,11 +119,6 @@ static void end_pair(struct diff *d, struct pair *p)
     }
 }
 
-static struct slice side_of(const struct pair *p, size_t i)
-{
-    return (struct slice){buf_bytes(&p->sides[i]), p->sides[i].len};
-}
-
 /* Sets the change and the summary. Returns whether the marked words are worth reading. */
 static bool judge(struct pair *p, struct diff_words w)
 {
@@ -210,8 +205,8 @@ static void compare(struct diff *d, struct pair *p, bool is_row)
 
     buf_init(&marked, SIZE_MAX / 2);
 
-    const bool is_marked =
-        judge(p, diff_words(d, side_of(p, 0), side_of(p, 1), is_row ? NULL : &marked));
+    const bool is_marked = judge(p, diff_words(d, buf_slice(&p->sides[0]), buf_slice(&p->sides[1]),
+                                               is_row ? NULL : &marked));
 
     if (is_row) {
         add_row(d, p);

@@ -19,8 +19,7 @@ enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct
     enum di_err err = read(arg, rfc, &bytes);
 
     if (err == DI_OK)
-        err = rfc_text_new_cancellable(rfc, (struct slice){buf_bytes(&bytes), bytes.len}, cancel,
-                                       out);
+        err = rfc_text_new_cancellable(rfc, buf_slice(&bytes), cancel, out);
     buf_fini(&bytes);
     return err == DI_CANCELLED || err == DI_NOMEM ? err : DI_OK;
 }

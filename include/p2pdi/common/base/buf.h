@@ -10,6 +10,7 @@
 #define P2PDI_BASE_BUF_H
 
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/text.h"
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,6 +36,11 @@ void buf_clear(struct buf *b);
 static inline const char *buf_bytes(const struct buf *b)
 {
     return b->data == NULL ? "" : b->data + b->start;
+}
+/* The same with their length. */
+static inline struct slice buf_slice(const struct buf *b)
+{
+    return (struct slice){buf_bytes(b), b->len};
 }
 /* DI_OK, or the first failure since buf_init/buf_clear: DI_NOMEM, or DI_LIMIT (max exceeded). */
 static inline enum di_err buf_status(const struct buf *b)

@@ -40,7 +40,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
         buf_init(&clean, EVENTS_RESULT_MAX);
         event_append_clean(&clean, slice_of(what));
         buf_printf(&out, "%-7s %-10s ", word, name);
-        output_wrap(&out, out.len, (struct slice){buf_bytes(&clean), clean.len});
+        output_wrap(&out, out.len, buf_slice(&clean));
         buf_fini(&clean);
         if (*hint != '\0')
             buf_printf(&out, "\n%18s try: ", "");

@@ -91,8 +91,7 @@ static void ask_peer(void *arg, size_t i)
 
     buf_init(&field, WIRE_HEAD_MAX);
     if (asker_companions_field(a->asker, &o->peer, a->deadline_us, &field) == DI_OK)
-        (void)trust_is_other_newer((struct slice){buf_bytes(&field), field.len}, &o->signer,
-                                   o->what);
+        (void)trust_is_other_newer(buf_slice(&field), &o->signer, o->what);
     buf_fini(&field);
 }
 

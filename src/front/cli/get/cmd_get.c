@@ -266,7 +266,7 @@ enum cli_exit cmd_get(struct where *w, struct events *e)
     buf_init(&text, INPUT_MAX);
     enum di_err err = read_line(o, &typed);
     enum cli_exit code = CLI_EXIT_OK;
-    struct slice line = {buf_bytes(&typed), typed.len};
+    struct slice line = buf_slice(&typed);
     bool has_series = err == DI_OK && buf_status(&typed) == DI_OK && related_has_series(line);
     if (has_series) { /* the peers may have to tell its parts */
         nearby_server(w, e);

@@ -132,7 +132,7 @@ size_t baseline_count_unused(struct baseline *b, const char *name)
     buf_init(&text, (size_t)4 * PATH_MAX);
     finding_append_uri(&text, name);
 
-    const struct slice uri = {buf_bytes(&text), text.len};
+    const struct slice uri = buf_slice(&text);
 
     for (size_t i = sorted_lines_find(&b->lines, uri); sorted_lines_begin(&b->lines, i, uri); i++) {
         if (!b->uses[i].is_used && is_below(b->lines.at[i], uri)) {

@@ -124,7 +124,7 @@ void finding_append_sarif(struct buf *out, const struct finding *f)
     buf_append_char(out, '{');
     json_text(out, "ruleId", kinds[f->kind].name);
     json_text(out, "level", kinds[f->kind].level);
-    write_message(out, "message", (struct slice){buf_bytes(&sentence), sentence.len});
+    write_message(out, "message", buf_slice(&sentence));
     buf_append_str(out, ",\"locations\":[{\"physicalLocation\":{\"artifactLocation\":{\"uri\":\"");
     finding_append_uri(out, f->name);
     buf_printf(out, "\"},\"region\":{\"startLine\":%zu,\"endLine\":%zu}}}]}\n", f->line, f->line);

@@ -66,7 +66,7 @@ const struct buf *source_text_make(struct buf *bytes, struct buf *spare)
 
         text = spare;
         buf_clear(text);
-        decode((struct slice){buf_bytes(bytes), bytes->len}, text);
+        decode(buf_slice(bytes), text);
         for (size_t i = 0; i < text->len; i++)
             if (text->data[i] != '\0')
                 text->data[len++] = text->data[i];

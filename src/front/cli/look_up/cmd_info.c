@@ -269,7 +269,7 @@ static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_in
     rfc_bibtex(&entry, &info->card);
     event_json_begin(&event, "bibtex", events_since_start_us(in->events));
     json_u64(&event, "rfc", info->card.rfc);
-    json_slice(&event, "entry", (struct slice){buf_bytes(&entry), entry.len});
+    json_slice(&event, "entry", buf_slice(&entry));
     if (info->is_unchecked)
         json_bool(&event, "unchecked", true);
     event_json_end(&event);

@@ -171,7 +171,7 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
     rfc_name_json(out, t->rfc);
     json_text(out, "section", s == NULL ? "" : s->number);
     json_text(out, "title", s == NULL ? "" : s->title);
-    json_slice(out, "text", (struct slice){buf_bytes(lines), lines->len});
+    json_slice(out, "text", buf_slice(lines));
     if (s != NULL)
         rfc_notes_successors_json(out, &r->doc.notes, (size_t)(s - t->sections));
     rfc_notes_standing_json(out, &r->doc.notes);

@@ -182,7 +182,7 @@ enum cli_exit cmd_search(struct where *w, struct events *e)
     }
     enum di_err err = buf_status(&typed);
     if (err == DI_OK)
-        err = query_parse((struct slice){buf_bytes(&typed), typed.len}, &s.request.query);
+        err = query_parse(buf_slice(&typed), &s.request.query);
     buf_fini(&typed);
     if (err != DI_OK)
         return events_fail(e, CLI_EXIT_USAGE, "leave out some words", "",

@@ -174,7 +174,7 @@ static void run(void *arg)
         peer_standing(r->own->peer, &s);
         buf_clear(&text);
         const enum phase phase = describe(&s, options_flag(r->where->options, OPT_UNLISTED), &text);
-        const struct slice sentence = {buf_bytes(&text), text.len};
+        const struct slice sentence = buf_slice(&text);
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
 
         (void)text_clean(seen, sizeof(seen), sentence);

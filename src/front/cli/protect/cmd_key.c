@@ -248,7 +248,7 @@ static enum cli_exit run_add(struct key_command *k)
     enum di_err err = buf_status(&text);
 
     if (err == DI_OK)
-        err = key_list_parse((struct slice){buf_bytes(&text), text.len}, &given, why);
+        err = key_list_parse(buf_slice(&text), &given, why);
     buf_fini(&text);
     if (signals_exit_code() != 0)
         return signals_exit_or(CLI_EXIT_OK);

@@ -221,7 +221,7 @@ static enum cli_exit sign_and_write(const struct options *o, const struct signin
     buf_init(&text, SUMS_MAX - SSHSIG_MAX);
     sums_format(&s->next, &text);
     if (buf_status(&text) == DI_OK)
-        list = sign_key_sign(&s->key, (struct slice){buf_bytes(&text), text.len}, &p);
+        list = sign_key_sign(&s->key, buf_slice(&text), &p);
     else
         problem_set(&p, "", di_err_text(buf_status(&text)), "cannot make the list");
     if (list == NULL)

@@ -237,7 +237,7 @@ static void tell_guests(struct session *s, const struct experiment *x)
     report_result(&text, x);
     if (x->lost != 0)
         buf_append_str(&text, "\nWaiting for the leader, who may repeat it. Ctrl-C leaves.\n");
-    lab_announce(s->lab, (struct slice){buf_bytes(&text), text.len});
+    lab_announce(s->lab, buf_slice(&text));
     buf_fini(&text);
 }
 
