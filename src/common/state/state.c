@@ -8,6 +8,7 @@
 
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/system/host.h"
+#include "p2pdi/common/system/system.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,8 +130,7 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
 
 void state_dir_close(struct state_dir *d)
 {
-    if (d->lock_fd >= 0)
-        (void)close(d->lock_fd);
+    close_if_open(d->lock_fd);
     d->lock_fd = -1;
 }
 
@@ -160,10 +160,9 @@ static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
         return errno == ENOENT ? DI_NOT_FOUND : di_err_from_errno(errno);
     char text[NUMBER_SIZE];
     ssize_t n = read(fd, text, sizeof text);
-    int errnum = errno;
-    (void)close(fd);
+    close_if_open(fd);
     if (n < 0)
-        return di_err_from_errno(errnum);
+        return di_err_from_errno(errno);
     if (n < 2 || text[n - 1] != '\n' ||
         !text_parse_u64((struct slice){text, (size_t)n - 1}, max, number) || *number == 0)
         return DI_CORRUPT;
@@ -179,8 +178,7 @@ bool state_note_load(const char *dir, const char *name, char *out, size_t size)
                        ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
                        : -1;
     const ssize_t n = fd >= 0 ? read(fd, out, size) : -1;
-    if (fd >= 0)
-        (void)close(fd);
+    close_if_open(fd);
     if (n <= 0 || memchr(out, '\0', (size_t)n) == NULL)
         out[0] = '\0';
     return out[0] != '\0';

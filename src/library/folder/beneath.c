@@ -266,8 +266,7 @@ enum di_err beneath_delete_unowned(int dir_fd, const char *name)
     }
     if (may_delete)
         err = unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    if (fd >= 0)
-        (void)close(fd); /* with the lock: until here nobody else could take the file up */
+    close_if_open(fd); /* with the lock: until here nobody else could take the file up */
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
 

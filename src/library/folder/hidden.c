@@ -67,8 +67,7 @@ void hidden_note_compared(int dir_fd, const char *name)
     if (open_inner(dir_fd, "compared", &folder_fd) != DI_OK)
         return;
     const int fd = openat(folder_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    if (fd >= 0)
-        (void)close(fd);
+    close_if_open(fd);
     (void)close(folder_fd);
 }
 
@@ -107,8 +106,7 @@ static unsigned find_last(int folder_fd, const char *name, unsigned below)
     const size_t len = strlen(name);
     uint32_t last = 0, number = 0;
     if (dir == NULL) {
-        if (fd >= 0)
-            (void)close(fd);
+        close_if_open(fd);
         return 0;
     }
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
@@ -168,13 +166,11 @@ static bool have_same_bytes(int a_fd, int b_fd)
 static bool is_copy(int dir_fd, const char *a, const char *b)
 {
     int a_fd = -1, b_fd = -1;
-    if (beneath_open(dir_fd, a, &a_fd, NULL) != DI_OK)
-        return false;
-    const bool is_same =
-        beneath_open(dir_fd, b, &b_fd, NULL) == DI_OK && have_same_bytes(a_fd, b_fd);
-    if (b_fd >= 0)
-        (void)close(b_fd);
-    (void)close(a_fd);
+    const bool is_same = beneath_open(dir_fd, a, &a_fd, NULL) == DI_OK &&
+                         beneath_open(dir_fd, b, &b_fd, NULL) == DI_OK &&
+                         have_same_bytes(a_fd, b_fd);
+    close_if_open(b_fd);
+    close_if_open(a_fd);
     return is_same;
 }
 

@@ -47,8 +47,7 @@ void part_close(struct library_part *p)
         lock_release(&pub->lock);
         library_wake(p->lib);
     }
-    if (p->fd >= 0)
-        (void)close(p->fd);
+    close_if_open(p->fd);
     free(p);
 }
 

@@ -111,8 +111,7 @@ void watch_start(struct library *lib)
 
 void watch_stop(struct library *lib)
 {
-    if (lib->watch_fd >= 0)
-        (void)close(lib->watch_fd);
+    close_if_open(lib->watch_fd);
     lib->watch_fd = -1;
     while (lib->watched_count > 0)
         forget_watched(lib, &lib->watched[lib->watched_count - 1]);

@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/system/host.h"
+#include "p2pdi/common/system/system.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -59,8 +60,7 @@ static void empty_folder(int parent_fd, const char *name, bool spares_texts)
     const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     if (dir == NULL) {
-        if (fd >= 0)
-            (void)close(fd);
+        close_if_open(fd);
         return;
     }
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
@@ -187,11 +187,8 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
         (void)snprintf(result->hint, sizeof result->hint, HINT_SERVER);
     items_free(&u);
     sums_unref(u.list);
-    if (u.source_fd >= 0)
-        (void)close(u.source_fd);
-    if (u.incoming_fd >= 0)
-        (void)close(u.incoming_fd);
-    if (u.library_fd >= 0)
-        (void)close(u.library_fd);
+    close_if_open(u.source_fd);
+    close_if_open(u.incoming_fd);
+    close_if_open(u.library_fd);
     return err;
 }
