@@ -22,9 +22,8 @@
 #define MANY_TEXTS 300 /* indexing so many takes about a second */
 #define ABSENT_MAX 8   /* of more numbers, none is looked up */
 
-static bool is_interrupted(void *arg)
+static bool is_interrupted(void)
 {
-    (void)arg;
     return signals_exit_code() != 0;
 }
 
@@ -42,7 +41,7 @@ static bool is_cancelled(void *arg)
 {
     struct inquiry *q = arg;
     q->is_given_up = q->is_given_up || (q->is_waiting && q->screen->ends_wait());
-    return q->is_given_up || is_interrupted(NULL) ||
+    return q->is_given_up || is_interrupted() ||
            (q->is_cancelled != NULL && q->is_cancelled(q->cancelled_arg));
 }
 
@@ -96,7 +95,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     q->has_failed_server = source == PEERS_UNKNOWN;
     if (q->has_server)
         q->server.what[0] = '\0';
-    else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted(NULL))
+    else if (q->has_texts && w->source >= SERVERS_NAMED && !is_interrupted())
         events_say(q->events, "p2pdi: no peer is asked: %s: %s", q->server.what, q->server.why);
 }
 
@@ -183,7 +182,7 @@ enum cli_exit inquiry_run(struct where *w, struct events *e,
     consult_free(q.consult);
     peer_table_fini(&q.peers);
     buf_fini(&q.gaps);
-    return signals_exit_or(err == DI_OK || is_interrupted(NULL) ? CLI_EXIT_OK : report(&q, err));
+    return signals_exit_or(err == DI_OK || is_interrupted() ? CLI_EXIT_OK : report(&q, err));
 }
 
 /* ---- what is missing ------------------------------------------------------------------------- */
@@ -199,7 +198,7 @@ enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t n
     inquiry_note(q, &gaps);
     for (size_t i = 0; i < parts.count && i < RFC_RELATIVES_MAX; i++)
         (void)number_set_add(out, parts.at[i].rfc);
-    if (is_interrupted(NULL) || err != DI_OK) {
+    if (is_interrupted() || err != DI_OK) {
         briefs_fini(&parts);
         return err != DI_OK ? err : DI_CANCELLED;
     }
@@ -260,10 +259,10 @@ static void tell_caveat(struct inquiry *q, const char *caveat)
 
 void inquiry_tell_gaps(struct inquiry *q)
 {
-    for (const char *gap = NULL; !is_interrupted(NULL) && (gap = next_gap(q, gap)) != NULL;)
+    for (const char *gap = NULL; !is_interrupted() && (gap = next_gap(q, gap)) != NULL;)
         events_gap(q->events, gap);
     buf_clear(&q->gaps);
-    if (is_interrupted(NULL))
+    if (is_interrupted())
         return;
     char as_of[64];
     (void)snprintf(as_of, sizeof as_of, "status as of %s, the date of rfc-index.txt", q->old_index);

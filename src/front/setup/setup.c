@@ -21,7 +21,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define RS_PORT PEER_RS_PORT
 #define BESIDE_MAX 8             /* commands that run beside a peer at one time */
 #define PREFER_US CLOCK_US_PER_S /* for a server to accept a connection at one of its addresses */
 
@@ -64,7 +63,7 @@ size_t setup_server(const struct where *w, struct slice word, struct addr *out, 
                     struct problem *p)
 {
     struct slice host = {0};
-    uint16_t port = RS_PORT;
+    uint16_t port = PEER_RS_PORT;
     size_t found = 0;
 
     if (!addr_split(word, &host, &port))
@@ -136,7 +135,7 @@ const char *setup_server_hint(enum di_err err)
 enum cli_exit setup_listen(const struct where *w, struct addr *out, struct problem *p)
 {
     const char *text = options_text(w->options, OPT_LISTEN);
-    uint16_t port = w->needs->is_server ? RS_PORT : 0;
+    uint16_t port = w->needs->is_server ? PEER_RS_PORT : 0;
     struct addr found[PEER_RS_MAX];
     struct slice host = {0};
     size_t count = 0;

@@ -51,8 +51,8 @@ static bool recall(const struct companions *all, struct companion_file *f)
     if (line == NULL)
         return false;
     struct slice rest, words = slice_split(slice_of(line + strlen(key)), '\n', &rest);
-    if (!text_parse_u64(slice_split(words, ' ', &words), INT64_MAX, &date_s) || words.p == NULL ||
-        !text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) || words.p == NULL ||
+    if (!text_parse_u64(slice_split(words, ' ', &words), INT64_MAX, &date_s) ||
+        !text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) ||
         !sha256_parse(words, &f->sha256))
         return false;
     f->edition = (struct companion_edition){(int64_t)date_s, count};

@@ -73,23 +73,18 @@ bool companion_is_newer(struct companion_edition a, struct companion_edition b)
 const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
                             struct companion_edition *out)
 {
-    static const char other[] = "it is not the RFC Editor's file of that name";
+    static const char *const faults[] = {
+        [RFC_LIST_OTHER] = "it is not the RFC Editor's file of that name",
+        [RFC_LIST_CUT_OFF] = "it is cut off or damaged",
+        [RFC_LIST_FUTURE] = "it is dated in the future; is this computer's clock right?",
+        [RFC_LIST_UTF16] = "it was saved as UTF-16; save it as UTF-8",
+    };
     const struct rfc_list_edition e = kinds[c].read(bytes, now_s);
     *out = (struct companion_edition){0};
-    switch (e.verdict) {
-    case RFC_LIST_OTHER:
-        return other;
-    case RFC_LIST_CUT_OFF:
-        return "it is cut off or damaged";
-    case RFC_LIST_FUTURE:
-        return "it is dated in the future; is this computer's clock right?";
-    case RFC_LIST_UTF16:
-        return "it was saved as UTF-16; save it as UTF-8";
-    case RFC_LIST_WHOLE:
-        break;
-    }
+    if (e.verdict != RFC_LIST_WHOLE)
+        return faults[e.verdict];
     if (e.count == 0)
-        return other;
+        return faults[RFC_LIST_OTHER];
     *out = (struct companion_edition){e.date_s > 0 ? e.date_s : 0, e.count};
     return NULL;
 }
@@ -115,10 +110,9 @@ void companion_parse_field(struct slice value, int64_t now_s,
         struct slice words = slice_trim(slice_split(value, ',', &value));
         enum companion c = COMPANION_INDEX;
         uint64_t date_s = 0, count = 0;
-        if (companion_find(slice_split(words, ' ', &words), &c) && words.p != NULL &&
+        if (companion_find(slice_split(words, ' ', &words), &c) &&
             text_parse_u64(slice_split(words, ' ', &words),
                            (uint64_t)(now_s + (int64_t)RFC_LIST_AHEAD_S), &date_s) &&
-            words.p != NULL &&
             text_parse_u64(slice_split(words, ' ', &words), UINT32_MAX, &count) && count > 0)
             out[c] = (struct companion_edition){(int64_t)date_s, count};
     }

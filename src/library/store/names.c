@@ -260,9 +260,7 @@ bool name_parse_part(const char *name, uint32_t *rfc, struct sha256 *edition)
         return false;
     struct slice hex, tail;
     struct slice digits = slice_split(slice_of(name + 4), '.', &hex);
-    if (hex.p == NULL)
-        return false;
     hex = slice_split(hex, '.', &tail);
-    return tail.p != NULL && slice_equal(tail, SLICE("part")) && parse_number(digits, rfc) &&
+    return slice_equal(tail, SLICE("part")) && parse_number(digits, rfc) &&
            sha256_parse(hex, edition);
 }

@@ -102,6 +102,5 @@ bool classroom_ask_to_repeat(const char *name, struct events *e, struct input *i
     if (input_line_within(in, ANSWER_S * CLOCK_US_PER_S, &line) != INPUT_LINE)
         return false;
     line = slice_trim(line);
-    return line.n == 0 || slice_equal_nocase(line, SLICE("y")) ||
-           (options_parse_typed_flag(line, &yes) && yes);
+    return line.n == 0 || (options_parse_typed_flag(line, &yes) && yes);
 }
