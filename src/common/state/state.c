@@ -224,8 +224,10 @@ bool state_is_locked(const char *dir, const char *name)
 static enum di_err cookie_path(const struct state_dir *d, unsigned server, const char *end,
                                char out[STATE_PATH_SIZE])
 {
-    char name[40];
-    (void)snprintf(name, sizeof name, "cookie%s%.0u%s", server > 0 ? "-" : "", server, end);
+    char name[40] = "cookie";
+    if (server > 0)
+        (void)snprintf(name, sizeof name, "cookie-%u", server);
+    (void)snprintf(name + strlen(name), sizeof name - strlen(name), "%s", end);
     return join(out, d->path, name);
 }
 
