@@ -66,12 +66,7 @@ void copies_free(struct copies *c)
 {
     if (c == NULL)
         return;
-    struct outcome *o = c->outcomes;
-    HASH_CLEAR(hh, c->outcomes);
-    for (struct outcome *next = NULL; o != NULL; o = next) {
-        next = o->hh.next;
-        free(o);
-    }
+    HASH_FREE_ALL(outcome, c->outcomes);
     cond_fini(&c->changed);
     lock_fini(&c->lock);
     lock_fini(&c->checking);

@@ -24,13 +24,7 @@ void neighbours_free(struct neighbours *n)
 {
     if (n == NULL)
         return;
-    struct neighbour *e = n->table;
-    HASH_CLEAR(hh, n->table);
-    while (e != NULL) {
-        struct neighbour *next = e->hh.next;
-        free(e);
-        e = next;
-    }
+    HASH_FREE_ALL(neighbour, n->table);
     cond_fini(&n->more_news);
     lock_fini(&n->lock);
     free(n);

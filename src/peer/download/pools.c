@@ -45,13 +45,7 @@ void downloads_free(struct downloads *d)
     }
     for (struct client *c; (c = spares_expire(&d->spares, INT64_MAX)) != NULL;)
         client_close(c);
-    struct missing *m = d->missing;
-    HASH_CLEAR(hh, d->missing);
-    while (m != NULL) {
-        struct missing *after = m->hh.next;
-        free(m);
-        m = after;
-    }
+    HASH_FREE_ALL(missing, d->missing);
     numbers_fini(&d->refused);
     cond_fini(&d->dictionary_came);
     cond_fini(&d->needs);

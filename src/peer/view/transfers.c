@@ -541,14 +541,8 @@ void view_count_transfers_locked(struct peer_view *v, size_t pending, bool over)
 
 void view_forget_transfers(struct peer_view *v)
 {
-    struct place *p = v->transfers;
     struct snap_peer_status *s = &v->board.content.peer;
-    HASH_CLEAR(hh, v->transfers);
-    while (p != NULL) {
-        struct place *next = p->hh.next;
-        free(p);
-        p = next;
-    }
+    HASH_FREE_ALL(place, v->transfers);
     v->changed = NULL;
     memset(v->count, 0, sizeof(v->count));
     v->failed = v->run_done = v->run_failed = 0;

@@ -222,16 +222,11 @@ static enum di_err write_batch(struct record_store *s, const struct batch *b)
 static void finish_batch(struct batch *b, enum di_err err)
 {
     const struct record_row *row = NULL;
-    struct waiting_renewal *w = b->renewals, *next = NULL;
     DL_FOREACH (b->puts, row)
         if (row->durable != NULL)
             row->durable(row->arg, err);
     free_puts(b->puts);
-    HASH_CLEAR(hh, b->renewals);
-    for (; w != NULL; w = next) {
-        next = w->hh.next;
-        free(w);
-    }
+    HASH_FREE_ALL(waiting_renewal, b->renewals);
 }
 
 /* Logs the first failure, and the first success after it. */

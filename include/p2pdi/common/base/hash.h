@@ -26,4 +26,15 @@ uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len);
 
 #define hash_was_added(elt) ((elt)->hh.tbl != NULL)
 
+/* Empties a table of `struct tag`, and frees its elements. */
+#define HASH_FREE_ALL(tag, head)                                                                   \
+    do {                                                                                           \
+        struct tag *elt_ = (head);                                                                 \
+        HASH_CLEAR(hh, head);                                                                      \
+        for (struct tag *next_ = NULL; elt_ != NULL; elt_ = next_) {                               \
+            next_ = elt_->hh.next;                                                                 \
+            free(elt_);                                                                            \
+        }                                                                                          \
+    } while (0)
+
 #endif
