@@ -45,7 +45,7 @@ static void describe_failure(json_t *tried, struct lab_event *ev)
     }
     if (i == 0)
         buf_append_str(&b, " nobody has it");
-    text_clean(ev->text, sizeof(ev->text), (struct slice){buf_bytes(&b), b.len});
+    text_clean(ev->text, sizeof(ev->text), buf_slice(&b));
     buf_fini(&b);
 }
 

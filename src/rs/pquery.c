@@ -168,7 +168,7 @@ static void send_pickle(struct service_request *q)
     buf_init(&head, HEAD_MAX);
     buf_init(&pickle, (size_t)2 * WIRE_LINE_PEERS_MAX);
     rs_line_answer(&head, q, 0);
-    wire_pickle_peers(&pickle, (struct slice){buf_bytes(rows), rows->len});
+    wire_pickle_peers(&pickle, buf_slice(rows));
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&pickle),
                   pickle.len, NULL, 0);
     service_send(q, &head, NULL);

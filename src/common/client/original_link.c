@@ -24,11 +24,6 @@
 #define SENDING_US (2 * CLOCK_US_PER_S)   /* for a peer to begin a document */
 #define RECORD_BYTES 128 /* one more peer makes the RS's pickle no longer than that */
 
-static struct slice bytes_of(const struct buf *b)
-{
-    return (struct slice){buf_bytes(b), b->len};
-}
-
 /* ---- one-line messages ----------------------------------------------------------------------- */
 
 /* How long to wait for the next bytes. */
@@ -92,7 +87,7 @@ static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, st
         /* Only the last byte can end it, and the server sends nothing behind it. */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
-            verdict = wire_pickle_read(bytes_of(in), NULL, NULL);
+            verdict = wire_pickle_read(buf_slice(in), NULL, NULL);
         }
         if (verdict == WIRE_MORE)
             err = hear(l, s, in, PEER_CALL_US);
@@ -204,7 +199,7 @@ static enum di_err talk(struct original_link *l, struct net_stream *s, const str
         wait_us *= 2;
     } while (err == DI_TIMEOUT && wait_us < PEER_CALL_US && clock_mono_us() < soon_us(l));
     while (err == DI_OK && verdict == WIRE_MORE) {
-        verdict = wire_line_answer_parse(bytes_of(in), q->method, &a->cookie, &line_len);
+        verdict = wire_line_answer_parse(buf_slice(in), q->method, &a->cookie, &line_len);
         if (verdict == WIRE_MORE)
             err = hear(l, s, in, PEER_CALL_US);
     }
@@ -247,9 +242,9 @@ static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer 
     const struct wire_request *q = rows->request;
     const size_t len = a->rest.len;
     wire_peer_header_format(&rows->text);
-    (void)wire_pickle_read(bytes_of(&a->rest), add_peer_value, rows);
+    (void)wire_pickle_read(buf_slice(&a->rest), add_peer_value, rows);
     end_peer(rows);
-    if (wire_pickle_is_ours(bytes_of(&a->rest))) /* it has no cookies in it, and checks them */
+    if (wire_pickle_is_ours(buf_slice(&a->rest))) /* it has no cookies in it, and checks them */
         return DI_OK;
     if (q->has_cookie)
         return rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host)
@@ -278,7 +273,7 @@ static enum di_err ask_rs(struct original_link *l, const struct wire_request *q)
         begin(l, 200);
         wire_head_field_u64(&l->given, "Active-Peers", rows.count);
         wire_head_field(&l->given, "Index-Version", WIRE_LINE_VERSION);
-        end(l, bytes_of(&rows.text), true);
+        end(l, buf_slice(&rows.text), true);
         err = buf_status(&rows.text);
     } else if (err == DI_OK) {
         begin(l, 200);
@@ -412,7 +407,7 @@ static enum di_err list_documents(struct original_link *l, const struct wire_req
     if (is_same)
         wire_head_end(&l->given);
     else
-        end(l, bytes_of(&rows.text), true);
+        end(l, buf_slice(&rows.text), true);
     buf_fini(&rows.text);
     return rows.err;
 }
@@ -427,7 +422,7 @@ static enum di_err get_index(struct original_link *l, const struct wire_request 
     enum di_err err = ask_index(l, &s, &pickle);
     if (buf_status(&pickle) == DI_LIMIT)
         err = DI_LONG_INDEX;
-    if (err == DI_OK && wire_pickle_is_ours(bytes_of(&pickle))) {
+    if (err == DI_OK && wire_pickle_is_ours(buf_slice(&pickle))) {
         originals_clear(l->all, &l->to);
         *ours = s;
         s = NULL;
@@ -436,7 +431,7 @@ static enum di_err get_index(struct original_link *l, const struct wire_request 
         net_stream_close(s);
         s = NULL;
         if (err == DI_OK)
-            err = list_documents(l, q, bytes_of(&pickle));
+            err = list_documents(l, q, buf_slice(&pickle));
     }
     buf_fini(&pickle);
     net_stream_close(s);

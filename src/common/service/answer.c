@@ -152,7 +152,7 @@ static size_t cut(struct service *s, const struct addr *remote, const struct buf
     struct slice shown = body->part[0];
     if (body->is_coded) {
         const struct buf *text = service_page_text(body->page);
-        shown = (struct slice){buf_bytes(text), text->len};
+        shown = buf_slice(text);
         STATS_ADD(s->stats, encoded_total, 1);
     }
     service_trace(s->tracer, false, remote, buf_bytes(head), head->len, shown.p, shown.n);

@@ -223,7 +223,7 @@ static struct slice unescape(struct buf *out, struct slice s)
         }
         text_append_utf8(out, (uint32_t)c);
     }
-    return buf_status(out) == DI_OK ? (struct slice){buf_bytes(out), out->len} : s;
+    return buf_status(out) == DI_OK ? buf_slice(out) : s;
 }
 
 static void take_value(struct reader *r, struct slice value)

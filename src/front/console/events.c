@@ -41,7 +41,7 @@ static void redirect_locked(struct events *e, enum log_level level, struct slice
         }
     }
     if (error.len > 0)
-        e->line(e->line_arg, level, (struct slice){buf_bytes(&error), error.len});
+        e->line(e->line_arg, level, buf_slice(&error));
     buf_fini(&error);
 }
 
@@ -57,7 +57,7 @@ void events_redirect(struct events *e, events_line_fn *line, void *arg)
 static void put_out_locked(struct events *e, const struct buf *text, bool hurry)
 {
     if (e->line != NULL)
-        redirect_locked(e, LOG_INFO, (struct slice){buf_bytes(text), text->len});
+        redirect_locked(e, LOG_INFO, buf_slice(text));
     else if (buf_status(text) == DI_OK)
         event_writer_put(&e->writer, STDOUT_FILENO, buf_bytes(text), text->len, hurry);
     else
@@ -83,7 +83,7 @@ static void draw_locked(struct events *e, const char *prefix, struct slice text,
     buf_init(&message, STDERR_MAX);
     buf_append_str(&message, prefix);
     buf_append(&message, text.p, text.n);
-    output_fold(&whole, STDERR_FILENO, (struct slice){buf_bytes(&message), message.len});
+    output_fold(&whole, STDERR_FILENO, buf_slice(&message));
     buf_fini(&message);
     buf_append(&whole, bar.p, bar.n);
     event_writer_put(&e->writer, STDERR_FILENO, buf_bytes(&whole), whole.len, true);
@@ -117,7 +117,7 @@ static void put_err_locked(struct events *e, enum log_level level, const char *p
     else if (level <= LOG_WARN && output_is_journal())
         put_journal_locked(e, level, prefix, all);
     else
-        draw_locked(e, prefix, all, (struct slice){buf_bytes(&e->bar), e->bar.len});
+        draw_locked(e, prefix, all, buf_slice(&e->bar));
 }
 
 /* Prints a text on standard error, and frees it. */
@@ -132,7 +132,7 @@ static void put_err(struct events *e, enum log_level level, const char *prefix, 
 void events_bar(struct events *e, struct slice lines)
 {
     lock_acquire(&e->lock);
-    if (!slice_equal(lines, (struct slice){buf_bytes(&e->bar), e->bar.len})) {
+    if (!slice_equal(lines, buf_slice(&e->bar))) {
         draw_locked(e, "", SLICE(""), lines);
         buf_clear(&e->bar);
         buf_append(&e->bar, lines.p, lines.n);
@@ -366,7 +366,7 @@ void events_say(struct events *e, const char *fmt, ...)
     va_start(ap, fmt);
     buf_vprintf(&raw, fmt, ap);
     va_end(ap);
-    event_append_lines(&text, "", (struct slice){buf_bytes(&raw), raw.len});
+    event_append_lines(&text, "", buf_slice(&raw));
     buf_fini(&raw);
     put_err(e, LOG_INFO, "", &text);
 }
@@ -419,7 +419,7 @@ void events_result(struct events *e, const struct buf *text)
     buf_init(&folded, SIZE_MAX / 2);
     lock_acquire(&e->lock);
     if (!e->json && e->line == NULL && output_columns() > 0 && buf_status(text) == DI_OK) {
-        output_fold(&folded, STDOUT_FILENO, (struct slice){buf_bytes(text), text->len});
+        output_fold(&folded, STDOUT_FILENO, buf_slice(text));
         text = &folded;
     }
     put_out_locked(e, text, true);

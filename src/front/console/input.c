@@ -79,9 +79,7 @@ static enum input_event read_more(struct input *in, int64_t deadline_us)
     in->ended = n <= 0;
     buf_commit(&in->raw, n > 0 ? (size_t)n : 0);
     if (in->keep)
-        buf_consume(&in->raw,
-                    text_decode(&in->decoder, (struct slice){buf_bytes(&in->raw), in->raw.len},
-                                in->ended, &in->held));
+        buf_consume(&in->raw, text_decode(&in->decoder, buf_slice(&in->raw), in->ended, &in->held));
     else
         buf_clear(&in->raw);
     if (buf_status(&in->held) != DI_OK)

@@ -286,7 +286,7 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         }
         buf_clear(&title);
         append_title(&title, t->briefs, first, form == &narrow_form);
-        output_cut(out, out->len - line, (struct slice){buf_bytes(&title), title.len});
+        output_cut(out, out->len - line, buf_slice(&title));
         buf_append_char(out, '\n');
     }
     buf_fini(&title);

@@ -157,7 +157,7 @@ static void run_lab(void *arg)
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays)
-        s->text = shared_text_new((struct slice){buf_bytes(&text), text.len});
+        s->text = shared_text_new(buf_slice(&text));
     s->running = false;
     d->screen.over = !stays; /* an error or the report is printed once the screen is gone */
     snap_board_touch(&d->screen.board);

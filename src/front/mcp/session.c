@@ -370,7 +370,7 @@ void mcp_session_finish(struct mcp_session *s, struct buf *text, bool is_error)
     } else if (s->running != NULL) {
         begin(out, s->running, "result");
         buf_append_str(out, "\"content\":[{\"type\":\"text\"");
-        json_slice(out, "text", (struct slice){buf_bytes(text), text->len});
+        json_slice(out, "text", buf_slice(text));
         buf_append_str(out, "}]");
         json_bool(out, "isError", is_error);
         end_result(out, s->running, false);

@@ -34,7 +34,7 @@ static void embed(struct buf *out, struct buf *svg)
 {
     struct slice element;
 
-    (void)slice_split((struct slice){buf_bytes(svg), svg->len}, '\n', &element);
+    (void)slice_split(buf_slice(svg), '\n', &element);
     if (buf_status(svg) == DI_OK)
         buf_append(out, element.p, element.n);
     else

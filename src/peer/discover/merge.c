@@ -208,7 +208,7 @@ enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, s
     if (err == DI_OK && is_coded)
         sink_trace(&q->env->sink, true, from, "", 0, buf_bytes(&reply->body), reply->body.len);
     if (err == DI_OK) {
-        *rows = wire_rows_count((struct slice){buf_bytes(&reply->body), reply->body.len});
+        *rows = wire_rows_count(buf_slice(&reply->body));
         err = merge_table(&m, reply);
     }
     if (err == DI_OK && reply->head.has_retry_after)

@@ -126,7 +126,7 @@ void body_keep_compressed(struct body *b)
     if (b->compressed && b->sent.len > 0 && buf_status(&b->sent) == DI_OK)
         compressed_put(b->session->owner->with.compressed, &t->request.edition,
                        b->dictionary != NULL ? compressed_name(b->dictionary) : NULL,
-                       t->request.size_bytes, (struct slice){buf_bytes(&b->sent), b->sent.len});
+                       t->request.size_bytes, buf_slice(&b->sent));
 }
 
 void body_release(struct body *b)

@@ -55,7 +55,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     if (!ours || is_shared)
         return;
     if (why->len > 0)
-        (void)text_clean(text, sizeof(text), (struct slice){buf_bytes(why), why->len});
+        (void)text_clean(text, sizeof(text), buf_slice(why));
     log_write(LOG_WARN, "this peer registers as a new one. The registration server says: %s", text);
     if (state_cookie_forget(r->env->cfg.state, rs_client_place(r->rs, m->server)) != DI_OK)
         log_write(LOG_WARN, "the old cookie could not be removed");

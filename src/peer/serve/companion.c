@@ -90,7 +90,7 @@ static bool send_head(struct service_request *q, const struct sha256 *sha256, st
 static void send_coded(struct service_request *q, const struct sha256 *sha256, struct buf *coded,
                        enum coding coding)
 {
-    if (send_head(q, sha256, (struct slice){buf_bytes(coded), coded->len}, coding))
+    if (send_head(q, sha256, buf_slice(coded), coding))
         net_conn_send_buf(q->conn, coded);
 }
 

@@ -158,7 +158,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     if (key->kind == PEER_LIST_PICKLE) {
         struct buf rows = *text;
         buf_init(text, rows.max);
-        wire_pickle_index(text, (struct slice){buf_bytes(&rows), rows.len});
+        wire_pickle_index(text, buf_slice(&rows));
         buf_fini(&rows);
     }
     about->count = w.count;

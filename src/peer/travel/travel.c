@@ -140,7 +140,7 @@ static enum di_err bring(struct peer_env *env, const struct offer *o, enum compa
     buf_init(&bytes, (size_t)companion_max_bytes(c));
     enum di_err err = download(env, holder, companion_name(c), env->stop.waker, &bytes);
     if (err == DI_OK)
-        err = companions_receive(all, c, (struct slice){buf_bytes(&bytes), bytes.len}, &why);
+        err = companions_receive(all, c, buf_slice(&bytes), &why);
     buf_fini(&bytes);
     if (err == DI_OK && companions_newest(all, c, &f)) {
         library_look_at_companions(env->library);
@@ -164,8 +164,7 @@ static enum di_err bring_list(struct travel *t, const struct addr *holder, uint6
     struct buf body;
     buf_init(&body, SUMS_MAX);
     const enum di_err err = download(env, holder, SUMS_FILE, waker, &body);
-    const char *why =
-        err == DI_OK ? trust_receive((struct slice){buf_bytes(&body), body.len}) : di_err_text(err);
+    const char *why = err == DI_OK ? trust_receive(buf_slice(&body)) : di_err_text(err);
     buf_fini(&body);
     library_look_at_companions(env->library);
     if (trust_serial() >= serial)

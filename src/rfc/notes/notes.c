@@ -287,7 +287,7 @@ static void add_change(struct writer *w, const struct rfc_erratum *e)
 
 static void add_built(struct writer *w, struct buf *text)
 {
-    add_text(w, RFC_NOTE_MARK, (struct slice){buf_bytes(text), text->len});
+    add_text(w, RFC_NOTE_MARK, buf_slice(text));
     w->failed |= buf_status(text) != DI_OK;
     buf_fini(text);
 }

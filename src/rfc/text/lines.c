@@ -19,7 +19,7 @@ struct slice lines_plain(struct slice bytes, struct buf *plain)
         return bytes;
     if (memchr(bytes.p, '\n', bytes.n) == NULL || memchr(bytes.p, '\0', bytes.n) != NULL) {
         (void)text_decode(&form, bytes, true, plain);
-        return (struct slice){buf_bytes(plain), plain->len};
+        return buf_slice(plain);
     }
     size_t mark = slice_starts_with(bytes, TEXT_BOM) ? TEXT_BOM.n : 0;
     return (struct slice){bytes.p + mark, bytes.n - mark};
