@@ -46,8 +46,7 @@ static void become(const char *program, const char *const argv[], const int fds[
 
 static void close_fd(int *fd)
 {
-    if (*fd >= 0)
-        close(*fd);
+    close_if_open(*fd);
     *fd = -1;
 }
 

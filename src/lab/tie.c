@@ -182,8 +182,7 @@ void tie_close(struct tie *t, const char *why)
         (void)!tie_send(t, (struct lab_message){LAB_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);
-    if (t->pipe[0] >= 0)
-        close(t->pipe[0]);
+    close_if_open(t->pipe[0]);
     thread_join(&t->thread);
     net_stream_close(t->stay);
     net_stream_close(t->requests);
