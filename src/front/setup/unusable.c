@@ -61,9 +61,8 @@ bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_
 {
     struct review r = {.wanted = name};
     size_t documents = 0;
+    const enum di_err err = library_review(library, note_left_out, &r, &documents);
 
-    if (library_review(library, note_left_out, &r, &documents) != DI_OK || r.left_out == 0)
-        return false;
     memcpy(why, r.why, sizeof r.why);
-    return true;
+    return err == DI_OK && r.left_out > 0;
 }
