@@ -108,10 +108,8 @@ static void fail_library(struct doctor *d, const char *path, const char *what)
     const char *why = err == DI_IO ? strerror(errno) : di_err_text(err);
     struct problem p;
 
-    if (errno == ENOTDIR) {
-        what = "cannot be a directory";
-        why = "there is a file in its path";
-    }
+    if (errno == ENOTDIR)
+        why = state_why_unusable(path, err);
     setup_hint_directory(d->options, OPT_SHARE, err, path, &p);
     doctor_report(d, CLI_EXIT_OPEN, "library", p.hint, "%.200s %s: %s", path, what, why);
 }
