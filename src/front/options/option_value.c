@@ -150,11 +150,11 @@ static const char *const choices[][5] = {
                      [FORMAT_BASELINE] = "baseline"},
 };
 
-unsigned options_choice(const struct options *o, enum option_id id)
+unsigned options_choice(enum option_kind kind, const char *text)
 {
     size_t at = 0;
 
-    (void)find_word(options_text(o, id), choices[option_info(id)->kind], &at);
+    (void)find_word(text, choices[kind], &at);
     return (unsigned)at;
 }
 

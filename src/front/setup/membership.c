@@ -108,7 +108,7 @@ enum cli_exit membership_begin(const struct needs *n, const struct options *o, s
     enum gate_web web = path != NULL ? GATE_WEB_LOCAL : GATE_WEB_ALL;
 
     if (options_text(o, OPT_WEB) != NULL)
-        web = (enum gate_web)options_choice(o, OPT_WEB);
+        web = (enum gate_web)options_choice(KIND_WEB, options_text(o, OPT_WEB));
     gate_set_web(web);
     if (path == NULL)
         return CLI_EXIT_OK;

@@ -423,7 +423,8 @@ static struct peer_config config_of(const struct where *w, const struct role *ro
     cfg.only_uses_precompressed = o->set[OPT_PRECOMPRESS].source == SOURCE_DEFAULT &&
                                   (role->mirrors || options_flag(o, OPT_MIRROR));
     if (option_applies(OPT_COMPRESS, o->command))
-        cfg.compress = (enum peer_compress)options_choice(o, OPT_COMPRESS);
+        cfg.compress =
+            (enum peer_compress)options_choice(KIND_COMPRESS, options_text(o, OPT_COMPRESS));
     return cfg;
 }
 

@@ -380,7 +380,7 @@ enum references { REFERENCES_NONE, REFERENCES_NORMATIVE, REFERENCES_ALL };
 /* "normative" or "all"; also as a flag. */
 bool options_parse_references(const char *text, enum references *out);
 enum check_format { FORMAT_TEXT, FORMAT_JSON, FORMAT_SARIF, FORMAT_BASELINE };
-/* Returns the enum peer_compress, gate_web or check_format that an option names. It must be set. */
-unsigned options_choice(const struct options *o, enum option_id id);
+/* Returns the enum peer_compress, gate_web or check_format for a good value of that kind. */
+unsigned options_choice(enum option_kind kind, const char *text);
 
 #endif

@@ -413,9 +413,10 @@ static enum cli_exit load_baseline(struct check *c, const char *path)
 enum cli_exit cmd_check(struct where *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct check c = {.events = e, .format = (enum check_format)options_choice(o, OPT_FORMAT)};
+    struct check c = {.events = e};
     enum cli_exit code = CLI_EXIT_OK;
 
+    c.format = (enum check_format)options_choice(KIND_FORMAT, options_text(o, OPT_FORMAT));
     if (e->json && o->set[OPT_FORMAT].source != SOURCE_LINE)
         c.format = FORMAT_JSON;
     events_configure(e, c.format == FORMAT_JSON, e->level);
