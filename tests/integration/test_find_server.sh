@@ -88,7 +88,6 @@ on beta expect 0 found get 8601 --share new.rfcs --state "$work/get.state"
 # A peer does not register there by itself.
 on beta start shy peer --json --share own.rfcs --state "$work/shy.state"
 event shy error
-eventually grep -qF '127.0.0.1:65423' shy.err # the event comes before the sentence
 has shy.err '127.0.0.1:65423' '--discover'
 on beta expect 0 one peers
 has_not one.log '10.9.0.2 '

@@ -295,18 +295,18 @@ void events_peer(void *arg, const struct peer_event *ev)
     buf_init(&text, LINE_MAX_BYTES);
     lock_acquire(&e->lock);
     end_failures_locked(e, ev);
-    if (e->json) {
-        event_format_json(&text, ev, e->start_us);
-        /* These two can come hundreds of times a second. */
-        put_out_locked(e, &text, ev->kind != PEER_EV_START && ev->kind != PEER_EV_DONE);
-        buf_clear(&text);
-    }
     if (is_printed_locked(e, ev)) {
         event_format_text(&text, ev);
         if (is_warning(ev))
             put_err_locked(e, LOG_WARN, PROGRAM "warning: ", &text);
         else
             put_err_locked(e, failed ? LOG_ERROR : LOG_INFO, failed ? PROGRAM : "", &text);
+    }
+    if (e->json) { /* last, so that a script that has read the event finds the sentence, too */
+        buf_clear(&text);
+        event_format_json(&text, ev, e->start_us);
+        /* These two can come hundreds of times a second. */
+        put_out_locked(e, &text, ev->kind != PEER_EV_START && ev->kind != PEER_EV_DONE);
     }
     lock_release(&e->lock);
     buf_fini(&text);
