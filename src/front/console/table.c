@@ -62,7 +62,7 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 /* The original's table is too wide for most terminals. */
 static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
 {
-    char when[32], text[32 + sizeof(t->rows[0].version)];
+    char when[32], text[sizeof(when) + 2 + sizeof(t->rows[0].version)];
 
     buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
     output_cut(out, (size_t)widest + 28, SLICE("Registered    Version"));
