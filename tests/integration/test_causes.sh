@@ -48,6 +48,8 @@ while read -r folder cause; do
         P2PDI=$modest expect ${command%% *} unusable ${command#* } --share "$folder"
         has unusable.err "$cause"
     done
+    P2PDI=$modest expect 0 unusable doctor --share "$folder" --rs "$rs"
+    has unusable.err "$cause"
     P2PDI=$modest expect 2 unusable experiment --rfcs "$folder"
     has unusable.err "$cause"
 done <<'END'

@@ -30,12 +30,6 @@ static bool is_plain_name(const char *name)
            slice_equal(end, SLICE("txt"));
 }
 
-static void note_text(void *arg, uint32_t rfc, const char *name)
-{
-    (void)name;
-    *(bool *)arg |= rfc < LAB_RFC_FIRST;
-}
-
 /* DI_NOT_FOUND also for a directory without RFCs, such as the mount point of an absent disk. */
 static enum di_err look_for_rfcs(const char *library)
 {
@@ -46,8 +40,7 @@ static enum di_err look_for_rfcs(const char *library)
     if (dir != NULL)
         (void)closedir(dir);
     /* Listing a whole library takes ten times as long as a search. */
-    const enum di_err err = has ? DI_OK : library_texts(library, note_text, NULL, &has);
-    return err == DI_OK && !has ? DI_NOT_FOUND : err;
+    return has ? DI_OK : library_find_text(library, LAB_RFC_FIRST);
 }
 
 bool home_has_rfcs(const char *library)

@@ -8,15 +8,9 @@
 
 struct review {
     const char *wanted; /* the only name that counts; NULL: all do */
-    size_t texts, left_out;
+    size_t left_out;
     char name[200], why[UNUSABLE_WHY_SIZE]; /* of one that is left out */
 };
-
-static void count_text(void *arg, uint32_t rfc, const char *name)
-{
-    (void)rfc, (void)name;
-    ((struct review *)arg)->texts++;
-}
 
 /* A file that is named like an RFC makes the better example. */
 static void note_left_out(void *arg, const char *name, const char *why)
@@ -34,16 +28,14 @@ static void note_left_out(void *arg, const char *name, const char *why)
 void unusable_tell(struct events *e, const char *dir)
 {
     struct review r = {0};
-    size_t documents = 0;
-    enum di_err err = library_review(dir, note_left_out, &r, &documents);
+    struct library_offer offer;
+    const enum di_err err = library_review(dir, note_left_out, &r, &offer);
 
-    if (err == DI_OK && documents > 0)
-        err = library_texts(dir, count_text, NULL, &r);
     if (err != DI_OK && err != DI_NOT_FOUND)
         events_say(e, "p2pdi: cannot read %s: %s", dir, state_why_unusable(dir, err));
-    if (err != DI_OK || r.texts > 0)
+    if (err != DI_OK || offer.texts > 0)
         return;
-    if (documents > 0)
+    if (offer.documents > 0)
         events_say(e,
                    "p2pdi: %s has RFCs only as PDF, HTML or XML, but p2pdi needs texts like "
                    "rfc8609.txt; `p2pdi update` gets them",
@@ -60,8 +52,8 @@ void unusable_tell(struct events *e, const char *dir)
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])
 {
     struct review r = {.wanted = name};
-    size_t documents = 0;
-    const enum di_err err = library_review(library, note_left_out, &r, &documents);
+    struct library_offer offer;
+    const enum di_err err = library_review(library, note_left_out, &r, &offer);
 
     memcpy(why, r.why, sizeof r.why);
     return err == DI_OK && r.left_out > 0;

@@ -494,12 +494,14 @@ enum di_err listing_review(const char *dir, const struct listing_events *events,
 }
 
 enum di_err library_review(const char *dir, library_left_out_fn *left_out, void *arg,
-                           size_t *documents)
+                           struct library_offer *out)
 {
     struct listing l;
     const struct listing_events events = {.left_out = left_out, .reads_texts = true, .arg = arg};
     enum di_err err = listing_review(dir, &events, &l);
-    *documents = err == DI_OK ? l.count : 0;
+    *out = (struct library_offer){.documents = err == DI_OK ? l.count : 0};
+    for (size_t i = 0; i < out->documents; i++)
+        out->texts += l.file[i].parsed.format == LIBRARY_TXT;
     listing_free(&l);
     return err;
 }
@@ -515,6 +517,17 @@ enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc,
             text(arg, l.file[i].parsed.rfc, l.file[i].name);
     listing_free(&l);
     return err;
+}
+
+enum di_err library_find_text(const char *dir, uint32_t below)
+{
+    struct listing l;
+    bool has = false;
+    const enum di_err err = listing_review(dir, &(struct listing_events){0}, &l);
+    for (size_t i = 0; err == DI_OK && i < l.count; i++)
+        has |= l.file[i].parsed.format == LIBRARY_TXT && l.file[i].parsed.rfc < below;
+    listing_free(&l);
+    return err == DI_OK && !has ? DI_NOT_FOUND : err;
 }
 
 /* ---- rfc-index.txt -------------------------------------------------------------------------- */

@@ -141,17 +141,10 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
         bell_clear(lib->wake);
 }
 
-static void note_text(void *arg, uint32_t rfc, const char *name)
-{
-    (void)rfc, (void)name;
-    *(bool *)arg = true;
-}
-
 bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out)
 {
-    bool has_rfcs = false;
     return state_root != NULL && state_mount_is_absent(state_root, dir, out) &&
-           (library_texts(dir, note_text, NULL, &has_rfcs) != DI_OK || !has_rfcs);
+           library_find_text(dir, UINT32_MAX) != DI_OK;
 }
 
 void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)

@@ -133,14 +133,16 @@ struct companions *library_companions(struct library *lib);
 /* Has it look at them soon, though inotify may not tell of a change. Any thread. */
 void library_look_at_companions(struct library *lib);
 
+struct library_offer {
+    size_t documents, texts; /* in all formats, and of these as text */
+};
 /*
  * Tells which files of a directory a peer would not offer, each with the reason for people, and in
- * *documents how many it would. Reads only. DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's
- * thread.
+ * *out how many it would. Reads only. DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's thread.
  */
 typedef void library_left_out_fn(void *arg, const char *name, const char *why);
 enum di_err library_review(const char *dir, library_left_out_fn *left_out, void *arg,
-                           size_t *documents) DI_MUST_CHECK;
+                           struct library_offer *out) DI_MUST_CHECK;
 /*
  * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
  * be quick it does not read them, so one may be no text after all (no_text.h). unreadable may
@@ -148,6 +150,8 @@ enum di_err library_review(const char *dir, library_left_out_fn *left_out, void 
  */
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),
                           library_left_out_fn *unreadable, void *arg) DI_MUST_CHECK;
+/* Would library_texts tell of a number below that one? DI_NOT_FOUND if not. */
+enum di_err library_find_text(const char *dir, uint32_t below) DI_MUST_CHECK;
 
 /* ---- downloads ------------------------------------------------------------------------------ */
 

@@ -53,10 +53,10 @@ enum cli_exit cmd_library(struct where *w, struct events *e)
 {
     struct review l = {0};
     struct buf out;
-    size_t documents = 0;
+    struct library_offer offer;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum di_err err = library_review(w->library, add, &l, &documents);
+    enum di_err err = library_review(w->library, add, &l, &offer);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), by_name);
     for (size_t i = 0; i < l.count; i++) {
@@ -69,7 +69,7 @@ enum cli_exit cmd_library(struct where *w, struct events *e)
     if (err == DI_OK) {
         struct peer_event ev = {.kind = PEER_EV_LIBRARY,
                                 .at_us = clock_mono_us(),
-                                .documents = documents,
+                                .documents = offer.documents,
                                 .files = l.count};
         events_result(e, &out);
         events_peer(e, &ev);

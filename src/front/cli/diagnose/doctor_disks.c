@@ -1,6 +1,7 @@
 /* The checks of `p2pdi doctor` for the state directory and the library. Main thread. */
 #include "doctor.h"
 #include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/unusable.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
@@ -105,11 +106,9 @@ static void check_disk(struct doctor *d, int dir_fd)
 static void fail_library(struct doctor *d, const char *path, const char *what)
 {
     enum di_err err = di_err_from_errno(errno);
-    const char *why = err == DI_IO ? strerror(errno) : di_err_text(err);
+    const char *why = err == DI_IO ? strerror(errno) : state_why_unusable(path, err);
     struct problem p;
 
-    if (errno == ENOTDIR)
-        why = state_why_unusable(path, err);
     setup_hint_directory(d->options, OPT_SHARE, err, path, &p);
     doctor_report(d, CLI_EXIT_OPEN, "library", p.hint, "%.200s %s: %s", path, what, why);
 }
@@ -152,6 +151,8 @@ void doctor_check_library(struct doctor *d)
     if (fd >= 0 && faccessat(fd, ".", X_OK, 0) == 0) {
         check_writing(d, path, fd);
         check_index(d, fd);
+        if (library_find_text(path, UINT32_MAX) != DI_OK)
+            unusable_tell(d->events, path);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
         problem_hint(&p, "p2pdi update --share '%.200s', or p2pdi mirror in a team", path);
