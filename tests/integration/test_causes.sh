@@ -60,6 +60,11 @@ secret permission denied
 END
 P2PDI=$modest expect 4 unusable read 8609 --share secret
 has unusable.err 'permission denied'
+mkdir mixed
+cp pdf/rfc8609.pdf mixed
+echo '<!DOCTYPE html><html><body>Not found</body></html>' >mixed/rfc8610.txt
+expect 2 unusable experiment --rfcs mixed
+has unusable.err 'rfc8610.txt, which cannot be used' 'web page'
 expect 6 unusable sign --with librarian --share packed
 has unusable.err gunzip
 expect 6 unusable update --from packed --share f.rfcs

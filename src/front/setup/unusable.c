@@ -3,7 +3,6 @@
 
 #include "p2pdi/library/store/library.h"
 
-#include <stdio.h>
 #include <string.h>
 
 struct review {
@@ -29,7 +28,7 @@ void unusable_tell(struct events *e, const char *dir)
 {
     struct review r = {0};
     struct library_offer offer;
-    const enum di_err err = library_review(dir, note_left_out, &r, &offer);
+    const enum di_err err = library_review(dir, NULL, note_left_out, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
         events_say(e, "p2pdi: cannot read %s: %s", dir, state_why_unusable(dir, err));
@@ -53,7 +52,7 @@ bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_
 {
     struct review r = {.wanted = name};
     struct library_offer offer;
-    const enum di_err err = library_review(library, note_left_out, &r, &offer);
+    const enum di_err err = library_review(library, name, note_left_out, &r, &offer);
 
     memcpy(why, r.why, sizeof r.why);
     return err == DI_OK && r.left_out > 0;

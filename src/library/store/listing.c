@@ -367,8 +367,10 @@ static enum di_err admit(struct reading *r, size_t at, char why[LISTING_WHY_SIZE
     struct listed_file *f = &r->l->file[at];
     const bool has_rival = at + 1 < r->l->count && f[1].parsed.rfc == f->parsed.rfc &&
                            f[1].parsed.format == f->parsed.format;
+    const char *only = r->events->only;
+    const bool is_read = r->events->reads_texts && (only == NULL || strcmp(f->name, only) == 0);
     const enum di_err err = listing_admits(r->dir_fd, r->titles, f, why);
-    if (err != DI_OK || f->parsed.format != LIBRARY_TXT || !(has_rival || r->events->reads_texts))
+    if (err != DI_OK || f->parsed.format != LIBRARY_TXT || !(has_rival || is_read))
         return err;
     const char *no_text = hash_why_no_text(r->dir_fd, f->name);
     if (no_text == NULL)
@@ -493,11 +495,12 @@ enum di_err listing_review(const char *dir, const struct listing_events *events,
     return err;
 }
 
-enum di_err library_review(const char *dir, library_left_out_fn *left_out, void *arg,
-                           struct library_offer *out)
+enum di_err library_review(const char *dir, const char *only, library_left_out_fn *left_out,
+                           void *arg, struct library_offer *out)
 {
     struct listing l;
-    const struct listing_events events = {.left_out = left_out, .reads_texts = true, .arg = arg};
+    const struct listing_events events = {
+        .left_out = left_out, .reads_texts = true, .only = only, .arg = arg};
     enum di_err err = listing_review(dir, &events, &l);
     *out = (struct library_offer){.documents = err == DI_OK ? l.count : 0};
     for (size_t i = 0; i < out->documents; i++)

@@ -41,6 +41,7 @@ struct listing_events {
     bool only_rfcs;
     /* Reads every text, to leave out what is plainly no RFC. Else only those that have a rival. */
     bool reads_texts;
+    const char *only; /* with reads_texts: the one that is read; NULL: all are */
     /* A directory below the library's, before it is read. */
     void (*directory)(void *arg, const char *path);
     void *arg;

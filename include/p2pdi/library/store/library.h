@@ -138,11 +138,12 @@ struct library_offer {
 };
 /*
  * Tells which files of a directory a peer would not offer, each with the reason for people, and in
- * *out how many it would. Reads only. DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's thread.
+ * *out how many it would. It reads every text, or the one that `only` names. Writes nothing.
+ * DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's thread.
  */
 typedef void library_left_out_fn(void *arg, const char *name, const char *why);
-enum di_err library_review(const char *dir, library_left_out_fn *left_out, void *arg,
-                           struct library_offer *out) DI_MUST_CHECK;
+enum di_err library_review(const char *dir, const char *only, library_left_out_fn *left_out,
+                           void *arg, struct library_offer *out) DI_MUST_CHECK;
 /*
  * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
  * be quick it does not read them, so one may be no text after all (no_text.h). unreadable may

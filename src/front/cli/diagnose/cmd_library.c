@@ -56,7 +56,7 @@ enum cli_exit cmd_library(struct where *w, struct events *e)
     struct library_offer offer;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum di_err err = library_review(w->library, add, &l, &offer);
+    enum di_err err = library_review(w->library, NULL, add, &l, &offer);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), by_name);
     for (size_t i = 0; i < l.count; i++) {
