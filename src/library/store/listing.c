@@ -503,7 +503,7 @@ enum di_err library_review(const char *dir, const char *only, library_left_out_f
         .left_out = left_out, .reads_texts = true, .only = only, .arg = arg};
     enum di_err err = listing_review(dir, &events, &l);
     *out = (struct library_offer){.documents = err == DI_OK ? l.count : 0};
-    for (size_t i = 0; i < out->documents; i++)
+    for (size_t i = 0; err == DI_OK && i < l.count; i++)
         out->texts += l.file[i].parsed.format == LIBRARY_TXT;
     listing_free(&l);
     return err;
