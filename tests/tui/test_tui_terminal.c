@@ -293,7 +293,7 @@ TEST(control_z_without_a_shell_does_nothing)
 TEST(unknown_escape_sequences_do_nothing)
 {
     static const char typed[] =
-        ":a\033Oqb\033[99;7qc\033[[Ad\033qe\033]11;rgb:0/0/0\033\\f\033[?1;2$yg\033P1+r\ah";
+        ":a\033Oqb\033[99;7qc\033[[Ade\033]11;rgb:0/0/0\033\\f\033[?1;2$yg\033P1+r\ah";
     struct vt v;
 
     vt_start(&v, SCENE_PEER, 24, 80, "screen", "C.UTF-8", NULL);

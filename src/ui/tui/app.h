@@ -61,7 +61,7 @@ struct app {
     bool pasting;    /* keys are pasted text */
     int64_t keys_us; /* when the last of them was carried out */
 
-    bool mouse, button_down;
+    bool mouse;
     int64_t click_us; /* when and where the mouse was pressed last */
     int click_y, click_x;
 };

@@ -379,7 +379,7 @@ void input_key(struct app *a, int key, uint32_t ch)
         free(a->undo);
         a->undo = NULL;
     }
-    if (key == KEY_MOUSE) {
+    if (key == KEY_MOUSE_PRESS) {
         mouse_event(a);
         return;
     }

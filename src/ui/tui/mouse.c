@@ -1,17 +1,12 @@
-/* See mouse.h. */
+/* What clicks and the wheel do. In the thread of tui_run. */
 #include "mouse.h"
 
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/ui/widget/terminal.h"
 
-#include <ncurses.h>
-
 #define DOUBLE_CLICK_US (400 * CLOCK_US_PER_MS)
 #define WHEEL_ROWS 3
-/* If the release has arrived too, a press comes as a click. */
-#define DOUBLE (BUTTON1_DOUBLE_CLICKED | BUTTON1_TRIPLE_CLICKED) /* both clicks in one event */
-#define PRESSED (BUTTON1_PRESSED | BUTTON1_CLICKED | DOUBLE)
 
 void mouse_switch(struct app *a)
 {
@@ -42,24 +37,11 @@ static void wheel(struct app *a, struct grid *under, bool up)
             grid_move(under, up ? -1 : 1);
 }
 
-/*
- * Is the button pressed with this event? After two quick clicks, curses reports of the next one only
- * that the button was released.
- */
-static bool is_press(struct app *a, const MEVENT *ev)
-{
-    bool lost = (ev->bstate & BUTTON1_RELEASED) != 0 && !a->button_down;
-
-    a->button_down = (ev->bstate & BUTTON1_PRESSED) != 0;
-    return (ev->bstate & PRESSED) != 0 || lost;
-}
-
-/* curses does not wait for a second click: it reports a double one only if all of it is there. */
-static bool is_double_click(struct app *a, const MEVENT *ev)
+static bool is_double_click(struct app *a, const struct mouse_press *ev)
 {
     int64_t now_us = clock_mono_us();
-    bool again = (ev->bstate & DOUBLE) != 0 || (now_us - a->click_us < DOUBLE_CLICK_US &&
-                                                ev->y == a->click_y && ev->x == a->click_x);
+    bool again =
+        now_us - a->click_us < DOUBLE_CLICK_US && ev->y == a->click_y && ev->x == a->click_x;
 
     a->click_us = again ? 0 : now_us;
     a->click_y = ev->y;
@@ -67,29 +49,29 @@ static bool is_double_click(struct app *a, const MEVENT *ev)
     return again;
 }
 
-static void click_in_document(struct app *a, const MEVENT *ev)
+static void click_in_document(struct app *a, const struct mouse_press *ev)
 {
-    if (a->help.document == NULL && reader_click(&a->reader, ev->y, ev->x))
+    /* After the first half of a double click, another text may stand there. */
+    if (a->help.document == NULL && !is_double_click(a, ev) &&
+        reader_click(&a->reader, ev->y, ev->x))
         open_link(a);
 }
 
 void mouse_event(struct app *a)
 {
-    MEVENT ev;
+    const struct mouse_press ev = screen_mouse_press();
     size_t position;
 
     /* During a prompt a click could change what the prompt is about. */
-    if (getmouse(&ev) != OK || a->prompt.kind != PROMPT_CLOSED)
+    if (a->prompt.kind != PROMPT_CLOSED)
         return;
 
     enum pane p = dash_pane_at(&a->dash, ev.y, ev.x);
     struct grid *t = dash_table_of(&a->dash, p);
 
     a->message[0] = '\0';
-    if ((ev.bstate & (BUTTON4_PRESSED | BUTTON5_PRESSED)) != 0) {
-        wheel(a, t, (ev.bstate & BUTTON4_PRESSED) != 0);
-    } else if (!is_press(a, &ev)) {
-        return;
+    if (ev.button != MOUSE_LEFT) {
+        wheel(a, t, ev.button == MOUSE_WHEEL_UP);
     } else if (app_document(a) != NULL) {
         click_in_document(a, &ev);
     } else if (a->hits.is_open) {
@@ -99,12 +81,10 @@ void mouse_event(struct app *a)
         a->dash.focus = p;
         if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
             return;
-        bool again = is_double_click(a, &ev);
-
         /* The first click may have moved the rows: it has chosen the one that is meant. */
-        if (!again || (ev.bstate & DOUBLE) != 0)
-            grid_move_to(t, position);
-        if (again)
+        if (is_double_click(a, &ev))
             open_row(a);
+        else
+            grid_move_to(t, position);
     }
 }

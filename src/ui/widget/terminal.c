@@ -5,6 +5,7 @@
  */
 #include "p2pdi/ui/widget/terminal.h"
 
+#include "keyboard.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/keys.h"
 
@@ -22,7 +23,6 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define ESCAPE_DELAY_MS 20
 /* Bracketed paste, xterm's mode 2004: the terminal puts a mark before and behind pasted text. */
 #define PASTE_MARKS_ON "\033[?2004h"
 #define PASTE_MARKS_OFF "\033[?2004l"
@@ -90,21 +90,6 @@ static void on_crash(int sig)
         if (crash_signals[i] == sig)
             sigaction(sig, &self.old[i], NULL);
     raise(sig);
-}
-
-/* Many descriptions of terminals lack these keys, although the terminals send them. */
-static void know_more_keys(void)
-{
-    static const struct {
-        const char *bytes;
-        int key;
-    } more[] = {
-        {"\033[1;2A", KEY_SR}, {"\033[1;2B", KEY_SF},          {"\033[a", KEY_SR},
-        {"\033[b", KEY_SF},    {"\033[200~", KEY_PASTE_BEGIN}, {"\033[201~", KEY_PASTE_END}};
-
-    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++)
-        if (key_defined(more[i].bytes) == 0)
-            define_key(more[i].bytes, more[i].key);
 }
 
 void screen_send(const char *bytes)
@@ -273,11 +258,7 @@ enum di_err screen_start(int in_fd, int out_fd, char why[256])
     raw(); /* ^C and ^Z come as keys */
     noecho();
     nonl();
-    set_escdelay(ESCAPE_DELAY_MS);
-    keypad(self.input, TRUE);
-    know_more_keys();
-    nodelay(self.input, TRUE);
-    mouseinterval(0);
+    keyboard_start(self.input, self.in);
     leaveok(stdscr, FALSE);
     start_cells();
     curs_set(0);
@@ -382,81 +363,11 @@ void screen_show(void)
     doupdate();
 }
 
-bool screen_set_mouse(bool on)
-{
-    /* All events: quick clicks come as double or triple ones, whatever mouseinterval says. */
-    mmask_t got = mousemask(on ? ALL_MOUSE_EVENTS : 0, NULL);
-
-    return on && got != 0;
-}
-
 void screen_cursor(int y, int x)
 {
     self.cursor_shown = true;
     self.cursor_y = y < LINES ? y : LINES - 1;
     self.cursor_x = x < COLS ? x : COLS - 1;
-}
-
-static int read_key(uint32_t *ch)
-{
-    wint_t c;
-    int rc = wget_wch(self.input, &c);
-
-    *ch = 0;
-    if (rc == ERR)
-        return feof(self.in) || ferror(self.in) ? -2 : -1;
-    if (rc == KEY_CODE_YES)
-        return (int)c;
-    *ch = (uint32_t)c;
-    return c < 0x80 ? (int)c : KEY_CHARACTER;
-}
-
-/* Does that byte end a sequence which began with Esc and `kind`, and has had `last` (ECMA-48)? */
-static bool ends_sequence(int kind, int last, int byte)
-{
-    if (kind == '[' || kind == 'O') /* Linux sends "Esc [ [ A" */
-        return byte >= '@' && !(byte == '[' && last == '[');
-    return byte == '\a' || (last == KEY_ESC && byte == '\\');
-}
-
-/*
- * Reads what follows an Esc. Returns the key that counts: Esc if that stood alone, and 0 after a
- * sequence that curses does not know. Alt with a letter is such a one.
- */
-static int read_escape(void)
-{
-    uint32_t ch = 0;
-    const int kind = read_key(&ch); /* curses has waited for it already */
-    int key = kind, last = 0;
-
-    if (kind < ' ' || ch == 0) {
-        if (kind > 0)
-            ungetch(kind);
-        return KEY_ESC;
-    }
-    if (kind == KEY_CHARACTER || strchr("[O]P^_", kind) == NULL)
-        return 0;
-    wtimeout(self.input, ESCAPE_DELAY_MS);
-    do {
-        last = key;
-        key = read_key(&ch);
-    } while (ch != 0 && !ends_sequence(kind, last, key));
-    for (int i = 0; i < 3 && last == '[' && key == 'M'; i++) /* an old form of a mouse's report */
-        (void)wgetch(self.input);
-    nodelay(self.input, TRUE);
-    return ch == 0 && key > 0 ? key : 0;
-}
-
-int screen_key(uint32_t *ch)
-{
-    int key = 0; /* NUL is only padding */
-
-    while (key == 0) {
-        key = read_key(ch);
-        if (key == KEY_ESC && (key = read_escape()) != KEY_ESC)
-            *ch = 0;
-    }
-    return key;
 }
 
 void screen_tell_wait(const char *sentence)

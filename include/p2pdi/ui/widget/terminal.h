@@ -45,7 +45,16 @@ void screen_cursor(int y, int x);
 #define KEY_CHARACTER 0x200000
 #define KEY_PASTE_BEGIN 0x7000 /* the marks around pasted text; curses keeps codes in a short */
 #define KEY_PASTE_END 0x7001
+#define KEY_MOUSE_PRESS 0x7002
 int screen_key(uint32_t *ch);
+
+enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
+struct mouse_press {
+    int button; /* one of these three */
+    int y, x;
+};
+/* Returns what the last KEY_MOUSE_PRESS stood for. */
+struct mouse_press screen_mouse_press(void);
 
 /* These two are for a callback of tui_run that has to wait. The next drawing removes the sentence. */
 void screen_tell_wait(const char *sentence);

@@ -1,0 +1,183 @@
+/*
+ * Turns the terminal's bytes into keys and reports of the mouse. In the thread of tui_run.
+ *
+ * curses decodes the keys that terminfo knows. This file reads all other escape sequences (ECMA-48).
+ * That includes the mouse's: if several reports arrive together, each version of curses merges,
+ * reorders or drops them in its own way.
+ */
+#include "keyboard.h"
+
+#include "p2pdi/ui/widget/keys.h"
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <string.h>
+
+#define ESCAPE_DELAY_MS 20
+#define MOUSE_DELAY_MS 1000 /* a slow link may cut a report in two */
+#define AHEAD_MAX 64
+#define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in the number of a button */
+
+static struct {
+    WINDOW *window;
+    FILE *in;
+    struct {
+        int key;
+        uint32_t ch;
+    } ahead[AHEAD_MAX]; /* read, but not yet returned */
+    size_t count;
+    bool has_mouse;
+    struct mouse_press press;
+} self;
+
+void keyboard_start(WINDOW *window, FILE *in)
+{
+    /* Many descriptions of terminals lack these keys, although the terminals send them. */
+    static const struct {
+        const char *bytes;
+        int key;
+    } more[] = {
+        {"\033[1;2A", KEY_SR}, {"\033[1;2B", KEY_SF},          {"\033[a", KEY_SR},
+        {"\033[b", KEY_SF},    {"\033[200~", KEY_PASTE_BEGIN}, {"\033[201~", KEY_PASTE_END}};
+
+    self.window = window;
+    self.in = in;
+    self.count = 0;
+    set_escdelay(ESCAPE_DELAY_MS);
+    keypad(window, TRUE);
+    keyok(KEY_MOUSE, FALSE);
+    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++)
+        if (key_defined(more[i].bytes) == 0)
+            define_key(more[i].bytes, more[i].key);
+}
+
+bool screen_set_mouse(bool on)
+{
+    self.has_mouse = mousemask(on ? ALL_MOUSE_EVENTS : 0, NULL) != 0 && on;
+    keyok(KEY_MOUSE, FALSE); /* mousemask may have defined it */
+    return self.has_mouse;
+}
+
+/* Returns the key at that place, which is at most self.count. -1: none has come in time. */
+static int peek(size_t at, int wait_ms)
+{
+    if (at == self.count) {
+        wint_t c;
+
+        wtimeout(self.window, wait_ms);
+        const int rc = wget_wch(self.window, &c);
+
+        if (rc == ERR)
+            return -1;
+        self.ahead[at].key = rc == KEY_CODE_YES || c < 0x80 ? (int)c : KEY_CHARACTER;
+        self.ahead[at].ch = rc == KEY_CODE_YES ? 0 : (uint32_t)c;
+        self.count++;
+    }
+    return self.ahead[at].key;
+}
+
+static void drop(size_t count)
+{
+    self.count -= count;
+    memmove(self.ahead, self.ahead + count, self.count * sizeof(self.ahead[0]));
+}
+
+/* Does that key end a sequence which began with Esc and `kind`, and has had `last`? */
+static bool ends_sequence(int kind, int last, int key)
+{
+    if (kind == '[' || kind == 'O') /* Linux sends "Esc [ [ A" */
+        return key >= '@' && key <= '~' && !(key == '[' && last == '[');
+    return key == '\a' || (last == KEY_ESC && key == '\\');
+}
+
+static bool continues_sequence(int kind, int last, int key)
+{
+    const bool is_printable = key >= ' ' && key <= '~';
+
+    if (kind == '[' || kind == 'O')
+        return is_printable;
+    return last != KEY_ESC && (is_printable || key == KEY_CHARACTER || key == KEY_ESC);
+}
+
+/* Returns the length of the complete sequence that comes next; 0 if there is none. */
+static size_t measure_sequence(void)
+{
+    const int kind = peek(0, 0) == KEY_ESC ? peek(1, 0) : -1; /* curses has waited for it already */
+    const int wait_ms = self.has_mouse && kind == '[' ? MOUSE_DELAY_MS : ESCAPE_DELAY_MS;
+    int last = kind;
+
+    if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
+        return 0;
+    for (size_t at = 2;; at++) {
+        if (at == AHEAD_MAX) /* nobody types so much at once, so only the end matters */
+            at = --self.count;
+        const int key = peek(at, wait_ms);
+
+        if (ends_sequence(kind, last, key))
+            return at + 1;
+        if (!continues_sequence(kind, last, key))
+            return kind == '[' && last == '$' ? at : 0; /* rxvt ends shifted keys with $ */
+        last = key;
+    }
+}
+
+/*
+ * Is the next sequence a press of the mouse? If so, it sets self.press. xterm has two forms for the
+ * button, column and row: "Esc [ < 0 ; 20 ; 5 M", and "Esc [ M" with a byte for each number.
+ */
+static bool read_press(size_t length)
+{
+    int numbers[3] = {0};
+
+    if (self.ahead[1].key != '[' || self.ahead[length - 1].key != 'M')
+        return false;
+    if (length == 3) {
+        for (size_t i = 0; i < 3; i++) {
+            const int byte = wgetch(self.window); /* they are no UTF-8 */
+
+            numbers[i] = (byte == KEY_BACKSPACE ? 0x7f : byte) - ' ';
+        }
+    } else if (self.ahead[2].key == '<') {
+        for (size_t at = 3, i = 0; at < length - 1 && i < 3; at++) {
+            const int key = self.ahead[at].key;
+
+            if (key == ';')
+                i++;
+            else if (key >= '0' && key <= '9' && numbers[i] < INT16_MAX)
+                numbers[i] = 10 * numbers[i] + (key - '0');
+            else
+                return false;
+        }
+    }
+    const int button = numbers[0] & ~MODIFIER_BITS;
+
+    self.press = (struct mouse_press){button, .x = numbers[1] - 1, .y = numbers[2] - 1};
+    return self.has_mouse && self.press.x >= 0 && self.press.y >= 0 &&
+           (button == MOUSE_LEFT || button == MOUSE_WHEEL_UP || button == MOUSE_WHEEL_DOWN);
+}
+
+int screen_key(uint32_t *ch)
+{
+    int key = 0; /* NUL is only padding */
+
+    *ch = 0;
+    while (key == 0) {
+        if (peek(0, 0) < 0)
+            return feof(self.in) || ferror(self.in) ? -2 : -1;
+        const size_t length = measure_sequence();
+
+        if (length > 0) {
+            key = read_press(length) ? KEY_MOUSE_PRESS : 0;
+            drop(length);
+        } else {
+            key = self.ahead[0].key;
+            *ch = self.ahead[0].ch;
+            drop(1);
+        }
+    }
+    return key;
+}
+
+struct mouse_press screen_mouse_press(void)
+{
+    return self.press;
+}
