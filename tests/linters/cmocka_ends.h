@@ -1,10 +1,5 @@
 /* Tells clang-tidy that a test ends where it fails or is skipped. cmocka 1.1.5 does not say so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 
 _Noreturn void test_ends(void);
 

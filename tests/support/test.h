@@ -20,6 +20,15 @@
 
 #include <cmocka.h>
 
+/* Only this file includes cmocka.h. Version 2 has a stop() of its own, and deprecates assert_in_range. */
+#undef stop
+#ifdef assert_uint_in_range
+#undef assert_in_range
+#define assert_in_range(value, low, high)                                                          \
+    _assert_uint_in_range((uintmax_t)(value), (uintmax_t)(low), (uintmax_t)(high), __FILE__,       \
+                          __LINE__)
+#endif
+
 struct test {
     struct CMUnitTest unit;
     int line;

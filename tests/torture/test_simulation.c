@@ -7,7 +7,6 @@
  * Processes share the worlds among them; each world is one thread.
  */
 /* ld: @tests/sim/world.ld */
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "../support/test.h"
 
 #include "p2pdi/common/base/text.h"
 

@@ -3,12 +3,7 @@
  * and writes one screen as SVG to standard output. One thread. Run by screenshot.sh, in whose terminal
  * description faint text is the alternative font: libvterm knows no faint.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 
 #include <stdio.h>
 #include <string.h>

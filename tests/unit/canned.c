@@ -6,12 +6,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/service/service.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 
 #include <string.h>
 

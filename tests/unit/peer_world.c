@@ -10,12 +10,7 @@
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/rows.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 
 #include <signal.h>
 #include <stdio.h>

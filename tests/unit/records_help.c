@@ -1,10 +1,7 @@
 /* A store of the RS's records in a directory of its own, for tests. */
 #include "records_help.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,13 +2,12 @@
 #ifndef P2PDI_TESTS_UNIT_SCHED_HELP_H
 #define P2PDI_TESTS_UNIT_SCHED_HELP_H
 
-#include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "../support/test.h"
 
 #include "p2pdi/peer/sched/sched.h"
 

@@ -5,10 +5,7 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/system/system.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "../support/test.h"
 #include <fcntl.h>
 #include <semaphore.h>
 #include <stdio.h>
