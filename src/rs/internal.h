@@ -42,8 +42,8 @@ enum di_err probes_new(struct probes **out) DI_MUST_CHECK;
 void probes_free(struct probes *p);
 /*
  * Any thread. Calls done once, within a few seconds: from a thread of its own, or at once if too many
- * peers are being asked already. trip_us: somebody waits for the answer, and a packet there and back
- * takes that long. -1: nobody does. Then it must not wait for a thread, so that nobody waits behind it.
+ * peers are being asked already. trip_us is the round trip to that peer, or 0 if the system does not
+ * know it. With -1, nobody waits for the result. Such a probe is made only if a thread is free.
  */
 void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg);

@@ -100,7 +100,7 @@ void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
     const bool is_urgent = trip_us >= 0;
-    int64_t wait_us = is_urgent ? TIMEOUT_SILENCE_US + TRIPS * trip_us : PROBE_US;
+    int64_t wait_us = trip_us > 0 ? TIMEOUT_SILENCE_US + TRIPS * trip_us : PROBE_US;
     wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
     lock_acquire(&p->lock);
     if (p->idle <= p->count && p->started < THREADS &&

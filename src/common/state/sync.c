@@ -5,29 +5,40 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+/* Cuts the last name off a path. Apple's dirname has one buffer for all threads. */
+static const char *cut_name(char *path)
+{
+    size_t n = strlen(path);
+    while (n > 1 && path[n - 1] == '/')
+        n--;
+    while (n > 0 && path[n - 1] != '/')
+        n--;
+    while (n > 1 && path[n - 1] == '/')
+        n--;
+    path[n] = '\0';
+    return n > 0 ? path : ".";
+}
+
 enum di_err sync_parent(const char *path)
 {
     char *copy = strdup(path);
-    enum di_err err = copy == NULL ? DI_NOMEM : sync_directory(dirname(copy));
+    enum di_err err = copy == NULL ? DI_NOMEM : sync_directory(cut_name(copy));
     free(copy);
     return err;
 }
 
 enum di_err sync_above(const char *path, size_t there)
 {
-    char *copy = strdup(path), *dir = copy;
+    char *copy = strdup(path);
     enum di_err err = copy == NULL ? DI_NOMEM : DI_OK;
-    /* A root may have two slashes: dirname leaves them. */
-    while (err == DI_OK && strlen(dir) > there && dir[strspn(dir, "/")] != '\0' &&
-           strcmp(dir, ".") != 0) {
-        dir = dirname(dir);
-        err = sync_directory(dir);
+    while (err == DI_OK && strlen(copy) > there && strcmp(copy, "/") != 0 &&
+           strcmp(copy, ".") != 0) {
+        err = sync_directory(cut_name(copy));
         if (err == DI_ACCESS || err == DI_NOT_FOUND || err == DI_READ_ONLY)
             err = DI_OK;
     }

@@ -128,7 +128,7 @@ const char *setup_server_hint(enum di_err err)
     case DI_LIMIT:
         return "see ulimit -a: there is too little memory, or a limit is too low";
     default:
-        return "check --rs, and that the network lets TCP through";
+        return "check --rs, and that the network lets TCP through" HOST_UNREACHABLE_HINT;
     }
 }
 

@@ -23,6 +23,7 @@
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
 #define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
+#define HOST_UNREACHABLE_HINT "; this terminal also needs the permission \"Local Network\""
 #define TCP_KEEPIDLE TCP_KEEPALIVE
 #define ENONET EHOSTDOWN
 #define fdatasync fsync
@@ -39,6 +40,7 @@ extern char **environ;
 #define HOST_OPENER "xdg-open"
 #define HOST_INSTALLER "sudo apt install"
 #define HOST_PORT_LISTER "ss -ltnp"
+#define HOST_UNREACHABLE_HINT ""
 #endif
 
 enum disk_kind {
