@@ -185,8 +185,14 @@ demo: ## install what is missing, build, show the whole system on this machine, 
 	    exec ./p2pdi demo --try
 
 check: ## install what is missing, build, and run the tests (T=unit/common/test_buf: one; TESTS=all: the heavy ones, too)
+ifeq ($(NATIVE),darwin)
+	$(Q)contrib/deps build
+	@echo "Most tests need Linux. On macOS only the smoke test runs, which tries a user's first ten minutes."
+	$(Q)$(MAKE) $(AGAIN) smoke BRIEF=1
+else
 	$(Q)contrib/deps build test
 	$(Q)$(MAKE) $(AGAIN) run-tests BRIEF=1
+endif
 
 check-heavy: ## the tests that check leaves out: tests/heavy, and a short form of torture and soak
 	$(Q)$(MAKE) $(AGAIN) check TESTS=heavy
@@ -345,10 +351,11 @@ cross: ## the bundles for 64-bit and 32-bit ARM, tried under qemu-user; needs De
 
 MACOS_COMPILE = $(or $(ZIG),zig) cc -target aarch64-macos -isystem build/macos/include $(OUR_CPPFLAGS) \
                 -std=c17 -g0 -fno-sanitize=undefined $(WARN) -Wcomma -Werror
-macos: ## compile every file for macOS on arm64, and link nothing; needs zig
+macos: ## compile every file for macOS on arm64, and link nothing; needs zig (ONLY=src/common/: a part)
 	$(Q)contrib/deps build
 	$(Q)contrib/macos build/macos/include
-	$(Q)$(MAKE) $(AGAIN) objects SYSTEM=darwin BUILD=build/macos 'COMPILE=$$(MACOS_COMPILE)' 'ALL_C=$$(MAIN_C) $$(LIB_C)'
+	$(Q)$(MAKE) $(AGAIN) objects SYSTEM=darwin BUILD=build/macos 'COMPILE=$$(MACOS_COMPILE)' \
+	    'ALL_C=$$(filter $(ONLY)%,$$(MAIN_C) $$(LIB_C))'
 
 clean: ## remove objects and programs
 	rm -rf $(filter-out build/config-%,$(wildcard build/*)) p2pdi

@@ -10,6 +10,9 @@ patience=60
 [[ ${VARIANT-release} == release ]] || patience=240
 
 work=$(mktemp -d)
+# shellcheck source=tests/optional.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../optional.sh"
+trap_missing_programs "$work/.missing" # for a script that runs without tests/run
 cd "$work"
 declare -A pid in out
 daemons=() # the ids of programs that are not our children, and run until the test ends
@@ -22,6 +25,7 @@ not_root=(unshare --map-user=1 --map-group=1)
 finish_all() {
     local rc=$? name
     trap - EXIT
+    ! cat "$work/.missing/reason" 2>/dev/null || rc=77
     ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
     for name in $(jobs -pr) $(jobs -ps) "${daemons[@]}"; do
         kill -KILL "$name" 2>/dev/null || true
@@ -37,6 +41,7 @@ finish_all() {
     exit "$rc"
 }
 trap finish_all EXIT
+[[ ! -d .missing ]] || trap 'exit 143' TERM
 
 fail() {
     echo "FAILED: $*"

@@ -78,9 +78,9 @@ static void open_terminal(struct vt *v, int rows, int cols)
 /* In the child: makes the terminal that of its session. */
 static void become_foreground(struct vt *v)
 {
-    static const int caught[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
+    static const int caught[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGINT, SIGQUIT};
 
-    /* cmocka and sanitizers have handlers of their own. */
+    /* cmocka and sanitizers have handlers of their own. A background job ignores the last two. */
     for (size_t i = 0; i < sizeof(caught) / sizeof(caught[0]); i++)
         signal(caught[i], SIG_DFL);
     signal(SIGHUP, SIG_IGN);

@@ -7,12 +7,14 @@ tests=$(cd "$(dirname "$0")/.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 mkdir -p "$tree/tests/unit" "$tree/tests/integration" "$tree/build/tests/unit"
-cp "$tests"/{run,isolate,unshared} "$tree/tests"
+cp "$tests"/{run,isolate,unshared,optional.sh} "$tree/tests"
+mkdir "$tree/contrib"
+printf '#!/bin/sh\necho cat rare-tool\n' >"$tree/contrib/deps"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
-chmod +x "$tree/tests/layers"
+chmod +x "$tree/tests/layers" "$tree/contrib/deps"
 touch "$tree"/tests/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED CI # those that the outer runner set
 
 program() { # NAME, what it does on standard input
     : >"$tree/tests/unit/test_$1.c"
@@ -119,6 +121,24 @@ script away <<<'echo first; echo needs a network; exit 77'
 expect integration/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'
 limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (ended after 1 s)\n'
+
+# A test that runs a missing program is skipped at once, also if it hides the error. In CI it fails.
+script lacks <<<'rare-tool 2>/dev/null & sleep 6000'
+limit=6000 expect integration/test_lacks 0 '0 passed, 0 failed, 1 skipped' 'skipped (rare-tool is not installed): integration/'
+CI=true expect integration/test_lacks 1 '0 passed, 1 failed, 0 skipped' '(rare-tool is not installed)'
+program lacks <<<'printf "[====] Running 3 test(s).\n[       OK ] a\n"; rare-tool'
+expect unit/test_lacks 0 '1 passed, 0 failed, 2 skipped' 'skipped (rare-tool is not installed): unit/'
+script typo <<<'unlisted-tool'
+expect integration/test_typo 1 '0 passed, 1 failed, 0 skipped'
+
+script signals <<'END'
+for signal in INT QUIT; do ! sh -c "kill -$signal \$\$" || exit 1; done
+END
+if env --default-signal=INT true 2>/dev/null; then
+    trap '' INT QUIT
+    expect integration/test_signals 0 '1 passed, 0 failed, 0 skipped'
+    trap - INT QUIT
+fi
 
 # A test gets the listed variables, and nothing else of its user's.
 script apart <<'END'
