@@ -74,6 +74,21 @@ TEST(a_whole_session)
     program_quit(&rs);
 }
 
+TEST(the_key_s_shows_the_requests_of_the_own_server)
+{
+    static const struct vt_step steps[] = {{0, NULL, SHOWS, "registered  TTL"},
+                                           {0, "S", SHOWS, "1 active"},
+                                           {0, "2", SHOWS, "LEAVE"},
+                                           {0, "q", SHOWS, "RFC index"},
+                                           {0}};
+
+    program_rs(&rs);
+    program_run(&peer, 30, 100, "peer --rs $RS --share $DIR/beside --state $DIR/rs-state" LOCAL);
+    vt_play(&peer, steps);
+    program_quit(&peer);
+    program_quit(&rs);
+}
+
 TEST(downloads_are_read_and_mistakes_explained)
 {
     static const struct vt_step steps[] = {

@@ -1,0 +1,125 @@
+/* The server's records and its dashboard, while hours pass and it restarts. */
+/* ld: -Wl,--wrap=clock_mono_us,--wrap=clock_wall_s,--wrap=cond_wait_until */
+#include "../skipped_time.h"
+#include "rs_fixture.h"
+
+#include "p2pdi/common/stats/snapshot.h"
+
+#include <string.h>
+
+static struct caller c;
+
+/* Asks on a new connection, which stays open until the next call. */
+static int ask_anew(const char *method, uint64_t cookie, const char *fields)
+{
+    if (c.client != NULL)
+        caller_close(&c);
+    caller_open(&c, rs_addr(rs));
+    return ask(&c, method, cookie, fields);
+}
+
+static uint64_t join(void)
+{
+    assert_int_equal(ask_anew("REGISTER", 0, "Port: 20001\r\n"), 200);
+    return c.r.cookie;
+}
+
+static struct wire_peer_row only_row(void)
+{
+    struct wire_peer_row row;
+
+    assert_int_equal(ask_anew("PQUERY", 0, ""), 200);
+    assert_int_equal(rows(&c, &row), 1);
+    return row;
+}
+
+TEST_RS(after_a_restart_the_ttl_counts_from_the_last_renewal)
+{
+    static const char *const methods[] = {"KEEP-ALIVE", "PQUERY"};
+    const uint64_t cookie = join();
+
+    for (int i = 0; i < 4; i++) {
+        struct caller standing;
+
+        caller_open(&standing, rs_addr(rs));
+        if (i >= 2) /* with a standing connection, renewals are written later */
+            assert_int_equal(ask(&standing, "KEEP-ALIVE", cookie, "Nonce: 1\r\n"), 200);
+        (void)only_row();
+        skipped_s += 3000;
+        assert_in_range(ask_anew(methods[i % 2], cookie, ""), 200, 204);
+        skipped_s += 1000;
+        assert_in_range(only_row().ttl_s, 6000, 6200);
+        restart(0);
+        caller_close(&standing);
+        assert_in_range(only_row().ttl_s, 6000, 6200);
+    }
+}
+
+TEST_RS(the_number_of_registrations_survives_a_restart)
+{
+    const uint64_t cookie = join();
+
+    for (unsigned count = 2; count <= 4; count++) {
+        assert_int_equal(ask_anew("REGISTER", cookie, "Port: 20001\r\n"), 200);
+        restart(0);
+        assert_int_equal(only_row().registrations, count);
+    }
+}
+
+static void ignore_news(void *arg)
+{
+    (void)arg;
+}
+
+static const struct snap_content *look(void)
+{
+    static struct snapshot *shown;
+
+    snapshot_unref(shown);
+    shown = rs_snapshot(rs);
+    assert_non_null(shown);
+    return &shown->content;
+}
+
+static void open_dashboard(void)
+{
+    on_news = ignore_news;
+    restart(0);
+    on_news = NULL;
+    assert_int_equal(look()->records.count, 0);
+}
+
+TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
+{
+    static const struct {
+        const char *method;
+        enum snap_request_kind kind;
+        int times;
+    } sent[] = {{"KEEP-ALIVE", SNAP_REQUEST_KEEPALIVE, 5},
+                {"PQUERY", SNAP_REQUEST_PQUERY, 4},
+                {"LEAVE", SNAP_REQUEST_LEAVE, 1},
+                {"REGISTER", SNAP_REQUEST_REGISTER, 2}};
+
+    open_dashboard();
+    const uint64_t cookie = join();
+
+    for (size_t i = 0; i < sizeof(sent) / sizeof(sent[0]); i++) {
+        const int64_t before = look()->rs.requests[sent[i].kind];
+
+        for (int n = 0; n < sent[i].times; n++)
+            assert_in_range(ask_anew(sent[i].method, cookie, "Port: 20001\r\n"), 200, 204);
+        assert_int_equal(look()->rs.requests[sent[i].kind], before + sent[i].times);
+    }
+    const struct snap_record *row = rows_at(&look()->records, 0);
+
+    assert_int_equal(row->registrations, 3);
+    assert_true(row->active);
+    assert_in_range((row->expires_us - clock_mono_us()) / CLOCK_US_PER_S, 7000, 7201);
+    assert_int_equal(look()->rs.active, 1);
+
+    skipped_s += 7202;
+    row = rows_at(&look()->records, 0);
+    assert_false(row->active);
+    assert_int_equal(look()->rs.active, 0);
+    assert_int_equal(look()->rs.known, 1);
+}
