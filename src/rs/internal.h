@@ -108,6 +108,8 @@ struct registry {
     registry_changed_fn *changed; /* may be NULL */
     void *changed_arg;
     int64_t clock_ahead_s; /* the wall clock of the stored times is so far ahead of clock_mono_us */
+    int64_t swept_s;       /* when old records were last looked for, wall clock */
+    bool has_deleted;      /* some of them, which the screen may still show */
     struct tethers tethers;
     bool has_covered;                /* registry_is_covered_locked was true for some record */
     struct stored_record unsaved[3]; /* what the last change is to store */

@@ -140,6 +140,12 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
     return is_long ? LIST_LONG : LIST_AGES;
 }
 
+static int by_peer(const void *a, const void *b)
+{
+    const struct peer_record *x = a, *y = b;
+    return (x->peer > y->peer) - (x->peer < y->peer);
+}
+
 /* DI_NOT_FOUND: no delta is possible. */
 static enum di_err copy_locked(struct registry *g, const struct list_key *key, struct records *all)
 {
@@ -152,12 +158,15 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key, s
     if (all->at == NULL)
         return DI_NOMEM;
     if (!is_delta)
-        peer_index_walk(g->index, key->kind == RS_LIST_HTML ? PEER_WALK_ALL : PEER_WALK_ACTIVE,
-                        t.mono_us, t.wall_s, copy_record, all);
+        peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, copy_record, all);
     else if (!peer_index_walk_since(g->index, slice_of(key->since), t.mono_us, t.wall_s,
                                     copy_record, all) ||
              all->count > DELTA_ROWS_MAX)
         return DI_NOT_FOUND;
+    if (key->kind == RS_LIST_HTML) {
+        qsort(all->at, all->count, sizeof(*all->at), by_peer);
+        peer_index_walk(g->index, PEER_WALK_INACTIVE, t.mono_us, t.wall_s, copy_record, all);
+    }
     return DI_OK;
 }
 

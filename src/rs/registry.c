@@ -19,7 +19,9 @@
 
 #define LOOPBACK_US (200 * CLOCK_US_PER_MS) /* only a firewall makes it wait */
 #define RECORDS_MAX_DEFAULT 1000000
-#define CORRECTION_S 60 /* a smaller one hardly matters to a TTL of two hours */
+#define SWEEP_S 600
+#define DELETED_MAX 10000 /* in one sweep, so that the store's queue keeps room for registrations */
+#define CORRECTION_S 60   /* a smaller one hardly matters to a TTL of two hours */
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
@@ -156,6 +158,34 @@ static void on_expired(void *arg, const struct peer_record *r)
         g->changed(g->changed_arg, r);
 }
 
+struct sweep {
+    struct registry *g;
+    size_t room;
+};
+
+/*
+ * The store keeps the newest record, or the next start would give its id to another peer. An inactive
+ * record with a tether is covered by another one, and its peer is not away.
+ */
+static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest)
+{
+    struct sweep *s = arg;
+    if (s->room == 0 || tethers_has(&s->g->tethers, cookie))
+        return false;
+    const struct stored_record gone = {.forgotten = true, .record.cookie = *cookie};
+    s->room--;
+    return is_newest || record_store_put(s->g->store, &gone, 1, s->g->swept_s, NULL, NULL) == DI_OK;
+}
+
+static void delete_old_locked(struct registry *g, int64_t wall_s)
+{
+    if (llabs(wall_s - g->swept_s) < SWEEP_S)
+        return;
+    g->swept_s = wall_s;
+    if (peer_index_delete_old(g->index, wall_s, delete_stored, &(struct sweep){g, DELETED_MAX}) > 0)
+        g->has_deleted = true;
+}
+
 struct registry_time registry_tick_locked(struct registry *g)
 {
     struct registry_time t = {clock_mono_us(), clock_wall_s()};
@@ -163,6 +193,7 @@ struct registry_time registry_tick_locked(struct registry *g)
     follow_clock_locked(g, &t);
     /* Nothing is written: the store has the time at which a record runs out. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
+    delete_old_locked(g, t.wall_s);
     STATS_SET(g->stats, peers_active, (int64_t)peer_index_active(g->index));
     STATS_SET(g->stats, peers_known, (int64_t)peer_index_known(g->index));
     return t;

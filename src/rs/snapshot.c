@@ -101,6 +101,7 @@ static void fill(struct registry *g, struct rs_view *v)
     for (size_t i = 0; i < v->row_of_count; i++)
         v->row_of[i] = NO_ROW;
     lock_release(&v->lock);
+    g->has_deleted = false;
     registry_watch_locked(g, on_changed, v);
 }
 
@@ -237,7 +238,7 @@ struct snapshot *rs_snapshot(struct rs *rs)
     /* The registry has given up records for newer ones. Rows change only under its lock. */
     if (!atomic_load(&v->watched))
         watch(rs, v);
-    else if (v->board.content.records.count > known + known / 64 + 16)
+    else if (rs->registry->has_deleted || v->board.content.records.count > known + known / 64 + 16)
         fill(rs->registry, v);
     lock_release(&rs->registry->lock);
 

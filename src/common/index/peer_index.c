@@ -1,5 +1,6 @@
 /* The RS's registry: registering, leaving, renewing, running out. Pure, under the RS's lock. */
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/clock.h"
 
 #include "peer_record.h"
 
@@ -89,8 +90,9 @@ void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, st
 
 /* ---- becoming active and inactive ------------------------------------------------------------ */
 
-static void idle_append(struct peer_index *ix, struct record *r)
+static void idle_append(struct peer_index *ix, struct record *r, int64_t since_s)
 {
+    r->idle.since_s = since_s > r->stamps.last_s ? since_s : r->stamps.last_s;
     DL_APPEND2(ix->idle, r, idle.older, idle.newer);
 }
 
@@ -117,7 +119,7 @@ static void forget_departed(struct peer_index *ix)
     }
 }
 
-static void deactivate(struct peer_index *ix, struct record *r)
+static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
 {
     struct record *last = ix->active[--ix->active_count];
 
@@ -127,7 +129,7 @@ static void deactivate(struct peer_index *ix, struct record *r)
     r->active_at = INACTIVE;
     table_remove(&ix->by_addr, r);
     expiry_clear(&ix->expiry, &r->expiry);
-    idle_append(ix, r);
+    idle_append(ix, r, since_s);
     changes_touch(&ix->changes, &r->change);
     ix->departed_count++;
     if (ix->oldest_departed == NULL)
@@ -166,10 +168,31 @@ static void drop(struct peer_index *ix, struct record *r)
     idle_remove(ix, r);
     changes_forget(&ix->changes, &r->change);
     table_remove(&ix->by_cookie, r);
-    ix->has_dropped = true;
-    ix->dropped = r->cookie;
     ix->all[r->all_at] = NULL;
     record_free(r);
+}
+
+static void make_room(struct peer_index *ix)
+{
+    ix->has_dropped = true;
+    ix->dropped = ix->idle->cookie;
+    drop(ix, ix->idle);
+}
+
+size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
+                             bool (*may_go)(void *arg, const struct sha256 *cookie, bool is_newest),
+                             void *arg)
+{
+    const size_t before = ix->by_cookie.count;
+
+    for (size_t i = 0; i < ix->all_count; i++) {
+        struct record *r = ix->all[i];
+
+        if (r != NULL && r->active_at == INACTIVE && r->idle.since_s <= wall_s - PEER_WINDOW_S &&
+            may_go(arg, &r->cookie, r->peer == ix->peer_last))
+            drop(ix, r);
+    }
+    return before - ix->by_cookie.count;
 }
 
 static enum di_err reserve(struct peer_index *ix)
@@ -271,7 +294,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     r->was_reached = from->was_reached;
     r->is_dead = from->dead;
     if (full)
-        drop(ix, ix->idle);
+        make_room(ix);
     enter(ix, r);
 
     struct record *other = table_find(&ix->by_addr, &r->addr);
@@ -280,11 +303,11 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     if (active && other != NULL && other->stamps.last_s > r->stamps.last_s)
         active = false;
     if (!active) {
-        idle_append(ix, r);
+        idle_append(ix, r, from->ends_s);
         return DI_OK;
     }
     if (other != NULL)
-        deactivate(ix, other);
+        deactivate(ix, other, from->ends_s);
     activate(ix, r, from->ttl_s, now_us);
     return DI_OK;
 }
@@ -380,10 +403,10 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
         return err;
     /* From here on nothing fails. */
     if (rival != NULL && rival != r)
-        deactivate(ix, rival);
+        deactivate(ix, rival, wall_s);
     if (is_new) {
         if (ix->by_cookie.count >= ix->records_max)
-            drop(ix, ix->idle);
+            make_room(ix);
         enter(ix, r);
     } else if (r->active_at == INACTIVE) {
         idle_remove(ix, r);
@@ -421,7 +444,7 @@ enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie,
     struct record *r = table_find(&ix->by_cookie, cookie);
 
     if (r != NULL && r->active_at != INACTIVE)
-        deactivate(ix, r);
+        deactivate(ix, r, wall_s);
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
 
@@ -450,7 +473,7 @@ void peer_index_expire(struct peer_index *ix, int64_t now_us, int64_t wall_s,
         struct record *r = (struct record *)(void *)((char *)n - offsetof(struct record, expiry));
         struct peer_record copy;
 
-        deactivate(ix, r);
+        deactivate(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->at_s));
         if (expired != NULL && peer_record_copy(ix, r, now_us, wall_s, &copy) == DI_OK)
             expired(arg, &copy);
     }

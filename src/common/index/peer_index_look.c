@@ -94,13 +94,16 @@ static bool show(const struct peer_index *ix, const struct record *r, int64_t no
 void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us, int64_t wall_s,
                      bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
-    struct record **of = which == PEER_WALK_ALL ? ix->all : ix->active;
-    size_t count = which == PEER_WALK_ALL ? ix->all_count : ix->active_count;
+    struct record **of = which == PEER_WALK_ACTIVE ? ix->active : ix->all;
+    size_t count = which == PEER_WALK_ACTIVE ? ix->active_count : ix->all_count;
 
     for (size_t i = 0; i < count; i++) {
-        if (of[i] == NULL || (which == PEER_WALK_ACTIVE && !peer_record_is_active(of[i], now_us)))
+        const struct record *r = of[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
+
+        if (r == NULL || (which != PEER_WALK_ALL &&
+                          peer_record_is_active(r, now_us) != (which == PEER_WALK_ACTIVE)))
             continue;
-        if (!show(ix, of[i], now_us, wall_s, visit, arg))
+        if (!show(ix, r, now_us, wall_s, visit, arg))
             return;
     }
 }

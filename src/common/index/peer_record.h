@@ -31,7 +31,8 @@ struct record {
         struct expiry_node expiry; /* while active */
         struct {
             struct record *older,
-                *newer; /* while inactive: those that became so before and after */
+                *newer;      /* while inactive: those that became so before and after */
+            int64_t since_s; /* wall clock */
         } idle;
     };
     struct change change;

@@ -143,6 +143,7 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     if (active == 1 && left_s > 0)
         r->ttl_s = left_s > PEER_TTL_S ? PEER_TTL_S : (uint32_t)left_s;
     r->active = r->ttl_s > 0;
+    r->ends_s = expires_s;
     r->was_reached = r->active && read_number(row, 10, INT64_MAX, &dead_until_s);
     r->dead = r->was_reached && dead_until_s == expires_s;
     r->registrations = count_recent(out, wall_s);

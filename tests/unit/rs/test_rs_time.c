@@ -1,5 +1,6 @@
 /* The server's records and its dashboard, while hours pass and it restarts. */
 /* ld: -Wl,--wrap=clock_mono_us,--wrap=clock_wall_s,--wrap=cond_wait_until */
+#include "../peer_world.h"
 #include "../skipped_time.h"
 #include "rs_fixture.h"
 
@@ -122,4 +123,70 @@ TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
     assert_false(row->active);
     assert_int_equal(look()->rs.active, 0);
     assert_int_equal(look()->rs.known, 1);
+}
+
+#define DAY_S INT64_C(86400)
+
+static uint64_t visit(void)
+{
+    const uint64_t cookie = join();
+
+    assert_int_equal(ask_anew("LEAVE", cookie, ""), 200);
+    return cookie;
+}
+
+static bool is_known(uint64_t cookie)
+{
+    return ask_anew("KEEP-ALIVE", cookie, "") != 401;
+}
+
+TEST_RS(a_running_server_deletes_records_after_30_days_and_reuses_no_id)
+{
+    const uint64_t restored = visit();
+
+    skipped_s += 10 * DAY_S;
+    restart(0);
+    const uint64_t left = visit(), silent = join();
+
+    skipped_s += 19 * DAY_S;
+    assert_true(is_known(restored));
+    skipped_s += 2 * DAY_S;
+    assert_false(is_known(restored));
+    assert_true(is_known(left) && is_known(silent));
+    skipped_s += 10 * DAY_S;
+    assert_false(is_known(left) || is_known(silent));
+
+    rs_stop(rs);
+    rs = NULL;
+    skipped_s -= 20 * DAY_S; /* so the start itself deletes nothing */
+    restart(0);
+    assert_false(is_known(left));
+    (void)join();
+    assert_int_equal(only_row().peer, 4);
+}
+
+TEST_RS(the_30_days_count_from_the_last_renewal_also_on_the_dashboard)
+{
+    open_dashboard();
+    const uint64_t cookie = join();
+
+    for (int hour = 0; hour < 48; hour++) {
+        skipped_s += 3600;
+        assert_int_equal(ask_anew("KEEP-ALIVE", cookie, ""), 200);
+    }
+    skipped_s += 29 * DAY_S;
+    assert_int_equal(look()->records.count, 1);
+    skipped_s += 2 * DAY_S;
+    assert_int_equal(look()->records.count, 0);
+}
+
+TEST_RS(the_page_shows_active_peers_before_those_that_left)
+{
+    (void)visit();
+    (void)enter(&c, 20002);
+    char *page = raw_exchange(rs_addr(rs), "GET / HTTP/1.0\r\n\r\n", &(size_t){0});
+    const char *active = strstr(page, ":20002"), *left = strstr(page, ":20001");
+
+    assert_true(active != NULL && left != NULL && active < left);
+    free(page);
 }

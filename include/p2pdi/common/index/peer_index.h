@@ -1,5 +1,5 @@
 /*
- * The RS's registry: one record for each peer that ever registered (PROTOCOL.md, "Peer to RS"). It
+ * The RS's registry: one record for each peer of the last 30 days (PROTOCOL.md, "Peer to RS"). It
  * has no clock, randomness, I/O or lock: the caller serialises, and visitors must not call back.
  * Monotonic time, in whole seconds, decides about TTLs. Wall-clock time is shown, stored and
  * counted in the 30-day window.
@@ -47,6 +47,7 @@ struct peer_record {
     int64_t expires_us;        /* monotonic; only while active */
     uint32_t registrations;    /* in the last 30 days */
     int64_t last_registered_s; /* wall clock */
+    int64_t ends_s;            /* only from the store: when it left or runs out, wall clock */
     char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
     char os[PEER_NAME_SIZE];
     char version[PEER_VERSION_SIZE]; /* of its program; empty: unknown. Not stored */
@@ -121,6 +122,13 @@ enum di_err peer_index_renew(struct peer_index *ix, const struct sha256 *cookie,
  */
 void peer_index_expire(struct peer_index *ix, int64_t now_us, int64_t wall_s,
                        void (*expired)(void *arg, const struct peer_record *r), void *arg);
+/*
+ * Deletes the records that have been inactive for PEER_WINDOW_S, if may_go agrees. is_newest: that record
+ * has the highest id so far. Returns how many it has deleted.
+ */
+size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
+                             bool (*may_go)(void *arg, const struct sha256 *cookie, bool is_newest),
+                             void *arg);
 
 size_t peer_index_active(const struct peer_index *ix);
 size_t peer_index_known(const struct peer_index *ix);
@@ -129,8 +137,8 @@ void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SI
 size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
                          struct peer_stamp out[PEER_STAMPS_MAX]);
 
-/* ALL: in ascending order of peer; ACTIVE: in no order. */
-enum peer_walk { PEER_WALK_ACTIVE, PEER_WALK_ALL };
+/* ALL: in ascending order of peer; ACTIVE: in no order; INACTIVE: in descending order. */
+enum peer_walk { PEER_WALK_ACTIVE, PEER_WALK_INACTIVE, PEER_WALK_ALL };
 /* Calls visit for records until it returns false. */
 void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us, int64_t wall_s,
                      bool (*visit)(void *arg, const struct peer_record *r), void *arg);
