@@ -309,9 +309,11 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         library_file_release(f);
         return DI_IN_USE;
     }
+    /* On other disks, each open file counts against the limit of another program or machine. */
+    const bool is_local = disk_kind(fd, NULL) < DISK_FOREIGN;
     struct library_file *gone = NULL;
     lock_acquire(&t->lock);
-    if (d->listed && d->file == NULL)
+    if (is_local && d->listed && d->file == NULL)
         gone = file_cache_put_locked(&t->files, d, f);
     lock_release(&t->lock);
     library_file_release(gone);
