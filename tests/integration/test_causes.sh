@@ -37,7 +37,10 @@ for command in status library verify 'get 8609' 'sign --with librarian'; do
 done
 
 echo 'a command that finds no RFCs tells of the files that it cannot use'
-mkdir pdf packed empty
+mkdir pdf packed empty page
+echo '<!DOCTYPE html><html><body>Not found</body></html>' >page/rfc8609.txt
+expect 0 unusable doctor --share page --rs "$rs"
+has unusable.err 'web page'
 echo '%PDF-1.4' >pdf/rfc8609.pdf
 touch packed/{notes.txt,rfc8609.txt.gz} empty/rfc8609.txt
 document secret 8609

@@ -22,6 +22,39 @@ for path in 'my usb/rfcs' "$work/my usb/./rfcs/" link; do
     has update.err "nothing is mounted at $work/my usb" 'gone for good'
 done
 
+echo 'doctor and status name the disk'
+expect 6 doctor doctor "${peers[@]}" --share 'my usb/rfcs'
+mkdir 'my usb/rfcs'
+expect 0 status status --share 'my usb/rfcs'
+rmdir 'my usb/rfcs'
+expect 6 missing status --share 'my usb/rfcs'
+for log in doctor.log missing.err status.log; do has $log "nothing is mounted at $work/my usb"; done
+is_bare
+
+echo 'a sandbox does not turn the bare mount point into the disk'
+mount --bind 'my usb' 'my usb'
+expect 1 update update --from b.rfcs --share 'my usb/rfcs'
+umount 'my usb'
+
+echo 'a note without an id protects, too'
+rm "$(sed -n 's/.*gone for good, rm //p' update.err | tr -d "' ").id"
+expect 1 update update --from b.rfcs --share 'my usb/rfcs'
+is_bare
+
+echo 'a folder that a sandbox or a container has bound is the same folder outside'
+mkdir -p sandboxed host/rfcs root
+mount --bind sandboxed sandboxed
+mount -t tmpfs none root
+mkdir root/rfcs
+mount --bind host/rfcs root/rfcs
+mount --rbind root host
+for path in sandboxed host/rfcs; do
+    expect 0 inside peer "${peers[@]}" --share $path -c status
+    umount -l ${path%/*}
+    expect 0 outside update --from b.rfcs --share $path
+done
+umount -l root
+
 echo 'a mirror waits, at its start and later'
 start m mirror --json "${peers[@]}" --share 'my usb/rfcs'
 says m.err 'gone for good'

@@ -4,12 +4,16 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/system/host.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define STEPS_MAX 64 /* links may form a circle */
+#define ID_SIZE 40
 
 /* Is realpath for a path whose end may be missing, or may be a link to something that is. */
 static void resolve(const char *path, char out[PATH_MAX])
@@ -50,29 +54,86 @@ void state_path_digest(const char *path, char out[STATE_DIGEST_SIZE])
     (void)snprintf(out, STATE_DIGEST_SIZE, "%.32s", hex);
 }
 
-static void find_mount(const char *path, char out[PATH_MAX])
+/* Is that directory mounted onto itself? Its parent lists the inode that the mount covers. */
+static bool is_bound_to_itself(const char *point)
+{
+    char above[PATH_MAX + 4];
+    struct stat own, parent;
+    const struct dirent *e = NULL;
+
+    (void)snprintf(above, sizeof(above), "%s/..", point);
+    if (point[0] == '\0' || point[1] == '\0' || stat(point, &own) != 0 ||
+        stat(above, &parent) != 0 || own.st_dev != parent.st_dev)
+        return false;
+    DIR *list = opendir(above);
+
+    if (list == NULL)
+        return false;
+    while ((e = readdir(list)) != NULL && strcmp(e->d_name, strrchr(point, '/') + 1) != 0)
+        continue;
+    const bool is = e != NULL && e->d_ino == own.st_ino;
+
+    (void)closedir(list);
+    return is;
+}
+
+/* Finds the mount on which a path lies. A sandbox's mount does not count, unless it is `kept`. */
+static void find_mount(const char *path, const char *kept, char out[PATH_MAX])
 {
     char real[PATH_MAX];
 
     resolve(path, real);
     host_mount_point(real, out);
+    while (strcmp(out, kept) != 0 && is_bound_to_itself(out)) {
+        real[strrchr(out, '/') - out + 1] = '\0';
+        host_mount_point(real, out);
+    }
+}
+
+/* Names a directory by its file system and inode. Most such ids outlast a reboot, unlike st_dev. */
+static void identify(const char *path, char out[ID_SIZE])
+{
+    struct statvfs fs;
+    struct stat st;
+
+    out[0] = '\0';
+    if (stat(path, &st) == 0 && statvfs(path, &fs) == 0)
+        (void)snprintf(out, ID_SIZE, "%jx %jx",
+                       fs.f_fsid != 0 ? (uintmax_t)fs.f_fsid : (uintmax_t)st.st_dev,
+                       (uintmax_t)st.st_ino);
 }
 
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out)
 {
     char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], present[PATH_MAX], of_state[PATH_MAX];
+    char id_name[STATE_DIGEST_SIZE + 3], noted_id[ID_SIZE], id[ID_SIZE];
 
     (void)snprintf(dir, sizeof(dir), "%s/mounts", root);
     state_path_digest(library, name);
+    (void)snprintf(id_name, sizeof(id_name), "%s.id", name);
     (void)snprintf(out->note, sizeof(out->note), "%s/%s", dir, name);
     if (!state_note_load(dir, name, out->point, sizeof(out->point)) || out->point[0] != '/')
         out->point[0] = '\0';
-    find_mount(library, present);
+    /* A note without an id may name a disk or a sandbox's mount. It stays as it is in a sandbox. */
+    const bool has_id = state_note_load(dir, id_name, noted_id, sizeof(noted_id));
+
+    find_mount(library, has_id ? "" : out->point, present);
+    if (present[0] == '\0' || is_bound_to_itself(present))
+        return false;
     /* Both lead to the library, so the longer one is nearer to it. */
-    if (strlen(present) <= strlen(out->point))
-        return present[0] != '\0' && strlen(present) < strlen(out->point);
-    find_mount(root, of_state);
-    if (strcmp(present, "/") != 0 && strcmp(present, of_state) != 0)
+    if (strlen(present) < strlen(out->point)) {
+        identify(out->point, id);
+        if (!has_id || strcmp(id, noted_id) != 0)
+            return true;
+        state_note_forget(dir, name); /* a container had mounted this very directory */
+        state_note_forget(dir, id_name);
+    }
+    find_mount(root, "", of_state);
+    identify(present, id);
+    if (strcmp(present, "/") != 0 && strcmp(present, of_state) != 0 &&
+        (strcmp(present, out->point) != 0 || strcmp(id, noted_id) != 0)) {
         (void)!state_note_save(dir, name, present);
+        (void)!state_note_save(dir, id_name, id);
+    }
     return false;
 }

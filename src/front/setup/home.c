@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/front/setup/setup.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/library/store/library.h"
 
@@ -155,7 +156,7 @@ enum cli_exit home_await_disk(const struct where *w, struct events *e)
     struct absent_mount disk;
     struct problem p;
     if ((w->needs->library < LIBRARY_WRITTEN && !options_flag(w->options, OPT_REPAIR)) ||
-        !library_disk_is_away(state, w->library, &disk))
+        !setup_disk_is_away(w, &disk, &p))
         return CLI_EXIT_OK;
     if (w->facts->can_ask) {
         events_say(e,
@@ -171,10 +172,6 @@ enum cli_exit home_await_disk(const struct where *w, struct events *e)
             (void)input_sleep(CLOCK_US_PER_S);
         return signals_exit_or(CLI_EXIT_OK);
     }
-    problem_set(&p, "", "", "the disk of the library %.150s is away", w->library);
-    (void)snprintf(p.why, sizeof(p.why), "nothing is mounted at %.200s", disk.point);
-    problem_hint(&p, "mount it; if it is gone for good, rm %c%.200s%c", quote_of(disk.note),
-                 disk.note, quote_of(disk.note));
     events_problem(e, &p);
     return signals_exit_or(CLI_EXIT_INCOMPLETE);
 }

@@ -11,6 +11,7 @@
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/system/host.h"
+#include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <errno.h>
@@ -196,9 +197,23 @@ static bool is_missing(const char *path)
     return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+bool setup_disk_is_away(const struct where *w, struct absent_mount *disk, struct problem *p)
+{
+    if (!library_disk_is_away(options_text(w->options, OPT_STATE), w->library, disk))
+        return false;
+    problem_set(p, "", "", "the disk of the library %.150s is away", w->library);
+    (void)snprintf(p->why, sizeof(p->why), "nothing is mounted at %.200s", disk->point);
+    problem_hint(p, "mount it; if it is gone for good, rm %c%.200s%c", quote_of(disk->note),
+                 disk->note, quote_of(disk->note));
+    return true;
+}
+
 void setup_library_failed(const struct where *w, const char *verb, enum di_err err,
                           struct problem *p)
 {
+    struct absent_mount disk;
+    if (is_missing(w->library) && setup_disk_is_away(w, &disk, p))
+        return;
     problem_set(p, "", state_why_unusable(w->library, err), "cannot %s library %.150s", verb,
                 w->library);
     if (is_missing(w->library))

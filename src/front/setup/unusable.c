@@ -28,6 +28,9 @@ void unusable_tell(struct events *e, const char *dir)
 {
     struct review r = {0};
     struct library_offer offer;
+
+    if (library_has_usable_text(dir))
+        return;
     const enum di_err err = library_review(dir, NULL, note_left_out, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)

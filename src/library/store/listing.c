@@ -8,6 +8,7 @@
 #include "p2pdi/rfc/metadata/head.h"
 
 #include "p2pdi/common/index/rfc_index.h"
+#include "p2pdi/common/system/system.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -507,6 +508,20 @@ enum di_err library_review(const char *dir, const char *only, library_left_out_f
         out->texts += l.file[i].parsed.format == LIBRARY_TXT;
     listing_free(&l);
     return err;
+}
+
+bool library_has_usable_text(const char *dir)
+{
+    struct listing l;
+    bool has = false;
+    const enum di_err err = listing_review(dir, &(struct listing_events){0}, &l);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (size_t i = 0; err == DI_OK && dir_fd >= 0 && i < l.count && !has; i++)
+        has = l.file[i].parsed.format == LIBRARY_TXT &&
+              hash_why_no_text(dir_fd, l.file[i].name) == NULL;
+    close_if_open(dir_fd);
+    listing_free(&l);
+    return has;
 }
 
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),

@@ -15,6 +15,18 @@ static const struct {
     [LIBRARY_HTML] = {"html", "text/html; charset=utf-8"},
 };
 
+enum library_format library_format_of_title(const char *title)
+{
+    const char *last = strrchr(title, '(');
+    char end[16];
+    for (enum library_format f = LIBRARY_TXT + 1; f < LIBRARY_FORMATS && last != NULL; f++) {
+        (void)snprintf(end, sizeof(end), "(%s)", library_format_suffix(f));
+        if (slice_equal_nocase(slice_of(last), slice_of(end)))
+            return f;
+    }
+    return LIBRARY_TXT;
+}
+
 const char *library_format_suffix(enum library_format f)
 {
     return formats[f].suffix;

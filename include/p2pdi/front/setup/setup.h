@@ -5,6 +5,7 @@
 #ifndef P2PDI_SETUP_SETUP_H
 #define P2PDI_SETUP_SETUP_H
 
+#include "p2pdi/common/state/mounts.h"
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/setup/where.h"
 
@@ -38,6 +39,8 @@ void setup_hint_directory(const struct options *o, enum option_id option, enum d
 /* For a library whose directory has failed. verb: what could not be done, such as "read". */
 void setup_library_failed(const struct where *w, const char *verb, enum di_err err,
                           struct problem *p);
+/* Is the disk of the library away? Then p says so, and what helps. */
+bool setup_disk_is_away(const struct where *w, struct absent_mount *disk, struct problem *p);
 /* For a peer or server that could not start; why may be empty. */
 enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *why,
                            struct problem *p) DI_MUST_CHECK;

@@ -22,7 +22,9 @@ struct sums;
 
 enum library_format { LIBRARY_TXT, LIBRARY_PDF, LIBRARY_XML, LIBRARY_HTML, LIBRARY_FORMATS };
 const char *library_format_suffix(enum library_format f); /* "txt" */
-const char *library_format_mime(enum library_format f);   /* "text/plain; charset=utf-8" */
+/* Returns the format that a row of an index names behind its title, as in "Hello (PDF)". */
+enum library_format library_format_of_title(const char *title);
+const char *library_format_mime(enum library_format f); /* "text/plain; charset=utf-8" */
 
 /*
  * A document as its file was when it was hashed. If the file changes, a new document replaces it.
@@ -144,6 +146,8 @@ struct library_offer {
 typedef void library_left_out_fn(void *arg, const char *name, const char *why);
 enum di_err library_review(const char *dir, const char *only, library_left_out_fn *left_out,
                            void *arg, struct library_offer *out) DI_MUST_CHECK;
+/* Would it offer any text? This reads texts until it finds one. */
+bool library_has_usable_text(const char *dir);
 /*
  * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
  * be quick it does not read them, so one may be no text after all (no_text.h). unreadable may

@@ -56,17 +56,26 @@ static void add_library(struct sheet *s, const char *state)
     const size_t count = s->stock.texts.count;
     const bool has_team = s->where->source == SERVERS_NAMED;
     char home[STATE_PATH_SIZE];
+    struct absent_mount disk;
+    struct problem p;
+    const bool is_away = count == 0 && setup_disk_is_away(s->where, &disk, &p);
 
     json_text(&s->json, "library", s->library);
     json_u64(&s->json, "rfcs", count);
     if (count > 0)
         row(s, "library", "%s, with %zu RFC%s", s->library, count, count == 1 ? "" : "s");
+    else if (is_away)
+        row(s, "library", "%s is away: %s", s->library, p.why);
     else if (has_team)
         row(s, "library",
             "%s has no RFCs; they come from the team when you ask, and `p2pdi mirror` gets all",
             s->library);
     else
         row(s, "library", "%s has no RFCs; `p2pdi update` fills it", s->library);
+    if (is_away) {
+        row(s, "", "%s", p.hint);
+        json_text(&s->json, "absent_mount", disk.point);
+    }
     if (has_team) {
         row(s, "server", "%s; `p2pdi doctor` tries it", s->where->servers);
         json_text(&s->json, "rs", s->where->servers);

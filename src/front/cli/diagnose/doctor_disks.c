@@ -144,15 +144,19 @@ static void check_index(struct doctor *d, int dir_fd)
 void doctor_check_library(struct doctor *d)
 {
     const char *path = d->where->library;
+    struct absent_mount disk;
     struct problem p;
 
+    if (setup_disk_is_away(d->where, &disk, &p)) {
+        doctor_fail_problem(d, CLI_EXIT_OPEN, "library", &p);
+        return;
+    }
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool missing = fd < 0 && errno == ENOENT;
     if (fd >= 0 && faccessat(fd, ".", X_OK, 0) == 0) {
         check_writing(d, path, fd);
         check_index(d, fd);
-        if (library_find_text(path, UINT32_MAX) != DI_OK)
-            unusable_tell(d->events, path);
+        unusable_tell(d->events, path);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
         problem_hint(&p, "p2pdi update --share '%.200s', or p2pdi mirror in a team", path);
