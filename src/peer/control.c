@@ -3,7 +3,7 @@
 
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
 {
-    struct numbers wanted = {0};
+    struct numbers wanted = {0}, planned = {0};
     bool all = false;
     lock_acquire(&p->wishes);
     for (size_t i = 0; i < range_count; i++) {
@@ -11,15 +11,20 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
         all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
     }
     const enum di_err err = numbers_sort(&wanted); /* two calls may want the same document */
-    const size_t count = wanted.count;
+    size_t count = wanted.count;
     downloads_cancel(p->downloads, &wanted);
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
              (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
     chosen_remove(p, ranges, range_count, true);
-    planned_remove(p, ranges, range_count);
+    if (all)
+        chosen_cancel(p);
+    planned_remove(p, ranges, range_count, &planned);
     waits_cancel(p->waits, &wanted, all);
     lock_release(&p->wishes);
+    if (count == 0 && numbers_sort(&planned) == DI_OK)
+        count = planned.count;
+    numbers_fini(&planned);
     numbers_fini(&wanted);
     if (err != DI_OK)
         emit_trouble(&p->env, "not all downloads could be cancelled", err);

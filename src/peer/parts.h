@@ -36,6 +36,7 @@ struct chosen {
         awaits_user;  /* the queue of the last run is paused until the user asks for something */
     struct lock lock; /* guards what follows, and is held while the file is written */
     struct queue_file queue;
+    size_t gets; /* that have not run their last steps; the resumed queue counts as one */
     int64_t saved_us;
     enum di_err told; /* the last failure that was logged */
 };
@@ -76,12 +77,19 @@ void peer_hear_servers(struct peer *p, enum stake stake);
 /* These do nothing before peer_keep_queue. from: the only holder, or NULL. */
 void chosen_add(struct peer *p, const struct numbers *rfcs, const struct addr *from);
 void chosen_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last);
+/* The file also keeps the last steps of a get, from its beginning to its end. */
+void chosen_begin(struct peer *p, const struct peer_get *what);
+void chosen_end(struct peer *p, const struct peer_get *what);
+/* The user has cancelled everything, and so the last steps, too. */
+void chosen_cancel(struct peer *p);
 /* The user asks for a download, so a queue that waits for that goes on. */
 void chosen_release(struct peer *p);
 
 /* Notes for later gets of this library who offers these documents, which are ascending (planned.c). */
 void planned_add(struct peer *p, const struct numbers *rfcs);
-void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count);
+/* Forgets these documents. Adds those that were noted, and are not here, to `removed`. */
+void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
+                    struct numbers *removed);
 /* A get ends: forgets what has come, and sets the owed documents of r. is_over: it was not cut short. */
 void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
                     struct peer_result *r);

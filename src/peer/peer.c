@@ -197,6 +197,9 @@ static void on_queue_changed(void *arg, uint32_t ended, bool is_last)
     struct peer *p = arg;
     peer_queue_fn *tell = p->on_queue;
     chosen_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
+    const size_t parked = is_last ? downloads_parked(p->downloads) : 0;
+    if (parked > 0 && parked >= downloads_pending(p->downloads))
+        waits_on_stall(p->waits); /* only documents that wait are left */
     if (tell != NULL)
         tell(p->env.cfg.arg);
 }
@@ -225,10 +228,10 @@ static void on_lied(void *arg, const struct addr *holder)
     neighbours_distrust(p->neighbours, holder);
 }
 
-static size_t on_asked(void *arg, struct sched_tried *out, size_t max)
+static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *out, size_t max)
 {
     struct peer *p = arg;
-    return neighbours_asked(p->neighbours, out, max);
+    return neighbours_asked(p->neighbours, only, out, max);
 }
 
 static void wait_for_others(void *arg, const struct addr *holder, int64_t start_us)

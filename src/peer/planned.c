@@ -73,12 +73,21 @@ void planned_add(struct peer *p, const struct numbers *rfcs)
     free(offers);
 }
 
-void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count)
+void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
+                    struct numbers *removed)
 {
+    const struct peer_get meant = {.ranges = ranges, .count = count};
     struct plans plans;
 
     if (!open_plans(p, false, &plans))
         return;
+    for (size_t i = 0; i < plans.queue.count; i++) {
+        const struct number_set *rfcs = &plans.queue.lines[i].rfcs;
+
+        for (size_t k = 0; k < rfcs->count; k++)
+            if (select_means(&meant, rfcs->at[k]) && !catalog_has(p->catalog, rfcs->at[k]))
+                numbers_add(removed, rfcs->at[k]);
+    }
     for (size_t i = 0; i < count; i++)
         queue_file_remove(&plans.queue, ranges[i].first, ranges[i].last);
     close_plans(&plans);

@@ -37,7 +37,7 @@ void peer_standing(struct peer *p, struct peer_standing *out)
                                   .serial = trust_is_on() ? trust_serial() : 0,
                                   .has_unasked = others.any_unasked || others.any_first_index,
                                   .silent = neighbours_silent(p->neighbours, NULL, NULL, 0)};
-    out->has_heard = neighbours_asked(p->neighbours, NULL, 0) > out->silent;
+    out->has_heard = neighbours_asked(p->neighbours, NULL, NULL, 0) > out->silent;
     out->companions = travel_lacking(p->travel, &is_fetching);
     peer_status(p, &status);
     out->is_paused = status.load.paused != 0;

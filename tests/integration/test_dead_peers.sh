@@ -66,4 +66,5 @@ expect 1 owed "${get[@]}"
 has owed.err '1 RFC is lacking that only a dead peer has offered (8700)'
 expect 0 other_library "${get[@]}" --share d.rfcs
 expect 0 cancel peer -c 'cancel all' "${get[@]:2}"
+has cancel.err '1 download cancelled'
 expect 0 cancelled "${get[@]}"

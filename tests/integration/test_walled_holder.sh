@@ -41,6 +41,8 @@ head -c 1500 walled.rfcs/rfc8603.txt >here.rfcs/rfc8603.txt
 touch -d 2020-01-01 here.rfcs/rfc8603.txt # without leases a new, cut file waits
 eventually get_all
 has all.err 'RFC 8603 here looks cut'
+get_all
+has_not all.err 'looks cut' # it was here before, and a holder has the same
 
 echo 'a newer index counts as more'
 printf '(CREATED ON: 01/02/2020.)\n\n8601 A Title. A. Author. May 2019. (Status: UNKNOWN)\n\n' >walled.rfcs/rfc-index.txt

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <utime.h>
 
 int programs_prepare(void **state)
 {
@@ -134,4 +135,61 @@ int program_library(const char *name, int count)
         program_document(name, 90000 + i, title, "See RFC 90002 and RFC 77777.", 200);
     }
     return 0;
+}
+
+static FILE *open_in(const char *name, const char *file, const char *mode)
+{
+    char path[400];
+
+    snprintf(path, sizeof(path), "%s/%s/%s", getenv("DIR"), name, file);
+    return fopen(path, mode);
+}
+
+void program_companions(const char *name)
+{
+    static const char *const files[][2] = {
+        {"rfc-index.txt",
+         "(CREATED ON: 01/02/2020.)\n\n8601 A Title. A. Author. May 2019. (Status: UNKNOWN)\n\n"},
+        {"errata.json", "[{\"errata_id\":\"7\",\"doc-id\":\"RFC8601\",\"errata_status_code\":"
+                        "\"Verified\",\"submit_date\":\"2020-01-02\"}]\n"}};
+
+    for (size_t i = 0; i < 2; i++) {
+        FILE *f = open_in(name, files[i][0], "w");
+
+        assert_non_null(f);
+        fputs(files[i][1], f);
+        fclose(f);
+    }
+}
+
+void program_cut_copy(const char *whole, const char *cut, int rfc)
+{
+    char path[400], file[32], bytes[1500];
+
+    snprintf(path, sizeof(path), "%s/%s", getenv("DIR"), cut);
+    (void)mkdir(path, 0700);
+    snprintf(file, sizeof(file), "rfc%d.txt", rfc);
+    FILE *from = open_in(whole, file, "r"), *to = open_in(cut, file, "w");
+
+    assert_true(from != NULL && to != NULL);
+    assert_int_equal(fwrite(bytes, 1, fread(bytes, 1, sizeof(bytes), from), to), sizeof(bytes));
+    fclose(from);
+    fclose(to);
+    snprintf(path, sizeof(path), "%s/%s/%s", getenv("DIR"), cut, file);
+    /* A peer would wait for the rest of a new file. */
+    assert_int_equal(utime(path, &(struct utimbuf){.modtime = 1600000000}), 0);
+}
+
+bool program_same_file(const char *a, const char *b, const char *file)
+{
+    const char *slash = strrchr(file, '/');
+    FILE *both[] = {open_in(a, slash != NULL ? slash + 1 : file, "r"), open_in(b, file, "r")};
+    bool is_same = both[0] != NULL && both[1] != NULL;
+
+    for (int c = 0; is_same && c != EOF;)
+        is_same = (c = getc(both[0])) == getc(both[1]);
+    for (size_t i = 0; i < 2; i++)
+        if (both[i] != NULL)
+            fclose(both[i]);
+    return is_same;
 }

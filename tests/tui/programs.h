@@ -32,5 +32,11 @@ void program_quit(struct vt *v);
 void program_document(const char *name, int rfc, const char *title, const char *text, int lines);
 /* Writes RFCs from 90001 on into $DIR/NAME: "The Title of Number 1" and so on. Returns 0. */
 int program_library(const char *name, int count);
+/* Writes rfc-index.txt and errata.json into $DIR/NAME. */
+void program_companions(const char *name);
+/* Copies the beginning of an RFC from one library to the other. */
+void program_cut_copy(const char *whole, const char *cut, int rfc);
+/* Has the file in library b the same bytes as the one of that name at the top of a? */
+bool program_same_file(const char *a, const char *b, const char *file);
 
 #endif

@@ -1,7 +1,8 @@
 /*
  * Random keys at a real dashboard, while its holders stop, leave, die and return. In the end all is
  * here that was asked for and not cancelled, and nothing that was never asked for. With an even SEED
- * the dashboard also quits or is killed, and starts again.
+ * the dashboard also quits or is killed, and starts again. D also has to bring the index and the errata,
+ * and to repair a cut copy, while a holder is still away.
  */
 #include "../support/test.h"
 
@@ -19,18 +20,19 @@
 #define HOLDERS 3
 #define RFCS 18
 #define FIRST 90001
+#define CUT 90099
 #define STEPS 40
 #define NO_FILTER "2\\\025" ENTER
 #define ABSENCE_STEPS 12 /* at most, so that the server takes no holder for dead */
 
-static struct vt rs, v;
+static struct vt rs, v, librarian; /* that one has index, errata and all of CUT, and stays */
 static struct holder {
     struct vt vt;
     int signal; /* that it got; 0: it runs */
     int back_at;
 } holders[HOLDERS];
 static struct prng prng;
-static bool is_due[RFCS], was_asked[RFCS], is_paused;
+static bool is_due[RFCS], was_asked[RFCS], is_paused, is_rest_due, was_rest_asked;
 static int here_at_start;
 
 static int draw(int below)
@@ -145,6 +147,12 @@ static void bring_back(int h)
     holders[h].signal = 0;
 }
 
+static void speed_up(int h)
+{
+    bring_back(h);
+    vt_send(&holders[h].vt, "limit up off\n");
+}
+
 static void start_dashboard(void)
 {
     here_at_start = count_here();
@@ -180,6 +188,8 @@ static void press_for_all(char key)
         is_due[i] = key == 'D' && (is_due[i] || is_listed(i));
         was_asked[i] = was_asked[i] || key == 'D';
     }
+    is_rest_due = key == 'D';
+    was_rest_asked = was_rest_asked || is_rest_due;
     press((char[]){key, '\0'});
 }
 
@@ -221,6 +231,22 @@ static void take_step(int step, char kind)
     }
 }
 
+static bool has_same_bytes(const char *holder, int rfc)
+{
+    char file[32];
+
+    snprintf(file, sizeof(file), "rfc%d.txt", rfc);
+    return program_same_file(holder, "mine", file);
+}
+
+static bool has_the_rest(struct vt *screen, void *arg)
+{
+    (void)screen, (void)arg;
+    return has_same_bytes("librarian", CUT) &&
+           program_same_file("librarian", "mine", ".p2pdi/rfc-index.txt") &&
+           program_same_file("librarian", "mine", ".p2pdi/errata.json");
+}
+
 static bool has_all_that_is_due(struct vt *screen, void *arg)
 {
     (void)screen, (void)arg;
@@ -235,7 +261,7 @@ static bool counts_the_files(struct vt *screen, void *arg)
     char index[64], transfers[64];
 
     (void)arg;
-    snprintf(index, sizeof(index), "(%d known, %d here)", RFCS, count_here());
+    snprintf(index, sizeof(index), "(%d known, %d here)", RFCS + 1, count_here() + 1);
     snprintf(transfers, sizeof(transfers), " 0 active %d done 0 failed ─",
              count_here() - here_at_start);
     return vt_find(screen, index) >= 0 && vt_find(screen, transfers) >= 0;
@@ -256,6 +282,11 @@ TEST(what_was_asked_for_arrives)
                                  "It comes.", i % 2 == 0 ? 400 : 20000);
         start_holder(h);
     }
+    program_document("librarian", CUT, "A Whole Text", "It goes on.", 200);
+    program_cut_copy("librarian", "mine", CUT);
+    program_companions("librarian");
+    program_peer(&librarian, 24, 80, "librarian", "--search=no -c 'wait rfcs 1; hold' 2>&1");
+    vt_wait(&librarian, "registered");
     start_dashboard();
     for (int step = 0; step < STEPS; step++) {
         const char kind = kinds[draw((int)strcspn(kinds, seed % 2 == 0 ? "" : "q"))];
@@ -268,16 +299,27 @@ TEST(what_was_asked_for_arrives)
             take_step(step, kind);
         pass_time(draw(3) == 0 ? draw(1500) : 0);
     }
-    for (int h = 0; h < HOLDERS; h++) {
-        bring_back(h);
-        vt_send(&holders[h].vt, "limit up off\n");
-    }
+    bring_back(0);
+    vt_wait_for(&v, "the RFCs of the holders", follows_holders, NULL);
+    if (seed % 3 != 2 && !is_rest_due)
+        press_for_all('D');
+    holders[0].signal = SIGTERM;
+    end(&holders[0].vt, SIGTERM);
+    for (int h = 1; h < HOLDERS; h++)
+        speed_up(h);
     press(":limit down off; resume" ENTER);
+    if (is_rest_due)
+        vt_wait_for(&v, "index, errata and the whole text", has_the_rest, NULL);
+    speed_up(0);
     vt_wait_for(&v, "all that was asked for", has_all_that_is_due, NULL);
     vt_wait_for(&v, "counts that agree with the files", counts_the_files, NULL);
     program_quit(&v);
     for (int i = 0; i < RFCS; i++)
-        assert_true(was_asked[i] || !is_here(i));
+        assert_true(!is_here(i) ||
+                    (was_asked[i] &&
+                     has_same_bytes((char[]){'h', (char)('0' + i % HOLDERS), '\0'}, FIRST + i)));
+    assert_true(was_rest_asked || !program_same_file("librarian", "mine", ".p2pdi/rfc-index.txt"));
+    end(&librarian, SIGTERM);
     for (int h = 0; h < HOLDERS; h++)
         end(&holders[h].vt, SIGTERM);
     program_quit(&rs);

@@ -91,3 +91,69 @@ TEST_WITH(a_damaged_file_costs_only_the_queue, programs_prepare, NULL)
     vt_wait(&v, "1 done 0 failed ─");
     end_all();
 }
+
+/* ---- the last steps -------------------------------------------------------------------------- */
+
+static int prepare_cut_copy(void **state)
+{
+    const int rc = programs_prepare(state);
+
+    program_library("full", 3);
+    program_cut_copy("full", "mine", 90002);
+    program_companions("full");
+    return rc;
+}
+
+static bool has_come(struct vt *screen, void *file)
+{
+    (void)screen;
+    return program_same_file("full", "mine", file);
+}
+
+static void wait_for_last_steps(void)
+{
+    char files[][32] = {"rfc90002.txt", ".p2pdi/rfc-index.txt", ".p2pdi/errata.json"};
+
+    for (size_t i = 0; i < 3; i++)
+        vt_wait_for(&v, files[i], has_come, files[i]);
+}
+
+TEST_WITH(a_resumed_download_runs_its_last_steps, prepare_cut_copy, NULL)
+{
+    choose("D");
+    program_peer(&v, 40, 100, "mine", "");
+    wait_for_last_steps();
+    end_all();
+}
+
+TEST_WITH(the_last_steps_are_resumed_if_nothing_else_is_left, prepare_cut_copy, NULL)
+{
+    choose("D");
+    shell("cp -p $DIR/full/rfc9000[13].txt $DIR/mine");
+    program_peer(&v, 40, 100, "mine", "--manual");
+    vt_wait(&v, "paused the queue of the last run:");
+    vt_send(&v, "P");
+    wait_for_last_steps();
+    end_all();
+}
+
+TEST_WITH(a_resumed_range_repairs_its_copies_and_gets_no_index, prepare_cut_copy, NULL)
+{
+    choose(":get 90001-90003" ENTER);
+    program_peer(&v, 40, 100, "mine", "");
+    shell("while ls $DIR/mine-state/*/queue; do sleep 0.1; done");
+    assert_true(program_same_file("full", "mine", "rfc90002.txt"));
+    assert_false(program_same_file("full", "mine", ".p2pdi/rfc-index.txt"));
+    end_all();
+}
+
+TEST_WITH(a_queue_of_version_1_wants_the_last_steps_while_an_rfc_waits, prepare_cut_copy, NULL)
+{
+    choose(":get 90001 90003" ENTER);
+    shell("printf 'p2pdi queue 1\\n\\n90001\\n90003 127.0.0.1:1 0\\n\\0' | tee "
+          "$DIR/mine-state/*/queue");
+    program_peer(&v, 40, 100, "mine", "");
+    wait_for_last_steps();
+    vt_wait(&v, "1 done 0 failed 1 queued");
+    end_all();
+}

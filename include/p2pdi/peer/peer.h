@@ -134,10 +134,11 @@ void peer_watch_end(struct peer *p);
 /* Keeps the RFCs that are wanted with SCHED_ENDLESS in a file. A dashboard calls it once. */
 void peer_keep_queue(struct peer *p);
 /*
- * Wants what that file had, and returns how many documents these are. It may wait for the scan of the
- * library. awaits_user: they stay paused until the user resumes, or asks for any download.
+ * Wants what that file had, and calls on_planned with the number of documents. Then it waits for them,
+ * and ends as a get does. awaits_user: all stays paused until the user resumes, or asks for any download.
  */
-size_t peer_resume_queue(struct peer *p, bool awaits_user);
+typedef void peer_resumed_fn(void *arg, bool has_work, size_t count);
+void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_planned, void *arg);
 /* Any thread calls fn when the queue changes, with the argument of on_event. It must not call the peer. */
 typedef void peer_queue_fn(void *arg);
 void peer_on_queue(struct peer *p, peer_queue_fn *fn);
@@ -201,7 +202,8 @@ void peer_status(struct peer *p, struct peer_status *out);
 enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) DI_MUST_CHECK;
 /*
  * Cancels the downloads of the documents in all ranges. peer_sync does not want them again, and
- * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted.
+ * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted,
+ * or else how many an earlier get had planned.
  */
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
 /* Moves a wanted document to the front of its queue. false: it is not wanted. */

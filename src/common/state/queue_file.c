@@ -9,15 +9,21 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define HEAD "p2pdi queue 1"
+#define HEAD "p2pdi queue "
 #define BYTES_MAX (1 << 22)
 
 void queue_file_fini(struct queue_file *q)
 {
     for (size_t i = 0; i < q->count; i++)
         number_set_fini(&q->lines[i].rfcs);
+    number_set_fini(&q->compared);
     free(q->lines);
     *q = (struct queue_file){0};
+}
+
+bool queue_file_has_steps(const struct queue_file *q)
+{
+    return q->wants_companions || q->compares_all || q->compared.count > 0;
 }
 
 /* Returns the numbers of that holder. NULL: there is no room for another one. */
@@ -58,22 +64,33 @@ void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last)
 
 static bool parse_line(struct queue_file *q, struct slice line)
 {
-    const struct slice numbers = slice_split(line, ' ', &line);
+    const struct slice first = slice_split(line, ' ', &line);
     struct addr holder = {0};
     uint32_t id = 0;
 
+    if (slice_equal(first, SLICE("companions"))) {
+        q->wants_companions = true;
+        return line.p == NULL;
+    }
+    if (slice_equal(first, SLICE("compare")) && line.p != NULL) {
+        q->compares_all = slice_equal(line, SLICE("all"));
+        return q->compares_all || number_set_parse(&q->compared, line);
+    }
     if (line.p != NULL && !(addr_parse(slice_split(line, ' ', &line), &holder) &&
                             holder.port != 0 && text_parse_u32(line, UINT32_MAX, &id)))
         return false;
 
     struct number_set *rfcs = rfcs_of(q, &holder, id);
 
-    return rfcs != NULL && number_set_parse(rfcs, numbers);
+    return rfcs != NULL && number_set_parse(rfcs, first);
 }
 
 static bool parse(struct queue_file *q, struct slice text)
 {
-    bool is_good = slice_equal(slice_split(text, '\n', &text), SLICE(HEAD)) && text.n > 0;
+    const struct slice head = slice_split(text, '\n', &text);
+
+    q->is_version_2 = slice_equal(head, SLICE(HEAD "2"));
+    bool is_good = (q->is_version_2 || slice_equal(head, SLICE(HEAD "1"))) && text.n > 0;
 
     if (is_good)
         (void)text_clean(q->key, sizeof(q->key), slice_split(text, '\n', &text));
@@ -123,13 +140,22 @@ static void format_line(const struct queue_line *l, struct buf *out)
 
 enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q)
 {
-    bool is_empty = true;
+    bool is_empty = !queue_file_has_steps(q);
     struct buf text;
 
     if (!q->is_changed)
         return DI_OK;
     buf_init(&text, BYTES_MAX - 1);
-    buf_printf(&text, HEAD "\n%s\n", q->key);
+    buf_printf(&text, HEAD "%d\n%s\n", q->is_version_2 ? 2 : 1, q->key);
+    if (q->wants_companions)
+        buf_append_str(&text, "companions\n");
+    if (q->compares_all) {
+        buf_append_str(&text, "compare all\n");
+    } else if (q->compared.count > 0) {
+        buf_append_str(&text, "compare ");
+        number_set_format(&q->compared, &text);
+        buf_append_char(&text, '\n');
+    }
     for (size_t i = 0; i < q->count; i++) {
         if (q->lines[i].rfcs.count > 0) {
             format_line(&q->lines[i], &text);

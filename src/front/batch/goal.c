@@ -122,7 +122,8 @@ static bool has_found_nothing(const struct goal *g)
     if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > r->walled.count ||
                            r->walled.range_count > 0))
         return false;
-    here.others = r->failed == 0; /* another check tells why their offers were not taken */
+    /* Another check tells why their offers were not taken. */
+    here.others = r->failed == 0 && (!g->get->has_from || trust_is_on());
     return !batch_knows(g->session, here);
 }
 
@@ -142,7 +143,8 @@ static enum cli_exit check_downloads(const struct goal *g)
         if (is_one_number(g->get)) /* other formats are listed */
             snprintf(names, sizeof(names), "p2pdi ls %" PRIu32, g->get->ranges[0].first);
         return events_fail(g->events, CLI_EXIT_NOBODY, names,
-                           "none of the active peers that answer has it as text",
+                           g->get->has_from ? "that peer does not have it as text"
+                                            : "none of the active peers that answer has it as text",
                            "nothing to download");
     }
     if (r->failed == 0)
@@ -153,6 +155,8 @@ static enum cli_exit check_downloads(const struct goal *g)
     } else if (r->local > 0) {
         hint = "p2pdi doctor, with the same --share";
         why = "they could not be stored here";
+    } else if (g->get->has_from) {
+        why = "that peer did not deliver";
     }
     return events_fail(g->events, code, hint, why, "%zu of %zu RFCs failed (%s)", r->failed,
                        r->failed + r->done, name_ranges(r->missing, r->missing_count, names));
@@ -395,12 +399,16 @@ static const char *why_nothing(const struct goal *g)
     if (trust_is_on())
         return g->get->all ? "everything in the signed list is here already"
                            : "what the signed list has of these is here already";
+    if (g->get->has_from)
+        return "that peer has no text that is missing here";
     if (batch_knows(g->session, (struct batch_search){.others = true}))
         return "everything that others have is here already";
     peer_status(g->session->peer, &status);
-    return status.peers == 0
-               ? "no other peer is active"
-               : "no other peer has any RFC as text (peers exchange no PDF, HTML or XML)";
+    if (status.peers == 0)
+        return "no other peer is active";
+    return g->result->has_other_formats
+               ? "no other peer has any RFC as text (peers exchange no PDF, HTML or XML)"
+               : "no other peer has any RFC";
 }
 
 /* Of the codes 1, 4 and 5 the highest counts (manual, "EXIT STATUS"). */

@@ -94,20 +94,13 @@ static bool see_own(void *arg, const struct rfc_entry *e)
     return e->rfc < c->rfc;
 }
 
-/* The rows of another peer tell the format behind the title: "Hello (PDF)". */
 static bool see_row(void *arg, const struct wire_index_row *row)
 {
     struct copies *c = arg;
-    struct slice title = slice_of(row->title);
+    const enum library_format f = library_format_of_title(row->title);
 
-    for (enum library_format f = LIBRARY_TXT + 1; f < LIBRARY_FORMATS && row->rfc == c->rfc; f++) {
-        char end[16];
-        size_t n = (size_t)snprintf(end, sizeof(end), "(%s)", library_format_suffix(f));
-
-        if (title.n > n &&
-            slice_equal_nocase((struct slice){title.p + title.n - n, n}, slice_of(end)))
-            add_copy(c, library_format_suffix(f), &row->holder);
-    }
+    if (row->rfc == c->rfc && f != LIBRARY_TXT)
+        add_copy(c, library_format_suffix(f), &row->holder);
     return row->rfc < c->rfc;
 }
 

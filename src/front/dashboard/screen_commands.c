@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/clock.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
@@ -32,7 +33,7 @@ struct screen_commands {
     struct peer *peer;
     void (*on_quit)(void *arg);
     void *arg;
-    struct thread thread;
+    struct thread thread, resumer;
 
     struct lock lock; /* guards what follows */
     struct cond changed;
@@ -94,21 +95,30 @@ static void run_wish(void *arg)
                                         .at_prompt = true});
 }
 
-/* Leaves the lock meanwhile. */
-static void resume_locked(struct screen_commands *all)
+static void on_resumed(void *arg, bool has_work, size_t count)
 {
-    const bool awaits_user = all->awaits_user;
+    struct screen_commands *all = arg;
+    char rfcs[32] = "";
 
-    all->resumes = false;
-    lock_release(&all->lock);
-    const size_t count = peer_resume_queue(all->peer, awaits_user);
-    answering = true;
     if (count > 0)
-        events_say(all->events, "%s the queue of the last run, %zu RFC%s: %sX cancels",
-                   awaits_user ? "paused" : "resuming", count, count == 1 ? "" : "s",
-                   awaits_user ? "P resumes, " : "");
+        snprintf(rfcs, sizeof(rfcs), ", %zu RFC%s", count, count == 1 ? "" : "s");
+    answering = true;
+    if (has_work)
+        events_say(all->events, "%s the queue of the last run%s: %sX cancels",
+                   all->awaits_user ? "paused" : "resuming", rfcs,
+                   all->awaits_user ? "P resumes, " : "");
     answering = false;
     lock_acquire(&all->lock);
+    all->resumes = false;
+    cond_broadcast(&all->changed);
+    lock_release(&all->lock);
+}
+
+static void run_resume(void *arg)
+{
+    struct screen_commands *all = arg;
+
+    peer_resume_queue(all->peer, all->awaits_user, on_resumed, all);
 }
 
 static void run_queue(void *arg)
@@ -120,11 +130,7 @@ static void run_queue(void *arg)
     while (!all->stop) {
         struct line *l = all->queue;
 
-        if (all->resumes) {
-            resume_locked(all);
-            continue;
-        }
-        if (l == NULL) {
+        if (l == NULL || all->resumes) {
             cond_wait(&all->changed, &all->lock);
             continue;
         }
@@ -224,10 +230,12 @@ void screen_commands_resume(struct screen_commands *all, bool awaits_user)
 {
     peer_keep_queue(all->peer);
     lock_acquire(&all->lock);
-    all->resumes = true;
     all->awaits_user = awaits_user;
-    cond_broadcast(&all->changed);
+    const enum di_err err = thread_start(&all->resumer, "wish", run_resume, all);
+    all->resumes = err == DI_OK;
     lock_release(&all->lock);
+    if (err != DI_OK)
+        refuse(all, "the queue of the last run was not resumed: no thread can be started");
 }
 
 /* ---- start and end --------------------------------------------------------------------------- */
@@ -259,6 +267,7 @@ static void finish(struct screen_commands *all)
     struct line *l = NULL, *next = NULL;
 
     thread_join(&all->thread);
+    thread_join(&all->resumer);
     DL_FOREACH_SAFE (all->queue, l, next)
         free(l);
     DL_FOREACH_SAFE (all->wishes, l, next) {

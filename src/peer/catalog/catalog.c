@@ -244,8 +244,9 @@ enum sched_why catalog_why(enum di_err err)
     case DI_BUSY:
         return SCHED_BUSY;
     case DI_PROTOCOL:
-    case DI_REMOTE:
         return SCHED_PROTOCOL;
+    case DI_REMOTE:
+        return SCHED_REMOTE;
     case DI_LONG_INDEX:
         return SCHED_LONG_INDEX;
     case DI_NOMEM:

@@ -46,6 +46,8 @@ static bool take_row(const struct merge *m, struct wire_index_row *row, struct r
                       row->rfc);
         return false;
     }
+    if (row->ttl_s == 0 && library_format_of_title(row->title) != LIBRARY_TXT)
+        m->q->env->has_other_formats = true;
     *e = (struct rfc_entry){
         .rfc = row->rfc,
         .ttl_s = row->ttl_s,

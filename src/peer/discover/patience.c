@@ -145,16 +145,19 @@ int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool p
     return asked_us;
 }
 
-size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t max)
+size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sched_tried *out,
+                        size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        if (neighbour_is_new(e) && e->heard_us == 0)
+        if (only != NULL ? !addr_equal(only, &e->addr) : neighbour_is_new(e) && e->heard_us == 0)
             continue;
         enum sched_why why = e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_why(e->outcome);
         if (e->distrusted)
             why = SCHED_SHUNNED;
+        else if (only != NULL && !neighbour_is_usable(e))
+            why = SCHED_UNREACHABLE;
         if (count < max)
             out[count] = (struct sched_tried){.holder = e->addr, .why = why};
         count++;

@@ -204,7 +204,7 @@ static enum sched_why why_of_status(int status)
     case 503:
         return SCHED_BUSY;
     default:
-        return SCHED_PROTOCOL;
+        return status >= 500 ? SCHED_REMOTE : SCHED_PROTOCOL;
     }
 }
 

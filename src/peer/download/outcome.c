@@ -13,15 +13,15 @@
 
 /*
  * Tells the callers that wait for the document from that pool (NULL: from any). count 0: nobody had
- * it.
+ * it. only: the one holder that was allowed to deliver it, or NULL.
  */
 static void report_failed(struct downloads *d, const struct pool *pool, uint32_t rfc,
-                          struct sched_tried *tried, size_t count)
+                          const struct addr *only, struct sched_tried *tried, size_t count)
 {
     struct failure failure = {.nobody = count == 0};
     const char *why = NULL;
     if (failure.nobody)
-        count = d->events.asked(d->events.arg, tried, TRIED_MAX);
+        count = d->events.asked(d->events.arg, only, tried, TRIED_MAX);
     if (count > TRIED_MAX)
         count = TRIED_MAX;
     for (size_t i = 0; i < count; i++) {
@@ -30,7 +30,7 @@ static void report_failed(struct downloads *d, const struct pool *pool, uint32_t
             why = di_err_text((enum di_err)d->env->unstored);
         else if (tried[i].why == SCHED_LOCKED)
             why = "another process has locked its file, which has not grown for 40 s";
-        if (tried[i].why == SCHED_SHUNNED)
+        if (tried[i].why == SCHED_SHUNNED || (only != NULL && tried[i].why != SCHED_NOT_FOUND))
             failure.nobody = false; /* it may well have had it */
     }
     STATS_ADD(&d->env->stats, downloads_failed_total, 1);
@@ -50,15 +50,18 @@ static bool give_up(struct downloads *d, const struct plan_mark *since)
         struct sched_tried tried[TRIED_MAX];
         struct transfer *unused = NULL;
         struct pool *pool = NULL;
+        struct addr only = {0};
         uint32_t rfc = 0;
         size_t count = 0;
         lock_acquire(&d->lock);
         bool has_new_plan = since != NULL && d->planned.count != since->count;
         if (!has_new_plan && !d->is_paused) /* by the end of a pause a holder may be back */
-            DL_FOREACH (d->pools, pool)
+            DL_FOREACH (d->pools, pool) {
+                only = sched_exhausted_terms(pool->sched, since == NULL).only;
                 if (pool->plans == 0 &&
                     sched_pop_exhausted(pool->sched, since == NULL, &rfc, tried, TRIED_MAX, &count))
                     break;
+            }
         if (pool != NULL)
             transfers_drop_locked(pool, rfc, &unused);
         lock_release(&d->lock);
@@ -67,7 +70,7 @@ static bool give_up(struct downloads *d, const struct plan_mark *since)
         if (pool == NULL)
             return !has_new_plan;
         transfers_free(d, unused);
-        report_failed(d, pool, rfc, tried, count);
+        report_failed(d, pool, rfc, only.port != 0 ? &only : NULL, tried, count);
     }
 }
 
@@ -102,7 +105,8 @@ void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers
         if (!waits_for(d->with.waits, pool, rfcs->n[i]))
             continue;
         downloads_drop(d, rfcs->n[i]);
-        report_failed(d, NULL, rfcs->n[i], &(struct sched_tried){d->env->addr, SCHED_LOCAL}, 1);
+        report_failed(d, NULL, rfcs->n[i], NULL, &(struct sched_tried){d->env->addr, SCHED_LOCAL},
+                      1);
     }
     downloads_tell_change(d, 0, true);
 }
@@ -142,7 +146,7 @@ static void on_published(void *arg, enum di_err err, const char *kept)
     } else if (again == NULL || pool_want(d, again, &one, &one, &p->terms) != DI_OK) {
         struct sched_tried tried[TRIED_MAX] = {{.holder = p->done.addr, .why = SCHED_LOCAL}};
         emit_unstored(d->env, err);
-        report_failed(d, NULL, p->rfc, tried, 1);
+        report_failed(d, NULL, p->rfc, NULL, tried, 1);
     }
     downloads_tell_change(d, err == DI_OK ? p->rfc : 0, is_last);
     free(p);

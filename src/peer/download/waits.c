@@ -161,6 +161,14 @@ enum di_err waits_await(struct waits *s, struct get_wait *w)
     return err;
 }
 
+struct peer_result waits_result(struct waits *s, const struct get_wait *w)
+{
+    lock_acquire(&s->lock);
+    const struct peer_result result = w->result;
+    lock_release(&s->lock);
+    return result;
+}
+
 void waits_add(struct waits *s, struct get_wait *w)
 {
     lock_acquire(&s->lock);

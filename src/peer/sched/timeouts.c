@@ -83,13 +83,27 @@ size_t sched_parked(const struct sched *s)
     return s->parked;
 }
 
-bool sched_pop_exhausted(struct sched *s, bool only_local, uint32_t *rfc, struct sched_tried *tried,
-                         size_t max, size_t *count)
+static struct wanted_doc *first_to_fail(const struct sched *s, bool only_local)
 {
     struct wanted_doc *d = s->exhausted;
 
     while (d != NULL && (only_local ? !d->is_hopeless : d->has_time))
         d = d->next;
+    return d;
+}
+
+struct sched_terms sched_exhausted_terms(const struct sched *s, bool only_local)
+{
+    const struct wanted_doc *d = first_to_fail(s, only_local);
+
+    return d != NULL ? d->terms : (struct sched_terms){0};
+}
+
+bool sched_pop_exhausted(struct sched *s, bool only_local, uint32_t *rfc, struct sched_tried *tried,
+                         size_t max, size_t *count)
+{
+    struct wanted_doc *d = first_to_fail(s, only_local);
+
     if (d == NULL)
         return false;
     *rfc = d->rfc;

@@ -331,7 +331,7 @@ ANSWER_TEST(a_failed_download_says_what_the_holder_answered)
         {P "409 Conflict" E E, SCHED_CHANGED},
         {P "416 Range Not Satisfiable" E E, SCHED_CHANGED},
         {P "200 OK" E "SHA-256: " OTHER E "Content-Length: 5" E E "hello", SCHED_CHANGED},
-        {FAILURE, SCHED_PROTOCOL},
+        {FAILURE, SCHED_REMOTE},
         {P "200 OK" E "Content-Length: 5" E E "hello", SCHED_PROTOCOL},
         {HAS E, SCHED_PROTOCOL},
         {HAS "Content-Length: 6" E E "hello!", SCHED_PROTOCOL},

@@ -19,10 +19,16 @@ struct queue_file {
     char key[KEY_NAME_SIZE]; /* the name of the network's key; "": it has none */
     struct queue_line *lines;
     size_t count, cap;
-    bool is_changed; /* since it was loaded or saved */
+    /* Only version 2 has the last steps of a download. */
+    bool is_version_2;
+    bool wants_companions, compares_all;
+    struct number_set compared; /* copies here */
+    bool is_changed;            /* since it was loaded or saved */
 };
 
 void queue_file_fini(struct queue_file *q);
+/* Does it ask for any of the last steps? */
+bool queue_file_has_steps(const struct queue_file *q);
 /* Does nothing without memory, or beyond QUEUE_LINES_MAX holders. */
 void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holder,
                     uint32_t holder_id);

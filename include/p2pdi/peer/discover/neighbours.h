@@ -167,8 +167,12 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
                            const struct claim *claim);
 /* A long poll to it begins or ends. Returns when it was last asked; 0: never. */
 int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled);
-/* Copies at most max of those that were asked, and how that went. Returns how many there are. */
-size_t neighbours_asked(struct neighbours *n, struct sched_tried *out, size_t max);
+/*
+ * Copies at most max of those that were asked, and how that went. Returns how many there are.
+ * only: just that neighbour; may be NULL.
+ */
+size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sched_tried *out,
+                        size_t max);
 
 /* Wakes all that wait for news: a neighbour has told what it holds, or has not answered. */
 void neighbours_tell_news(struct neighbours *n);

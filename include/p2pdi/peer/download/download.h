@@ -32,9 +32,9 @@ struct download_events {
     void (*lied)(void *arg, const struct addr *holder);
     /*
      * Peers that were asked for their indexes, and what came of it. Copies at most max; returns how
-     * many there are.
+     * many there are. only: just that peer; may be NULL.
      */
-    size_t (*asked)(void *arg, struct sched_tried *out, size_t max);
+    size_t (*asked)(void *arg, const struct addr *only, struct sched_tried *out, size_t max);
     /*
      * Waits until the peers that are being asked for the first time have told what they hold.
      * start_us: when the document was requested from that holder.

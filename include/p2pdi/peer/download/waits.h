@@ -26,7 +26,8 @@ struct peer_result {
     uint32_t last_flawed, last_undecided;
     uint32_t too_large;  /* a document that is not here, and is offered over the limit; 0: none */
     unsigned companions; /* the bit 1 << c for each companion that is still lacking */
-    bool is_sample;      /* there are too many peers, so only some were asked */
+    bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
+    bool is_sample;         /* there are too many peers, so only some were asked */
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
     struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them that are not walled, and why */
@@ -90,6 +91,8 @@ bool waits_any_growing(struct waits *s);
 void waits_on_stall(struct waits *s);
 /* Waits until each of its documents is here or given up. DI_CANCELLED: by a stop. DI_BUSY: a stall. */
 enum di_err waits_await(struct waits *s, struct get_wait *w) DI_MUST_CHECK;
+/* Returns its result so far, which other threads may still change. */
+struct peer_result waits_result(struct waits *s, const struct get_wait *w);
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes);
 /* Only the vote has decided which edition of it is taken. */

@@ -87,6 +87,8 @@ struct peer_env {
     /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
     _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];
     atomic_size_t too_large_count; /* of all such offers */
+    atomic_bool
+        has_other_formats; /* a peer has listed an RFC that it has only as PDF, HTML or XML */
 };
 
 /* Initialises all but addr, down and library, with copies of what cfg points to, except for cfg->state. */

@@ -43,6 +43,7 @@ struct sched;
     X(ELSEWHERE, "elsewhere", "pointed to another holder")                                         \
     X(BUSY, "busy", "busy")                                                                        \
     X(PROTOCOL, "bad answer", "answered wrongly")                                                  \
+    X(REMOTE, "its error", "reported an error of its own")                                         \
     X(MISMATCH, "bad hash", "content did not match its SHA-256")                                   \
     X(CHANGED, "changed", "document changed meanwhile")                                            \
     X(LEFT, "left", "left")                                                                        \
@@ -286,6 +287,8 @@ struct sched_tried {
  */
 bool sched_pop_exhausted(struct sched *s, bool only_local, uint32_t *rfc, struct sched_tried *tried,
                          size_t max, size_t *count);
+/* Returns the terms of the document that sched_pop_exhausted would take out. */
+struct sched_terms sched_exhausted_terms(const struct sched *s, bool only_local);
 /*
  * A search for holders was in vain: applies the timeouts of the exhausted documents. Those that wait
  * without end are parked: they do not count as exhausted, and an offer brings them back.

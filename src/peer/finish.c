@@ -1,0 +1,190 @@
+/*
+ * The last steps of a download, for a get and for a resumed queue: compares the copies here, replaces
+ * flawed ones, and gets the companions. The caller's thread.
+ */
+#include "finish.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/library.h"
+
+#include <stdlib.h>
+
+#define GLANCE_JOINS 4
+
+/* Are these copies few, and do they all end as a whole text does? */
+static bool look_whole(struct peer *p, const struct numbers *held)
+{
+    bool are_whole = held->count <= LOOKUP_MAX;
+    for (size_t i = 0; i < held->count && are_whole; i++)
+        are_whole = copies_look_whole(&p->env, held->n[i]);
+    return are_whole;
+}
+
+/*
+ * How long a silent neighbour may delay a get of documents that are here. If they all look whole, only
+ * a warning is at stake. joining_us tells how slow the network and the machine are; 0: not known.
+ */
+static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
+{
+    const int64_t short_us = TIMEOUT_SILENCE_US + GLANCE_JOINS * joining_us;
+    bool is_short = joining_us > 0 && short_us < TIMEOUT_PROMPT_US && look_whole(p, held);
+    return is_short ? short_us : TIMEOUT_PROMPT_US;
+}
+
+/*
+ * Asks which editions others have of these documents, which are here. Without any documents it asks for
+ * whole indexes. Neighbours that fail are left out.
+ */
+static void ask_about_held(struct peer *p, const struct numbers *held, int64_t joining_us)
+{
+    const int64_t wait_us = wait_for_held_us(p, held, joining_us);
+    int64_t now_us = clock_mono_us();
+    const struct query query = {.whom = {.others = ASKED_ABOUT_HELD},
+                                .few = held->count > 0 && held->count <= LOOKUP_MAX ? held : NULL,
+                                .prompt_us = wait_us,
+                                .scope = RFC_SCOPE_OWN,
+                                .patience = {.deadline_us = now_us + PEER_CALL_US,
+                                             .first_us = now_us + wait_us,
+                                             .hurries_walled = true,
+                                             .waker = p->env.stop.waker}};
+    (void)query_many(&p->queries, &query);
+    downloads_close_unused(p->downloads);
+}
+
+static void list_cut(struct peer *p, const struct peer_get *what, struct numbers *out)
+{
+    size_t count = 0;
+    select_held(p->catalog, what, out);
+    for (size_t i = 0; i < out->count && !trust_is_strict(); i++)
+        if (!copies_look_whole(&p->env, out->n[i]))
+            out->n[count++] = out->n[i];
+    out->count = count;
+}
+
+static bool is_one_busy(struct peer *p)
+{
+    struct sched_tried silent[PEER_SILENT_MAX] = {0};
+    bool is = false;
+    (void)neighbours_silent(p->neighbours, NULL, silent, PEER_SILENT_MAX);
+    for (size_t i = 0; i < PEER_SILENT_MAX; i++)
+        is = is || silent[i].why == SCHED_BUSY;
+    return is;
+}
+
+/* For texts that look cut, the neighbours that were not heard since then get some seconds. */
+static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
+{
+    const int64_t until_us = clock_mono_us() + timeout_for(NULL, STAKE_VERDICT);
+    struct numbers cut = {0};
+    list_cut(p, what, &cut);
+    struct query query = {
+        .whom = {.kind = WHOM_UNHEARD, .since_us = since_us, .others = ASKED_ABOUT_HELD},
+        .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
+        .scope = RFC_SCOPE_OWN,
+        .patience = {.deadline_us = until_us, .first_us = until_us}};
+    while (cut.count > 0 && (query.prompt_us = until_us - clock_mono_us()) > 0) {
+        (void)query_many(&p->queries, &query);
+        if (!is_one_busy(p) ||
+            stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_RETRY_US) != DI_OK)
+            break;
+    }
+    numbers_fini(&cut);
+}
+
+static enum di_err compare_copies(struct peer *p, struct finish *f)
+{
+    struct peer_result *r = &f->get->result;
+    struct copies_result checked = {0};
+    /* The downloads began with one server's peers. Another's may have other editions. */
+    if (f->is_early && (waits_result(p->waits, f->get).done > 0 || !look_whole(p, &f->held))) {
+        numbers_fini(&f->held);
+        select_held(p->catalog, f->what, &f->held);
+        peer_hear_servers(p, look_whole(p, &f->held) ? STAKE_MORE : STAKE_VERDICT);
+        f->joining_us = 0;
+    }
+    if (f->held.count > 0 || f->needs_indexes)
+        ask_about_held(p, &f->held, f->joining_us);
+    if (f->needs_indexes ||
+        select_is_final(p->catalog, f->what)) /* otherwise the search has waited for all */
+        ask_about_cut(p, f->what, f->start_us);
+    const enum di_err err = copies_check(
+        p->copies, f->what, f->follows_vote ? COPIES_REPLACE_ALL : COPIES_REPLACE_FLAWED, &checked);
+    if (err != DI_OK && err != DI_CANCELLED)
+        emit_trouble(&p->env, "the copies here were not checked", err);
+    r->differing = checked.differing;
+    r->replaced += checked.replaced;
+    r->last_flawed = checked.last_flawed;
+    r->last_undecided = checked.last_undecided;
+    return err;
+}
+
+/* Returns the companions that are lacking. Their holder may restart, as that of a document may. */
+static unsigned get_companions(struct peer *p, const struct peer_get *what,
+                               const struct get_wait *get)
+{
+    unsigned lacking = travel_get(p->travel);
+    const int64_t until_us = clock_mono_us() + SCHED_RETURN_US;
+    if (lacking == 0 || what->timeout == SCHED_NO_WAIT || waits_result(p->waits, get).failed > 0)
+        return lacking;
+    seeker_need(p->seeker, true); /* it may return at another port */
+    while (lacking != 0 && clock_mono_us() < until_us && travel_retry_lost(p->travel) &&
+           stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK)
+        lacking = travel_get(p->travel);
+    seeker_need(p->seeker, false);
+    return lacking;
+}
+
+enum di_err finish_run(struct peer *p, struct finish *f)
+{
+    if (waits_cancels(p->waits) != f->get->cancels)
+        return DI_OK;
+    const enum di_err err = f->what->has_from ? DI_OK : compare_copies(p, f);
+    if (err == DI_OK && f->wants_companions)
+        f->get->result.companions = get_companions(p, f->what, f->get);
+    return err;
+}
+
+enum di_err finish_await(struct peer *p, struct finish *f)
+{
+    const bool is_endless = f->what->timeout >= SCHED_ENDLESS;
+    for (;;) {
+        if (!is_endless && f->get->pool != NULL && library_is_away(p->env.library))
+            downloads_fail(p->downloads, f->get->pool, &f->get->rfcs); /* a script does not wait */
+        const enum di_err err = waits_await(p->waits, f->get);
+        if (err != DI_BUSY)
+            return err;
+        if (!downloads_are_paused(p->downloads) && !library_is_away(p->env.library))
+            (void)finish_run(p, f);
+    }
+}
+
+/* Does another holder that answers have the same bytes as the copy here? */
+static bool is_confirmed(struct peer *p, uint32_t rfc)
+{
+    const struct library_doc *doc = library_get(p->env.library, rfc, LIBRARY_TXT);
+    struct holding *offers = NULL;
+    size_t count = 0;
+    bool is = false;
+    if (doc != NULL && select_offers(p->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers,
+                                     &count) == DI_OK)
+        for (size_t i = 0; i < count && !is; i++)
+            is = sha256_equal(&offers[i].sha256, &doc->sha256) &&
+                 offers[i].holder.port != p->env.cfg.twin_port &&
+                 neighbours_silent(p->neighbours, &offers[i].holder, NULL, 0) == 0;
+    free(offers);
+    library_doc_unref(doc);
+    return is;
+}
+
+void finish_list_doubtful(struct peer *p, const struct peer_get *what, const struct numbers *fresh,
+                          struct numbers *out)
+{
+    size_t count = 0;
+    list_cut(p, what, out);
+    for (size_t i = 0; i < out->count; i++)
+        if (numbers_have(fresh, out->n[i]) || !is_confirmed(p, out->n[i]))
+            out->n[count++] = out->n[i];
+    out->count = count;
+}
