@@ -1,0 +1,41 @@
+/* A holder with time to spare compresses harder, also without a dictionary. */
+#include "../../../src/library/store/effort.h"
+#include "../../support/test.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/random.h"
+
+static size_t compressed_size(struct slice text, int64_t spare_us)
+{
+    struct effort e;
+    struct buf out;
+
+    effort_init(&e);
+    buf_init(&out, text.n);
+    e.allowance = (struct allowance){.left_us = spare_us, .at_us = clock_mono_us()};
+    const struct effort_turn turn = effort_begin(&e, NULL, (struct slice){0});
+
+    assert_int_equal(effort_encode(&turn, COMPRESSED_LEVEL, text, &out), DI_OK);
+    const size_t size = out.len;
+
+    effort_end(&turn);
+    effort_fini(&e);
+    buf_fini(&out);
+    return size;
+}
+
+TEST(a_full_allowance_gives_a_smaller_frame)
+{
+    static const char *const words[] = {"the ",    "sender ", "MUST ",
+                                        "answer ", "each ",   "message.\n"};
+    struct prng prng;
+    struct buf text;
+
+    prng_seed(&prng, 1);
+    buf_init(&text, 200000);
+    while (text.len < 100000)
+        buf_append_str(&text, words[prng_below(&prng, 6)]);
+    assert_true(compressed_size(buf_slice(&text), CLOCK_US_PER_S) <
+                compressed_size(buf_slice(&text), -CLOCK_US_PER_S));
+    buf_fini(&text);
+}
