@@ -145,7 +145,8 @@ static struct sched_terms copy_line(struct chosen *c, size_t i, struct numbers *
 {
     lock_acquire(&c->lock);
     const struct queue_line *l = &c->queue.lines[i];
-    const struct sched_terms terms = {SCHED_EVEN_UNKNOWN, l->holder, l->holder_id};
+    const struct sched_terms terms = {
+        .timeout = SCHED_EVEN_UNKNOWN, .only = l->holder, .only_id = l->holder_id};
     for (size_t k = 0; k < l->rfcs.count; k++)
         numbers_add(rfcs, l->rfcs.at[k]);
     lock_release(&c->lock);

@@ -234,6 +234,14 @@ static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *o
     return neighbours_asked(p->neighbours, only, out, max);
 }
 
+static enum sched_taker judge_taker(void *arg, const struct addr *peer)
+{
+    const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, peer);
+    if (with.failed || with.is_walled)
+        return SCHED_TAKER_FAILS;
+    return with.has_answered ? SCHED_TAKER_ANSWERS : SCHED_TAKER_UNKNOWN;
+}
+
 static void wait_for_others(void *arg, const struct addr *holder, int64_t start_us)
 {
     struct peer *p = arg;
@@ -289,6 +297,7 @@ static enum di_err make_downloading(struct peer *p)
                                            .usable = leave_usable,
                                            .lied = on_lied,
                                            .asked = on_asked,
+                                           .taker = judge_taker,
                                            .hear_others = wait_for_others,
                                            .changed = on_queue_changed,
                                            .arg = p};

@@ -4,7 +4,7 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...]
+#                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...] [--distance MS]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
@@ -14,6 +14,7 @@
 # --ours lists our programs, which take turns. After "ours" a name may have -never (--compress never), -other (the
 # program that OTHER names, such as a release) and -warm. COMPRESS sets --compress.
 # --leave kills one of our peers in task 1: P0 once each document has left it, or the last receiver once it has half.
+# --distance puts that round trip between all hosts (bench_distance.py). It runs task 1, with our program and OTHER. Give --rate in mbit.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
 # The clock runs from the launch of the receivers (task 2: of all) to the last `complete`: registering, peer list
@@ -29,7 +30,7 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last='' key=no leave='' programs=ours
+first='' last='' key=no leave='' distance='' programs=ours
 while [[ $# -gt 0 ]]; do
     [[ $1 != --warm ]] || { programs='ours ours-warm' && shift && continue; }
     [[ $1 == --help || $# -ge 2 ]] || usage
@@ -47,12 +48,25 @@ while [[ $# -gt 0 ]]; do
     --keep) keep=$2 ;;
     --key) key=$2 ;;
     --leave) leave=$2 ;;
+    --distance) distance=$2 ;;
     --nice) precede "$2" ;;
     *) usage ;;
     esac
     shift 2
 done
 
+if [[ -n $distance ]]; then
+    [[ $distance:$rate =~ ^[0-9]+:[0-9]+mbit$ && $tasks == 1* && $sets != all && $rivals$leave$first$last$key == no ]] || usage
+    need python3 ip nsenter
+    mapfile -t compared < <(realpath "$P2PDI" ${OTHER:+"$OTHER"})
+    describe
+    for set in $sets; do
+        if [[ $set == 60 ]]; then documents seed60 "$work/$set" 60; else documents set600 "$work/$set" 600; fi
+        (cd "$work" && P2PDI=${compared[0]} PYTHONPATH=$here/../torture unshare -n python3 "$here/bench_distance.py" \
+            "$work/$set" "$rounds" "$receivers" "$distance" "${rate%mbit}" "${compared[@]}")
+    done
+    exit
+fi
 if [[ $key == yes ]]; then
     export P2PDI_KEY=$work/key P2PDI_WEB=all # for /metrics of P0
     "$P2PDI" key new -q >/dev/null

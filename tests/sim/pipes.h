@@ -29,6 +29,8 @@ struct pipes_config {
     unsigned window_max;                  /* 0: the program's */
     unsigned liars;                       /* so many peers, the last ones, send wrong bytes */
     unsigned busy_percent;                /* of requests are refused for the moment */
+    int64_t trip_us;                      /* between any two peers, and to the server; 0: a cable */
+    bool were_running;                    /* the peers have registered long ago */
     bool is_alone;                        /* peers do not know which others want the same */
     bool is_patient;                      /* holders send no client to another holder */
 };

@@ -50,7 +50,7 @@ static void take_turn(struct world *w, uint32_t holder, uint32_t client, struct 
 static void arrive(struct world *w, uint32_t to, uint32_t bytes, struct agenda_event then)
 {
     struct peer *p = &w->peers[to];
-    double at_us = (double)(w->now_us + LATENCY_US);
+    double at_us = (double)(w->now_us + LATENCY_US + w->cfg.trip_us / 2);
 
     if (p->down_free_us < at_us)
         p->down_free_us = at_us;
@@ -63,7 +63,9 @@ static void arrive(struct world *w, uint32_t to, uint32_t bytes, struct agenda_e
 static void begin(struct world *w, uint32_t holder, uint32_t client, struct pipes_request *r)
 {
     struct peer *h = &w->peers[holder];
-    struct addr asker = pipes_addr(client), other;
+    const struct slots_client asker = {pipes_addr(client), !r->q.is_pinned, r->q.is_pinned,
+                                       w->cfg.trip_us};
+    struct addr other;
     uint32_t rfc = r->q.rfc;
     enum slots_ask what = pipes_is_first_holder(w, holder, rfc) ? SLOTS_OWN : SLOTS_PASSED_ON;
 
@@ -224,6 +226,7 @@ void pipes_on_connected(struct world *w, uint32_t who, struct task *t)
     t->is_up = true;
     t->window = TCP_START;
     sched_link_up(w->peers[who].sched, t->link);
+    (void)sched_link_trip(w->peers[who].sched, t->link, CONNECT_US + w->cfg.trip_us, w->now_us);
     send_requests(w, who, t);
 }
 
@@ -268,6 +271,7 @@ void pipes_on_came(struct world *w, uint32_t who, struct task *t, uint32_t bytes
 {
     bool some = false;
 
+    (void)sched_on_wire(w->peers[who].sched, t->link, bytes, w->now_us);
     t->in_flight -= bytes;
     if (t->window < TCP_MAX)
         t->window += bytes;
@@ -313,7 +317,7 @@ void pipes_work(struct world *w, uint32_t who)
         pipes_meet_with(w, who, t->holder);
         if (++w->peers[t->holder].clients > w->result->clients_max)
             w->result->clients_max = w->peers[t->holder].clients;
-        pipes_after(w, CONNECT_US, CONNECTED, who, (uint32_t)i, t->generation, 0);
+        pipes_after(w, CONNECT_US + w->cfg.trip_us, CONNECTED, who, (uint32_t)i, t->generation, 0);
     }
     if (retry_us != INT64_MAX && (p->retry_us <= w->now_us || retry_us < p->retry_us)) {
         p->retry_us = retry_us;

@@ -64,6 +64,8 @@ void pipes_on_told(struct world *w, uint32_t who, uint32_t neighbour, uint32_t r
         if (!p->holds[rfc] &&
             sched_on_offer(p->sched, rfc, &addr, w->doc[rfc].size_bytes, &edition) != DI_OK)
             abort();
+        if (!pipes_is_first_holder(w, e->other, rfc))
+            sched_on_fresh_offer(p->sched, rfc, &addr);
     }
     if (p->have == p->want || !e->is_near)
         return;
@@ -97,7 +99,7 @@ static void get_to_know(struct world *w, uint32_t who, unsigned count, bool is_n
 void pipes_begin(struct world *w, uint32_t who)
 {
     struct peer *p = &w->peers[who];
-    struct sched_neighbours neighbours = {.self = who + 1};
+    struct sched_neighbours neighbours = {.self = who + 1, .has_far_server = w->cfg.trip_us > 0};
 
     if (p->want == 0)
         return;
@@ -106,6 +108,7 @@ void pipes_begin(struct world *w, uint32_t who)
     for (; neighbours.count < p->neighbour_count && neighbours.count < SCHED_NEIGHBOURS_MAX;
          neighbours.count++) {
         neighbours.others[neighbours.count] = p->neighbours[neighbours.count].other + 1;
+        neighbours.renewed_us[neighbours.count] = w->cfg.were_running ? -1800 * SECOND : w->now_us;
         neighbours.at[neighbours.count] = pipes_addr(p->neighbours[neighbours.count].other);
     }
     if (!w->cfg.is_alone)

@@ -73,6 +73,7 @@ TEST(peers_that_know_of_each_other_load_their_first_holder_less)
         struct pipes_config c = lab;
 
         c.seed = seed;
+        c.is_patient = true; /* a holder that redirects would hide the difference */
         with += run(c).left_first - 1;
         c.is_alone = true;
         without += run(c).left_first - 1;

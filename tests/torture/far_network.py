@@ -39,6 +39,7 @@ class Network:
     def __init__(self, mbit=0):
         self.hosts, self.is_closed = [], False
         self.mbit, self.free_at, self.carried = mbit, {}, 0
+        self.queue_s = QUEUE_MIN_S
         self.loses = lambda sender, receiver: False
         self.thread = threading.Thread(target=self.carry)
         self.thread.start()
@@ -51,7 +52,7 @@ class Network:
         """Returns when a packet arrives, or None."""
         now, trip = time.monotonic(), max(to.trip_ms, sender.trip_ms) / 1000
         start = max(now, self.free_at.get(sender, 0))
-        if self.loses(sender, to) or start - now > max(trip, QUEUE_MIN_S):
+        if self.loses(sender, to) or start - now > max(trip, self.queue_s):
             return None
         self.free_at[sender] = start + (size * 8e-6 / self.mbit if self.mbit else 0)
         self.carried += size

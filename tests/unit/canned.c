@@ -20,7 +20,7 @@ static void serve(void *ctx, struct net_conn *conn, const char *message, size_t 
 
     lock_acquire(&c->lock);
     bool is_good = wire_request_parse(message, len, &q, &fault) == 0;
-    if (is_good && q.method == WIRE_GET_RFC && !q.has_port) { /* a look, and no download */
+    if (is_good && q.method == WIRE_GET_RFC && !q.has_if_match) { /* a look, and no download */
         answer = "P2P-DI/1.0 404 Not Found\r\nContent-Length: 0\r\n\r\n";
         bytes = strlen(answer);
         c->looks++;

@@ -36,6 +36,7 @@
     X(PEER, "Peer")                                                                                \
     X(PORT, "Port")                                                                                \
     X(RANGE, "Range")                                                                              \
+    X(REDIRECT, "Redirect")                                                                        \
     X(REACHABLE, "Reachable")                                                                      \
     X(RELAY, "Relay")                                                                              \
     X(RETRY_AFTER, "Retry-After")                                                                  \

@@ -11,9 +11,9 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) | HEAD_BIT(HEAD_COOKIE) |
     HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
-    HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_SCOPE) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) |
-    HEAD_BIT(HEAD_HOLDS);
+    HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_REDIRECT) | HEAD_BIT(HEAD_SCOPE) |
+    HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) |
+    HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -276,6 +276,10 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
     case HEAD_RANGE:
         if (!head_parse_range(line.value, r->form, &r->range) && r->form == WIRE_FRAMED)
             return wire_fault_set(fault, 400, "Range is not bytes=first-last");
+        break;
+    case HEAD_REDIRECT:
+        r->allows_redirect = slice_equal_nocase(line.value, SLICE("yes"));
+        r->forbids_redirect = slice_equal_nocase(line.value, SLICE("no"));
         break;
     case HEAD_SCOPE:
         if (!slice_equal_nocase(line.value, SLICE("own")))

@@ -174,8 +174,8 @@ static void run(void *arg)
     struct copies copies = {.rfc = t->told.rfc};
 
     peer_status(peer, &status);
-    get.serial = status.pending > 0;     /* its own connection: the others do not delay it */
-    (void)peer_hurry(peer, range.first); /* if it is in the queue: the reader waits for it */
+    /* It moves to the front of the queue, or else gets a connection of its own. */
+    get.serial = !peer_hurry(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.nobody > 0)
         find_copies(t, &copies);

@@ -22,7 +22,7 @@
 struct merge {
     struct queries *q;
     const struct addr *from;
-    bool own;
+    bool own, is_delta;
 };
 
 /*
@@ -69,8 +69,10 @@ static enum di_err merge_some(const struct merge *m, const struct rfc_entry *ent
         return err;
     for (size_t i = 0; i < count; i++) {
         if (!entries[i].withdrawn && believed[i] &&
-            trust_allows(entries[i].rfc, &entries[i].sha256))
-            offers[offered++] = holding_of(&entries[i]);
+            trust_allows(entries[i].rfc, &entries[i].sha256)) {
+            offers[offered] = holding_of(&entries[i]);
+            offers[offered++].is_fresh = m->is_delta;
+        }
     }
     /* At each piece of news a get walks through the whole catalog, for documents that it lacks. */
     size_t held = 0;
@@ -199,7 +201,7 @@ void merge_document(struct queries *q, struct wire_index_row *row)
 enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply,
                          size_t *rows)
 {
-    const struct merge m = {.q = q, .from = from, .own = own};
+    const struct merge m = {.q = q, .from = from, .own = own, .is_delta = reply->head.delta};
     bool is_coded = reply->head.encoding != WIRE_IDENTITY;
     bool is_long = is_coded && reply_length(reply) > PEER_BODY_SHORT;
     if (is_long)

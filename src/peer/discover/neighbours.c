@@ -165,6 +165,7 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
         bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY;
         d = (struct dealings){.asked = !neighbour_is_new(e),
                               .failed = e->distrusted || !answered,
+                              .has_answered = neighbour_is_usable(e) && e->heard_us != 0,
                               .is_walled = neighbour_is_walled(e)};
     }
     lock_release(&n->lock);

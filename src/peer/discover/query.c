@@ -123,6 +123,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     struct claim claim = {.hurries_walled = patience->hurries_walled};
     struct patience now = *patience;
     *changed = *reused = false;
+    const bool is_first = !neighbours_dealings(q->neighbours, from).asked;
     enum di_err err = neighbours_claim(q->neighbours, from, &claim);
     if (err != DI_OK)
         return err;
@@ -138,6 +139,8 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     bool is_declined = (err == DI_LIMIT && now.rows_max > 0) || (err != DI_OK && now.is_glance);
     claim.is_dropped = err == DI_CANCELLED;
     neighbours_unclaim(q->neighbours, from, is_declined ? DI_CANCELLED : err, &claim);
+    if (is_first && err == DI_OK && q->on_first_index != NULL)
+        q->on_first_index(q->arg);
     return err;
 }
 

@@ -215,6 +215,8 @@ static enum di_err receive_refusal(struct session *s, struct transfer *t,
                        : why != SCHED_BUSY     ? 0
                        : head->has_retry_after ? (int64_t)head->retry_after_s * CLOCK_US_PER_S
                                                : SESSION_BUSY_US;
+    if (why == SCHED_ELSEWHERE)
+        session_note_taker(s, t, head->location);
     enum di_err err = skip_body(s, head);
     session_fail(s, t, why, retry_us);
     if (why == SCHED_ELSEWHERE || why == SCHED_BUSY)

@@ -202,6 +202,8 @@ void pools_offer(struct downloads *d, struct holding *offers, size_t count)
             const uint32_t id = sched_terms(pool->sched, o->rfc).only_id;
             if (id == 0 || id == o->holder_id)
                 err = sched_on_offer(pool->sched, o->rfc, &o->holder, o->size_bytes, &o->sha256);
+            if (o->is_fresh)
+                sched_on_fresh_offer(pool->sched, o->rfc, &o->holder);
         }
         pool_wake_locked(pool);
     }

@@ -17,6 +17,7 @@ static void add_request(struct session *s, struct transfer *t, struct buf *out)
     sha256_format(&t->request.edition, etag + 1);
     etag[SHA256_HEX_SIZE] = '"';
     addr_format_host(&s->holder, host);
+    const bool has_port = env_offered_port(s->owner->env) != 0 && !t->request.hides_port;
     struct wire_request q = {
         .form = WIRE_FRAMED,
         .method = WIRE_GET_RFC,
@@ -24,8 +25,9 @@ static void add_request(struct session *s, struct transfer *t, struct buf *out)
         .host = slice_of(host),
         .has_if_match = true,
         .if_match = {etag, SHA256_HEX_SIZE + 1},
-        /* With a port, a busy holder points to others. That is no use if they may not be asked. */
-        .has_port = env_offered_port(s->owner->env) != 0 && !t->request.is_pinned,
+        .allows_redirect = has_port && !t->request.is_pinned,
+        .forbids_redirect = has_port && t->request.is_pinned,
+        .has_port = has_port,
         .port = env_offered_port(s->owner->env),
     };
     /* Ranges are not compressed: a compressed document has to be decoded from its first byte. */

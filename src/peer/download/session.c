@@ -151,6 +151,7 @@ void session_check(struct session *s, struct transfer *t)
     lock_acquire(&s->owner->lock);
     if (now_us >= s->check_us)
         s->late = sched_is_late(s->pool->sched, s->link, now_us, &s->check_us);
+    s->yields = s->yields || sched_must_yield(s->pool->sched, s->link, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
     else if (session_is_called_off(s))
@@ -216,6 +217,17 @@ void session_fail(struct session *s, struct transfer *t, enum sched_why why, int
     transfer_end_locked(s->pool, t, &unused);
     lock_release(&s->owner->lock);
     transfers_free(s->owner, unused);
+}
+
+void session_note_taker(struct session *s, const struct transfer *t, struct slice location)
+{
+    struct downloads *d = s->owner;
+    struct addr named;
+    const enum sched_taker taker =
+        addr_parse(location, &named) ? d->events.taker(d->events.arg, &named) : SCHED_TAKER_UNKNOWN;
+    lock_acquire(&d->lock);
+    sched_on_redirect(s->pool->sched, s->link, t->request.id, taker, clock_mono_us());
+    lock_release(&d->lock);
 }
 
 void session_redirected(struct session *s)

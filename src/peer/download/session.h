@@ -39,12 +39,13 @@ struct session {
     struct sha256 offered;
     bool late;        /* other holders would be quicker: the session ends */
     int64_t check_us; /* when to ask the scheduler for that again */
+    bool yields;      /* to a document that the user waits for */
 };
 
-/* Has a pause or a lower limit ended it? */
+/* Has a pause, a lower limit or a more urgent document ended it? */
 static inline bool session_is_called_off(const struct session *s)
 {
-    return s->epoch != s->owner->epoch;
+    return s->yields || s->epoch != s->owner->epoch;
 }
 
 static inline void session_push(struct session *s, struct transfer *t)
@@ -107,6 +108,8 @@ void session_fail(struct session *s, struct transfer *t, enum sched_why why,
                   int64_t retry_after_us);
 /* The holder serves others first: other holders are worth looking for. */
 void session_redirected(struct session *s);
+/* The holder says that the peer at `location` has that document. */
+void session_note_taker(struct session *s, const struct transfer *t, struct slice location);
 /* The document cannot be stored here: reports why. */
 void session_fail_here(struct session *s, struct transfer *t, enum di_err err);
 /* Nobody is to blame: the document is unwanted, or the session ends. */

@@ -1,7 +1,8 @@
 /*
  * A far holder is asked for as much as its line carries in a few round trips. Its links double while
  * the rate rises. Neighbours that download at the same time divide the documents among them, so that
- * each crosses the line once. Pure, under the caller's lock.
+ * each crosses the line once. If such a neighbour is about as far away as the holder, there is no such
+ * line, and all holders are asked as on a cable. Pure, under the caller's lock.
  */
 #include "far.h"
 
@@ -10,8 +11,9 @@
 #include <limits.h>
 
 #define LINKS_MAX 8U
-#define AHEAD_TRIPS 4       /* TCP may double its rate in each of the next two */
-#define AHEAD_BYTES 50000.0 /* on a new link: what TCP's slow start sends in two round trips */
+#define AHEAD_TRIPS 4        /* TCP may double its rate in each of the next two */
+#define AHEAD_BYTES 50000.0  /* on a new link: what TCP's slow start sends in two round trips */
+#define AHEAD_FULL_US 100000 /* with a shorter round trip it is less */
 #define PERIOD_TRIPS 2
 #define PERIOD_BYTES 20000 /* fewer tell no rate */
 #define RISE 1.2
@@ -21,11 +23,17 @@
 #define IDLE_US 3000000 /* a neighbour that has not renewed for so long does not download */
 #define PASS_US 300000  /* a neighbour offers a new document within this time */
 #define SWARM_MIN 3
+#define NEARER_TIMES 4
 #define RUN_GAP_US 30000000 /* after such a rest, a new run of downloads begins */
 
 static bool is_distant(const struct holder *h)
 {
     return h->line.trip_us >= DISTANCE_FAR_US;
+}
+
+static bool is_much_nearer(int64_t trip_us, const struct holder *than)
+{
+    return trip_us * NEARER_TIMES < than->line.trip_us;
 }
 
 /* If nothing has come from a neighbour by then, this peer takes their shares, too. */
@@ -53,12 +61,26 @@ static unsigned count_shares(const struct sched *s, const struct holder *h, int6
     /* The full queues of a near swarm look like distance. Its server tells the two apart. */
     if (!is_distant(h) || s->cfg.serial || (s->is_swarm && !s->neighbours.has_far_server))
         return 0;
+    if (s->passing_trip_us != 0 && !is_much_nearer(s->passing_trip_us, h))
+        return 0;
     const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
     const unsigned shares = 1 + (is_shared ? count_takers(s, h, 0) : 0);
     return shares < SCHED_CLASS_MIN ? shares : 0;
 }
 
-/* Returns the largest document that no near peer has or should take. *bytes grows by all of these. */
+/* Could a much nearer holder bring it? One whose distance is not known gets its chance. */
+static bool has_nearer(const struct offer *o)
+{
+    for (const struct offer *other = o->doc->offers; other != NULL; other = other->doc_next)
+        if (ready_has(&other->ready) && is_much_nearer(other->holder->line.trip_us, o->holder))
+            return true;
+    return false;
+}
+
+/*
+ * Of the documents that no near peer has or should take, returns the largest among those that are next
+ * in the swarm's order. *bytes grows by all of them.
+ */
 static struct offer *find_largest(const struct sched *s, const struct holder *h, unsigned shares,
                                   uint64_t *bytes)
 {
@@ -66,15 +88,14 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
 
     for (size_t i = 0; i < ready_count(&h->ready) && i < LOOK_MAX; i++) {
         struct offer *o = offer_of(h->ready.at[i]);
-        const struct offer *near = o->doc->offers;
 
-        while (near != NULL && (!ready_has(&near->ready) || is_distant(near->holder)))
-            near = near->doc_next;
-        if (near != NULL || o->failures > 0 || o->is_elsewhere ||
+        if (has_nearer(o) || o->failures > 0 || (o->is_elsewhere && !o->is_pinned) ||
             (shares > 1 && count_takers(s, h, o->doc->rfc) > 0))
             continue;
         *bytes += o->edition->size_bytes;
-        if (best == NULL || o->edition->size_bytes > best->edition->size_bytes)
+        if (best == NULL ||
+            (o->edition->live == best->edition->live && o->doc->rank == best->doc->rank &&
+             o->edition->size_bytes > best->edition->size_bytes))
             best = o;
     }
     return best;
@@ -95,8 +116,10 @@ static double window_bytes(const struct line *line, unsigned links)
                          ((double)line->wire_bytes + AHEAD_BYTES);
     const double last = line->rate * (double)line->trip_us,
                  current = (double)line->period_bytes / PERIOD_TRIPS;
+    /* A nearer line tells its rate soon, and whether others share it. */
+    const double share = line->trip_us < AHEAD_FULL_US ? (double)line->trip_us / AHEAD_FULL_US : 1;
 
-    return ratio * (AHEAD_BYTES + AHEAD_TRIPS * (last > current ? last : current) / links);
+    return ratio * (AHEAD_BYTES * share + AHEAD_TRIPS * (last > current ? last : current) / links);
 }
 
 bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
@@ -144,10 +167,28 @@ bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, str
 
 void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us)
 {
-    if (!is_distant(h) || h->line.text_bytes == 0)
+    if (!is_distant(h) || h->passes_on || h->line.text_bytes == 0)
         s->shared_us = now_us;
     h->line.text_bytes += bytes;
     s->active_us = now_us;
+}
+
+static void note_passing(struct sched *s, const struct holder *h)
+{
+    if (h->passes_on && h->line.trip_us != 0 &&
+        (s->passing_trip_us == 0 || h->line.trip_us < s->passing_trip_us))
+        s->passing_trip_us = h->line.trip_us;
+}
+
+void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *holder)
+{
+    const struct wanted_doc *d = plan_doc(s, rfc);
+    struct holder *h = plan_holder(s, holder);
+
+    if (d == NULL || h == NULL || d->offers == NULL || d->offers->holder == h)
+        return;
+    h->passes_on = true;
+    note_passing(s, h);
 }
 
 bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us)
@@ -160,12 +201,14 @@ bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t no
     const bool goes_on = s->active_us != 0 && now_us < s->active_us + RUN_GAP_US;
     s->began_us = goes_on ? s->began_us : now_us;
     s->active_us = now_us;
+    s->passing_trip_us = goes_on ? s->passing_trip_us : 0;
     s->is_swarm = (goes_on && s->is_swarm) || HASH_COUNT(s->holders) >= SWARM_MIN ||
                   1 + count_takers(s, l->holder, 0) >= SWARM_MIN;
     if (line->trip_us == 0)
         *line = (struct line){.trip_us = trip_us, .links = 2};
     if (trip_us < line->trip_us)
         line->trip_us = trip_us;
+    note_passing(s, l->holder);
     if (l->holder->links == 1)
         line->period_us = 0;
     return count_shares(s, l->holder, now_us) > 0;

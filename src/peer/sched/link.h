@@ -17,6 +17,8 @@ struct request {
     uint64_t mark, lately;
     int64_t lately_us;  /* how long `lately` took; 0: not known */
     bool is_answerable; /* all bytes are from this holder: it is to blame for a mismatch */
+    bool is_pinned;
+    struct holder *holder;
     struct request *prev, *next;
 };
 

@@ -68,6 +68,7 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
         return DI_NOMEM;
     d->terms.only = terms->only;
     d->terms.only_id = terms->only_id;
+    d->terms.is_single = d->terms.is_single || terms->is_single;
     if (terms->timeout > d->terms.timeout)
         d->terms.timeout = terms->timeout;
     d->has_time = d->terms.timeout != SCHED_NO_WAIT;
@@ -94,6 +95,7 @@ bool sched_hurry(struct sched *s, uint32_t rfc)
     if (d->front_prev != NULL)
         DL_DELETE2(s->front, d, front_prev, front_next);
     DL_PREPEND2(s->front, d, front_prev, front_next);
+    s->awaited = d;
     return true;
 }
 

@@ -159,11 +159,14 @@ static bool is_sent_elsewhere(struct service_request *q, const struct library_do
                               uint64_t len, struct addr *other)
 {
     struct serve *s = serve_of(q);
-    struct addr client = *net_conn_remote(q->conn);
     /* Only peers say where they serve, and know what to do with the answer. */
     if (q->wire->form != WIRE_FRAMED || !q->wire->has_port)
         return false;
-    client.port = q->wire->port;
+    struct slots_client client = {.addr = *net_conn_remote(q->conn),
+                                  .allows_redirect = q->wire->allows_redirect,
+                                  .forbids_redirect = q->wire->forbids_redirect,
+                                  .trip_us = net_conn_round_trip_us(q->conn)};
+    client.addr.port = q->wire->port;
     enum slots_ask what = SLOTS_OWN;
     if (doc->downloaded_us != 0 && q->now_us - doc->downloaded_us < PASSED_ON_US)
         what = SLOTS_PASSED_ON;

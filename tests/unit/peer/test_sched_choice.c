@@ -247,7 +247,7 @@ TEST(a_far_holder_of_short_documents_gets_the_most_requests)
 }
 
 /* Requests in flight to a holder that takes a second for each answer. */
-static unsigned window_at_slow_holder(bool has_other_link)
+static unsigned window_at_slow_holder(bool is_in_swarm)
 {
     struct sched *s = make_with(8, 1, false, 1);
     unsigned asked = 0;
@@ -259,8 +259,7 @@ static unsigned window_at_slow_holder(bool has_other_link)
 
     struct opened slow = up_at(s, 0);
 
-    if (has_other_link)
-        (void)up_at(s, 0);
+    sched_set_neighbours(s, &(struct sched_neighbours){.count = is_in_swarm ? 2 : 1});
     for (int64_t now_us = 0; now_us < 5 * S; now_us += S)
         (void)sched_on_done(s, slow.link, next_at(s, slow, now_us).id, now_us + S);
     while (has_next(s, slow, 5 * S))
@@ -269,7 +268,7 @@ static unsigned window_at_slow_holder(bool has_other_link)
     return asked;
 }
 
-TEST(a_crowded_holder_gets_one_request_at_a_time_while_others_serve)
+TEST(a_crowded_holder_gets_one_request_at_a_time_in_a_swarm)
 {
     assert_int_equal(window_at_slow_holder(true), 1);
     assert_true(window_at_slow_holder(false) > 1);
@@ -320,7 +319,7 @@ TEST(the_first_link_that_is_up_leaves_some_of_a_few_documents_to_the_other_holde
     }
     for (struct opened o = up_at(s, 0); has_next(s, o, 0);)
         asked++;
-    assert_int_equal(asked, 2);
+    assert_int_equal(asked, 1);
     sched_free(s);
 }
 
@@ -484,8 +483,8 @@ TEST(a_second_link_is_due_when_the_first_cannot_keep_the_holder_busy)
     assert_true(is_another_link_due(16, 2, 1500));  /* one thread may be too slow */
 }
 
-/* A pinned request does not say who asks, so the holder's screen could not name this peer. */
-TEST(a_serial_request_is_pinned_only_where_holders_redirect)
+/* Without the port, the holder's screen could not name this peer. */
+TEST(a_serial_request_hides_its_port_only_from_a_holder_that_ignores_the_pin)
 {
     const struct addr only = addr_of(1);
 
@@ -497,9 +496,10 @@ TEST(a_serial_request_is_pinned_only_where_holders_redirect)
         offer(s, 1, 1);
         struct opened o = up_at(s, 0);
         struct sched_request q = next_at(s, o, 0);
-        assert_int_equal(q.is_pinned, others == 0 || others == SCHED_CLASS_MIN);
+        assert_true(q.is_pinned && !q.hides_port);
+        sched_on_redirect(s, o.link, q.id, SCHED_TAKER_ANSWERS, 0);
         failed(s, o, q, SCHED_ELSEWHERE, 0, 0);
-        assert_true(next_at(s, o, S).is_pinned);
+        assert_true(next_at(s, o, S).hides_port);
         sched_free(s);
     }
 }

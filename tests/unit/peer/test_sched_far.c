@@ -72,7 +72,7 @@ TEST(idle_peers_are_no_crowd_and_a_near_swarm_is_not_far)
     assert_in_range(alone, 16, 32);
     assert_int_equal(begin(9, 60000000, true), alone);
     assert_int_equal(begin(9, 0, true), 1);
-    assert_int_equal(begin(4, 0, false), 2);
+    assert_int_equal(begin(4, 0, false), 1);
 }
 
 TEST(links_are_added_only_while_the_rate_rises_and_are_at_most_eight)
@@ -99,4 +99,57 @@ TEST(an_urgent_document_passes_the_window_and_further_links_yield_to_another_hol
     sched_drop(s, RFCS + 1);
     assert_true(sched_next(s, links[1], now_us, &r));
     assert_int_equal(r.rfc, RFCS / 2);
+}
+
+/* Returns how many requests the first holder gets, once a neighbour at that distance has an RFC, too. */
+static size_t ask_beside(int64_t trip_us, bool is_fresh)
+{
+    struct addr other = addr_ipv4(10, 0, 0, 2, 4000);
+    uint32_t link = 0;
+
+    (void)begin(4, 60000000, true);
+    offer(1, RFCS + 1);
+    offer(2, RFCS + 1);
+    if (is_fresh)
+        sched_on_fresh_offer(s, RFCS + 1, &other);
+    assert_int_equal(sched_link_open(s, now_us, &other, &link, &(int64_t){0}), DI_OK);
+    sched_link_up(s, link);
+    (void)sched_link_trip(s, link, trip_us, now_us);
+    while (link_count > 0)
+        sched_link_closed(s, links[--link_count], SCHED_SLOW, now_us);
+    now_us += 1000000;
+    return fill();
+}
+
+TEST(only_a_neighbour_that_downloads_and_is_as_far_away_makes_a_swarm)
+{
+    assert_int_equal(ask_beside(TRIP_US, true), 1);
+    assert_true(ask_beside(TRIP_US, false) > 8);
+    assert_true(ask_beside(TRIP_US / 5, true) > 8);
+}
+
+TEST(links_yield_to_the_document_that_the_user_waits_for)
+{
+    struct sched_request r;
+
+    (void)begin(0, 0, true);
+    assert_false(sched_must_yield(s, links[0], now_us + 2000000));
+    assert_true(sched_hurry(s, RFCS / 2));
+    assert_int_equal(fill(), 1); /* behind many others */
+    assert_false(sched_must_yield(s, links[0], now_us));
+    now_us += 1000000;
+    while (link_count > 0) {
+        assert_true(sched_must_yield(s, links[--link_count], now_us));
+        sched_link_closed(s, links[link_count], SCHED_SLOW, now_us);
+    }
+    now_us += 1000000;
+    assert_int_equal(sched_link_open(s, now_us, &(struct addr){0}, &links[0], &(int64_t){0}),
+                     DI_OK);
+    sched_link_up(s, links[link_count++]);
+    assert_true(sched_next(s, links[0], now_us, &r));
+    assert_true(r.rfc == RFCS / 2 && r.is_pinned);
+    assert_int_equal(fill(), 0);
+    assert_false(sched_must_yield(s, links[0], now_us + 9000000));
+    assert_true(sched_on_done(s, links[0], r.id, now_us));
+    assert_true(fill() > 0);
 }

@@ -158,9 +158,10 @@ struct wire_request {
     unsigned wait_s;    /* 0 .. 60; larger values on the wire are capped */
     uint64_t limit;     /* 0: not sent */
     bool scope_own;
-    bool takes_numbers;  /* Delta: numbers */
-    unsigned accept;     /* bits of enum wire_encoding */
-    bool accepts_html;   /* WIRE_HTTP: Accept names text/html */
+    bool allows_redirect, forbids_redirect; /* Redirect: yes, or no */
+    bool takes_numbers;                     /* Delta: numbers */
+    unsigned accept;                        /* bits of enum wire_encoding */
+    bool accepts_html;                      /* WIRE_HTTP: Accept names text/html */
     bool varies;         /* not from the wire: the answer depends on that, and says so */
     bool has_dictionary; /* the client has that one */
     struct sha256 dictionary;

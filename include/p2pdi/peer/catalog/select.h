@@ -18,6 +18,7 @@ struct holding {
     uint64_t size_bytes;
     struct sha256 sha256;
     uint32_t holder_id; /* at the RS; 0: not known */
+    bool is_fresh;      /* the holder has got it since it was last asked */
 };
 struct holding holding_of(const struct rfc_entry *e);
 

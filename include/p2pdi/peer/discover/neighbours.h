@@ -97,9 +97,10 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 
 /* What this peer and one neighbour have exchanged. Zeroed: nothing. */
 struct dealings {
-    bool is_walled; /* see wire/rows.h; and it has never answered here */
-    bool asked;     /* for its index */
-    bool failed;    /* the last answer did not come or was useless */
+    bool has_answered; /* and has not left since */
+    bool is_walled;    /* see wire/rows.h; and it has never answered here */
+    bool asked;        /* for its index */
+    bool failed;       /* the last answer did not come or was useless */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 

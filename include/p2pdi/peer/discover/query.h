@@ -22,6 +22,8 @@ struct queries {
     struct neighbours *neighbours;
     struct rs_client *rs;
     struct travel *travel;
+    void (*on_first_index)(void *arg); /* of a neighbour, which can then be polled; may be NULL */
+    void *arg;
     /*
      * Held while a long table is decoded and merged: a few bytes may become one, so there is one at
      * a time. Taken before all other locks.

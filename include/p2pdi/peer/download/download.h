@@ -35,6 +35,8 @@ struct download_events {
      * many there are. only: just that peer; may be NULL.
      */
     size_t (*asked)(void *arg, const struct addr *only, struct sched_tried *out, size_t max);
+    /* Tells what is known of a peer that a holder has named in a redirect. */
+    enum sched_taker (*taker)(void *arg, const struct addr *peer);
     /*
      * Waits until the peers that are being asked for the first time have told what they hold.
      * start_us: when the document was requested from that holder.

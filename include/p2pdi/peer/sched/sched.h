@@ -86,6 +86,7 @@ struct sched_terms {
     enum sched_timeout timeout; /* the longest one counts */
     struct addr only;           /* port 0: any holder */
     uint32_t only_id;           /* that the RS must list for it; 0: any. The caller checks this. */
+    bool is_single;             /* the user has asked for just this document, and waits for it */
 };
 /*
  * This document is wanted. A second call replaces `only`. Tell the offers afterwards: offers of
@@ -109,6 +110,8 @@ void sched_drop(struct sched *s, uint32_t rfc);
  */
 enum di_err sched_on_offer(struct sched *s, uint32_t rfc, const struct addr *holder,
                            uint64_t size_bytes, const struct sha256 *edition) DI_MUST_CHECK;
+/* That offer is of a document that the holder has just got. So it seems to download, too. */
+void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *holder);
 /*
  * The holder left: it is asked for nothing until it offers something again. Requests in flight may
  * still succeed.
@@ -171,7 +174,8 @@ struct sched_request {
     struct sha256 edition;
     uint64_t offset; /* where to go on; delete stored bytes from there on */
     uint64_t len;    /* up to the end; 0 with offset > 0: all is here and only has to be verified */
-    bool is_pinned; /* a redirection may come, and would only delay a serial get from this holder */
+    bool is_pinned;  /* the holder must not redirect it */
+    bool hides_port; /* only that keeps this holder from it */
 };
 /*
  * What to ask for next on that link. false: nothing now: enough is in flight, or the holder has
@@ -262,6 +266,14 @@ void sched_on_unwanted(struct sched *s, uint32_t link, uint32_t id, uint64_t kep
  * SCHED_OUTAGE_US, the document fails with LOCKED, unless it waits without end.
  */
 void sched_on_blocked(struct sched *s, uint32_t link, uint32_t id, uint64_t bytes, int64_t now_us);
+
+/* What is known of the peer that a redirect names. */
+enum sched_taker { SCHED_TAKER_ANSWERS, SCHED_TAKER_UNKNOWN, SCHED_TAKER_FAILS };
+/* Call it before sched_on_failed with ELSEWHERE. If that peer cannot deliver, the next request is pinned. */
+void sched_on_redirect(struct sched *s, uint32_t link, uint32_t id, enum sched_taker taker,
+                       int64_t now_us);
+/* Must the link be broken off, since the document of the last sched_hurry waits behind its answers? */
+bool sched_must_yield(const struct sched *s, uint32_t link, int64_t now_us);
 
 /*
  * The retry_after_us of ELSEWHERE: a peer that answers 302 serves others first, and has time again

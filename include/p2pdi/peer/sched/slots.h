@@ -8,10 +8,11 @@
  * is known by the port that it names, so a host can pretend to be many. While other addresses want
  * slots, one address keeps at most a quarter of them.
  *
- * While a class takes documents that have not left their first holder yet, that holder's link is what all of them wait
+ * While peers take documents that have not left their first holder yet, that holder's link is what all of them wait
  * for. So it sends no document twice then, not even to a peer with a slot (as in BitTorrent's
  * super-seeding, BEP 16). That ends when no peer asks for a new one. It does not hold for a peer that
- * passes documents on: that is one of the class.
+ * passes documents on: that is one of the takers. A client that cannot forbid a redirect might wait in
+ * vain, so the rule holds for it only in a class.
  *
  * Pure: time is an argument, and the caller serialises. The simulator runs the same policy.
  */
@@ -49,6 +50,12 @@ enum slots_ask {
     SLOTS_OWN,       /* any other whole document */
 };
 
+struct slots_client {
+    struct addr addr;                       /* where it serves */
+    bool allows_redirect, forbids_redirect; /* as its request says */
+    int64_t trip_us;                        /* 0: not known */
+};
+
 enum di_err slots_new(struct slots **out) DI_MUST_CHECK;
 void slots_free(struct slots *t);
 /*
@@ -56,7 +63,7 @@ void slots_free(struct slots *t);
  * it. false: point it to *other, which got the whole document here. Call it only if bytes would be
  * sent.
  */
-bool slots_take(struct slots *t, const struct addr *peer, uint32_t rfc, enum slots_ask what,
-                int64_t now_us, struct addr *other);
+bool slots_take(struct slots *t, const struct slots_client *client, uint32_t rfc,
+                enum slots_ask what, int64_t now_us, struct addr *other);
 
 #endif
