@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #define GLANCE_JOINS 4
+#define AGAIN_US (10 * CLOCK_US_PER_S) /* a locked file causes a stall each second */
 
 /* Are these copies few, and do they all end as a whole text does? */
 static bool look_whole(struct peer *p, const struct numbers *held)
@@ -149,14 +150,21 @@ enum di_err finish_run(struct peer *p, struct finish *f)
 enum di_err finish_await(struct peer *p, struct finish *f)
 {
     const bool is_endless = f->what->timeout >= SCHED_ENDLESS;
+    size_t last_done = 0;
+    int64_t again_us = 0;
     for (;;) {
         if (!is_endless && f->get->pool != NULL && library_is_away(p->env.library))
             downloads_fail(p->downloads, f->get->pool, &f->get->rfcs); /* a script does not wait */
         const enum di_err err = waits_await(p->waits, f->get);
         if (err != DI_BUSY)
             return err;
-        if (!downloads_are_paused(p->downloads) && !library_is_away(p->env.library))
-            (void)finish_run(p, f);
+        const size_t done = waits_result(p->waits, f->get).done;
+        if (downloads_are_paused(p->downloads) || library_is_away(p->env.library) ||
+            (done == last_done && clock_mono_us() < again_us))
+            continue;
+        (void)finish_run(p, f);
+        last_done = done;
+        again_us = clock_mono_us() + AGAIN_US;
     }
 }
 

@@ -13,12 +13,15 @@ send() {
         cat
     } <>"/dev/tcp/${1/://}"
 }
-take() { send "$at" "GET RFC $1 P2P-DI/1.0" >/dev/null; }
+take() { send "$holder" "GET RFC $1 P2P-DI/1.0" >/dev/null; }
 
 for fate in unreachable left; do
     start_rs "rs_$fate"
     start_peer h --search=no
     offer h 900
+    holder=$at
+    start_peer "$fate" --search=no --trace
+    offer "$fate" 0
     cookie=$(send "$rs" 'REGISTER P2P-DI/1.0' | grep -o 'Cookie: [0-9]*')
     [[ $fate != left ]] || send "$rs" "LEAVE P2P-DI/1.0\r\n$cookie" >/dev/null
     for n in {8001..8600}; do take "$n"; done
@@ -26,10 +29,12 @@ for fate in unreachable left; do
     taker=$!
     eventually test -e "took.$fate.8610"
     began=${EPOCHREALTIME/./}
-    expect 0 "$fate" peer -c '-get 8001-8610' --rs "$rs" --listen 127.0.0.1:0 --share "$fate" --search=no --trace
+    say "$fate" '-get 8001-8610'
+    event "$fate" complete
     in_time $((${EPOCHREALTIME/./} - began)) 3000000 "a get beside a taker that is $fate"
-    kill $taker
-    [[ $(find "$fate" -name 'rfc*.txt' | wc -l) == 610 ]] || fail 'not all have come'
+    kill $taker || :
+    [[ $(field files) == 610 ]] || fail 'not all have come'
+    ended "$fate" 0
     has "$fate.err" '302 Found' 'Redirect: no'
     ended h 0
 done

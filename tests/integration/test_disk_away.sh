@@ -53,7 +53,16 @@ for path in sandboxed host/rfcs; do
     umount -l ${path%/*}
     expect 0 outside update --from b.rfcs --share $path
 done
-umount -l root
+
+echo 'a container that sees the bare mount point does not make it forget the disk'
+rm -r host/rfcs/*
+mount -t tmpfs none host/rfcs
+expect 0 plugged peer "${peers[@]}" --share host/rfcs -c status
+umount host/rfcs
+mount --rbind root host
+expect 0 inside status --share host/rfcs
+umount -l host root
+expect 1 outside update --from b.rfcs --share host/rfcs
 
 echo 'a mirror waits, at its start and later'
 start m mirror --json "${peers[@]}" --share 'my usb/rfcs'

@@ -103,6 +103,23 @@ static void identify(const char *path, char out[ID_SIZE])
                        (uintmax_t)st.st_ino);
 }
 
+/*
+ * May the note name the present mount instead? A container may have mounted the bare place of an absent
+ * disk, or a folder below it. Then the note has to stay.
+ */
+static bool may_replace(const char *noted, const char *noted_id, const char *present,
+                        const char *id)
+{
+    const char *noted_inode = strchr(noted_id, ' '), *inode = strchr(id, ' ');
+    char point[PATH_MAX];
+
+    if (strcmp(noted, present) == 0) /* a reboot may change the id of a file system */
+        return noted_inode != NULL && inode != NULL && strcmp(noted_inode, inode) == 0 &&
+               strcmp(noted_id, id) != 0;
+    host_mount_point(noted, point);
+    return noted[0] == '\0' || strcmp(point, noted) == 0;
+}
+
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out)
 {
     char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], present[PATH_MAX], of_state[PATH_MAX];
@@ -127,11 +144,12 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
             return true;
         state_note_forget(dir, name); /* a container had mounted this very directory */
         state_note_forget(dir, id_name);
+        out->point[0] = '\0';
     }
     find_mount(root, "", of_state);
     identify(present, id);
     if (strcmp(present, "/") != 0 && strcmp(present, of_state) != 0 &&
-        (strcmp(present, out->point) != 0 || strcmp(id, noted_id) != 0)) {
+        may_replace(out->point, noted_id, present, id)) {
         (void)!state_note_save(dir, name, present);
         (void)!state_note_save(dir, id_name, id);
     }

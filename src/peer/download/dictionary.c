@@ -41,17 +41,19 @@ static bool is_large(const struct session *s)
     return counts.owned < COMPRESSED_DICTIONARY_FROM;
 }
 
-static bool is_awaited_locked(struct downloads *d)
+static bool is_awaited_locked(const struct session *s)
 {
+    struct downloads *d = s->owner;
     lock_assert_held(&d->lock);
-    return d->is_dictionary_coming && clock_mono_us() < d->dictionary_due_us;
+    return d->is_dictionary_coming && clock_mono_us() < d->dictionary_due_us &&
+           !sched_has_awaited(s->pool->sched);
 }
 
 void dictionary_begin(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_acquire(&d->lock);
-    while (is_awaited_locked(d))
+    while (is_awaited_locked(s))
         (void)cond_wait_until(&d->dictionary_came, &d->lock, d->dictionary_due_us);
     const bool is_announced = addr_equal(&d->dictionary_holder, &s->holder);
     const struct sha256 announced = d->dictionary_announced;
@@ -110,7 +112,7 @@ void dictionary_on_offer(struct session *s, const struct sha256 *name)
         d->is_dictionary_coming = true;
         s->fetches_dictionary = true;
     }
-    s->changes_dictionary |= s->fetches_dictionary || is_awaited_locked(d);
+    s->changes_dictionary |= s->fetches_dictionary || is_awaited_locked(s);
     lock_release(&d->lock);
 }
 
@@ -125,9 +127,8 @@ enum di_err dictionary_fetch(struct session *s)
     const int64_t now_us = clock_mono_us();
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
-    enum di_err err =
-        client_companion(s->client, hex, true, s->is_far ? 0 : env_offered_port(d->env),
-                         now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
+    enum di_err err = client_companion(s->client, hex, true, env_offered_port(d->env),
+                                       now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
     const struct slice text = {buf_bytes(&bytes), bytes.len};
     sha256_of(text.p, text.n, &name);
     if (err == DI_OK && sha256_equal(&name, &s->offered))

@@ -276,8 +276,11 @@ bool downloads_hurry(struct downloads *d, uint32_t rfc)
     bool is_wanted = false;
     struct pool *pool = NULL;
     lock_acquire(&d->lock);
-    DL_FOREACH (d->pools, pool)
+    DL_FOREACH (d->pools, pool) {
         is_wanted = sched_hurry(pool->sched, rfc) || is_wanted;
+        cond_signal(&pool->work);
+    }
+    cond_broadcast(&d->dictionary_came); /* that document does not wait for it */
     lock_release(&d->lock);
     return is_wanted;
 }

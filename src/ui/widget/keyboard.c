@@ -13,7 +13,8 @@
 #include <string.h>
 
 #define ESCAPE_DELAY_MS 20
-#define MOUSE_DELAY_MS 1000 /* a slow link may cut a report in two */
+#define MOUSE_DELAY_MS 1000      /* a slow link may cut a report in two */
+#define MAYBE_MOUSE_DELAY_MS 120 /* a user may have typed "Esc [", too */
 #define AHEAD_MAX 64
 #define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in the number of a button */
 
@@ -98,11 +99,18 @@ static bool continues_sequence(int kind, int last, int key)
     return last != KEY_ESC && (is_printable || key == KEY_CHARACTER || key == KEY_ESC);
 }
 
+/* Returns how long to wait for that byte of a sequence. */
+static int delay_ms(size_t at)
+{
+    if (!self.has_mouse || self.ahead[1].key != '[')
+        return ESCAPE_DELAY_MS;
+    return at > 2 && self.ahead[2].key == '<' ? MOUSE_DELAY_MS : MAYBE_MOUSE_DELAY_MS;
+}
+
 /* Returns the length of the complete sequence that comes next; 0 if there is none. */
 static size_t measure_sequence(void)
 {
     const int kind = peek(0, 0) == KEY_ESC ? peek(1, 0) : -1; /* curses has waited for it already */
-    const int wait_ms = self.has_mouse && kind == '[' ? MOUSE_DELAY_MS : ESCAPE_DELAY_MS;
     int last = kind;
 
     if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
@@ -110,7 +118,7 @@ static size_t measure_sequence(void)
     for (size_t at = 2;; at++) {
         if (at == AHEAD_MAX) /* nobody types so much at once, so only the end matters */
             at = --self.count;
-        const int key = peek(at, wait_ms);
+        const int key = peek(at, delay_ms(at));
 
         if (ends_sequence(kind, last, key))
             return at + 1;
@@ -131,6 +139,7 @@ static bool read_press(size_t length)
     if (self.ahead[1].key != '[' || self.ahead[length - 1].key != 'M')
         return false;
     if (length == 3) {
+        wtimeout(self.window, self.has_mouse ? MOUSE_DELAY_MS : ESCAPE_DELAY_MS);
         for (size_t i = 0; i < 3; i++) {
             const int byte = wgetch(self.window); /* they are no UTF-8 */
 

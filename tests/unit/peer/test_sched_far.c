@@ -153,3 +153,25 @@ TEST(links_yield_to_the_document_that_the_user_waits_for)
     assert_true(sched_on_done(s, links[0], r.id, now_us));
     assert_true(fill() > 0);
 }
+
+TEST(the_awaited_document_passes_an_idle_link_and_stays_first_after_a_failure)
+{
+    struct sched_request r;
+    uint32_t link = 0;
+
+    (void)begin(9, 0, true);
+    sched_link_closed(s, links[0], SCHED_SLOW, now_us);
+    for (int i = 0; i < 3; i++) {
+        now_us += 1000000;
+        assert_int_equal(sched_link_open(s, now_us, &(struct addr){0}, &link, &(int64_t){0}),
+                         DI_OK);
+        sched_link_up(s, link);
+        if (i == 0) { /* this link gets the dictionary */
+            assert_true(sched_hurry(s, RFCS / 2));
+            continue;
+        }
+        assert_true(sched_next(s, link, now_us, &r));
+        assert_int_equal(r.rfc, RFCS / 2);
+        sched_link_closed(s, link, SCHED_TIMEOUT, now_us);
+    }
+}

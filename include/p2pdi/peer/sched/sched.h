@@ -272,6 +272,8 @@ enum sched_taker { SCHED_TAKER_ANSWERS, SCHED_TAKER_UNKNOWN, SCHED_TAKER_FAILS }
 /* Call it before sched_on_failed with ELSEWHERE. If that peer cannot deliver, the next request is pinned. */
 void sched_on_redirect(struct sched *s, uint32_t link, uint32_t id, enum sched_taker taker,
                        int64_t now_us);
+/* Does the document of the last sched_hurry wait to be requested? */
+bool sched_has_awaited(const struct sched *s);
 /* Must the link be broken off, since the document of the last sched_hurry waits behind its answers? */
 bool sched_must_yield(const struct sched *s, uint32_t link, int64_t now_us);
 
