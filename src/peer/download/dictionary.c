@@ -125,10 +125,14 @@ enum di_err dictionary_fetch(struct session *s)
     if (!s->fetches_dictionary || is_current(s, &s->offered))
         return DI_OK;
     const int64_t now_us = clock_mono_us();
+    /* A relay takes three round trips. That pays only if others may want the dictionary, too. */
+    lock_acquire(&d->lock);
+    const uint16_t port = s->is_far && d->neighbours.count <= 1 ? 0 : env_offered_port(d->env);
+    lock_release(&d->lock);
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
-    enum di_err err = client_companion(s->client, hex, true, env_offered_port(d->env),
-                                       now_us + SESSION_SILENCE_US, now_us + FETCH_US, &bytes);
+    enum di_err err = client_companion(s->client, hex, true, port, now_us + SESSION_SILENCE_US,
+                                       now_us + FETCH_US, &bytes);
     const struct slice text = {buf_bytes(&bytes), bytes.len};
     sha256_of(text.p, text.n, &name);
     if (err == DI_OK && sha256_equal(&name, &s->offered))
