@@ -1,7 +1,7 @@
-"""bench_distance.py DOCUMENTS ROUNDS RECEIVERS TRIP_MS MBIT PROGRAM...: task 1 among hosts that are all equally far apart.
+"""bench_distance.py DOCUMENTS ROUNDS RECEIVERS TRIP_MS MBIT PROGRAM...: task 1 among equally distant hosts.
 
-P0's host also runs the server. The receivers are new processes of `get`, or peers that were running. For each program it
-prints the medians of the last receiver's seconds, and of the copies that P0 has sent.
+P0's host also runs the server. The receivers are new processes of `get`, or peers that were running.
+For each program it prints the medians of the last receiver's seconds, and of the copies that P0 has sent.
 """
 import filecmp
 import json
