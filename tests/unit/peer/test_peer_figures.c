@@ -109,6 +109,7 @@ TEST_WITH(timers_leave_out_the_wait_behind_other_files, start, stop)
     }
     assert_in_range(sum_us, 1, all.us);
     assert_int_equal(look(&taker)->peer.sum_us, sum_us);
+    assert_true(shown->content.peer.wire_bytes >= all.bytes);
 }
 
 TEST_WITH(a_pause_stops_the_timer_and_keeps_the_rest_and_the_estimate, start, stop)
@@ -152,6 +153,7 @@ TEST_WITH(both_ends_show_the_rate_and_the_amount_of_a_download, start, stop)
     begin_get();
     WAIT_UNTIL(transfer().have_bytes >= 2 * RATE);
     WAIT_UNTIL(is_near_limit(transfer().bps));
+    WAIT_UNTIL(look(&holder)->peer.load.workers_busy == 1);
     WAIT_UNTIL(is_near_limit(other_peer(&taker).down_bps));
     WAIT_UNTIL(is_near_limit(look(&taker)->peer.load.down_bps));
     WAIT_UNTIL(is_near_limit(look(&holder)->peer.load.up_bps));

@@ -116,7 +116,11 @@ TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
     assert_int_equal(row->registrations, 3);
     assert_true(row->active);
     assert_in_range((row->expires_us - clock_mono_us()) / CLOCK_US_PER_S, 7000, 7201);
+    assert_in_range(clock_wall_s() - row->last_registered_s, 0, 200);
     assert_int_equal(look()->rs.active, 1);
+    assert_int_equal(ask_anew("KEEP-ALIVE", 7, ""), 401);
+    assert_int_equal(look()->rs.errors, 1);
+    assert_true(look()->rs.load.connections > 0);
 
     skipped_s += 7202;
     row = rows_at(&look()->records, 0);
