@@ -64,7 +64,7 @@ play uname 'echo Darwin'
 for status in 0 1; do
     play again "echo \"\$*\" >'$work/calls'; exit $status"
     rc=0
-    PATH=$work/bin make -j1 -C "${deps%/contrib/*}" check MAKE=again >make.log 2>&1 || rc=1
+    env -i PATH="$work/bin" make -j1 -C "${deps%/contrib/*}" check MAKE=again >make.log 2>&1 || rc=1
     ((rc == status)) || fail "the smoke test ends with $status, and make check does not"
     has calls smoke
     has make.log 'Most tests need Linux'
