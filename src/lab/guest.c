@@ -6,12 +6,12 @@
 #include "p2pdi/lab/lab.h"
 
 #include "event.h"
+#include "leader_conn.h"
 #include "station.h"
 #include "tasks.h"
-#include "tie.h"
 #include "workplace.h"
 
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/system/host.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@
 struct visit {
     const struct lab_join_config *cfg;
     char *why;
-    struct tie tie;
+    struct leader_conn leader_conn;
     char dir[512];
     struct documents docs;
     size_t documents; /* that the leader announced, */
@@ -91,7 +91,7 @@ static enum di_err pass_on(void *arg, size_t computer, const struct lab_message 
     if (m->kind == LAB_EVENT)
         err = look_at_event(v, (size_t)m->n[REPORT_PEER], m->text);
     v->is_cut_off = v->is_cut_off || m->kind == LAB_UNREACHED;
-    return err == DI_OK ? tie_send(&v->tie, *m) : err;
+    return err == DI_OK ? leader_conn_send(&v->leader_conn, *m) : err;
 }
 
 /* ---- orders ---------------------------------------------------------------------------------- */
@@ -126,9 +126,9 @@ static enum di_err prepare_peer(struct visit *v, uint64_t peer)
         if (documents_has(&v->docs, i))
             continue;
         buf_init(&text, DOCUMENT_BYTES_MAX);
-        err = tie_send(&v->tie, (struct lab_message){LAB_FETCH, .n = {0, i}});
+        err = leader_conn_send(&v->leader_conn, (struct lab_message){LAB_FETCH, .n = {0, i}});
         if (err == DI_OK)
-            err = tie_receive(&v->tie, v->docs.list[i].bytes, &text);
+            err = leader_conn_receive(&v->leader_conn, v->docs.list[i].bytes, &text);
         if (err == DI_OK)
             err = documents_write(&v->docs, i, &text, v->why);
         buf_fini(&text);
@@ -141,15 +141,18 @@ static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
     if (push > LAB_PROBE_MAX || pull > LAB_PROBE_MAX)
         return DI_PROTOCOL;
 
-    enum di_err err = tie_send(&v->tie, (struct lab_message){LAB_PUSH, .n = {0, push}});
+    enum di_err err =
+        leader_conn_send(&v->leader_conn, (struct lab_message){LAB_PUSH, .n = {0, push}});
 
     if (err == DI_OK)
-        err = tie_send_filler(&v->tie, push);
+        err = leader_conn_send_filler(&v->leader_conn, push);
     if (err == DI_OK)
-        err = tie_send(&v->tie, (struct lab_message){LAB_PULL, .n = {0, pull}});
+        err = leader_conn_send(&v->leader_conn, (struct lab_message){LAB_PULL, .n = {0, pull}});
     if (err == DI_OK)
-        err = tie_receive(&v->tie, pull, NULL);
-    return err == DI_OK ? tie_send(&v->tie, (struct lab_message){.kind = LAB_PROBED}) : err;
+        err = leader_conn_receive(&v->leader_conn, pull, NULL);
+    return err == DI_OK
+               ? leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_PROBED})
+               : err;
 }
 
 /* Does what a guest has to do about an order for its station, before the station gets it. */
@@ -181,7 +184,7 @@ static enum di_err prepare(struct visit *v, const struct lab_message *m)
         v->started = 0;
         v->is_cut_off = false;
         v->progress.phase = EXPERIMENT_PREPARING;
-        return tie_send(&v->tie, (struct lab_message){.kind = LAB_CLEAN});
+        return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_CLEAN});
     default:
         return DI_OK;
     }
@@ -206,7 +209,7 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
         v->is_over = true;
         return text_clean(v->why, 512, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
     case LAB_OVER:
-        return tie_send(&v->tie, (struct lab_message){.kind = LAB_ALIVE});
+        return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_ALIVE});
     default:
         if (v->is_cut_off && m->kind != LAB_RESET)
             return DI_OK;
@@ -229,7 +232,7 @@ static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
     s->dir = v->dir;
     s->docs = &v->docs;
     s->peers = (size_t)peers;
-    s->leader = v->tie.leader;
+    s->leader = v->leader_conn.leader;
     s->is_spread = true;
     s->report = pass_on;
     s->arg = v;
@@ -260,8 +263,8 @@ static enum di_err take_part(struct visit *v)
     enum di_err err = DI_OK;
 
     while (err == DI_OK && !v->is_over) {
-        struct pollfd others[2] = {{.fd = v->tie.pipe[0], .events = POLLIN}, {.fd = -1}};
-        const char *line = lab_take_line(&v->tie.orders);
+        struct pollfd others[2] = {{.fd = v->leader_conn.pipe[0], .events = POLLIN}, {.fd = -1}};
+        const char *line = lab_take_line(&v->leader_conn.orders);
         struct lab_message order;
 
         if (line != NULL) {
@@ -272,7 +275,7 @@ static enum di_err take_part(struct visit *v)
         }
         err = station_listen(&v->station, others);
         if (err == DI_OK && others[0].revents != 0)
-            err = tie_read_orders(&v->tie);
+            err = leader_conn_read_orders(&v->leader_conn);
         if (v->progress.phase == EXPERIMENT_RUNNING && clock_mono_us() - v->shown_us >= SHOW_US)
             show(v);
     }
@@ -286,11 +289,11 @@ static enum di_err hear_last_words(struct visit *v)
     struct lab_message m;
 
     do {
-        for (const char *line; (line = lab_take_line(&v->tie.orders)) != NULL;) {
+        for (const char *line; (line = lab_take_line(&v->leader_conn.orders)) != NULL;) {
             if (lab_message_parse(line, &m) == DI_OK && (m.kind == LAB_RESULT || m.kind == LAB_BYE))
                 err = obey(v, &m);
         }
-    } while (v->tie.end != DI_OK && tie_read_orders(&v->tie) == DI_OK);
+    } while (v->leader_conn.end != DI_OK && leader_conn_read_orders(&v->leader_conn) == DI_OK);
     return v->is_over ? err : DI_CLOSED;
 }
 
@@ -327,7 +330,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char 
 
     if (err != DI_OK)
         goto out;
-    err = tie_open(&v->tie, cfg->invitation, cfg->cancel, &welcome, why);
+    err = leader_conn_open(&v->leader_conn, cfg->invitation, cfg->cancel, &welcome, why);
     if (err == DI_OK)
         err = settle_in(v, &welcome);
     if (err == DI_OK)
@@ -337,7 +340,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char 
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, 512, "%s", why_of(err));
     *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
-    tie_close(&v->tie, v->is_over || err == DI_TIMEOUT ? NULL : why);
+    leader_conn_close(&v->leader_conn, v->is_over || err == DI_TIMEOUT ? NULL : why);
     station_reset(&v->station);
     documents_close(&v->docs);
     workplace_remove(v->dir);

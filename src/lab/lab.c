@@ -183,7 +183,9 @@ static void seat_computers(struct lab *lab)
     snprintf(e->machine, sizeof(e->machine), "%s", e->computer[0].machine);
     s->own = addr_ipv4(127, 0, 0, 1, 0);
 
-    size_t guests = lab->remote == NULL ? 0 : remote_begin(lab->remote, &e->computer[1], &s->own);
+    size_t guests = lab->leader_server == NULL
+                        ? 0
+                        : leader_server_begin(lab->leader_server, &e->computer[1], &s->own);
 
     s->leader = s->own;
     s->is_spread = guests > 0;
@@ -211,12 +213,12 @@ enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512])
         if (lab->cfg.on_progress != NULL)
             lab->cfg.on_progress(lab->cfg.arg, &measuring);
         err = links_measure(lab, why);
-        remote_order_all(lab->remote, &(struct lab_message){.kind = LAB_RESET});
+        leader_server_order_all(lab->leader_server, &(struct lab_message){.kind = LAB_RESET});
     }
     if (err == DI_OK)
         err = run_all(lab, why);
     if (lab->culprit != 0) {
-        remote_dismiss(lab->remote, lab->culprit, why);
+        leader_server_dismiss(lab->leader_server, lab->culprit, why);
         out->lost = lab->culprit;
         snprintf(out->failure, sizeof(out->failure), "%s", why);
     }
@@ -261,7 +263,7 @@ enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[51
     if (err == DI_OK)
         err = documents_open(&lab->docs, &lab->cfg, lab->dir, why);
     if (err == DI_OK && lab->cfg.machines > 1)
-        err = remote_open(&lab->cfg, &lab->docs, &lab->remote, why);
+        err = leader_server_open(&lab->cfg, &lab->docs, &lab->leader_server, why);
     if (err != DI_OK) {
         lab_close(lab, "");
         return err;
@@ -280,7 +282,7 @@ void lab_close(struct lab *lab, const char *trouble)
 {
     if (lab == NULL)
         return;
-    remote_close(lab->remote, trouble);
+    leader_server_close(lab->leader_server, trouble);
     documents_close(&lab->docs);
     if (lab->dir[0] != '\0')
         workplace_remove(lab->dir);
@@ -296,12 +298,12 @@ void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress
 
 const char *lab_invitation(const struct lab *lab)
 {
-    return remote_invitation(lab->remote);
+    return leader_server_invitation(lab->leader_server);
 }
 
 size_t lab_guests(struct lab *lab, struct experiment_computer *out)
 {
-    return remote_guests(lab->remote, out);
+    return leader_server_guests(lab->leader_server, out);
 }
 
 void lab_announce(struct lab *lab, struct slice text)
@@ -310,6 +312,7 @@ void lab_announce(struct lab *lab, struct slice text)
 
     while (text.p != NULL && text.n > 0) {
         text_clean(line, sizeof(line), slice_split(text, '\n', &text));
-        remote_order_all(lab->remote, &(struct lab_message){LAB_RESULT, .text = line});
+        leader_server_order_all(lab->leader_server,
+                                &(struct lab_message){LAB_RESULT, .text = line});
     }
 }

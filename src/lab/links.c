@@ -54,7 +54,7 @@ static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t byt
 
     for (size_t c = p->first; c < p->first + p->count; c++) {
         p->is_due[c] = true;
-        remote_order(p->lab->remote, c, &order);
+        leader_server_order(p->lab->leader_server, c, &order);
     }
 
     enum di_err err = wait_for_answers(p);

@@ -14,14 +14,14 @@ static enum di_err order(struct run *r, size_t computer, const struct lab_messag
 {
     if (computer == 0)
         return station_obey(&r->lab->station, m, r->why);
-    remote_order(r->lab->remote, computer, m);
+    leader_server_order(r->lab->leader_server, computer, m);
     return DI_OK;
 }
 
 static enum di_err order_all(struct run *r, const struct lab_message *m)
 {
     for (size_t c = 1; c < r->lab->out->computers; c++)
-        remote_order(r->lab->remote, c, m);
+        leader_server_order(r->lab->leader_server, c, m);
     return order(r, 0, m);
 }
 
@@ -293,7 +293,7 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
         run_enter_phase(r, EXPERIMENT_PREPARING);
         err = lab->is_by_hand ? go_by_hand(r) : go(r);
     }
-    remote_order_all(lab->remote, &(struct lab_message){.kind = LAB_RESET});
+    leader_server_order_all(lab->leader_server, &(struct lab_message){.kind = LAB_RESET});
     station_reset(&lab->station);
     for (size_t i = 0; i < CHILDREN; i++)
         free(r->told[i].start_t_us);

@@ -153,7 +153,7 @@ static enum di_err reach(const struct station *s, size_t peer, const char *where
     enum di_err err = DI_UNREACHABLE;
 
     if (parse_peer_addr(s, where, &to))
-        err = net_knock(&to, clock_mono_us() + REACH_US, NULL);
+        err = net_probe_port(&to, clock_mono_us() + REACH_US, NULL);
     return err == DI_OK ? DI_OK : report(s, LAB_UNREACHED, peer, 0, di_err_text(err));
 }
 

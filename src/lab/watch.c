@@ -15,17 +15,20 @@ enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
 {
     struct pollfd others[2] = {
         {.fd = lab->cfg.interrupt_fd, .events = POLLIN},
-        {.fd = lab->remote == NULL ? -1 : remote_fd(lab->remote), .events = POLLIN},
+        {.fd = lab->leader_server == NULL ? -1 : leader_server_fd(lab->leader_server),
+         .events = POLLIN},
     };
 
-    if (lab->remote != NULL)
-        remote_flush(lab->remote);
+    if (lab->leader_server != NULL)
+        leader_server_flush(lab->leader_server);
 
     enum di_err err = station_listen(&lab->station, others);
 
     if (others[0].revents != 0)
         return DI_CANCELLED;
-    return err == DI_OK && lab->remote != NULL ? remote_read(lab->remote, take, arg) : err;
+    return err == DI_OK && lab->leader_server != NULL
+               ? leader_server_read(lab->leader_server, take, arg)
+               : err;
 }
 
 enum di_err lab_fail(char why[512], enum di_err err, const char *fmt, ...)

@@ -3,7 +3,7 @@
 #define P2PDI_LAB_WATCH_H
 
 #include "event.h"
-#include "remote.h"
+#include "leader_server.h"
 #include "station.h"
 
 #include "p2pdi/lab/lab.h"
@@ -12,11 +12,11 @@
 struct lab {
     struct lab_config cfg; /* with nothing left at "0: default" */
     struct documents docs;
-    char dir[512];          /* temporary */
-    uint64_t up_bps;        /* each peer's --up; 0: no limit */
-    bool is_by_hand;        /* see lab_hand_over */
-    struct station station; /* of this computer */
-    struct remote *remote;  /* NULL: nobody can join */
+    char dir[512];                       /* temporary */
+    uint64_t up_bps;                     /* each peer's --up; 0: no limit */
+    bool is_by_hand;                     /* see lab_hand_over */
+    struct station station;              /* of this computer */
+    struct leader_server *leader_server; /* NULL: nobody can join */
     /* During lab_run: */
     struct experiment *out;
     int64_t timeout_s; /* of a run */

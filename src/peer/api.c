@@ -36,7 +36,7 @@ struct peer_modules peer_modules(struct peer *p)
                                  .downloads = p->downloads,
                                  .serve = p->serve,
                                  .registrar = p->registrar,
-                                 .distance = &p->env.sink.distance};
+                                 .rtt = &p->env.sink.rtt};
 }
 
 /* Only if all servers are silent is the RS silent. */
@@ -170,11 +170,11 @@ enum di_err peer_wait_peers(struct peer *p, size_t n, int64_t timeout_us)
         unsigned wait_s =
             left_us < POLL_S * CLOCK_US_PER_S ? (unsigned)(left_us / CLOCK_US_PER_S) : POLL_S;
         int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + PEER_CALL_US;
-        struct patience patience = {.deadline_us = call_us < deadline_us ? call_us : deadline_us,
-                                    .waker = p->env.stop.waker,
-                                    .wait_s = wait_s};
+        struct call_limits limits = {.deadline_us = call_us < deadline_us ? call_us : deadline_us,
+                                     .waker = p->env.stop.waker,
+                                     .wait_s = wait_s};
         bool changed = false;
-        enum di_err err = neighbours_refresh(p->neighbours, &patience, false, &changed);
+        enum di_err err = neighbours_refresh(p->neighbours, &limits, false, &changed);
         if (err == DI_CANCELLED)
             return err;
         if (err != DI_OK && !complained && clock_mono_us() < deadline_us) {
@@ -214,19 +214,19 @@ enum di_err peer_wait_rfcs(struct peer *p, size_t n, int64_t timeout_us)
 
 enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 {
-    struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
-                                .waker = p->env.stop.waker,
-                                .stake = STAKE_MORE};
+    struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_us,
+                                 .waker = p->env.stop.waker,
+                                 .stake = STAKE_MORE};
     registrar_forget_versions(p->registrar); /* a list of changes lacks renewed TTLs */
-    enum di_err err = neighbours_refresh(p->neighbours, &patience, true, NULL);
+    enum di_err err = neighbours_refresh(p->neighbours, &limits, true, NULL);
     return rs_report(p->rs, "the peer list could not be had", err);
 }
 
 void peer_hear_servers(struct peer *p, enum stake stake)
 {
-    const struct patience patience = {
+    const struct call_limits limits = {
         .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
-    (void)!neighbours_refresh(p->neighbours, &patience, false, NULL);
+    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
 }
 
 static void report_no_index(struct peer *p, const struct addr *from, enum di_err err,
@@ -265,11 +265,11 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
 
 /* Most peers answer at once. The others get the time that is left. */
 static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
-                                const struct patience *patience)
+                                const struct call_limits *limits)
 {
     struct query query = {
-        .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .patience = *patience};
-    query.patience.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
+        .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .limits = *limits};
+    query.limits.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
     enum di_err err = query_many(&p->queries, &query);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
         return err;
@@ -280,8 +280,8 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
 
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)
 {
-    struct patience patience = {.deadline_us = clock_mono_us() + timeout_us,
-                                .waker = p->env.stop.waker};
+    struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_us,
+                                 .waker = p->env.stop.waker};
     struct sched_tried others[UNANSWERED_MAX];
     struct peer_event ev = {.kind = PEER_EV_INDEX};
     struct catalog_counts n;
@@ -289,11 +289,11 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
     if (from != NULL) {
         neighbours_add_named(p->neighbours, from);
-        err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, &patience);
+        err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, &limits);
     } else {
-        err = ask_everyone(p, RFC_SCOPE_ALL, &patience);
+        err = ask_everyone(p, RFC_SCOPE_ALL, &limits);
         ev.tried = others;
-        ev.count = neighbours_unanswered(p->neighbours, patience.deadline_us - timeout_us,
+        ev.count = neighbours_unanswered(p->neighbours, limits.deadline_us - timeout_us,
                                          &ev.answered, others, UNANSWERED_MAX);
         if (err == DI_OK && ev.answered == 0 && ev.count > 0)
             err = DI_TIMEOUT; /* no time was left for a second try */
@@ -317,14 +317,14 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
     if (neighbours_is_partial(p->neighbours) || registrar_unheard(p->registrar, unheard) > 0)
         peer_hear_servers(p, STAKE_VERDICT);
     enum di_err err = catalog_wait_scanned(p->catalog);
-    const struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
-                                      .waker = p->env.stop.waker};
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+                                       .waker = p->env.stop.waker};
     if (err == DI_OK)
-        err = ask_everyone(p, RFC_SCOPE_OWN, &patience);
+        err = ask_everyone(p, RFC_SCOPE_OWN, &limits);
     if (err == DI_CANCELLED || err == DI_NOMEM) /* peer_silent tells of other errors */
         return err;
     if (repair && trust_is_on())
-        travel_get(p->travel);
+        companion_sync_get(p->companion_sync);
     return copies_check(p->copies, &(struct peer_get){.all = true},
                         repair ? COPIES_REPLACE_ALL : COPIES_REPLACE_NONE, out);
 }

@@ -5,7 +5,7 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
 {
     struct numbers wanted = {0}, planned = {0};
     bool all = false;
-    lock_acquire(&p->wishes);
+    lock_acquire(&p->get_jobs);
     for (size_t i = 0; i < range_count; i++) {
         downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
         all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
@@ -16,12 +16,12 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
              (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
-    chosen_remove(p, ranges, range_count, true);
+    saved_queue_remove(p, ranges, range_count, true);
     if (all)
-        chosen_cancel(p);
+        saved_queue_cancel(p);
     planned_remove(p, ranges, range_count, &planned);
     waits_cancel(p->waits, &wanted, all);
-    lock_release(&p->wishes);
+    lock_release(&p->get_jobs);
     if (count == 0 && numbers_sort(&planned) == DI_OK)
         count = planned.count;
     numbers_fini(&planned);
@@ -33,14 +33,14 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
 
 bool peer_hurry(struct peer *p, uint32_t rfc)
 {
-    chosen_release(p);
+    saved_queue_release(p);
     return downloads_hurry(p->downloads, rfc);
 }
 
 void peer_pause(struct peer *p, bool on)
 {
     if (!on)
-        chosen_release(p);
+        saved_queue_release(p);
     downloads_pause(p->downloads, on);
 }
 

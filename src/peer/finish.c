@@ -46,10 +46,10 @@ static void ask_about_held(struct peer *p, const struct numbers *held, int64_t j
                                 .few = held->count > 0 && held->count <= LOOKUP_MAX ? held : NULL,
                                 .prompt_us = wait_us,
                                 .scope = RFC_SCOPE_OWN,
-                                .patience = {.deadline_us = now_us + PEER_CALL_US,
-                                             .first_us = now_us + wait_us,
-                                             .hurries_walled = true,
-                                             .waker = p->env.stop.waker}};
+                                .limits = {.deadline_us = now_us + PEER_CALL_US,
+                                           .first_us = now_us + wait_us,
+                                           .hurries_firewalled = true,
+                                           .waker = p->env.stop.waker}};
     (void)query_many(&p->queries, &query);
     downloads_close_unused(p->downloads);
 }
@@ -84,7 +84,7 @@ static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t s
         .whom = {.kind = WHOM_UNHEARD, .since_us = since_us, .others = ASKED_ABOUT_HELD},
         .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
         .scope = RFC_SCOPE_OWN,
-        .patience = {.deadline_us = until_us, .first_us = until_us}};
+        .limits = {.deadline_us = until_us, .first_us = until_us}};
     while (cut.count > 0 && (query.prompt_us = until_us - clock_mono_us()) > 0) {
         (void)query_many(&p->queries, &query);
         if (!is_one_busy(p) ||
@@ -125,14 +125,15 @@ static enum di_err compare_copies(struct peer *p, struct finish *f)
 static unsigned get_companions(struct peer *p, const struct peer_get *what,
                                const struct get_wait *get)
 {
-    unsigned lacking = travel_get(p->travel);
+    unsigned lacking = companion_sync_get(p->companion_sync);
     const int64_t until_us = clock_mono_us() + SCHED_RETURN_US;
     if (lacking == 0 || what->timeout == SCHED_NO_WAIT || waits_result(p->waits, get).failed > 0)
         return lacking;
     seeker_need(p->seeker, true); /* it may return at another port */
-    while (lacking != 0 && clock_mono_us() < until_us && travel_retry_lost(p->travel) &&
+    while (lacking != 0 && clock_mono_us() < until_us &&
+           companion_sync_retry_lost(p->companion_sync) &&
            stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK)
-        lacking = travel_get(p->travel);
+        lacking = companion_sync_get(p->companion_sync);
     seeker_need(p->seeker, false);
     return lacking;
 }

@@ -11,9 +11,10 @@
 
 #include "p2pdi/common/state/queue_file.h"
 #include "p2pdi/library/store/compressed.h"
-#include "p2pdi/library/store/prepared.h"
+#include "p2pdi/library/store/precompress.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/discover/query.h"
@@ -26,11 +27,10 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/relay/relay.h"
 #include "p2pdi/peer/serve/serve.h"
-#include "p2pdi/peer/travel/travel.h"
 #include "p2pdi/peer/web/web.h"
 
 /* What the user of a dashboard has chosen (chosen.c). */
-struct chosen {
+struct saved_queue {
     atomic_bool is_kept;
     atomic_bool
         awaits_user;  /* the queue of the last run is paused until the user asks for something */
@@ -49,23 +49,23 @@ struct peer {
     struct compressed_cache *compressed;
     struct serve *serve;
     struct relay relay;
-    struct prepared *prepared; /* NULL: it compresses nothing beforehand */
-    struct indexer *indexer;   /* NULL: it keeps no full-text index */
+    struct precompress *precompress; /* NULL: it compresses nothing beforehand */
+    struct indexer *indexer;         /* NULL: it keeps no full-text index */
     struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;
     struct waits *waits;
     struct downloads *downloads;
-    struct travel *travel;
+    struct companion_sync *companion_sync;
     struct neighbours *neighbours;
     struct queries queries;
     struct seeker *seeker;
     struct copies *copies;
 
-    struct chosen chosen;
+    struct saved_queue saved_queue;
     _Atomic(peer_queue_fn *) on_queue;
-    bool is_finished;   /* by peer_finish */
-    struct lock wishes; /* held while a get plans or peer_drop cancels; before all other locks */
+    bool is_finished;     /* by peer_finish */
+    struct lock get_jobs; /* held while a get plans or peer_drop cancels; before all other locks */
     _Atomic(uint64_t) list_serial;  /* of the signed list with which the catalog agrees */
     _Atomic(unsigned) library_told; /* see tell_library */
     size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */
@@ -75,15 +75,15 @@ struct peer {
 void peer_hear_servers(struct peer *p, enum stake stake);
 
 /* These do nothing before peer_keep_queue. from: the only holder, or NULL. */
-void chosen_add(struct peer *p, const struct numbers *rfcs, const struct addr *from);
-void chosen_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last);
+void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct addr *from);
+void saved_queue_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last);
 /* The file also keeps the last steps of a get, from its beginning to its end. */
-void chosen_begin(struct peer *p, const struct peer_get *what);
-void chosen_end(struct peer *p, const struct peer_get *what);
+void saved_queue_begin(struct peer *p, const struct peer_get *what);
+void saved_queue_end(struct peer *p, const struct peer_get *what);
 /* The user has cancelled everything, and so the last steps, too. */
-void chosen_cancel(struct peer *p);
+void saved_queue_cancel(struct peer *p);
 /* The user asks for a download, so a queue that waits for that goes on. */
-void chosen_release(struct peer *p);
+void saved_queue_release(struct peer *p);
 
 /* Notes for later gets of this library who offers these documents, which are ascending (planned.c). */
 void planned_add(struct peer *p, const struct numbers *rfcs);
@@ -95,12 +95,12 @@ void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
                     struct peer_result *r);
 
 /* Peers that their server cannot reach (walled.c). The first two are about this peer; arg is p. */
-bool walled_may_tell(struct peer *p);
-void walled_write_holds(void *arg, struct buf *out);
+bool firewalled_may_tell(struct peer *p);
+void firewalled_write_holds(void *arg, struct buf *out);
 /* Is a walled peer silent that has more than the others? any: whatever it has. */
-bool walled_has_more(struct peer *p, const struct peer_get *what, bool any);
+bool firewalled_has_more(struct peer *p, const struct peer_get *what, bool any);
 /* Sets all that r tells of silent peers. cut: the texts here that look cut. */
-void walled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
-                        struct peer_result *r);
+void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
+                            struct peer_result *r);
 
 #endif

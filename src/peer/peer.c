@@ -29,7 +29,7 @@
 static void on_holds_changed(void *arg)
 {
     struct peer *p = arg;
-    if (walled_may_tell(p))
+    if (firewalled_may_tell(p))
         registrar_on_library_changed(p->registrar);
 }
 
@@ -37,7 +37,7 @@ static void on_added(void *arg, const struct library_doc *doc)
 {
     struct peer *p = arg;
     indexer_on_change(p->indexer);
-    prepared_on_change(p->prepared);
+    precompress_on_change(p->precompress);
     catalog_own_put(p->catalog, &(struct rfc_entry){
                                     .rfc = doc->rfc,
                                     .own = true,
@@ -54,7 +54,7 @@ static void on_removed(void *arg, uint32_t rfc)
 {
     struct peer *p = arg;
     indexer_on_change(p->indexer);
-    prepared_on_change(p->prepared);
+    precompress_on_change(p->precompress);
     catalog_own_drop(p->catalog, rfc);
     on_holds_changed(p);
 }
@@ -64,7 +64,7 @@ static void tell_library(struct peer *p)
 {
     if (atomic_fetch_add(&p->library_told, 1) != 1)
         return;
-    prepared_start(p->prepared, p->env.library);
+    precompress_start(p->precompress, p->env.library);
     emit(&p->env, (struct peer_event){.kind = PEER_EV_LIBRARY,
                                       .documents = p->offered,
                                       .files = p->left_out,
@@ -162,13 +162,13 @@ static void look_around(void *arg)
 {
     struct peer *p = arg;
     struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
-    all.patience = (struct patience){.deadline_us = clock_mono_us() + LOOK_FIRST_US,
-                                     .waker = p->env.stop.waker};
+    all.limits = (struct call_limits){.deadline_us = clock_mono_us() + LOOK_FIRST_US,
+                                      .waker = p->env.stop.waker};
     /* Without an answer from the RS, the peers that are known are asked. */
-    if (neighbours_refresh(p->neighbours, &all.patience, false, NULL) == DI_CANCELLED)
+    if (neighbours_refresh(p->neighbours, &all.limits, false, NULL) == DI_CANCELLED)
         return;
-    all.patience.first_us = clock_mono_us() + LOOK_FIRST_US;
-    all.patience.deadline_us = clock_mono_us() + LOOK_US;
+    all.limits.first_us = clock_mono_us() + LOOK_FIRST_US;
+    all.limits.deadline_us = clock_mono_us() + LOOK_US;
     if (query_many(&p->queries, &all) != DI_OK)
         log_write(LOG_DEBUG, "no other peer has told what it holds");
 }
@@ -180,10 +180,10 @@ static void walk_peers(void *arg, bool (*visit)(void *arg, const struct wire_pee
     neighbours_walk(p->neighbours, visit, visit_arg);
 }
 
-static bool walk_hearers(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
-                         void *visit_arg)
+static bool walk_search_peers(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                              void *visit_arg)
 {
-    return peer_walk_hearers(arg, visit, visit_arg);
+    return peer_walk_search_peers(arg, visit, visit_arg);
 }
 
 static void on_stuck(void *arg)
@@ -196,7 +196,7 @@ static void on_queue_changed(void *arg, uint32_t ended, bool is_last)
 {
     struct peer *p = arg;
     peer_queue_fn *tell = p->on_queue;
-    chosen_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
+    saved_queue_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
     const size_t parked = is_last ? downloads_parked(p->downloads) : 0;
     if (parked > 0 && parked >= downloads_pending(p->downloads))
         waits_on_stall(p->waits); /* only documents that wait are left */
@@ -237,7 +237,7 @@ static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *o
 static enum sched_taker judge_taker(void *arg, const struct addr *peer)
 {
     const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, peer);
-    if (with.failed || with.is_walled)
+    if (with.failed || with.is_firewalled)
         return SCHED_TAKER_FAILS;
     return with.has_answered ? SCHED_TAKER_ANSWERS : SCHED_TAKER_UNKNOWN;
 }
@@ -259,14 +259,15 @@ static enum di_err make_serving(struct peer *p)
         err = catalog_new(&p->env, &catalog_events, &p->catalog);
     if (err == DI_OK)
         err = compressed_cache_new(COMPRESSED_BYTES, &p->compressed);
-    const struct prepared_config prepared = {.root = p->env.cfg.search_state,
-                                             .library = p->env.cfg.library,
-                                             .own = p->env.cfg.state,
-                                             .only_uses = p->env.cfg.only_uses_precompressed};
+    const struct precompress_config precompress = {.root = p->env.cfg.search_state,
+                                                   .library = p->env.cfg.library,
+                                                   .own = p->env.cfg.state,
+                                                   .only_uses = p->env.cfg.only_uses_precompressed};
     if (err == DI_OK && p->env.cfg.precompresses && p->env.cfg.compress != PEER_COMPRESS_NEVER)
-        err = prepared_new(&prepared, p->compressed, &p->prepared);
+        err = precompress_new(&precompress, p->compressed, &p->precompress);
     if (err == DI_OK)
-        err = serve_new(&p->env, p->catalog, p->compressed, p->prepared, &serve_events, &p->serve);
+        err =
+            serve_new(&p->env, p->catalog, p->compressed, p->precompress, &serve_events, &p->serve);
     if (err == DI_OK && p->env.cfg.indexes)
         err = indexer_new(p->env.cfg.search_state, p->env.cfg.library, &p->indexer);
     const struct web_parts parts = {.env = &p->env,
@@ -274,7 +275,7 @@ static enum di_err make_serving(struct peer *p)
                                     .indexer = p->indexer,
                                     .look_around = look_around,
                                     .walk_peers = walk_peers,
-                                    .walk_hearers = walk_hearers,
+                                    .walk_search_peers = walk_search_peers,
                                     .arg = p};
     if (err == DI_OK)
         err = web_new(&parts, &p->web);
@@ -284,7 +285,7 @@ static enum di_err make_serving(struct peer *p)
 static enum di_err make_joining(struct peer *p)
 {
     const struct join_events join_events = {
-        .numbered = on_numbered, .write_holds = walled_write_holds, .arg = p};
+        .numbered = on_numbered, .write_holds = firewalled_write_holds, .arg = p};
     enum di_err err = rs_client_new(&p->env, &p->rs);
     if (err == DI_OK)
         err = registrar_new(&p->env, p->rs, &join_events, &p->registrar);
@@ -323,8 +324,8 @@ static enum di_err make_discovering(struct peer *p)
     p->queries.neighbours = p->neighbours;
     p->queries.rs = p->rs;
     if (err == DI_OK)
-        err = travel_new(&p->env, &p->travel);
-    p->queries.travel = p->travel;
+        err = companion_sync_new(&p->env, &p->companion_sync);
+    p->queries.companion_sync = p->companion_sync;
     return err == DI_OK ? seeker_new(&p->queries, &p->seeker) : err;
 }
 
@@ -381,8 +382,8 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     if (p == NULL)
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
-    lock_init(&p->wishes);
-    lock_init(&p->chosen.lock);
+    lock_init(&p->get_jobs);
+    lock_init(&p->saved_queue.lock);
     enum di_err err = env_init(&p->env, cfg);
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
@@ -421,7 +422,7 @@ void peer_cancel(struct peer *p)
     neighbours_tell_news(p->neighbours);
     seeker_wake(p->seeker);
     downloads_wake(p->downloads);
-    travel_wake(p->travel);
+    companion_sync_wake(p->companion_sync);
 }
 
 static int64_t grace_us(const struct peer *p)
@@ -437,7 +438,7 @@ bool peer_finish(struct peer *p)
     const int64_t until_us = clock_mono_us() + STOP_BACKGROUND_US;
     p->is_finished = true;
     (void)indexer_stop_by(p->indexer, 0);
-    (void)prepared_stop_by(p->prepared, 0);
+    (void)precompress_stop_by(p->precompress, 0);
     /* First what downloads, then the port, then the library, which may still be publishing. */
     if (p->seeker != NULL) {
         peer_cancel(p);
@@ -445,14 +446,14 @@ bool peer_finish(struct peer *p)
         seeker_stop(p->seeker);
         copies_stop(p->copies);
         downloads_stop(p->downloads);
-        travel_stop(p->travel);
+        companion_sync_stop(p->companion_sync);
         registrar_stop(p->registrar);
     }
     if (p->serve != NULL)
         serve_stop(p->serve, grace_us(p));
     library_finish(p->env.library);
     const bool has_indexer_ended = indexer_stop_by(p->indexer, until_us);
-    return prepared_stop_by(p->prepared, until_us) && has_indexer_ended;
+    return precompress_stop_by(p->precompress, until_us) && has_indexer_ended;
 }
 
 void peer_stop(struct peer *p)
@@ -461,18 +462,18 @@ void peer_stop(struct peer *p)
         return;
     if (!p->is_finished)
         (void)peer_finish(p);
-    prepared_stop(p->prepared);
+    precompress_stop(p->precompress);
     if (p->env.library != NULL)
         library_close(p->env.library);
-    prepared_free(p->prepared);
+    precompress_free(p->precompress);
     indexer_free(p->indexer);
     copies_free(p->copies);
     seeker_free(p->seeker);
-    travel_free(p->travel);
+    companion_sync_free(p->companion_sync);
     lock_fini(&p->queries.decoding);
-    lock_fini(&p->wishes);
-    lock_fini(&p->chosen.lock);
-    queue_file_fini(&p->chosen.queue);
+    lock_fini(&p->get_jobs);
+    lock_fini(&p->saved_queue.lock);
+    queue_file_fini(&p->saved_queue.queue);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

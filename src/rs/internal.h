@@ -42,10 +42,10 @@ enum di_err probes_new(struct probes **out) DI_MUST_CHECK;
 void probes_free(struct probes *p);
 /*
  * Any thread. Calls done once, within a few seconds: from a thread of its own, or at once if too many
- * peers are being asked already. trip_us is the round trip to that peer, or 0 if the system does not
+ * peers are being asked already. rtt_us is the round trip to that peer, or 0 if the system does not
  * know it. With -1, nobody waits for the result. Such a probe is made only if a thread is free.
  */
-void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
+void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg);
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
@@ -64,7 +64,7 @@ void tethers_count(const struct tethers *t, struct stats_counters *stats);
  * Called by serve(). Ties the peer of that cookie, which is listed at that address, to the connection.
  * run: a number that stands for its process. False: there are too many.
  */
-bool tethers_tie(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                  const struct addr *at, struct net_conn *c);
 /* That process has registered at another address. */
 void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
@@ -111,7 +111,7 @@ struct registry {
     int64_t swept_s;       /* when old records were last looked for, wall clock */
     bool has_deleted;      /* some of them, which the screen may still show */
     struct tethers tethers;
-    bool has_covered;                /* registry_is_covered_locked was true for some record */
+    bool has_shadowed;               /* registry_is_shadowed_locked was true for some record */
     struct stored_record unsaved[3]; /* what the last change is to store */
     size_t unsaved_count;
 };
@@ -174,8 +174,8 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
  * two would displace each other for ever. from: it must still be at that address. A peer without a
  * tether may have ended.
  */
-bool registry_is_covered_locked(struct registry *g, const struct peer_record *r,
-                                const struct addr *from);
+bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r,
+                                 const struct addr *from);
 /*
  * Called by serve(). Leaves the connection open until the RS ends or the record does, so that its
  * peer notices. False: there is no descriptor left for it.
@@ -189,7 +189,7 @@ bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t r
  * r is to be registered by process run. Does another process with its cookie run? Then one of the two
  * machines is a copy of the other. Waits for a second at most, so only workers call it.
  */
-bool registry_has_copy(struct registry *g, const struct peer_record *r, uint32_t run);
+bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_t run);
 
 /* ---- liveness.c ------------------------------------------------------------------------------ */
 
@@ -205,30 +205,30 @@ void liveness_free(struct liveness *l);
 
 /* ---- census.c -------------------------------------------------------------------------------- */
 
-#define CENSUS_MAX 256 /* further peers are not asked */
+#define PEER_METRICS_MAX 256 /* further peers are not asked */
 
-struct census_answers {
-    struct census_answer {
+struct peer_metrics_answers {
+    struct peer_metrics_answer {
         struct addr addr;
-        bool on_each_card; /* as in its record */
-        bool has_answered; /* else the rest is not known */
-        bool has_library;  /* false: its program only lists its files */
+        bool on_all_interfaces; /* as in its record */
+        bool has_answered;      /* else the rest is not known */
+        bool has_library;       /* false: its program only lists its files */
         enum gate_web web;
         uint32_t documents;
-    } at[CENSUS_MAX];
+    } at[PEER_METRICS_MAX];
     size_t count;
 };
 
-struct census;
-enum di_err census_new(struct rs *rs, struct census **out) DI_MUST_CHECK;
+struct peer_metrics;
+enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out) DI_MUST_CHECK;
 /* Call it after the server has stopped. NULL is fine. */
-void census_free(struct census *c);
+void peer_metrics_free(struct peer_metrics *c);
 /*
  * Worker. If the answers are old, parks the request and serves it again once there are new ones.
  * false: go on with those that are there.
  */
-bool census_makes_wait(struct census *c, struct service_request *q);
-void census_copy(struct census *c, struct census_answers *out);
+bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q);
+void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out);
 
 /* ---- page.c ---------------------------------------------------------------------------------- */
 
@@ -279,7 +279,7 @@ struct rs {
     struct registry *registry;
     struct quota registrations; /* for each address */
     struct probes *probes;
-    struct census *census;
+    struct peer_metrics *peer_metrics;
     struct liveness *liveness;
     struct stats_counters stats;
     int64_t started_us;

@@ -22,7 +22,7 @@ struct liveness {
     struct thread thread;    /* is started under the registry's lock */
     struct net_waker *waker; /* ends the attempts to connect */
     _Atomic(bool) stop;
-    struct bell bell; /* wakes the thread, so that it sees stop and new checks */
+    struct wake_fd wake_fd; /* wakes the thread, so that it sees stop and new checks */
     struct peer_record suspects[SUSPECTS_MAX];
 };
 
@@ -31,7 +31,7 @@ static void check_suspect(void *arg, size_t i)
     const struct liveness *l = arg;
     const struct peer_record *r = &l->suspects[i];
     char at[ADDR_TEXT_SIZE];
-    if (net_knock(&r->addr, clock_mono_us() + CONNECT_US, l->waker) != DI_REFUSED ||
+    if (net_probe_port(&r->addr, clock_mono_us() + CONNECT_US, l->waker) != DI_REFUSED ||
         !registry_mark_dead(l->rs->registry, r))
         return;
     addr_format(&r->addr, at);
@@ -64,7 +64,7 @@ static void run(void *arg)
     int timeout_ms = 0;
     while (!l->stop) {
         const int ready = poller_wait(g->tethers.poller, events, timeout_ms);
-        bell_clear(l->bell);
+        wake_fd_clear(l->wake_fd);
         lock_acquire(&g->lock);
         const struct registry_time t = registry_tick_locked(g);
         for (int i = 0; i < ready; i++)
@@ -91,8 +91,8 @@ enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **o
         return DI_NOMEM;
     l->rs = rs;
     l->interval_us = interval_us > 0 ? interval_us : INTERVAL_US;
-    if (bell_open(&l->bell) != 0 || net_waker_new(&l->waker) != DI_OK ||
-        poller_watch(rs->registry->tethers.poller, l->bell.fd, 0, POLLER_INPUT | POLLER_STEADY,
+    if (wake_fd_open(&l->wake_fd) != 0 || net_waker_new(&l->waker) != DI_OK ||
+        poller_watch(rs->registry->tethers.poller, l->wake_fd.fd, 0, POLLER_INPUT | POLLER_STEADY,
                      &memo) != 0) {
         liveness_free(l);
         return DI_NOMEM;
@@ -125,7 +125,7 @@ void liveness_resume(struct liveness *l)
     lock_release(&g->lock);
     if (has_checks) {
         liveness_start(l);
-        bell_ring(l->bell);
+        wake_fd_signal(l->wake_fd);
     }
 }
 
@@ -136,10 +136,10 @@ void liveness_free(struct liveness *l)
     if (l->thread.started) {
         l->stop = true;
         net_waker_wake(l->waker);
-        bell_ring(l->bell);
+        wake_fd_signal(l->wake_fd);
         thread_join(&l->thread);
     }
-    bell_close(l->bell);
+    wake_fd_close(l->wake_fd);
     net_waker_free(l->waker);
     free(l);
 }

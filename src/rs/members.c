@@ -32,7 +32,7 @@ struct probe {
 };
 
 /* An answer that waits for the disk, and until the RS has tried to connect to the peer. */
-struct owed {
+struct pending_answer {
     struct rs *rs;
     struct net_token token;
     struct addr remote;
@@ -53,7 +53,7 @@ static void answer_end(struct buf *answer, bool close)
 
 /* After a failure the peer stays in the list, since it is there; but after a restart the RS knows
  * only what is on the disk. */
-static void answer_failure(struct owed *o)
+static void answer_failure(struct pending_answer *o)
 {
     struct wire_fault fault;
     wire_fault_set(&fault, 500, "the record could not be stored: %s", di_err_text(o->stored));
@@ -64,7 +64,7 @@ static void answer_failure(struct owed *o)
 }
 
 /* Sends the answer if nothing else is to be waited for. */
-static void settle(struct owed *o)
+static void settle(struct pending_answer *o)
 {
     if (atomic_fetch_sub(&o->waits, 1) > 1)
         return;
@@ -80,7 +80,7 @@ static void settle(struct owed *o)
 
 static void on_probed(void *arg, enum wire_reachable reachable)
 {
-    struct owed *o = arg;
+    struct pending_answer *o = arg;
     registry_on_probed(o->probe.registry, &o->probe.cookie, &o->probe.at, reachable);
     o->reachable = reachable;
     settle(o);
@@ -89,7 +89,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
 /* The store's writer calls this. */
 static void on_durable(void *arg, enum di_err err)
 {
-    struct owed *o = arg;
+    struct pending_answer *o = arg;
     o->stored = err;
     settle(o);
 }
@@ -135,12 +135,12 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
 {
     struct registry *g = rs_of(q)->registry;
     enum di_err stored = DI_OK;
-    int64_t trip_us = net_conn_round_trip_us(q->conn);
+    int64_t rtt_us = net_conn_rtt_us(q->conn);
     bool is_probed = false;
-    struct owed *o = malloc(sizeof(*o));
+    struct pending_answer *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
-    *o = (struct owed){
+    *o = (struct pending_answer){
         .rs = rs_of(q), .remote = *net_conn_remote(q->conn), .form = q->wire->form, .waits = 1};
     buf_init(&o->answer, HEAD_MAX);
     lock_acquire(&g->lock);
@@ -164,7 +164,7 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
         return err;
     }
     if (is_probed) /* meanwhile the record goes to the disk */
-        probes_ask(rs_of(q)->probes, &r->addr, trip_us, on_probed, o);
+        probes_ask(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
     if (stored != DI_OK)
         on_durable(o, stored);
     q->peer = r->peer;
@@ -188,7 +188,7 @@ static enum di_err register_peer(struct service_request *q, const uint64_t *cook
     enum di_err err = registry_cookie(&known, &r->cookie);
     if (err != DI_OK)
         return err;
-    if (cookie != NULL && registry_has_copy(rs_of(q)->registry, r, run_of(q)))
+    if (cookie != NULL && registry_has_clone(rs_of(q)->registry, r, run_of(q)))
         return DI_EXISTS;
     return change(q, known.cookie, cookie != NULL, r);
 }

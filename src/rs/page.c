@@ -10,8 +10,8 @@
 
 #define LOCATION_MAX ((size_t)2048)
 
-static const struct census_answer *answer_of(const struct census_answers *all,
-                                             const struct addr *peer)
+static const struct peer_metrics_answer *answer_of(const struct peer_metrics_answers *all,
+                                                   const struct addr *peer)
 {
     for (size_t i = 0; i < all->count; i++)
         if (all->at[i].has_answered && addr_equal(&all->at[i].addr, peer))
@@ -25,23 +25,24 @@ static const struct census_answer *answer_of(const struct census_answers *all,
  * A peer on the RS's own machine may have registered by loopback, or through a card that a client
  * does not reach. Is it listed at the address where the client has reached the RS?
  */
-static bool is_placed(const struct addr *peer, bool on_each_card, const struct addr *local)
+static bool is_placed(const struct addr *peer, bool on_all_interfaces, const struct addr *local)
 {
-    return addr_is_loopback(peer) || (on_each_card && addr_is_ipv4(peer) == addr_is_ipv4(local) &&
-                                      !addr_is_loopback(local) && !addr_same_host(peer, local));
+    return addr_is_loopback(peer) ||
+           (on_all_interfaces && addr_is_ipv4(peer) == addr_is_ipv4(local) &&
+            !addr_is_loopback(local) && !addr_same_host(peer, local));
 }
 
 /* Whether a client on another machine can connect to the peer there is not known. */
 void rs_page_place(struct peer_record *r, const struct addr *local)
 {
-    if (addr_is_any(local) || !is_placed(&r->addr, r->on_each_card, local))
+    if (addr_is_any(local) || !is_placed(&r->addr, r->on_all_interfaces, local))
         return;
     memcpy(r->addr.ip, local->ip, sizeof(local->ip));
     r->reachable = false;
 }
 
-static void put_peer(struct buf *out, const struct peer_record *r, const struct census_answer *a,
-                     const struct addr *local)
+static void put_peer(struct buf *out, const struct peer_record *r,
+                     const struct peer_metrics_answer *a, const struct addr *local)
 {
     const bool lives = r->active && !r->dead;
     struct peer_record placed = *r;
@@ -89,8 +90,8 @@ void rs_page_write(struct buf *out, struct page_about *about, const struct rs *r
     const size_t count = about->count;
     const struct site_page page = {
         .title = "RFC network", .root = "./", .is_front = true, .is_of_rs = true};
-    struct census_answers answers;
-    census_copy(rs->census, &answers);
+    struct peer_metrics_answers answers;
+    peer_metrics_copy(rs->peer_metrics, &answers);
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>Search the RFCs</h1>\n");
     site_search_box(out, &page);
@@ -123,7 +124,7 @@ void rs_page_write(struct buf *out, struct page_about *about, const struct rs *r
 /* ---- the bookmark ---------------------------------------------------------------------------- */
 
 /* A browser cannot name the link of a link-local address. */
-static bool admits(const struct census_answer *a, bool visitor_is_local)
+static bool admits(const struct peer_metrics_answer *a, bool visitor_is_local)
 {
     return a->has_answered && addr_zone(&a->addr) == 0 &&
            (a->web == GATE_WEB_ALL ||
@@ -131,21 +132,21 @@ static bool admits(const struct census_answer *a, bool visitor_is_local)
 }
 
 /* A peer of an older version only lists its files, so it is the last choice. */
-static bool is_better(const struct census_answer *a, const struct census_answer *b)
+static bool is_better(const struct peer_metrics_answer *a, const struct peer_metrics_answer *b)
 {
     return a->has_library != b->has_library ? a->has_library : a->documents > b->documents;
 }
 
 /* A visitor from elsewhere reaches a peer on this machine by the name by which it reached the RS. */
 static void append_origin(struct buf *out, const struct service_request *q,
-                          const struct census_answer *a, bool visitor_is_local)
+                          const struct peer_metrics_answer *a, bool visitor_is_local)
 {
     struct addr peer = a->addr;
     char at[ADDR_TEXT_SIZE];
     struct slice host = {0};
     uint16_t port = 0;
     struct addr reached = *net_conn_local(q->conn);
-    if (!visitor_is_local && is_placed(&peer, a->on_each_card, &reached)) {
+    if (!visitor_is_local && is_placed(&peer, a->on_all_interfaces, &reached)) {
         if (addr_split(q->wire->host, &host, &port) && host.n > 0 &&
             !addr_parse_host(host, &reached)) {
             buf_printf(out, "http://%.*s:%u/", (int)host.n, host.p, peer.port);
@@ -185,11 +186,11 @@ static void append_path(struct buf *out, struct service_request *q, bool has_lib
 void rs_lead_to_library(struct service_request *q)
 {
     const bool is_local = gate_is_local(q->conn, q->wire);
-    const struct census_answer *best = NULL;
-    struct census_answers all;
+    const struct peer_metrics_answer *best = NULL;
+    struct peer_metrics_answers all;
     struct buf location;
-    census_copy(rs_of(q)->census, &all);
-    for (const struct census_answer *a = all.at; a < all.at + all.count; a++)
+    peer_metrics_copy(rs_of(q)->peer_metrics, &all);
+    for (const struct peer_metrics_answer *a = all.at; a < all.at + all.count; a++)
         if (admits(a, is_local) && (best == NULL || is_better(a, best)))
             best = a;
     if (best == NULL) {

@@ -46,7 +46,7 @@ static void count(struct rs *rs, const struct question *k, struct answer *a)
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
         a->active -= self.active;
         if (self.addr.port == k->port)
-            a->ttl_s = registry_is_covered_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
+            a->ttl_s = registry_is_shadowed_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
     }
     lock_release(&g->lock);
 }

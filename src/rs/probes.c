@@ -35,7 +35,7 @@ struct probes {
 
 static enum wire_reachable ask(const struct probes *p, const struct question *q)
 {
-    enum di_err err = net_knock(&q->at, clock_mono_us() + q->wait_us, p->waker);
+    enum di_err err = net_probe_port(&q->at, clock_mono_us() + q->wait_us, p->waker);
     if (err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT)
         return WIRE_REACHABLE_NO;
     return err == DI_OK ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
@@ -96,11 +96,11 @@ void probes_free(struct probes *p)
     free(p);
 }
 
-void probes_ask(struct probes *p, const struct addr *at, int64_t trip_us,
+void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
-    const bool is_urgent = trip_us >= 0;
-    int64_t wait_us = trip_us > 0 ? TIMEOUT_SILENCE_US + TRIPS * trip_us : PROBE_US;
+    const bool is_urgent = rtt_us >= 0;
+    int64_t wait_us = rtt_us > 0 ? TIMEOUT_SILENCE_US + TRIPS * rtt_us : PROBE_US;
     wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
     lock_acquire(&p->lock);
     if (p->idle <= p->count && p->started < THREADS &&

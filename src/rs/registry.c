@@ -8,8 +8,8 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <inttypes.h>
@@ -141,10 +141,10 @@ static void follow_clock_locked(struct registry *g, const struct registry_time *
 }
 
 /* Nobody is listed there now. A peer that was covered notices it, and registers again. */
-static void uncover_locked(struct registry *g, const struct addr *at)
+static void unshadow_locked(struct registry *g, const struct addr *at)
 {
     lock_assert_held(&g->lock);
-    if (g->has_covered)
+    if (g->has_shadowed)
         tethers_cut_at(&g->tethers, at);
 }
 
@@ -153,7 +153,7 @@ static void on_expired(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
     tethers_cut(&g->tethers, &r->cookie);
-    uncover_locked(g, &r->addr);
+    unshadow_locked(g, &r->addr);
     if (g->changed != NULL)
         g->changed(g->changed_arg, r);
 }
@@ -300,13 +300,13 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
 }
 
 /* Does a peer of this machine listen on all addresses of that family? Then loopback accepts, too. */
-static bool is_on_each_card(const struct addr *at)
+static bool is_on_all_interfaces(const struct addr *at)
 {
     struct addr loopback = {.ip[sizeof(at->ip) - 1] = 1, .port = at->port};
     if (addr_is_ipv4(at))
         loopback = addr_ipv4(127, 0, 0, 1, at->port);
     return !addr_is_loopback(at) && net_is_here(at) &&
-           net_knock(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
+           net_probe_port(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
 }
 
 /* Stores that a peer was reached, or is dead. Nobody waits for that. */
@@ -320,7 +320,7 @@ static void store_finding_locked(struct registry *g, const struct peer_record *r
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable)
 {
-    const bool on_each_card = reachable == WIRE_REACHABLE_YES && is_on_each_card(at);
+    const bool on_all_interfaces = reachable == WIRE_REACHABLE_YES && is_on_all_interfaces(at);
     struct peer_record r;
     lock_acquire(&g->lock);
     const bool was_reached =
@@ -328,7 +328,7 @@ void registry_on_probed(struct registry *g, const struct sha256 *cookie, const s
         r.was_reached;
     if (reachable != WIRE_REACHABLE_UNKNOWN)
         peer_index_set_reachable(g->index, cookie, at, reachable == WIRE_REACHABLE_YES,
-                                 on_each_card);
+                                 on_all_interfaces);
     const bool is_known =
         peer_index_find(g->index, cookie, clock_mono_us(), clock_wall_s(), &r) == DI_OK;
     if (is_known && r.was_reached != was_reached)
@@ -348,7 +348,7 @@ bool registry_mark_dead(struct registry *g, const struct peer_record *seen)
     if (is_dead) {
         peer_index_set_dead(g->index, &r.cookie);
         tethers_cut(&g->tethers, &r.cookie);
-        uncover_locked(g, &r.addr);
+        unshadow_locked(g, &r.addr);
         r.dead = r.active;
         store_finding_locked(g, &r);
     }
@@ -367,7 +367,7 @@ enum di_err registry_leave_locked(struct registry *g, struct peer_record *r)
         err = peer_index_leave(g->index, &cookie, t.mono_us, t.wall_s, r);
     if (err == DI_OK && !r->active) {
         tethers_cut(&g->tethers, &r->cookie);
-        uncover_locked(g, &r->addr);
+        unshadow_locked(g, &r->addr);
     }
     if (err == DI_OK)
         changed_locked(g, r);
@@ -387,16 +387,16 @@ static bool has_moved(const struct addr *from, const struct addr *listed)
     return addr_is_ipv4(from) == addr_is_ipv4(listed) && !addr_same_host(from, listed);
 }
 
-bool registry_is_covered_locked(struct registry *g, const struct peer_record *r,
-                                const struct addr *from)
+bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r,
+                                 const struct addr *from)
 {
     struct peer_record other;
     lock_assert_held(&g->lock);
-    bool is_covered =
+    bool is_shadowed =
         !r->active && addr_same_host(from, &r->addr) && tethers_has(&g->tethers, &r->cookie) &&
         peer_index_find_addr(g->index, &r->addr, clock_mono_us(), clock_wall_s(), &other) == DI_OK;
-    g->has_covered = g->has_covered || is_covered;
-    return is_covered;
+    g->has_shadowed = g->has_shadowed || is_shadowed;
+    return is_shadowed;
 }
 
 /*
@@ -424,7 +424,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (err == DI_OK &&
         ((w->has_port && w->port != r->addr.port) || (from != NULL && has_moved(from, &r->addr))))
         err = DI_CLOSED;
-    else if (err == DI_OK && from != NULL && registry_is_covered_locked(g, r, from))
+    else if (err == DI_OK && from != NULL && registry_is_shadowed_locked(g, r, from))
         r->ttl_s = PEER_TTL_S;
     else if (err == DI_OK)
         err = peer_index_renew(g->index, &cookie, t.mono_us, t.wall_s, r);
@@ -449,7 +449,7 @@ bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t r
                      struct net_conn *c)
 {
     lock_acquire(&g->lock);
-    bool is_tied = tethers_tie(&g->tethers, &r->cookie, run, &r->addr, c);
+    bool has_tether = tethers_add(&g->tethers, &r->cookie, run, &r->addr, c);
     lock_release(&g->lock);
-    return is_tied;
+    return has_tether;
 }

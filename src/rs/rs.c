@@ -17,7 +17,7 @@ static void on_http(struct service_request *q)
     };
     const bool is_forwarded = rs_is_forwarded(q->wire);
     if ((is_forwarded || slice_equal(q->wire->target, SLICE("/"))) &&
-        census_makes_wait(rs_of(q)->census, q))
+        peer_metrics_makes_wait(rs_of(q)->peer_metrics, q))
         return;
     const struct addr local = rs_list_local(q->conn);
     struct registry *g = rs_of(q)->registry;
@@ -87,7 +87,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256]
     if (err == DI_OK)
         err = probes_new(&rs->probes);
     if (err == DI_OK)
-        err = census_new(rs, &rs->census);
+        err = peer_metrics_new(rs, &rs->peer_metrics);
     if (err == DI_OK)
         err = liveness_new(rs, cfg->dead_after_us, &rs->liveness);
     rs->service =
@@ -117,7 +117,7 @@ void rs_stop(struct rs *rs)
     /* The store owes answers until it is closed. The stopped server ignores them. */
     service_stop(&rs->service, STOP_GRACE_US);
     liveness_free(rs->liveness);
-    census_free(rs->census);
+    peer_metrics_free(rs->peer_metrics);
     probes_free(rs->probes); /* they write their answers into the registry */
     registry_close(rs->registry);
     rs_view_free(rs);

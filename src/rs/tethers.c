@@ -123,7 +123,7 @@ void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
         move(e, run, at);
 }
 
-bool tethers_tie(struct tethers *t, const struct sha256 *cookie, uint32_t run,
+bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                  const struct addr *at, struct net_conn *c)
 {
     struct tether *e = find(t, cookie);

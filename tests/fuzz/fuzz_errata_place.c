@@ -3,8 +3,8 @@
  * of each erratum. Each erratum gets one place within the text, and words that were copied from the
  * text are found where they stand.
  */
+#include "p2pdi/rfc/notes/annotations.h"
 #include "p2pdi/rfc/notes/errata_place.h"
-#include "p2pdi/rfc/notes/notes.h"
 
 #include <stdlib.h>
 #include <string.h>

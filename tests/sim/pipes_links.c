@@ -226,7 +226,7 @@ void pipes_on_connected(struct world *w, uint32_t who, struct task *t)
     t->is_up = true;
     t->window = TCP_START;
     sched_link_up(w->peers[who].sched, t->link);
-    (void)sched_link_trip(w->peers[who].sched, t->link, CONNECT_US + w->cfg.trip_us, w->now_us);
+    (void)sched_link_rtt(w->peers[who].sched, t->link, CONNECT_US + w->cfg.trip_us, w->now_us);
     send_requests(w, who, t);
 }
 

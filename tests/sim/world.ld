@@ -25,5 +25,5 @@
 -Wl,--wrap=catalog_drop_holder
 -Wl,-u,__wrap_write -Wl,-u,__wrap_uname -Wl,-u,__wrap_library_part_verify
 -Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source
--Wl,--wrap=net_surroundings_watch -Wl,--wrap=net_surroundings_free -Wl,--wrap=tethers_find_other
+-Wl,--wrap=net_monitor_watch -Wl,--wrap=net_monitor_free -Wl,--wrap=tethers_find_other
 -Wl,-u,__wrap_net_source

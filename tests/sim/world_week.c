@@ -13,7 +13,7 @@
 #include "../../src/rs/internal.h"
 #include "world_impl.h"
 
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/peer.h"
 
@@ -48,11 +48,11 @@ static struct addr first_rs;
 
 /* The linker calls these in place of the program's functions. */
 enum di_err __real_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_surroundings **out);
+                                          struct net_monitor **out);
 enum di_err __wrap_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_surroundings **out);
-void __real_net_surroundings_free(struct net_surroundings *s);
-void __wrap_net_surroundings_free(struct net_surroundings *s);
+                                          struct net_monitor **out);
+void __real_net_surroundings_free(struct net_monitor *s);
+void __wrap_net_surroundings_free(struct net_monitor *s);
 bool __real_net_source(const struct addr *to, struct addr *out);
 bool __wrap_net_source(const struct addr *to, struct addr *out);
 enum di_err __wrap_net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
@@ -64,7 +64,7 @@ int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, ui
                               const struct addr *at);
 
 enum di_err __wrap_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_surroundings **out)
+                                          struct net_monitor **out)
 {
     if (!w.cfg->is_week)
         return __real_net_surroundings_watch(changed, arg, out);
@@ -73,7 +73,7 @@ enum di_err __wrap_net_surroundings_watch(net_changed_fn *changed, void *arg,
     return DI_OK;
 }
 
-void __wrap_net_surroundings_free(struct net_surroundings *s)
+void __wrap_net_surroundings_free(struct net_monitor *s)
 {
     if (!w.cfg->is_week) {
         __real_net_surroundings_free(s);

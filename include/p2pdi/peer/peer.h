@@ -161,8 +161,8 @@ void peer_walk_peers(struct peer *p, bool (*visit)(void *arg, const struct wire_
  * Visits only the peers that may hear what the user has typed (docs/SECURITY.md). Without a key it asks
  * the servers first, and returns false if it leaves some out.
  */
-bool peer_walk_hearers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
-                       void *arg);
+bool peer_walk_search_peers(struct peer *p,
+                            bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg);
 void peer_walk_transfers(struct peer *p, bool (*visit)(void *arg, const struct peer_transfer *t),
                          void *arg);
 /* Visits the index itself, which is locked meanwhile: visit is quick and does not call the peer. */
@@ -226,7 +226,7 @@ struct peer_modules {
     struct downloads *downloads;
     struct serve *serve;
     struct registrar *registrar;
-    const struct distance *distance; /* of the other peers */
+    const struct rtt *rtt; /* of the other peers */
 };
 struct peer_modules peer_modules(struct peer *p);
 

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -105,7 +105,7 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
     size_t count = 0, len = 0;
 
     for (; line.n > 0 && line.p[0] != '#'; line = (struct slice){line.p + len, line.n - len}) {
-        char c = typed_char(line, &len);
+        char c = user_text_char(line, &len);
         const char *digit = find_digit(c);
 
         if (c == '-' || isspace((unsigned char)c))

@@ -5,8 +5,8 @@
 
 #include <stdatomic.h>
 
-#define TRIP_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
-#define TRIP_VALID_US (30 * CLOCK_US_PER_S)
+#define RTT_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
+#define RTT_VALID_US (30 * CLOCK_US_PER_S)
 #define REQUEST_TRIPS 5 /* TCP, TLS, the request, and two for TCP's slow start */
 #define MOMENT_US (50 * CLOCK_US_PER_MS)
 #define VERDICT_US (4 * CLOCK_US_PER_S)
@@ -26,40 +26,40 @@ static const struct {
     [STAKE_VERDICT] = {VERDICT_US, VERDICT_US, 3 * REQUEST_TRIPS},
 };
 
-void distance_begin(struct distance *d)
+void rtt_begin(struct rtt *d)
 {
     d->connecting++;
 }
 
-int64_t distance_end(struct distance *d, int64_t took_us, enum di_err outcome)
+int64_t rtt_end(struct rtt *d, int64_t took_us, enum di_err outcome)
 {
     const int64_t now_us = clock_mono_us();
-    const int64_t trip_us = took_us < TRIP_MAX_US ? took_us : TRIP_MAX_US;
+    const int64_t rtt_us = took_us < RTT_MAX_US ? took_us : RTT_MAX_US;
     const bool has_answered = outcome == DI_OK || outcome == DI_REFUSED;
-    int64_t known_us = d->trip_us;
+    int64_t known_us = d->rtt_us;
 
-    while (has_answered && (trip_us > known_us || now_us - d->measured_us > TRIP_VALID_US))
-        if (atomic_compare_exchange_strong(&d->trip_us, &known_us, trip_us)) {
+    while (has_answered && (rtt_us > known_us || now_us - d->measured_us > RTT_VALID_US))
+        if (atomic_compare_exchange_strong(&d->rtt_us, &known_us, rtt_us)) {
             d->measured_us = now_us;
             break;
         }
     if (outcome != DI_CANCELLED)
         d->has_accepted = outcome == DI_OK;
     d->connecting--;
-    return REQUEST_TRIPS * trip_us;
+    return REQUEST_TRIPS * rtt_us;
 }
 
-int64_t timeout_extra_us(const struct distance *d)
+int64_t timeout_extra_us(const struct rtt *d)
 {
-    return REQUEST_TRIPS * d->trip_us;
+    return REQUEST_TRIPS * d->rtt_us;
 }
 
-int64_t timeout_for(const struct distance *d, enum stake stake)
+int64_t timeout_for(const struct rtt *d, enum stake stake)
 {
     const int64_t us =
         d != NULL && d->connecting > 0 ? waits[stake].connect_us : waits[stake].work_us;
 
-    return us + (d != NULL ? waits[stake].trips * d->trip_us : 0);
+    return us + (d != NULL ? waits[stake].trips * d->rtt_us : 0);
 }
 
 bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)

@@ -72,9 +72,9 @@ void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t 
         asker_note_peer(a, &rows[i]);
 }
 
-const struct distance *asker_distance(const struct asker *a)
+const struct rtt *asker_rtt(const struct asker *a)
 {
-    return &a->sink.distance;
+    return &a->sink.rtt;
 }
 
 void asker_cancel(struct asker *a)
@@ -90,8 +90,8 @@ static enum di_err ask(struct asker *a, const struct addr *to, struct wire_reque
     addr_format_host(to, host);
     request->host = slice_of(host);
     request->close = !request->keep_alive;
-    struct patience patience = {.deadline_us = deadline_us, .waker = a->waker};
-    enum di_err err = client_call(&a->sink, to, request, &patience, NULL, reply);
+    struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
+    enum di_err err = client_call(&a->sink, to, request, &limits, NULL, reply);
     if (err != DI_OK)
         return err;
     int status = reply->head.status;
@@ -203,10 +203,10 @@ enum di_err asker_companions_field(struct asker *a, const struct addr *peer, int
                                    .scope_own = true,
                                    .limit = 1,
                                    .close = true};
-    struct patience patience = {.deadline_us = deadline_us, .waker = a->waker};
+    struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
     if (originals_has(a->sink.originals, peer))
         return DI_OK;
-    enum di_err err = client_call(&a->sink, peer, &request, &patience, NULL, &reply);
+    enum di_err err = client_call(&a->sink, peer, &request, &limits, NULL, &reply);
     if (err != DI_OK)
         return err;
     if (reply.head.companions.p != NULL)

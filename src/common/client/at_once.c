@@ -27,7 +27,7 @@ static bool wait_for_answers(struct at_once *a, bool *are_late)
 {
     lock_acquire(&a->lock);
     const int64_t until_us =
-        a->enough_us == INT64_MAX ? INT64_MAX : a->enough_us + timeout_for(a->distance, a->stake);
+        a->enough_us == INT64_MAX ? INT64_MAX : a->enough_us + timeout_for(a->rtt, a->stake);
     *are_late = a->ended < a->count && !timeout_wait(&a->changed, &a->lock, until_us);
     const bool any_left = a->ended < a->count;
     lock_release(&a->lock);

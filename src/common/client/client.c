@@ -46,11 +46,11 @@ static int64_t accept_by_us(const struct sink *sink, const struct addr *to)
     for (size_t i = 0; i < sink->peer_count; i++)
         if (sink->peers[i].reachable != WIRE_REACHABLE_YES && addr_equal(&sink->peers[i].addr, to))
             return clock_mono_us() +
-                   (sink->peers[i].is_walled ? TIMEOUT_CONNECT_US : TIMEOUT_UNREACHED_US);
+                   (sink->peers[i].is_firewalled ? TIMEOUT_CONNECT_US : TIMEOUT_UNREACHED_US);
     return INT64_MAX;
 }
 
-static enum di_err open_measured(struct sink *sink, struct distance *d, const struct addr *to,
+static enum di_err open_measured(struct sink *sink, struct rtt *d, const struct addr *to,
                                  size_t cap, struct net_waker *waker, int64_t deadline_us,
                                  struct client **out)
 {
@@ -78,7 +78,7 @@ static enum di_err open_measured(struct sink *sink, struct distance *d, const st
 enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
                         struct net_waker *waker, int64_t deadline_us, struct client **out)
 {
-    return open_measured(sink, &sink->distance, to, cap, waker, deadline_us, out);
+    return open_measured(sink, &sink->rtt, to, cap, waker, deadline_us, out);
 }
 
 int64_t client_extend(const struct client *c, int64_t deadline_us)
@@ -86,9 +86,9 @@ int64_t client_extend(const struct client *c, int64_t deadline_us)
     return c->stream != NULL ? net_stream_extend(c->stream, deadline_us) : deadline_us;
 }
 
-int64_t client_trip_us(const struct client *c)
+int64_t client_rtt_us(const struct client *c)
 {
-    return c->stream != NULL ? net_stream_trip_us(c->stream) : 1;
+    return c->stream != NULL ? net_stream_rtt_us(c->stream) : 1;
 }
 
 void client_limit(struct client *c, struct net_limit *limit)
@@ -357,32 +357,32 @@ enum di_err reply_decode(struct reply *r, size_t max)
     return err;
 }
 
-static int64_t first_by_us(const struct patience *patience)
+static int64_t first_by_us(const struct call_limits *limits)
 {
-    return patience->first_us != 0 ? patience->first_us : patience->deadline_us;
+    return limits->first_us != 0 ? limits->first_us : limits->deadline_us;
 }
 
 static enum di_err exchange(struct client *c, const struct buf *message,
-                            const struct patience *patience, struct reply *out)
+                            const struct call_limits *limits, struct reply *out)
 {
-    int64_t first_us = client_extend(c, first_by_us(patience));
+    int64_t first_us = client_extend(c, first_by_us(limits));
     enum di_err err = client_send(c, message, first_us);
     if (err != DI_OK)
         return err;
     err = client_head(c, &out->head, first_us);
-    if (err != DI_CANCELLED || patience->linger_us == 0)
+    if (err != DI_CANCELLED || limits->linger_us == 0)
         return err;
     c->link.waker = NULL;
     if (c->stream != NULL)
         net_stream_cancel_by(c->stream, NULL);
-    return client_head(c, &out->head, client_extend(c, clock_mono_us() + patience->linger_us));
+    return client_head(c, &out->head, client_extend(c, clock_mono_us() + limits->linger_us));
 }
 
 enum di_err client_call(struct sink *sink, const struct addr *to,
-                        const struct wire_request *request, const struct patience *patience,
+                        const struct wire_request *request, const struct call_limits *limits,
                         struct client **kept, struct reply *out)
 {
-    int64_t deadline_us = patience->deadline_us;
+    int64_t deadline_us = limits->deadline_us;
     struct client *old = kept != NULL ? *kept : NULL;
     enum di_err err = DI_OK;
     struct buf message;
@@ -396,24 +396,24 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
         *kept = NULL;
     if (old != NULL && old->sink == NULL) {
         old->sink = sink;
-        old->link.waker = patience->waker;
-        net_stream_cancel_by(old->stream, patience->waker);
+        old->link.waker = limits->waker;
+        net_stream_cancel_by(old->stream, limits->waker);
     }
     if (old != NULL && client_is_idle_alive(old))
         out->client = old;
     else
         client_close(old);
     if (out->client == NULL)
-        err = open_measured(sink, patience->distance != NULL ? patience->distance : &sink->distance,
-                            to, kept != NULL ? CLIENT_BUFFER : CALL_BUFFER, patience->waker,
-                            first_by_us(patience), &out->client);
+        err = open_measured(sink, limits->rtt != NULL ? limits->rtt : &sink->rtt, to,
+                            kept != NULL ? CLIENT_BUFFER : CALL_BUFFER, limits->waker,
+                            first_by_us(limits), &out->client);
     if (err == DI_OK)
-        err = exchange(out->client, &message, patience, out);
+        err = exchange(out->client, &message, limits, out);
     service_tell(&sink->tracer,
                  (struct service_exchange){
                      .remote = *to, .request = request, .status = out->head.status, .err = err});
-    if (err == DI_OK && patience->rows_max > 0 &&
-        out->head.content_length > patience->rows_max * ROW_BYTES)
+    if (err == DI_OK && limits->rows_max > 0 &&
+        out->head.content_length > limits->rows_max * ROW_BYTES)
         err = DI_LIMIT; /* older peers ignore Limit */
     if (err == DI_OK && request->method == WIRE_GET_INDEX &&
         out->head.content_length > PEER_BODY_MAX)

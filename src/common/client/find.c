@@ -3,8 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/common/net/group.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/find.h"
 
@@ -42,7 +42,7 @@ static bool is_member(const struct addr *server, struct net_waker *cancel)
 }
 
 /* Adds the servers that answer in time. An answer leads to the address it came from, nowhere else. */
-static enum di_err collect(struct net_group *g, struct net_waker *cancel, uint64_t first,
+static enum di_err collect(struct net_multicast *g, struct net_waker *cancel, uint64_t first,
                            struct found *out)
 {
     int64_t deadline_us = clock_mono_us() + TRY_US;
@@ -54,7 +54,7 @@ static enum di_err collect(struct net_group *g, struct net_waker *cancel, uint64
         size_t got = 0;
 
         enum di_err err =
-            net_group_receive(g, cancel, deadline_us, text, sizeof(text), &got, &from);
+            net_multicast_receive(g, cancel, deadline_us, text, sizeof(text), &got, &from);
         if (err != DI_OK)
             return err;
         if (!wire_find_is_answered((struct slice){text, got}, &nonce, &from.port) ||
@@ -67,14 +67,15 @@ static enum di_err collect(struct net_group *g, struct net_waker *cancel, uint64
 }
 
 /* Sends the question, once for each key. false: it could not be sent. */
-static bool ask(struct net_group *g, uint64_t nonce)
+static bool ask(struct net_multicast *g, uint64_t nonce)
 {
     char text[WIRE_FIND_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
     size_t count = net_keys_names(names), len = wire_find_ask(nonce, text);
-    bool is_sent = count == 0 && net_group_send(g, WIRE_FIND_PORT, text, len);
+    bool is_sent = count == 0 && net_multicast_send(g, WIRE_FIND_PORT, text, len);
 
     for (size_t i = 0; i < count; i++)
-        is_sent |= net_group_send(g, WIRE_FIND_PORT, text, wire_find_add_key(names[i], len, text));
+        is_sent |=
+            net_multicast_send(g, WIRE_FIND_PORT, text, wire_find_add_key(names[i], len, text));
     return is_sent;
 }
 
@@ -82,15 +83,15 @@ size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max)
 {
     const struct addr any = {0};
     struct found found = {.at = out, .max = max};
-    struct net_group *g = NULL;
+    struct net_multicast *g = NULL;
     uint64_t first = random_cookie();
 
-    if (net_group_open(&any, 0, &g) != DI_OK)
+    if (net_multicast_open(&any, 0, &g) != DI_OK)
         return 0;
     enum di_err err = DI_TIMEOUT;
     for (uint64_t i = 0; i < TRIES && found.count == 0 && err == DI_TIMEOUT; i++)
         err = ask(g, first + i) ? collect(g, cancel, first, &found) : DI_UNREACHABLE;
-    net_group_close(g);
+    net_multicast_close(g);
     return found.count;
 }
 

@@ -182,12 +182,12 @@ struct rs_answer {
 
 /* Sends one request, and reads its answer. DI_ACCESS: the RS refuses it. */
 static enum di_err talk(struct original_link *l, struct net_stream *s, const struct wire_request *q,
-                        int64_t trip_us, struct rs_answer *a)
+                        int64_t rtt_us, struct rs_answer *a)
 {
     const struct slice version = SLICE("P2P-DI/");
     const size_t host_at = wire_line_ok(q->method).n;
     enum wire_verdict verdict = WIRE_MORE;
-    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * trip_us : PEER_CALL_US;
+    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : PEER_CALL_US;
     struct buf *in = &a->rest;
     size_t line_len = 0;
     enum di_err err = DI_OK;
@@ -222,13 +222,13 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
     struct net_stream *s = NULL;
     const int64_t begun_us = clock_mono_us();
     enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, &s);
-    const int64_t trip_us = clock_mono_us() - begun_us;
+    const int64_t rtt_us = clock_mono_us() - begun_us;
     q.method = WIRE_REGISTER;
     if (err == DI_OK && method == WIRE_KEEP_ALIVE) /* it renews the record of this REGISTER */
-        err = talk(l, s, &q, trip_us, a);
+        err = talk(l, s, &q, rtt_us, a);
     q.method = method;
     if (err == DI_OK)
-        err = talk(l, s, &q, trip_us, a);
+        err = talk(l, s, &q, rtt_us, a);
     net_stream_close(s);
     return err;
 }

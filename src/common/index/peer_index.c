@@ -27,8 +27,8 @@ enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index *
 
     if (ix == NULL)
         return DI_NOMEM;
-    TABLE_INIT(&ix->by_cookie, struct record, cookie, 6);
-    TABLE_INIT(&ix->by_addr, struct record, addr, 5);
+    HASH_SET_INIT(&ix->by_cookie, struct record, cookie, 6);
+    HASH_SET_INIT(&ix->by_addr, struct record, addr, 5);
     changes_init(&ix->changes, run);
     ix->records_max = records_max < INACTIVE ? records_max : INACTIVE - 1;
     *out = ix;
@@ -39,7 +39,7 @@ static void record_free(struct record *r)
 {
     if (r == NULL)
         return;
-    stamps_fini(&r->stamps);
+    day_counts_fini(&r->stamps);
     free(r->names);
     free(r);
 }
@@ -52,8 +52,8 @@ void peer_index_free(struct peer_index *ix)
         record_free(ix->all[i]);
     free(ix->all);
     free(ix->active);
-    table_fini(&ix->by_addr);
-    table_fini(&ix->by_cookie);
+    hash_set_fini(&ix->by_addr);
+    hash_set_fini(&ix->by_cookie);
     free(ix);
 }
 
@@ -82,7 +82,7 @@ static void set_holds(struct peer_index *ix, struct record *r, struct slice hold
 
 void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r != NULL && r->active_at != INACTIVE && !r->is_reachable)
         set_holds(ix, r, holds);
@@ -127,7 +127,7 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
     ix->active[r->active_at] = last;
     last->active_at = r->active_at;
     r->active_at = INACTIVE;
-    table_remove(&ix->by_addr, r);
+    hash_set_remove(&ix->by_addr, r);
     expiry_clear(&ix->expiry, &r->expiry);
     idle_append(ix, r, since_s);
     changes_touch(&ix->changes, &r->change);
@@ -142,7 +142,7 @@ static void activate(struct peer_index *ix, struct record *r, uint32_t ttl_s, in
 {
     r->active_at = (uint32_t)ix->active_count;
     ix->active[ix->active_count++] = r;
-    table_add(&ix->by_addr, r);
+    hash_set_add(&ix->by_addr, r);
     r->expiry = (struct expiry_node){0};
     expiry_set(&ix->expiry, &r->expiry, ttl_s, now_us);
 }
@@ -167,7 +167,7 @@ static void drop(struct peer_index *ix, struct record *r)
 {
     idle_remove(ix, r);
     changes_forget(&ix->changes, &r->change);
-    table_remove(&ix->by_cookie, r);
+    hash_set_remove(&ix->by_cookie, r);
     ix->all[r->all_at] = NULL;
     record_free(r);
 }
@@ -202,9 +202,9 @@ static enum di_err reserve(struct peer_index *ix)
 
     if (!ARRAY_ROOM(ix->all, ix->all_count, ix->all_cap) ||
         !ARRAY_ROOM(ix->active, ix->active_count, ix->active_cap) ||
-        table_reserve(&ix->by_cookie, 1) != DI_OK)
+        hash_set_reserve(&ix->by_cookie, 1) != DI_OK)
         return DI_NOMEM;
-    return table_reserve(&ix->by_addr, 1);
+    return hash_set_reserve(&ix->by_addr, 1);
 }
 
 static enum di_err set_names(char **names, const char *name, const char *os)
@@ -258,7 +258,7 @@ static void note_id(struct peer_index *ix, uint32_t peer)
  */
 static void enter(struct peer_index *ix, struct record *r)
 {
-    table_add(&ix->by_cookie, r);
+    hash_set_add(&ix->by_cookie, r);
     r->all_at = (uint32_t)ix->all_count;
     ix->all[ix->all_count++] = r;
     note_id(ix, r->peer);
@@ -269,7 +269,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
 {
     if (from->peer == 0)
         return DI_INVALID;
-    if (table_find(&ix->by_cookie, &from->cookie) != NULL)
+    if (hash_set_find(&ix->by_cookie, &from->cookie) != NULL)
         return DI_EXISTS;
 
     bool full = ix->by_cookie.count >= ix->records_max;
@@ -287,9 +287,9 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
         return DI_NOMEM;
 
     if (count == 0)
-        stamps_add(&r->stamps, from->last_registered_s, 1);
+        day_counts_add(&r->stamps, from->last_registered_s, 1);
     for (size_t i = 0; i < count; i++)
-        stamps_add(&r->stamps, stamps[i].at_s, stamps[i].count);
+        day_counts_add(&r->stamps, stamps[i].at_s, stamps[i].count);
     r->addr = from->addr;
     r->was_reached = from->was_reached;
     r->is_dead = from->dead;
@@ -297,7 +297,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
         make_room(ix);
     enter(ix, r);
 
-    struct record *other = table_find(&ix->by_addr, &r->addr);
+    struct record *other = hash_set_find(&ix->by_addr, &r->addr);
     bool active = from->active && from->ttl_s > 0;
 
     if (active && other != NULL && other->stamps.last_s > r->stamps.last_s)
@@ -333,7 +333,7 @@ static uint8_t version_at(struct peer_index *ix, const char *version)
 
 void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, const char *version)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (ix->version_count == 0)
         ix->version_count = 1; /* the empty one */
@@ -342,18 +342,18 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, 
 }
 
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
-                              const struct addr *addr, bool reachable, bool on_each_card)
+                              const struct addr *addr, bool reachable, bool on_all_interfaces)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r == NULL || r->active_at == INACTIVE || !addr_equal(&r->addr, addr))
         return;
     r->was_reached = reachable;
-    if (r->is_reachable == reachable && r->is_on_each_card == on_each_card)
+    if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
         return;
     set_holds(ix, r, SLICE(""));
     r->is_reachable = reachable;
-    r->is_on_each_card = on_each_card;
+    r->is_on_all_interfaces = on_all_interfaces;
     changes_touch(&ix->changes, &r->change);
 }
 
@@ -367,7 +367,7 @@ static void set_dead(struct peer_index *ix, struct record *r, bool is_dead)
 
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie)
 {
-    set_dead(ix, table_find(&ix->by_cookie, cookie), true);
+    set_dead(ix, hash_set_find(&ix->by_cookie, cookie), true);
 }
 
 /* ---- what peers ask for ---------------------------------------------------------------------- */
@@ -387,8 +387,8 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
                                 const struct addr *addr, const char *name, const char *os,
                                 int64_t now_us, int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
-    struct record *rival = table_find(&ix->by_addr, addr);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+    struct record *rival = hash_set_find(&ix->by_addr, addr);
     bool is_new = r == NULL;
 
     if (reserve(ix) != DI_OK)
@@ -411,7 +411,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     } else if (r->active_at == INACTIVE) {
         idle_remove(ix, r);
     } else {
-        table_remove(&ix->by_addr, r);
+        hash_set_remove(&ix->by_addr, r);
     }
     r->is_reachable = r->is_reachable && addr_equal(&r->addr, addr);
     r->was_reached = r->is_reachable;
@@ -420,10 +420,10 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     if (r->active_at == INACTIVE) {
         activate(ix, r, PEER_TTL_S, now_us);
     } else {
-        table_add(&ix->by_addr, r);
+        hash_set_add(&ix->by_addr, r);
         expiry_set(&ix->expiry, &r->expiry, PEER_TTL_S, now_us);
     }
-    stamps_add(&r->stamps, wall_s, 1);
+    day_counts_add(&r->stamps, wall_s, 1);
     changes_touch(&ix->changes, &r->change);
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
@@ -441,7 +441,7 @@ bool peer_index_dropped(struct peer_index *ix, struct sha256 *cookie)
 enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (r != NULL && r->active_at != INACTIVE)
         deactivate(ix, r, wall_s);
@@ -451,7 +451,7 @@ enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie,
 enum di_err peer_index_renew(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
-    struct record *r = table_find(&ix->by_cookie, cookie);
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
     bool active = r != NULL && peer_record_is_active(r, now_us);
 
     if (active) {

@@ -35,10 +35,10 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
         .holds = r->has_holds ? peer_record_holds(r) : NULL,
-        .on_each_card = r->is_reachable && r->is_on_each_card,
+        .on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
         .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
         .expires_us = active ? r->expiry.at_s * CLOCK_US_PER_S : 0,
-        .registrations = stamps_count(&r->stamps, wall_s),
+        .registrations = day_counts_count(&r->stamps, wall_s),
         .last_registered_s = r->stamps.last_s,
     };
     memcpy(out->name, r->names, name_size);
@@ -50,13 +50,13 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
 enum di_err peer_index_find(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                             int64_t wall_s, struct peer_record *out)
 {
-    return peer_record_copy(ix, table_find(&ix->by_cookie, cookie), now_us, wall_s, out);
+    return peer_record_copy(ix, hash_set_find(&ix->by_cookie, cookie), now_us, wall_s, out);
 }
 
 enum di_err peer_index_find_addr(struct peer_index *ix, const struct addr *addr, int64_t now_us,
                                  int64_t wall_s, struct peer_record *out)
 {
-    return peer_record_copy(ix, table_find(&ix->by_addr, addr), now_us, wall_s, out);
+    return peer_record_copy(ix, hash_set_find(&ix->by_addr, addr), now_us, wall_s, out);
 }
 
 size_t peer_index_active(const struct peer_index *ix)
@@ -77,9 +77,9 @@ void peer_index_version(const struct peer_index *ix, char out[CHANGES_VERSION_SI
 size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
                          struct peer_stamp out[PEER_STAMPS_MAX])
 {
-    const struct record *r = table_find(&ix->by_cookie, cookie);
+    const struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    return r != NULL ? stamps_copy(&r->stamps, out) : 0;
+    return r != NULL ? day_counts_copy(&r->stamps, out) : 0;
 }
 
 /* Shows a copy of the record. */

@@ -7,9 +7,9 @@
 
 #include "p2pdi/common/index/peer_index.h"
 
+#include "day_counts.h"
 #include "expiry.h"
-#include "stamps.h"
-#include "table.h"
+#include "hash_set.h"
 
 #define INACTIVE UINT32_MAX
 #define VERSIONS_MAX 64
@@ -20,7 +20,7 @@ struct record {
     struct addr addr;
     uint8_t version; /* in ix->versions */
     bool is_reachable : 1;
-    bool is_on_each_card : 1;
+    bool is_on_all_interfaces : 1;
     bool is_dead : 1;
     bool was_reached : 1;
     bool has_holds : 1;
@@ -37,13 +37,13 @@ struct record {
     };
     struct change change;
     char *names; /* Host, NUL, OS, NUL; and Holds, NUL if has_holds */
-    struct stamps stamps;
+    struct day_counts stamps;
 };
 _Static_assert(sizeof(struct record) <= 136, "a record has grown");
 
 struct peer_index {
-    struct table by_cookie;
-    struct table by_addr; /* active ones only */
+    struct hash_set by_cookie;
+    struct hash_set by_addr; /* active ones only */
     struct record **active;
     size_t active_count, active_cap;
     struct record **all; /* ascending by peer; NULL where one was dropped */

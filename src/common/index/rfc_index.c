@@ -161,7 +161,7 @@ enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
 
 void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
 {
-    const struct rfc_document *d = table_find(&ix->table.documents, &rfc);
+    const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
     if (d != NULL && d->own != NULL && !d->own->entry.withdrawn)
         withdraw(ix, &d->own->entry);
@@ -197,7 +197,7 @@ void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
 /* The holder's entry for that document; NULL: none, or withdrawn. */
 static struct entry *find_live(const struct rfc_index *ix, uint32_t rfc, struct rfc_holder *h)
 {
-    struct rfc_document *d = table_find(&ix->table.documents, &rfc);
+    struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
     struct entry *e = d != NULL && h != NULL ? rfc_table_entry(&ix->table, d, h) : NULL;
 
     return e != NULL && !e->withdrawn ? e : NULL;
@@ -220,7 +220,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
         return DI_INVALID;
     rfc_index_expire(ix, now_us);
 
-    struct rfc_holder *h = table_find(&ix->table.holders, &row->holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     struct entry *e = find_live(ix, row->rfc, h);
 
     if (!first_hand && h != NULL && h->first_hand > 0)
@@ -260,7 +260,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
 
 void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
 {
-    struct rfc_holder *h = table_find(&ix->table.holders, holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
     if (h != NULL)
         h->round++;
@@ -268,7 +268,7 @@ void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
 
 void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
 {
-    struct rfc_holder *h = table_find(&ix->table.holders, holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
     struct entry *e, *next;
 
     if (h == NULL)
@@ -282,7 +282,7 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
 {
     rfc_index_expire(ix, now_us);
 
-    struct rfc_holder *h = table_find(&ix->table.holders, holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
     /* A holder may send news many times a second, so its thousands of entries stay as they are. */
     if (h == NULL)
@@ -293,7 +293,7 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
 
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
 {
-    struct rfc_holder *h = table_find(&ix->table.holders, holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
     struct entry *e, *next;
 
     if (h == NULL)
@@ -326,14 +326,14 @@ static bool is_text(const struct entry *e)
 
 bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc)
 {
-    const struct rfc_document *d = table_find(&ix->table.documents, &rfc);
+    const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
     return d != NULL && d->own != NULL && !d->own->entry.withdrawn && is_text(&d->own->entry);
 }
 
 bool rfc_index_knows(const struct rfc_index *ix, const struct rfc_entry *row)
 {
-    struct rfc_holder *h = table_find(&ix->table.holders, &row->holder);
+    struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     const struct entry *e = find_live(ix, row->rfc, h);
 
     return e != NULL && e->edition->size_bytes == row->size_bytes &&
@@ -398,7 +398,7 @@ void rfc_index_find(struct rfc_index *ix, uint32_t rfc, int64_t now_us,
 {
     rfc_index_expire(ix, now_us);
 
-    const struct rfc_document *d = table_find(&ix->table.documents, &rfc);
+    const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
     if (d != NULL)
         (void)visit_document(d, RFC_SCOPE_ALL, now_us, visit, arg);

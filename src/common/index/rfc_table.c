@@ -15,10 +15,10 @@ _Static_assert(KEY_END - KEY_AT == 44, "a key with padding cannot be hashed");
 void rfc_table_init(struct rfc_table *t)
 {
     *t = (struct rfc_table){.is_ordered = true};
-    TABLE_INIT(&t->documents, struct rfc_document, rfc, 6);
-    t->editions = (struct table){.key_at = KEY_AT, .key_len = KEY_END - KEY_AT, .eighths = 6};
-    TABLE_INIT(&t->holders, struct rfc_holder, addr, 6);
-    TABLE_INIT(&t->entries, struct entry, of, 6);
+    HASH_SET_INIT(&t->documents, struct rfc_document, rfc, 6);
+    t->editions = (struct hash_set){.key_at = KEY_AT, .key_len = KEY_END - KEY_AT, .eighths = 6};
+    HASH_SET_INIT(&t->holders, struct rfc_holder, addr, 6);
+    HASH_SET_INIT(&t->entries, struct entry, of, 6);
 }
 
 /* Leaves the tables as they are: rfc_table_fini ends them. */
@@ -48,10 +48,10 @@ void rfc_table_fini(struct rfc_table *t)
             entry_destroy(e);
         free(d);
     }
-    table_fini(&t->documents);
-    table_fini(&t->editions);
-    table_fini(&t->holders);
-    table_fini(&t->entries);
+    hash_set_fini(&t->documents);
+    hash_set_fini(&t->editions);
+    hash_set_fini(&t->holders);
+    hash_set_fini(&t->entries);
     free(t->order);
 }
 
@@ -60,7 +60,7 @@ struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
 {
     struct entry_key key = {d, h};
 
-    return d->entries != NULL ? table_find(&t->entries, &key) : NULL;
+    return d->entries != NULL ? hash_set_find(&t->entries, &key) : NULL;
 }
 
 /* ---- order ----------------------------------------------------------------------------------- */
@@ -111,16 +111,17 @@ static void document_release(struct rfc_table *t, struct rfc_document *d)
 {
     if (d == NULL || d->entries != NULL || d->own != NULL)
         return;
-    table_remove(&t->documents, d);
+    hash_set_remove(&t->documents, d);
     t->order[d->order_at] = NULL;
     free(d);
 }
 
 static struct rfc_document *document_get(struct rfc_table *t, uint32_t rfc)
 {
-    struct rfc_document *d = table_find(&t->documents, &rfc);
+    struct rfc_document *d = hash_set_find(&t->documents, &rfc);
 
-    if (d == NULL && order_has_room(t) && (d = table_make(&t->documents, sizeof(*d), &rfc)) != NULL)
+    if (d == NULL && order_has_room(t) &&
+        (d = hash_set_make(&t->documents, sizeof(*d), &rfc)) != NULL)
         order_append(t, d);
     return d;
 }
@@ -129,22 +130,22 @@ static void holder_release(struct rfc_table *t, struct rfc_holder *h)
 {
     if (h == NULL || h->refs > 0)
         return;
-    table_remove(&t->holders, h);
+    hash_set_remove(&t->holders, h);
     free(h);
 }
 
 static struct rfc_holder *holder_get(struct rfc_table *t, const struct addr *addr)
 {
-    struct rfc_holder *h = table_find(&t->holders, addr);
+    struct rfc_holder *h = hash_set_find(&t->holders, addr);
 
-    return h != NULL ? h : table_make(&t->holders, sizeof(*h), addr);
+    return h != NULL ? h : hash_set_make(&t->holders, sizeof(*h), addr);
 }
 
 static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
 {
     if (ed == NULL || ed->refs > 0)
         return;
-    table_remove(&t->editions, ed);
+    hash_set_remove(&t->editions, ed);
     free(ed->title);
     free(ed);
 }
@@ -159,7 +160,7 @@ static struct rfc_edition *edition_find(const struct rfc_table *t, const struct 
         return NULL;
     if (memcmp((const char *)e->edition + KEY_AT, key, KEY_END - KEY_AT) == 0)
         return e->edition;
-    return table_find(&t->editions, key);
+    return hash_set_find(&t->editions, key);
 }
 
 static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d,
@@ -171,7 +172,7 @@ static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d
     *out = edition_find(t, d, key);
     if (*out != NULL)
         return DI_OK;
-    *out = table_make(&t->editions, sizeof(**out), key);
+    *out = hash_set_make(&t->editions, sizeof(**out), key);
     if (*out == NULL)
         return DI_NOMEM;
     (*out)->facts = row->facts;
@@ -211,7 +212,7 @@ static struct entry *entry_new(struct rfc_table *t, struct rfc_document *d, stru
     struct entry *e = NULL;
 
     if (h != NULL)
-        e = table_make(&t->entries, sizeof(*e), &(struct entry_key){d, h});
+        e = hash_set_make(&t->entries, sizeof(*e), &(struct entry_key){d, h});
     else if ((d->own = calloc(1, sizeof(*d->own))) != NULL)
         e = &d->own->entry;
     if (e == NULL)
@@ -281,7 +282,7 @@ void rfc_table_remove(struct rfc_table *t, struct entry *e)
     struct rfc_edition *ed = e->edition;
 
     if (h != NULL) {
-        table_remove(&t->entries, e);
+        hash_set_remove(&t->entries, e);
         DL_DELETE2(d->entries, e, doc_prev, doc_next);
         h->refs--;
     } else {

@@ -15,7 +15,7 @@
 #include "p2pdi/common/index/rfc_index.h"
 
 #include "expiry.h"
-#include "table.h"
+#include "hash_set.h"
 
 struct rfc_edition {
     uint32_t refs;
@@ -65,7 +65,7 @@ struct own_entry {
 };
 
 struct rfc_table {
-    struct table documents, editions, holders, entries;
+    struct hash_set documents, editions, holders, entries;
     struct rfc_document **order; /* ascending, but for new ones at the end; NULL where one went */
     size_t order_count, order_cap;
     bool is_ordered;

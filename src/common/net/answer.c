@@ -31,9 +31,9 @@ const struct addr *net_conn_local(struct net_conn *c)
     return &c->local;
 }
 
-int64_t net_conn_round_trip_us(const struct net_conn *c)
+int64_t net_conn_rtt_us(const struct net_conn *c)
 {
-    return system_tcp_facts(c->link.fd).round_trip_us;
+    return system_tcp_facts(c->link.fd).rtt_us;
 }
 
 void net_conn_send_buf(struct net_conn *c, struct buf *b)

@@ -4,8 +4,8 @@
  */
 #include "connect.h"
 #include "key_use.h"
-#include "limit.h"
 #include "link.h"
+#include "rate_in.h"
 #include "tls.h"
 #include "waker.h"
 
@@ -21,7 +21,7 @@ struct net_stream {
     int64_t resume_us;       /* when the limit lets it receive again */
     int64_t extra_us;        /* see net_stream_extend */
     int64_t accept_by_us;    /* see net_stream_open_measured */
-    int64_t trip_us;
+    int64_t rtt_us;
     bool joined; /* in the limit */
 };
 
@@ -73,27 +73,26 @@ int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us)
     return deadline_us < INT64_MAX - s->extra_us ? deadline_us + s->extra_us : deadline_us;
 }
 
-static enum di_err connect_measured(struct net_stream *s, const struct addr *to, struct distance *d,
+static enum di_err connect_measured(struct net_stream *s, const struct addr *to, struct rtt *d,
                                     int64_t deadline_us)
 {
     const int64_t by_us = s->accept_by_us < deadline_us ? s->accept_by_us : deadline_us;
     int64_t took_us = 0;
 
-    distance_begin(d);
+    rtt_begin(d);
     const enum di_err err =
         connect_one(to, net_stream_extend(s, by_us), s->cancel, &s->link.fd, &took_us);
     s->accept_by_us = INT64_MAX;
     /* The kernel's figure stays true on a busy machine. */
-    s->trip_us =
-        err == DI_OK && took_us >= DISTANCE_FAR_US ? system_tcp_facts(s->link.fd).round_trip_us : 0;
-    s->trip_us = s->trip_us != 0 ? s->trip_us : took_us + 1;
-    s->extra_us += distance_end(d, took_us, err); /* each key that is tried takes its time */
+    s->rtt_us = err == DI_OK && took_us >= RTT_FAR_US ? system_tcp_facts(s->link.fd).rtt_us : 0;
+    s->rtt_us = s->rtt_us != 0 ? s->rtt_us : took_us + 1;
+    s->extra_us += rtt_end(d, took_us, err); /* each key that is tried takes its time */
     return err;
 }
 
 /* Makes a new connection, and does the handshake with that key. */
 static enum di_err try_key(struct net_stream *s, const struct addr *to, const struct key *key,
-                           struct distance *d, int64_t deadline_us)
+                           struct rtt *d, int64_t deadline_us)
 {
     net_link_close(&s->link);
 
@@ -114,7 +113,7 @@ static enum di_err try_key(struct net_stream *s, const struct addr *to, const st
 }
 
 /* OpenSSL offers one key in a handshake. So each key takes a connection of its own. */
-static enum di_err try_keys(struct net_stream *s, const struct addr *to, struct distance *d,
+static enum di_err try_keys(struct net_stream *s, const struct addr *to, struct rtt *d,
                             int64_t deadline_us)
 {
     struct key_list keys;
@@ -132,13 +131,12 @@ static enum di_err try_keys(struct net_stream *s, const struct addr *to, struct 
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out)
 {
-    return net_stream_open_measured(to, deadline_us, deadline_us, cancel, &(struct distance){0},
-                                    out);
+    return net_stream_open_measured(to, deadline_us, deadline_us, cancel, &(struct rtt){0}, out);
 }
 
 enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us,
-                                     int64_t deadline_us, struct net_waker *cancel,
-                                     struct distance *d, struct net_stream **out)
+                                     int64_t deadline_us, struct net_waker *cancel, struct rtt *d,
+                                     struct net_stream **out)
 {
     struct net_stream *s;
     enum di_err err;
@@ -160,7 +158,7 @@ enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us
     return DI_OK;
 }
 
-enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
+enum di_err net_probe_port(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
 {
     int fd = -1;
 
@@ -189,9 +187,9 @@ void net_stream_limit(struct net_stream *s, struct net_limit *l)
     s->limit = l;
 }
 
-int64_t net_stream_trip_us(const struct net_stream *s)
+int64_t net_stream_rtt_us(const struct net_stream *s)
 {
-    return s->trip_us;
+    return s->rtt_us;
 }
 
 void net_stream_cancel_by(struct net_stream *s, struct net_waker *cancel)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct net_waker {
-    struct bell bell;
+    struct wake_fd wake_fd;
     atomic_bool awake;
 };
 
@@ -18,7 +18,7 @@ enum di_err net_waker_new(struct net_waker **out)
 
     if (w == NULL)
         return DI_NOMEM;
-    if (bell_open(&w->bell) != 0) {
+    if (wake_fd_open(&w->wake_fd) != 0) {
         enum di_err err = di_err_from_errno(errno);
 
         free(w);
@@ -33,25 +33,25 @@ void net_waker_free(struct net_waker *w)
 {
     if (w == NULL)
         return;
-    bell_close(w->bell);
+    wake_fd_close(w->wake_fd);
     free(w);
 }
 
 void net_waker_wake(struct net_waker *w)
 {
     atomic_store(&w->awake, true);
-    bell_ring(w->bell);
+    wake_fd_signal(w->wake_fd);
 }
 
 void net_waker_reset(struct net_waker *w)
 {
-    bell_clear(w->bell);
+    wake_fd_clear(w->wake_fd);
     atomic_store(&w->awake, false);
 }
 
 int net_waker_fd(const struct net_waker *w)
 {
-    return w->bell.fd;
+    return w->wake_fd.fd;
 }
 
 bool net_waker_is_awake(const struct net_waker *w)

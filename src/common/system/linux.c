@@ -74,7 +74,7 @@ int system_pipe(int ends[2])
     return pipe2(ends, O_CLOEXEC);
 }
 
-int bell_open(struct bell *b)
+int wake_fd_open(struct wake_fd *b)
 {
     b->fd = b->ring_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     return b->fd < 0 ? -1 : 0;

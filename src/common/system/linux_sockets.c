@@ -44,7 +44,7 @@ struct tcp_facts system_tcp_facts(int fd)
         .is_open = i.tcpi_state == ESTABLISHED,
         .silent_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
                                                                   : i.tcpi_last_data_recv,
-        .round_trip_us = i.tcpi_rtt,
+        .rtt_us = i.tcpi_rtt,
     };
 }
 

@@ -101,18 +101,18 @@ int system_pipe(int ends[2])
     return rc;
 }
 
-int bell_open(struct bell *b)
+int wake_fd_open(struct wake_fd *b)
 {
     int ends[2];
 
-    *b = (struct bell){-1, -1};
+    *b = (struct wake_fd){-1, -1};
     if (system_pipe(ends) != 0)
         return -1;
     if (fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0) {
-        bell_close((struct bell){ends[0], ends[1]});
+        wake_fd_close((struct wake_fd){ends[0], ends[1]});
         return -1;
     }
-    *b = (struct bell){ends[0], ends[1]};
+    *b = (struct wake_fd){ends[0], ends[1]};
     return 0;
 }
 

@@ -69,9 +69,9 @@ struct poller_entry {
 };
 
 struct poller {
-    struct bell bell;   /* ends the running poll */
-    struct pollfd *fds; /* the waiting thread's */
-    size_t first;       /* the descriptor to begin with, so that each gets its turn */
+    struct wake_fd wake_fd; /* ends the running poll */
+    struct pollfd *fds;     /* the waiting thread's */
+    size_t first;           /* the descriptor to begin with, so that each gets its turn */
     pthread_mutex_t lock;
     struct poller_entry *entries; /* by descriptor */
     size_t count;
@@ -82,7 +82,7 @@ struct poller *poller_new(void)
 {
     struct poller *p = calloc(1, sizeof(*p));
 
-    if (p == NULL || bell_open(&p->bell) != 0) {
+    if (p == NULL || wake_fd_open(&p->wake_fd) != 0) {
         free(p);
         return NULL;
     }
@@ -94,7 +94,7 @@ void poller_free(struct poller *p)
 {
     if (p == NULL)
         return;
-    bell_close(p->bell);
+    wake_fd_close(p->wake_fd);
     (void)pthread_mutex_destroy(&p->lock);
     free(p->entries);
     free(p->fds);
@@ -116,7 +116,7 @@ static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
     /* A running poll may also keep a closed socket open. */
     if (fits && p->sleeps && (entry.is_armed || p->entries[fd].is_polled)) {
         p->sleeps = false;
-        bell_ring(p->bell);
+        wake_fd_signal(p->wake_fd);
     }
     if (fits)
         p->entries[fd] = entry;
@@ -150,7 +150,7 @@ static nfds_t gather_locked(struct poller *p)
     if (fds == NULL)
         return 0;
     p->fds = fds;
-    fds[n++] = (struct pollfd){.fd = p->bell.fd, .events = POLLIN};
+    fds[n++] = (struct pollfd){.fd = p->wake_fd.fd, .events = POLLIN};
     for (size_t i = 0; i < p->count; i++) {
         const size_t fd = (p->first + i) % p->count;
 
@@ -184,7 +184,7 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
     (void)pthread_mutex_lock(&p->lock); /* so nobody closes a socket before the peek */
     p->sleeps = false;
     if (p->fds[0].revents != 0)
-        bell_clear(p->bell);
+        wake_fd_clear(p->wake_fd);
     for (const struct pollfd *f = p->fds + 1; f < p->fds + count && n < POLLER_EVENTS; f++) {
         struct poller_entry *e = &p->entries[f->fd];
 

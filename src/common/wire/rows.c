@@ -218,7 +218,7 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &last));
     row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &last), SLICE("1"));
     c->holds = last.p != NULL ? slice_split(last, '\t', &more) : last;
-    row->is_walled =
+    row->is_firewalled =
         c->holds.n > 0 && c->holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
     if (strcmp(row->version, unknown_version) == 0)
         row->version[0] = '\0';

@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/rfc/cite/pattern.h"
 
@@ -58,14 +58,14 @@ static struct slice cut_comment(struct slice s, struct slice *doubt)
     batch_command_fini(&c);
     for (size_t at = 0; at < head.n; at++)
         has_number = has_number || text_is_digit(head.p[at]);
-    for (struct slice rest = typed_trim(head); rest.n > 0;)
-        last = typed_word(&rest);
-    if (typed_is(last, "rfc") && (takes_set || c.verb == BATCH_INDEX))
+    for (struct slice rest = user_text_trim(head); rest.n > 0;)
+        last = user_text_word(&rest);
+    if (user_text_is(last, "rfc") && (takes_set || c.verb == BATCH_INDEX))
         return whole;
     if (takes_set && fits && !has_number)
         return whole;
     if (takes_set && fits)
-        *doubt = typed_trim((struct slice){head.p + head.n, whole.n - head.n});
+        *doubt = user_text_trim((struct slice){head.p + head.n, whole.n - head.n});
     return head;
 }
 
@@ -78,7 +78,7 @@ bool batch_text_next(struct batch_text *t, struct slice *command)
             struct slice kept = cut_comment(all, &t->doubt);
             if (kept.n < all.n) /* a comment goes on to the end of the line */
                 t->line.n = 0;
-            *command = typed_trim(kept);
+            *command = user_text_trim(kept);
             if (command->n > 0)
                 return true;
         }
@@ -107,7 +107,7 @@ static int64_t unit_us(struct slice name)
     if (name.n > 3 && (name.p[name.n - 1] | 0x20) == 's')
         name.n--;
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-        if (typed_is(name, units[i].name))
+        if (user_text_is(name, units[i].name))
             return units[i].us;
     return 0;
 }
@@ -115,12 +115,12 @@ static int64_t unit_us(struct slice name)
 /* Takes a time such as "2", "0.5", "500ms" or "2 minutes", at most a hundred days. */
 static bool parse_time(struct slice *rest, int64_t *out_us)
 {
-    struct slice unit = typed_word(rest), after = *rest;
+    struct slice unit = user_text_word(rest), after = *rest;
     uint64_t whole = 0, millionths = 0;
 
     if (!text_next_decimal(&unit, &whole, &millionths) || whole > TIME_MAX_S)
         return false;
-    int64_t us = unit_us(unit.n > 0 ? unit : typed_word(&after));
+    int64_t us = unit_us(unit.n > 0 ? unit : user_text_word(&after));
     if (us > 0)
         *rest = after;
     else if (unit.n == 0)
@@ -152,7 +152,7 @@ static enum di_err wrong(struct parse *p, const char *fmt, ...)
 
 static enum di_err parse_end(struct parse *p)
 {
-    struct slice word = typed_word(&p->rest);
+    struct slice word = user_text_word(&p->rest);
     const struct batch_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
@@ -164,23 +164,23 @@ static enum di_err parse_end(struct parse *p)
 /* Takes the id or the address of a peer: "7", "peer 7" or "from 7". */
 static struct slice next_peer(struct parse *p)
 {
-    struct slice word = typed_word(&p->rest);
-    while (typed_is(word, "peer") || typed_is(word, "from"))
-        word = typed_word(&p->rest);
+    struct slice word = user_text_word(&p->rest);
+    while (user_text_is(word, "peer") || user_text_is(word, "from"))
+        word = user_text_word(&p->rest);
     return word;
 }
 
 /* Finds a command by its word, or by one that people know from elsewhere. */
 static bool find_verb(struct slice word, enum batch_verb *out)
 {
-    if (typed_is(word, "?"))
+    if (user_text_is(word, "?"))
         word = SLICE("help");
-    else if (typed_is(word, "ls"))
+    else if (user_text_is(word, "ls"))
         word = SLICE("index");
-    else if (typed_is(word, "exit"))
+    else if (user_text_is(word, "exit"))
         word = SLICE("quit");
     for (*out = 0; *out < BATCH_VERBS; (*out)++)
-        if (typed_is(word, verbs[*out].word))
+        if (user_text_is(word, verbs[*out].word))
             return true;
     return false;
 }
@@ -195,11 +195,11 @@ static enum di_err parse_option(struct parse *p, struct slice word)
     bool gets = c->verb == BATCH_GET;
     enum batch_verb next;
 
-    if (gets && typed_is(word, "serial")) {
+    if (gets && user_text_is(word, "serial")) {
         c->serial = true;
         return DI_OK;
     }
-    if (gets && typed_is(word, "from")) {
+    if (gets && user_text_is(word, "from")) {
         c->from = next_peer(p);
         return c->from.n > 0 ? DI_OK : wrong(p, "'from' needs a peer: its id or HOST:PORT");
     }
@@ -251,22 +251,22 @@ static enum di_err parse_documents(struct parse *p)
 static enum di_err parse_wait(struct parse *p)
 {
     struct batch_command *c = p->out;
-    struct slice what = typed_word(&p->rest), number = typed_word(&p->rest);
+    struct slice what = user_text_word(&p->rest), number = user_text_word(&p->rest);
 
     if (number.n > 0 && text_parse_u64(what, UINT32_MAX, &c->number)) {
         struct slice first = what;
         what = number;
         number = first;
     }
-    c->rfcs = typed_is(what, "rfcs") || typed_is(what, "rfc");
-    if (!c->rfcs && !typed_is(what, "peers") && !typed_is(what, "peer"))
+    c->rfcs = user_text_is(what, "rfcs") || user_text_is(what, "rfc");
+    if (!c->rfcs && !user_text_is(what, "peers") && !user_text_is(what, "peer"))
         return wrong(p, "'wait' needs 'peers N' or 'rfcs N'; 'sleep N' waits N seconds");
     if (!text_parse_u64(number, UINT32_MAX, &c->number))
         return wrong(p, "'wait %.*s' needs a number", shown(what), what.p);
-    struct slice word = typed_word(&p->rest);
+    struct slice word = user_text_word(&p->rest);
     if (word.n == 0)
         return DI_OK;
-    if (!typed_is(word, "timeout"))
+    if (!user_text_is(word, "timeout"))
         return wrong(p, "'%.*s' is not 'timeout'", shown(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
         return wrong(p, "'timeout' needs seconds, such as 2 or 0.5");
@@ -275,7 +275,7 @@ static enum di_err parse_wait(struct parse *p)
 
 static enum di_err parse_sync(struct parse *p)
 {
-    struct slice word = typed_word(&p->rest);
+    struct slice word = user_text_word(&p->rest);
     bool on = true;
 
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
@@ -286,12 +286,12 @@ static enum di_err parse_sync(struct parse *p)
 
 static enum di_err parse_limit(struct parse *p)
 {
-    struct slice way = typed_word(&p->rest), rate = typed_trim(p->rest);
+    struct slice way = user_text_word(&p->rest), rate = user_text_trim(p->rest);
 
-    p->out->up = typed_is(way, "up");
-    if ((!p->out->up && !typed_is(way, "down")) || rate.n == 0)
+    p->out->up = user_text_is(way, "up");
+    if ((!p->out->up && !user_text_is(way, "down")) || rate.n == 0)
         return wrong(p, "'limit' needs 'up' or 'down', and a rate or 'off': limit down 500k");
-    if (!typed_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
+    if (!user_text_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
         return wrong(
             p, "'%.*s' is not a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, or off",
             shown(rate), rate.p);
@@ -314,7 +314,7 @@ static enum di_err parse_arguments(struct parse *p)
         break;
     case BATCH_RFCQUERY:
         c->from = next_peer(p);
-        if (typed_is(c->from, "all"))
+        if (user_text_is(c->from, "all"))
             c->from.n = 0;
         break;
     case BATCH_SYNC:
@@ -333,25 +333,25 @@ static enum di_err parse_arguments(struct parse *p)
 enum batch_verb batch_take_verb(struct slice *text)
 {
     enum batch_verb verb = BATCH_VERBS;
-    return find_verb(typed_word(text), &verb) ? verb : BATCH_VERBS;
+    return find_verb(user_text_word(text), &verb) ? verb : BATCH_VERBS;
 }
 
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint)
 {
-    struct parse p = {.out = out, .rest = typed_trim(text), .why = why, .hint = hint};
+    struct parse p = {.out = out, .rest = user_text_trim(text), .why = why, .hint = hint};
 
     *out = (struct batch_command){.time_us = -1};
     *hint = BATCH_HINT;
     size_t len = 0;
-    if (p.rest.n > 0 && typed_char(p.rest, &len) == '-') {
+    if (p.rest.n > 0 && user_text_char(p.rest, &len) == '-') {
         out->may_fail = true;
         p.rest = (struct slice){p.rest.p + len, p.rest.n - len};
     }
     struct slice all = p.rest;
-    struct slice word = typed_word(&p.rest);
-    if (typed_is(word, "p2pdi")) /* a line for a shell */
-        word = typed_word(&p.rest);
+    struct slice word = user_text_word(&p.rest);
+    if (user_text_is(word, "p2pdi")) /* a line for a shell */
+        word = user_text_word(&p.rest);
     if (find_verb(word, &out->verb))
         return parse_arguments(&p);
     const char *words[BATCH_VERBS];

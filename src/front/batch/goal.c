@@ -119,8 +119,8 @@ static bool has_found_nothing(const struct goal *g)
 
     if (r->done > 0 || r->nobody < r->failed)
         return false;
-    if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > r->walled.count ||
-                           r->walled.range_count > 0))
+    if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > r->firewalled.count ||
+                           r->firewalled.range_count > 0))
         return false;
     /* Another check tells why their offers were not taken. */
     here.others = r->failed == 0 && (!g->get->has_from || trust_is_on());
@@ -260,7 +260,7 @@ static enum cli_exit tell_unheard(const struct goal *g, const char *hint, const 
 static enum cli_exit check_unheard(const struct goal *g)
 {
     const struct peer_result *r = g->result;
-    const size_t silent = r->silent_count - r->walled.count;
+    const size_t silent = r->silent_count - r->firewalled.count;
     const size_t named = silent < PEER_SILENT_MAX ? silent : PEER_SILENT_MAX;
     const char *hint = PEER_LONG_INDEX_HINT;
     char name[ADDR_TEXT_SIZE];
@@ -290,22 +290,23 @@ static enum cli_exit check_unheard(const struct goal *g)
 }
 
 /* What a server repeats is not signed, so it excuses nobody under --trust. */
-static enum cli_exit check_walled(const struct goal *g)
+static enum cli_exit check_firewalled(const struct goal *g)
 {
     const struct peer_result *r = g->result;
     char name[ADDR_TEXT_SIZE], what[ADDR_TEXT_SIZE + 100], why[NAMES_SIZE + 50] = "";
 
-    if (r->walled.count == 0 || select_is_final(g->catalog, g->get))
+    if (r->firewalled.count == 0 || select_is_final(g->catalog, g->get))
         return CLI_EXIT_OK;
-    addr_format(&r->walled.one, name);
+    addr_format(&r->firewalled.one, name);
     snprintf(what, sizeof(what), "no answer from %s%s, which the server cannot reach either", name,
-             r->walled.count > 1 ? " and others" : "");
+             r->firewalled.count > 1 ? " and others" : "");
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
-        if ((r->walled.companions & 1U << c) != 0)
+        if ((r->firewalled.companions & 1U << c) != 0)
             snprintf(why, sizeof(why), "it has a newer %s than anybody else", companion_name(c));
-    if (r->walled.range_count > 0)
-        snprintf(why, sizeof(why), "nobody else has its RFC %s",
-                 name_ranges(r->walled.ranges, r->walled.range_count, (char[NAMES_SIZE]){0}));
+    if (r->firewalled.range_count > 0)
+        snprintf(
+            why, sizeof(why), "nobody else has its RFC %s",
+            name_ranges(r->firewalled.ranges, r->firewalled.range_count, (char[NAMES_SIZE]){0}));
     if (why[0] != '\0' || trust_is_on())
         return tell_unheard(g, "p2pdi doctor on that machine, which says how it can be reached",
                             why[0] != '\0' ? why : "it may have a newer signed list",
@@ -384,7 +385,7 @@ static const struct {
     {check_unlisted, FAILURE}, {check_differing, FAILURE},    {check_downloads, FAILURE},
     {check_listed, SHORTFALL}, {check_companions, SHORTFALL}, {check_size, SHORTFALL},
     {check_copies, SHORTFALL}, {check_unheard, SHORTFALL},    {check_server, SHORTFALL},
-    {check_dead, SHORTFALL},   {check_walled, SHORTFALL},     {check_cut, SHORTFALL},
+    {check_dead, SHORTFALL},   {check_firewalled, SHORTFALL}, {check_cut, SHORTFALL},
 };
 
 /* Without this "0 files" looks as if something had gone wrong. */

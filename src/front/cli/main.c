@@ -8,9 +8,9 @@
 #include "p2pdi/front/help/help.h"
 #include "p2pdi/front/options/options.h"
 #include "p2pdi/front/setup/home.h"
-#include "p2pdi/front/setup/membership.h"
-#include "p2pdi/front/setup/places.h"
-#include "p2pdi/front/setup/vouched.h"
+#include "p2pdi/front/setup/network_key.h"
+#include "p2pdi/front/setup/signed_list.h"
+#include "p2pdi/front/setup/state_moved.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text_file.h"
@@ -82,19 +82,19 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
                                 struct events *e)
 {
     const struct needs *needs = needs_of(o->command);
-    enum cli_exit code = membership_begin(needs, o, e);
+    enum cli_exit code = network_key_begin(needs, o, e);
     struct facts facts;
 
     if (code == CLI_EXIT_OK) {
         struct where w = home_choose(needs, o, user_file, &facts, e);
 
-        places_note(o->command); /* before, since a peer may never end */
+        state_moved_note(o->command); /* before, since a peer may never end */
         code = home_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
-            code = signals_exit_or(vouched_begin(&w, e));
+            code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        places_note(o->command); /* and after, for a new library or key */
+        state_moved_note(o->command); /* and after, for a new library or key */
     }
     net_keys_close();
     return code;
@@ -108,7 +108,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     char path[STATE_PATH_SIZE], system_file[PATH_MAX];
     enum cli_exit code = CLI_EXIT_OK;
 
-    const char *user_file = places_begin(c, path);
+    const char *user_file = state_moved_begin(c, path);
     enum di_err err =
         options_load(&o, c, argc, argv, user_file, text_file_of_system(SYSTEM_CONFIG, system_file),
                      batch_is_script, &p);
@@ -123,7 +123,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         print_version(text);
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
-    } else if (!places_keep_protection(&o, &p)) {
+    } else if (!state_moved_keep_protection(&o, &p)) {
         events_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {
@@ -247,7 +247,7 @@ int main(int argc, char **argv)
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
     open_standard_streams();
-    places_find_home();
+    state_moved_find_home();
     system_prepare();
     sqlite_tune();
     events_init(&e, start_us);

@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
@@ -148,9 +148,9 @@ bool input_agrees(bool by_default)
 
     input_init(&in, true);
     if (input_line(&in, &line) == INPUT_LINE) {
-        const struct slice word = typed_word(&line);
+        const struct slice word = user_text_word(&line);
 
-        agrees = word.n == 0 ? by_default : typed_is(word, "y") || typed_is(word, "yes");
+        agrees = word.n == 0 ? by_default : user_text_is(word, "y") || user_text_is(word, "yes");
     }
     input_fini(&in);
     return agrees;

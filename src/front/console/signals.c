@@ -20,7 +20,7 @@
 
 static sigset_t awaited;
 static struct thread waiter;
-static struct bell came = {-1, -1};
+static struct wake_fd came = {-1, -1};
 static _Atomic(int) exit_code;
 static atomic_bool is_over;
 
@@ -79,7 +79,7 @@ static void wait_for_signals(void *arg)
         }
         first_sig = sig;
         first_us = clock_mono_us();
-        bell_ring(came);
+        wake_fd_signal(came);
         call(&first, true);
     }
 }
@@ -111,7 +111,7 @@ enum di_err signals_start(void)
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
     (void)signal(SIGIO, never_called); /* macOS ignores it by default */
-    if (bell_open(&came) != 0)
+    if (wake_fd_open(&came) != 0)
         return di_err_from_errno(errno);
     return thread_start(&waiter, "signals", wait_for_signals, NULL);
 }
@@ -130,8 +130,8 @@ void signals_stop(void)
         (void)pthread_kill(waiter.id, SIGUSR1);
     thread_join(&waiter);
     is_over = false;
-    bell_close(came);
-    came = (struct bell){-1, -1};
+    wake_fd_close(came);
+    came = (struct wake_fd){-1, -1};
 }
 
 int signals_exit_code(void)

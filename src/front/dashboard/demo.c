@@ -36,7 +36,7 @@ struct demo_run {
     struct experiment *out;
     char *why;
     enum di_err err;
-    struct bell interrupt; /* the lab */
+    struct wake_fd interrupt; /* the lab */
     struct thread thread;
     /* Guarded by the screen's lock. */
     struct sample sample[SAMPLES]; /* a ring */
@@ -172,7 +172,7 @@ static void on_signal(void *arg)
 {
     struct demo_run *d = arg;
 
-    bell_ring(d->interrupt);
+    wake_fd_signal(d->interrupt);
     lock_acquire(&d->screen.lock);
     top_screen_tell_locked(&d->screen);
     lock_release(&d->screen.lock);
@@ -192,7 +192,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
     d->out = out;
     d->why = why;
     tui.goes_on = goes_on;
-    (void)bell_open(&d->interrupt);
+    (void)wake_fd_open(&d->interrupt);
     lab_observe(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
     d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
@@ -203,7 +203,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
         signals_notify(on_signal, d);
         err = tui_run(&tui, trouble);
         signals_notify(NULL, NULL);
-        bell_ring(d->interrupt); /* the user has quit */
+        wake_fd_signal(d->interrupt); /* the user has quit */
         thread_join(&d->thread);
         if (err == DI_INVALID)
             snprintf(why, 512, "%s", trouble);
@@ -211,7 +211,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
             err = d->err;
     }
     top_screen_fini(&d->screen);
-    bell_close(d->interrupt);
+    wake_fd_close(d->interrupt);
     free(d);
     return err;
 }

@@ -5,17 +5,17 @@
  */
 #include "p2pdi/front/dashboard/screen.h"
 
-#include "keeper.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/dashboard/librarian.h"
+#include "p2pdi/front/dashboard/search_worker.h"
 #include "p2pdi/front/dashboard/viewers.h"
 #include "reading.h"
+#include "saved_settings.h"
 #include "screen_commands.h"
 
 #include "p2pdi/common/base/program.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/peer/view/view.h"
@@ -43,11 +43,11 @@ struct screen {
     bool has_index; /* of the texts */
     bool bell;      /* rings when a long download ends */
     bool is_manual; /* the peer sends nothing unasked */
-    struct bell wake;
-    struct bell wake_viewers; /* if there is a terminal, too */
-    _Atomic(bool) quit;       /* by a command */
-    struct log_file log;      /* guarded by the lock of events */
-    bool hidden;              /* there is no terminal: */
+    struct wake_fd wake;
+    struct wake_fd wake_viewers; /* if there is a terminal, too */
+    _Atomic(bool) quit;          /* by a command */
+    struct log_file log;         /* guarded by the lock of events */
+    bool hidden;                 /* there is no terminal: */
     struct viewers *viewers;
     _Atomic(bool) watched; /* by a viewer */
     struct events lines;   /* has no streams, but gives all lines to the viewers' log */
@@ -61,9 +61,9 @@ void screen_on_news(void *arg)
 {
     struct screen *s = arg;
 
-    bell_ring(s->wake);
+    wake_fd_signal(s->wake);
     if (!s->hidden)
-        bell_ring(s->wake_viewers);
+        wake_fd_signal(s->wake_viewers);
 }
 
 void screen_on_event(void *arg, const struct peer_event *ev)
@@ -246,9 +246,9 @@ struct tui_line screen_read_line(const char *line)
     }
     rest = slice_of(line); /* with what a script takes for a comment: a filter may be "#8609" */
     enum batch_verb verb = batch_take_verb(&rest);
-    bool is_q = typed_is(typed_trim(slice_of(line)), "q"); /* as in vi */
+    bool is_q = user_text_is(user_text_trim(slice_of(line)), "q"); /* as in vi */
     out.arguments = rest;
-    if (is_q || (verb == BATCH_QUIT && typed_trim(rest).n == 0))
+    if (is_q || (verb == BATCH_QUIT && user_text_trim(rest).n == 0))
         out.kind = TUI_LINE_QUIT;
     else if (strchr(line, ';') == NULL)
         out.kind = verb == BATCH_PEERS       ? TUI_LINE_PEERS
@@ -274,15 +274,15 @@ static void take_lines(struct screen *s, const char *dir)
 
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root)
 {
-    struct keeper keeper;
+    struct saved_settings saved_settings;
     char why[256] = "";
 
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
     cfg->read_line = screen_read_line;
-    keeper_open(&keeper, root, cfg);
+    saved_settings_open(&saved_settings, root, cfg);
     enum di_err err = tui_run(cfg, why);
-    keeper_close(&keeper);
+    saved_settings_close(&saved_settings);
     events_redirect(e, NULL, NULL);
     if (err == DI_CANCELLED)
         return CLI_EXIT_INTERRUPTED;
@@ -299,15 +299,15 @@ static enum cli_exit run(struct screen *s, const struct tui_config *callbacks)
     cfg.ctx = s;
     cfg.stopping = is_stopping;
     cfg.bell = s->bell;
-    const struct librarian_config with = {.state = s->root,
-                                          .library = s->library,
-                                          .has_index = s->has_index,
-                                          .peer = s->peer,
-                                          .wake = s->wake};
-    struct librarian *librarian = s->peer != NULL ? librarian_new(&with, &cfg) : NULL;
+    const struct search_worker_config with = {.state = s->root,
+                                              .library = s->library,
+                                              .has_index = s->has_index,
+                                              .peer = s->peer,
+                                              .wake = s->wake};
+    struct search_worker *search_worker = s->peer != NULL ? search_worker_new(&with, &cfg) : NULL;
     signals_notify(on_signal, s);
     enum cli_exit code = screen_run(s->events, &cfg, s->root);
-    librarian_free(librarian);
+    search_worker_free(search_worker);
     return code;
 }
 
@@ -476,9 +476,9 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         s->has_index = options_flag(o, OPT_SEARCH);
         s->bell = options_flag(o, OPT_BELL);
         s->is_manual = options_flag(o, OPT_MANUAL);
-        s->wake_viewers = (struct bell){-1, -1};
+        s->wake_viewers = (struct wake_fd){-1, -1};
         s->log.fd = -1;
-        err = bell_open(&s->wake) != 0 || (!hidden && bell_open(&s->wake_viewers) != 0)
+        err = wake_fd_open(&s->wake) != 0 || (!hidden && wake_fd_open(&s->wake_viewers) != 0)
                   ? di_err_from_errno(errno)
                   : peer_view_new(screen_on_news, s, &s->view);
     }
@@ -503,8 +503,8 @@ void screen_free(struct screen *s)
     fetches_free(s->fetches);
     peer_view_free(s->view);
     free(s->state);
-    bell_close(s->wake);
-    bell_close(s->wake_viewers);
+    wake_fd_close(s->wake);
+    wake_fd_close(s->wake_viewers);
     lock_fini(&s->lines.lock);
     free(s);
 }

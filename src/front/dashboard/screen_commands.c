@@ -37,7 +37,7 @@ struct screen_commands {
 
     struct lock lock; /* guards what follows */
     struct cond changed;
-    struct line *queue, *wishes;
+    struct line *queue, *get_jobs;
     size_t lines;              /* that wait or are being run */
     bool resumes, awaits_user; /* see screen_commands_resume */
     bool stop;
@@ -84,7 +84,7 @@ static void run_line(struct line *l, struct batch_session *s)
     lock_release(&all->lock);
 }
 
-static void run_wish(void *arg)
+static void run_get_job(void *arg)
 {
     struct line *l = arg;
 
@@ -168,20 +168,20 @@ static unsigned classify(struct slice text)
 }
 
 /* Joins the wishes that are over, and starts this one. false: there is no thread for it. */
-static bool start_wish_locked(struct screen_commands *all, struct line *wish)
+static bool start_get_job_locked(struct screen_commands *all, struct line *get_job)
 {
     struct line *l = NULL, *next = NULL;
 
-    DL_FOREACH_SAFE (all->wishes, l, next) {
+    DL_FOREACH_SAFE (all->get_jobs, l, next) {
         if (l->is_over) {
             thread_join(&l->thread);
-            DL_DELETE(all->wishes, l);
+            DL_DELETE(all->get_jobs, l);
             free(l);
         }
     }
-    if (thread_start(&wish->thread, "wish", run_wish, wish) != DI_OK)
+    if (thread_start(&get_job->thread, "wish", run_get_job, get_job) != DI_OK)
         return false;
-    DL_APPEND(all->wishes, wish);
+    DL_APPEND(all->get_jobs, get_job);
     return true;
 }
 
@@ -211,7 +211,7 @@ void screen_commands_put(struct screen_commands *all, const char *text, bool typ
     lock_acquire(&all->lock);
     bool taken = all->lines < LINES_MAX || kind == STEERS;
     if (taken && kind != 0)
-        taken = start_wish_locked(all, l);
+        taken = start_get_job_locked(all, l);
     else if (taken)
         DL_APPEND(all->queue, l);
     all->lines += taken;
@@ -270,7 +270,7 @@ static void finish(struct screen_commands *all)
     thread_join(&all->resumer);
     DL_FOREACH_SAFE (all->queue, l, next)
         free(l);
-    DL_FOREACH_SAFE (all->wishes, l, next) {
+    DL_FOREACH_SAFE (all->get_jobs, l, next) {
         thread_join(&l->thread);
         free(l);
     }

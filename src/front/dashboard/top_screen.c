@@ -18,7 +18,7 @@ enum di_err top_screen_init(struct top_screen *s)
     lock_init(&s->lock);
     cond_init(&s->changed);
     snap_board_init(&s->board);
-    return bell_open(&s->wake) != 0 ? di_err_from_errno(errno) : DI_OK;
+    return wake_fd_open(&s->wake) != 0 ? di_err_from_errno(errno) : DI_OK;
 }
 
 void top_screen_fini(struct top_screen *s)
@@ -26,14 +26,14 @@ void top_screen_fini(struct top_screen *s)
     snap_board_fini(&s->board);
     cond_fini(&s->changed);
     lock_fini(&s->lock);
-    bell_close(s->wake);
+    wake_fd_close(s->wake);
 }
 
 void top_screen_tell_locked(struct top_screen *s)
 {
     lock_assert_held(&s->lock);
     cond_broadcast(&s->changed);
-    bell_ring(s->wake);
+    wake_fd_signal(s->wake);
 }
 
 static void on_signal(void *arg)

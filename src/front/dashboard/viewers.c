@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/net/local.h"
-#include "p2pdi/front/dashboard/mirror.h"
+#include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -55,7 +55,7 @@ static void greet(const struct viewers *v, struct viewer *w)
 
     addr_format(&v->cfg.addr, address);
     buf_printf(&w->out, "%s %s %08" PRIx32 " %s %s %s\n", VIEWERS_GREETING, p2pdi_version(),
-               mirror_layout(), v->cfg.screen.kind == TUI_RS ? "rs" : "peer", address,
+               snapshot_codec_layout(), v->cfg.screen.kind == TUI_RS ? "rs" : "peer", address,
                v->cfg.place);
 }
 
@@ -65,7 +65,7 @@ static void send_snapshot(struct viewer *w, struct snapshot *s)
     size_t at = w->out.len;
 
     buf_append(&w->out, &head, sizeof(head));
-    mirror_write(&w->out, w->seen, s);
+    snapshot_codec_write(&w->out, w->seen, s);
     if (buf_status(&w->out) != DI_OK)
         return; /* send_to closes the connection */
     head.len = w->out.len - at - sizeof(head);
@@ -259,7 +259,7 @@ static void wait_and_answer(struct viewers *v)
     if (poll(fds, (nfds_t)v->count + 2, timeout_ms) < 0 && errno != EINTR)
         clock_nap();
     if (fds[1].revents != 0) {
-        bell_clear(v->cfg.wake);
+        wake_fd_clear(v->cfg.wake);
         v->news = true;
     }
     for (size_t i = v->count; i-- > 0;) {
@@ -328,7 +328,7 @@ void viewers_stop(struct viewers *v)
     lock_acquire(&v->lock);
     v->stop = true;
     lock_release(&v->lock);
-    bell_ring(v->cfg.wake);
+    wake_fd_signal(v->cfg.wake);
     thread_join(&v->thread);
     net_local_close(v->listener, v->cfg.state, VIEWERS_SOCKET);
     lock_fini(&v->lock);

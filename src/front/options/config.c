@@ -1,7 +1,7 @@
 /* Reads and writes the lines of configuration files. Main thread. */
 #include "p2pdi/front/options/config.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -10,7 +10,7 @@ static bool starts_with(struct slice s, const char *set)
 {
     size_t len = 0;
 
-    return s.n > 0 && strchr(set, typed_char(s, &len)) != NULL;
+    return s.n > 0 && strchr(set, user_text_char(s, &len)) != NULL;
 }
 
 /* Leaves out a comment behind a blank, and the blanks at both ends. */
@@ -20,24 +20,24 @@ static struct slice without_comment(struct slice s)
     size_t len = 0;
 
     for (size_t at = 0; at < s.n; at += len) {
-        char c = typed_char((struct slice){s.p + at, s.n - at}, &len);
+        char c = user_text_char((struct slice){s.p + at, s.n - at}, &len);
         if (after_blank && strchr("#;", c) != NULL)
             s.n = at;
-        after_blank = strchr(TYPED_BLANKS, c) != NULL;
+        after_blank = strchr(USER_TEXT_BLANKS, c) != NULL;
     }
-    return typed_trim(s);
+    return user_text_trim(s);
 }
 
 /* Finds what stands between quotes. Only a comment may follow; behind gets any other text. */
 static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
 {
     size_t first = 0, len = 0;
-    char quote = typed_char(s, &first);
+    char quote = user_text_char(s, &first);
 
     for (size_t at = first; at < s.n; at += len) {
-        if (typed_char((struct slice){s.p + at, s.n - at}, &len) != quote)
+        if (user_text_char((struct slice){s.p + at, s.n - at}, &len) != quote)
             continue;
-        struct slice after = typed_trim((struct slice){s.p + at + len, s.n - at - len});
+        struct slice after = user_text_trim((struct slice){s.p + at + len, s.n - at - len});
         *out = (struct slice){s.p + first, at - first};
         if (after.n == 0 || starts_with(after, "#;"))
             return true;
@@ -59,7 +59,7 @@ static char *cut(char *line, struct slice part)
 enum config_line config_line_next(char **text, char **key, char **value)
 {
     char *line = strsep(text, "\n");
-    struct slice all = typed_trim(slice_of(line));
+    struct slice all = user_text_trim(slice_of(line));
 
     *value = NULL;
     if (all.n == 0 || starts_with(all, "#;"))
@@ -68,8 +68,8 @@ enum config_line config_line_next(char **text, char **key, char **value)
     char *equals = strchr(*key, '=');
     if (equals == NULL || equals == *key)
         return CONFIG_BAD;
-    struct slice set = slice_of(equals + 1), quoted = typed_trim(set), behind = {0};
-    cut(line, typed_trim((struct slice){*key, (size_t)(equals - *key)}));
+    struct slice set = slice_of(equals + 1), quoted = user_text_trim(set), behind = {0};
+    cut(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
     bool plain = !starts_with(quoted, "\"'");
     bool good = plain || find_quoted(quoted, &quoted, &behind);
     *value = cut(line, plain ? without_comment(set) : quoted);

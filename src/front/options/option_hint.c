@@ -1,7 +1,7 @@
 /* What a user probably meant: the hints of problems with options. Main thread. */
 #include "p2pdi/front/options/options.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -70,7 +70,7 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
     const char *nearest = NULL;
     char name[64];
 
-    typed_skip(&rest, "-");
+    user_text_skip(&rest, "-");
     snprintf(name, sizeof(name), "%.*s", (int)strcspn(rest.p, "="), rest.p);
     problem_set(p, "", "there is no such option", "%s: %.80s", command_info(o->command)->name,
                 *word);

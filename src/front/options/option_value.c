@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sshsig.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/lookup/answer/answer.h"
 
@@ -56,7 +56,7 @@ static void tidy(char *text, bool is_word)
 
     while (rest.n > 0) {
         size_t len = 0;
-        char c = typed_char(rest, &len);
+        char c = user_text_char(rest, &len);
         if (c == '\x7f') { /* none stands for it */
             memmove(to, rest.p, len);
             to += len;
@@ -160,9 +160,9 @@ unsigned options_choice(enum option_kind kind, const char *text)
 
 bool options_parse_references(const char *text, enum references *out)
 {
-    bool is_all = typed_is(slice_of(text), "all"), yes = true;
+    bool is_all = user_text_is(slice_of(text), "all"), yes = true;
 
-    if (!is_all && !typed_is(slice_of(text), "normative") && !options_parse_flag(text, &yes))
+    if (!is_all && !user_text_is(slice_of(text), "normative") && !options_parse_flag(text, &yes))
         return false;
     *out = is_all ? REFERENCES_ALL : yes ? REFERENCES_NORMATIVE : REFERENCES_NONE;
     return true;

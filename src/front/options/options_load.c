@@ -3,7 +3,7 @@
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/state/state.h"
 
 #include <ctype.h>
@@ -65,7 +65,7 @@ static bool has_dash(const char *word)
 {
     struct slice rest = slice_of(word);
 
-    return word[0] != '-' && typed_skip(&rest, "-") > 0 && rest.n > 0 &&
+    return word[0] != '-' && user_text_skip(&rest, "-") > 0 && rest.n > 0 &&
            isalpha((unsigned char)rest.p[0]);
 }
 

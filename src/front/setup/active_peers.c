@@ -184,7 +184,7 @@ static void ask_peer(void *arg, size_t i)
 /* The servers are still awaited meanwhile: on a slow line they answer before any peer does. */
 static void ask_remembered(struct asking *a)
 {
-    const struct distance *d = asker_distance(a->asker);
+    const struct rtt *d = asker_rtt(a->asker);
 
     lock_acquire(&a->lock);
     while (!a->has_list && a->failed < a->count &&
@@ -225,7 +225,7 @@ static void ask_all(struct asking *a, const struct peers_question *q)
                               .ask = ask,
                               .cancel = cancel,
                               .stake = stake_of(a, q),
-                              .distance = asker_distance(a->asker),
+                              .rtt = asker_rtt(a->asker),
                               .arg = a,
                               .is_cancelled = q->is_cancelled,
                               .cancelled_arg = q->cancelled_arg};

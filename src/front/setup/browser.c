@@ -5,7 +5,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/program.h"
-#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/system/host.h"
 

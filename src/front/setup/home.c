@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/options/config.h"
-#include "p2pdi/front/setup/places.h"
+#include "p2pdi/front/setup/state_moved.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
@@ -79,8 +79,8 @@ static struct candidate_library look_at(const char *library, const char *remembe
 static void find_libraries(const struct options *o, const char *state, struct facts *f)
 {
     /* A user's systemd units ask for this: nobody has chosen the directory in which they run. */
-    const char *wish = getenv("P2PDI_REMEMBERED");
-    f->takes_remembered = wish != NULL && strcmp(wish, "yes") == 0;
+    const char *value = getenv("P2PDI_REMEMBERED");
+    f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
     (void)state_running_find(
         state, o->set[OPT_SHARE].source != SOURCE_DEFAULT ? options_text(o, OPT_SHARE) : "",
         &f->peer);
@@ -140,7 +140,7 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
 {
     const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
     *f = (struct facts){.has_key = net_keys_are_used(), .can_ask = events_can_ask(e)};
-    f->missing_variable = places_missing(o);
+    f->missing_variable = state_moved_missing(o);
     if (state != NULL)
         find_libraries(o, state, f);
     struct where w = where_decide(n, o, f);

@@ -122,7 +122,7 @@ static enum di_err begin(struct inquiry *q)
                                        .may_index = options_flag(o, OPT_SEARCH),
                                        .skips_listing = w->needs->skips_texts,
                                        .walk_peers = walk_peers,
-                                       .walk_hearers = w->may_send_words ? walk_peers : NULL,
+                                       .walk_search_peers = w->may_send_words ? walk_peers : NULL,
                                        .stake = w->needs->judges ? STAKE_VERDICT : STAKE_ANSWER,
                                        .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
                                        .trace_arg = q->events,

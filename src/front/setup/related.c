@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/text/text.h"
 
 #include <stdio.h>
@@ -23,9 +23,9 @@
 static bool take_series(struct slice *line, struct slice *before, struct briefs_question *q)
 {
     *before = *line;
-    for (struct slice rest = *line, word = typed_word(&rest); word.n > 0;
-         word = typed_word(&rest)) {
-        struct slice after = rest, next = typed_word(&after);
+    for (struct slice rest = *line, word = user_text_word(&rest); word.n > 0;
+         word = user_text_word(&rest)) {
+        struct slice after = rest, next = user_text_word(&after);
         q->series = rfc_series_parse(word, &q->series_number);
         if (q->series == RFC_SERIES_NONE && next.n > 0) {
             q->series = rfc_series_parse((struct slice){word.p, (size_t)(next.p - word.p) + next.n},
@@ -273,7 +273,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
 
 void successors_tell(struct successors *s, struct peer *peer, struct events *e)
 {
-    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).distance, STAKE_HINT);
+    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).rtt, STAKE_HINT);
     if (signals_exit_code() == 0)
         successors_start(s, peer);
     lock_acquire(&s->lock);

@@ -392,12 +392,13 @@ static enum di_err start_peer(const struct options *o, const struct role *role,
 {
     const bool lasts = role->lasts;
     const uint16_t last_port = lasts ? state_port_load(cfg->state) : 0;
-    const bool is_wish = lasts ? cfg->listen.port == 0 : o->set[OPT_LISTEN].source != SOURCE_LINE;
+    const bool is_optional =
+        lasts ? cfg->listen.port == 0 : o->set[OPT_LISTEN].source != SOURCE_LINE;
 
     if (cfg->listen.port == 0)
         cfg->listen.port = last_port;
     enum di_err err = peer_start(cfg, out, why);
-    if (err != DI_OK && is_wish && cfg->listen.port != 0 && is_about_port(why)) {
+    if (err != DI_OK && is_optional && cfg->listen.port != 0 && is_about_port(why)) {
         if (role->is_own)
             log_write(LOG_WARN, "%s; this peer takes another port than last time", why);
         cfg->listen.port = 0;

@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/net/local.h"
-#include "p2pdi/front/dashboard/mirror.h"
+#include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -54,7 +54,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
     struct slice rest, word = slice_split(slice_of(line), ' ', &rest);
     char own[VIEWERS_GREETING_MAX];
     int len = snprintf(own, sizeof(own), "%s %s %08" PRIx32 " ", VIEWERS_GREETING, p2pdi_version(),
-                       mirror_layout());
+                       snapshot_codec_layout());
 
     if (!slice_equal(word, SLICE(VIEWERS_GREETING)) || rest.p == NULL)
         return false;

@@ -5,13 +5,13 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/front/batch/batch.h"
-#include "p2pdi/front/dashboard/librarian.h"
+#include "p2pdi/front/dashboard/search_worker.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/local.h"
-#include "p2pdi/front/dashboard/mirror.h"
+#include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -69,7 +69,7 @@ static enum di_err take_messages(struct top_daemon *d)
             return DI_OK;
         lock_acquire(&d->screen.lock);
         if (head.request == VIEWER_WATCH)
-            err = mirror_read(&d->screen.board, (struct slice){bytes, (size_t)head.len});
+            err = snapshot_codec_read(&d->screen.board, (struct slice){bytes, (size_t)head.len});
         else
             err = take_answer_locked(d, &head, bytes);
         d->screen.filled = d->screen.filled || (err == DI_OK && head.request == VIEWER_WATCH);
@@ -278,11 +278,11 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const
     if (err == DI_OK)
         err = thread_start(&d->thread, "mirror", receive, d);
     if (err == DI_OK) {
-        const struct librarian_config with = {
+        const struct search_worker_config with = {
             .state = state, .library = what->place, .has_index = true, .wake = d->screen.wake};
-        struct librarian *librarian = what->is_rs ? NULL : librarian_new(&with, &cfg);
+        struct search_worker *search_worker = what->is_rs ? NULL : search_worker_new(&with, &cfg);
         code = top_screen_run(&d->screen, e, &cfg);
-        librarian_free(librarian);
+        search_worker_free(search_worker);
         lock_acquire(&d->screen.lock);
         err = d->end;
         lock_release(&d->screen.lock);

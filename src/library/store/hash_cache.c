@@ -153,7 +153,7 @@ static enum di_err next_row(struct hash_cache *hc, sqlite3_stmt *stmt, struct ha
     return rc == SQLITE_DONE ? DI_NOT_FOUND : sqlite_to_err(hc->db, rc);
 }
 
-static void mend(struct hash_cache *hc, enum di_err err)
+static void fix(struct hash_cache *hc, enum di_err err)
 {
     if (err == DI_CORRUPT && make_anew(hc) != DI_OK)
         log_write(LOG_WARN, "%s could not be made anew", hc->path);
@@ -165,7 +165,7 @@ static void end_gathering(struct hash_cache *hc, enum di_err so_far)
 {
     enum di_err err = hc->db == NULL ? so_far : sqlite_end(hc->db, so_far);
     hc->gathered = 0;
-    mend(hc, err);
+    fix(hc, err);
     if (err != DI_OK)
         log_write(LOG_WARN, "hash cache: %s; some documents will be hashed again next time",
                   di_err_text(err));
@@ -196,7 +196,7 @@ bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_
     (void)sqlite3_bind_text(hc->find, 1, name, -1, SQLITE_STATIC);
     enum di_err err = next_row(hc, hc->find, out);
     (void)sqlite3_reset(hc->find);
-    mend(hc, err);
+    fix(hc, err);
     return err == DI_OK && file_id_equal(&out->id, id);
 }
 
@@ -255,7 +255,7 @@ void hash_cache_walk(struct hash_cache *hc,
         if (visit != NULL)
             visit(arg, (const char *)sqlite3_column_text(stmt, 0), &row);
     (void)sqlite3_finalize(stmt);
-    mend(hc, err);
+    fix(hc, err);
 }
 
 enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)

@@ -133,7 +133,7 @@ static void destroy(struct library *lib)
     rfc_titles_free(lib->received);
     companions_free(lib->companions);
     watch_stop(lib);
-    bell_close(lib->wake);
+    wake_fd_close(lib->wake);
     close_if_open(lib->mounts_fd);
     (void)close(lib->dir_fd);
     free(lib->path);
@@ -171,7 +171,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     publish_init(&lib->publisher);
     lib->path = strdup(cfg->dir);
     lib->state_path = strdup(cfg->state);
-    if (bell_open(&lib->wake) != 0)
+    if (wake_fd_open(&lib->wake) != 0)
         err = di_err_from_errno(errno);
     else if (lib->path == NULL || lib->state_path == NULL)
         err = DI_NOMEM;

@@ -138,7 +138,7 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
     if (ready > 0 && fds[2].revents != 0) /* poll tells it only once */
         lib->mounts_changed = true;
     if (ready > 0 && (fds[0].revents & POLLIN) != 0)
-        bell_clear(lib->wake);
+        wake_fd_clear(lib->wake);
 }
 
 bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out)

@@ -202,7 +202,7 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     const bool is_daemon = strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0;
     struct tool t = {.on_line = on_line, .arg = r};
     if (!r->has_names && (has_fallback || (is_daemon && r->dialect == DIALECT_2_6_9)))
-        t.patience_ms = has_fallback ? GREETING_MS : 120000; /* 2.6.9 would wait for ever */
+        t.timeout_ms = has_fallback ? GREETING_MS : 120000; /* 2.6.9 would wait for ever */
     char source[PATH_MAX], names[sizeof u->incoming + 32];
     (void)snprintf(source, sizeof source, "%s%s", u->from,
                    u->from[strlen(u->from) - 1] == '/' ? "" : "/");

@@ -64,7 +64,7 @@ static bool read_lines(struct tool *t)
 {
     char bytes[1 << 16]; /* all that a pipe holds */
     const ssize_t n = read(t->fd, bytes, sizeof bytes);
-    t->patience_ms = 0;
+    t->timeout_ms = 0;
     for (ssize_t i = 0; i < n; i++) {
         if (bytes[i] == '\n' || bytes[i] == '\r') {
             t->on_line(t->arg, (struct slice){t->line, t->len});
@@ -84,12 +84,12 @@ bool tool_read(const struct update *u, struct tool *tools, size_t count)
     for (size_t i = 0; i < count; i++) {
         fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
         running += tools[i].pid != 0;
-        if (tools[i].pid != 0 && tools[i].patience_ms > 0)
+        if (tools[i].pid != 0 && tools[i].timeout_ms > 0)
             silent = &tools[i];
     }
     if (running == 0)
         return false;
-    const int ready = poll(fds, (nfds_t)count + 1, silent != NULL ? silent->patience_ms : -1);
+    const int ready = poll(fds, (nfds_t)count + 1, silent != NULL ? silent->timeout_ms : -1);
     if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
         return false;
     if (ready == 0 && silent != NULL)

@@ -12,7 +12,7 @@
 struct tool {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
-    int patience_ms; /* it is ended unless it says something within that time; 0: never */
+    int timeout_ms; /* it is ended unless it says something within that time; 0: never */
 
     pid_t pid;  /* 0: it does not run */
     int status; /* once it has ended; -1: by a signal */

@@ -55,7 +55,7 @@ static enum di_err classify(struct update *u)
     return DI_OK;
 }
 
-static void empty_folder(int parent_fd, const char *name, bool spares_texts)
+static void empty_folder(int parent_fd, const char *name, bool keeps_texts)
 {
     const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -64,17 +64,17 @@ static void empty_folder(int parent_fd, const char *name, bool spares_texts)
         return;
     }
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        if (!spares_texts || !begins_with(e->d_name, "rfc") || !text_is_digit(e->d_name[3]))
+        if (!keeps_texts || !begins_with(e->d_name, "rfc") || !text_is_digit(e->d_name[3]))
             (void)unlinkat(fd, e->d_name, 0);
     (void)closedir(dir);
 }
 
 /* Deletes what was not taken, or what an update left that was killed. */
-static void clear_incoming(const struct update *u, bool spares_texts)
+static void clear_incoming(const struct update *u, bool keeps_texts)
 {
     empty_folder(u->incoming_fd, HIDDEN_FOLDER, false); /* the source's, by rsync */
     (void)unlinkat(u->incoming_fd, HIDDEN_FOLDER, AT_REMOVEDIR);
-    empty_folder(u->incoming_fd, ".", spares_texts);
+    empty_folder(u->incoming_fd, ".", keeps_texts);
 }
 
 /*

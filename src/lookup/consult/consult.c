@@ -160,11 +160,11 @@ struct others *consult_others(struct consult *c, enum consult_need need)
     return walk_by(c, c->walked != NULL ? c->walked : c->cfg.walk_peers, need);
 }
 
-struct others *consult_hearers(struct consult *c, enum consult_need need)
+struct others *consult_search_peers(struct consult *c, enum consult_need need)
 {
-    if (c->cfg.walk_hearers == NULL)
+    if (c->cfg.walk_search_peers == NULL)
         return NULL;
-    struct others *o = walk_by(c, c->cfg.walk_hearers, need);
+    struct others *o = walk_by(c, c->cfg.walk_search_peers, need);
     c->lacks->has_kept_words = !c->is_vouched;
     return o;
 }

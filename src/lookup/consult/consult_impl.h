@@ -68,7 +68,7 @@ enum di_err consult_ask(struct consult *c, unsigned parts, consult_ask_fn *ask, 
 /* Returns the peers, or NULL if there are none. The next step is to wait for them. */
 struct others *consult_others(struct consult *c, enum consult_need need);
 /* The same for a question with the user's words. */
-struct others *consult_hearers(struct consult *c, enum consult_need need);
+struct others *consult_search_peers(struct consult *c, enum consult_need need);
 
 /* Runs a round with all peers, as others_run_round does. DI_CANCELLED: the caller has given up. */
 enum di_err consult_run_round(struct consult *c, struct consult_round *r) DI_MUST_CHECK;

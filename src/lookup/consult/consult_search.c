@@ -75,7 +75,7 @@ static enum di_err find(struct consult *c, struct search_question *s)
 {
     s->from = s->own[0]->from;
     s->from.second = s->own[1] != NULL ? &s->own[1]->from : NULL;
-    s->from.others = consult_hearers(c, consult_index_need(s->own[0]));
+    s->from.others = consult_search_peers(c, consult_index_need(s->own[0]));
     s->from.is_trusting = c->is_trusting;
     free(s->results->hits);
     return search_find(&s->from, s->request, s->results);

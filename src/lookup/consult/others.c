@@ -196,7 +196,7 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
     asker_know_peers(r->asker, peers, count);
     r->asking.cancel = cancel_round;
     r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
-    r->asking.distance = asker_distance(r->asker);
+    r->asking.rtt = asker_rtt(r->asker);
     r->asking.arg = r;
     r->asking.is_cancelled = place->is_cancelled;
     r->asking.cancelled_arg = place->arg;

@@ -158,7 +158,7 @@ static struct start take_start(const struct search_query *q, struct slice *sente
     }
 }
 
-static double worth(const struct context_wish *w, unsigned terms)
+static double worth(const struct context_request *w, unsigned terms)
 {
     return share_of(w->weights, terms & ~w->known) +
            KNOWN_WEIGHT * share_of(w->weights, terms & w->known) +
@@ -200,7 +200,8 @@ static bool has_amount(struct slice text, bool is_question)
 }
 
 /* Lists at least one start of a text that ends with a NUL. A question gets them all. DI_NOMEM. */
-static enum di_err score_starts(const struct context_wish *w, struct slice text, struct starts *out)
+static enum di_err score_starts(const struct context_request *w, struct slice text,
+                                struct starts *out)
 {
     const struct search_query *q = w->query;
     const char *const first = text.p, *const last = text.p + text.n;
@@ -308,11 +309,11 @@ static bool quote_sentences(struct starts *all, struct hit_section *out)
     return true;
 }
 
-enum di_err context_write(const struct context_wish *wish, struct slice passage,
+enum di_err context_write(const struct context_request *request, struct slice passage,
                           struct hit_section *out)
 {
     struct rfc_text *t = NULL;
-    struct context_wish stemmed = *wish;
+    struct context_request stemmed = *request;
     struct search_query stems;
     struct buf joined;
     struct starts all = {0};
@@ -321,11 +322,11 @@ enum di_err context_write(const struct context_wish *wish, struct slice passage,
     if (err != DI_OK)
         return err;
     buf_init(&joined, SIZE_MAX / 2);
-    join_lines(t, skip_heading(t, wish->heading), &joined);
+    join_lines(t, skip_heading(t, request->heading), &joined);
     buf_append_char(&joined, '\0');
     err = buf_status(&joined);
     const struct slice text = {buf_bytes(&joined), joined.len - 1};
-    stems = *wish->query;
+    stems = *request->query;
     query_stem(&stems);
     stemmed.query = &stems;
     if (err == DI_OK)

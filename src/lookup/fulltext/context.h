@@ -4,7 +4,7 @@
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
-struct context_wish {
+struct context_request {
     const struct search_query *query;
     const double *weights; /* of its terms */
     unsigned known; /* the terms in the title and the heading, which a sentence need not repeat */
@@ -15,7 +15,7 @@ struct context_wish {
  * Quotes the passage from its best sentence on; for a question, its best sentences. Sets out->text
  * and out->best, and adds to out->score. DI_NOMEM.
  */
-enum di_err context_write(const struct context_wish *wish, struct slice passage,
+enum di_err context_write(const struct context_request *request, struct slice passage,
                           struct hit_section *out) DI_MUST_CHECK;
 
 #endif

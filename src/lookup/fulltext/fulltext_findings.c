@@ -5,7 +5,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/compare/later_rfcs.h"
 
 #include <string.h>
 

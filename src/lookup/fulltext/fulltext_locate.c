@@ -93,22 +93,22 @@ static void add_section(struct locating *l, const struct passage *p, size_t skip
 {
     struct hit_section *out = &hit->sections[hit->section_count++];
     struct slice number, title = heading_of(l, p->section, &number);
-    struct context_wish wish = {l->query, l->weights, 0, {0}};
+    struct context_request request = {l->query, l->weights, 0, {0}};
     struct buf room;
     (void)text_clean(out->number, sizeof out->number, number);
     (void)text_clean(out->title, sizeof out->title, title);
-    wish.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
+    request.known = terms_in(l->query, title) | terms_in(l->query, slice_of(hit->title));
     /* A heading may have nothing but subsections under it. */
     while (skipped == 0 && p->words[TEXT_HEADINGS] > 0 && !has_text(p) &&
            p + 1 < l->passages.at + l->passages.count && p[1].level > p->level)
         p++;
     if (p->level > 0 && skipped == 0)
-        wish.heading = heading_of(l, p->section, &number);
+        request.heading = heading_of(l, p->section, &number);
     buf_init(&room, FULLTEXT_TEXT_MAX);
     struct slice text = read_passage(l, p, &room);
     if (skipped < text.n)
         text = (struct slice){text.p + skipped, text.n - skipped};
-    db_fail(&l->f->db, context_write(&wish, text, out));
+    db_fail(&l->f->db, context_write(&request, text, out));
     buf_fini(&room);
 }
 

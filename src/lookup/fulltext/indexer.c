@@ -1,7 +1,7 @@
 /* The threads "indexer" and "findings". */
 #include "p2pdi/lookup/fulltext/indexer.h"
 
-#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
@@ -9,26 +9,26 @@
 
 #define RETRIES                                                                                    \
     3 /* for texts that cannot be read; after these, only a question or a change has them tried */
-#define PATIENCE_S 60 /* filling the cards cannot yield, because it holds their lock */
+#define MAX_WAIT_S 60 /* filling the cards cannot yield, because it holds their lock */
 
 struct indexer {
     struct search_place place;
-    struct chore chore;
-    struct chore findings; /* a thread of its own, since no search lacks anything meanwhile */
+    struct bg_task bg_task;
+    struct bg_task findings; /* a thread of its own, since no search lacks anything meanwhile */
     /* Only for the thread "indexer". */
     enum di_err told; /* the last failure that was logged */
     unsigned retries;
 };
 
-static bool is_stopped(void *chore)
+static bool is_stopped(void *bg_task)
 {
-    return atomic_load(&((struct chore *)chore)->stop);
+    return atomic_load(&((struct bg_task *)bg_task)->stop);
 }
 
-static bool gives_way(void *chore)
+static bool gives_way(void *bg_task)
 {
-    chore_yield(chore);
-    return chore_is_due(chore);
+    bg_task_yield(bg_task);
+    return bg_task_is_due(bg_task);
 }
 
 /* Returns whether it has to be done again. */
@@ -42,12 +42,12 @@ static bool update(void *arg)
         err = fulltext_open(cards, &index);
     if (err == DI_OK)
         err = fulltext_update(index,
-                              &(struct fulltext_work){.gives_way = gives_way, .arg = &x->chore});
+                              &(struct fulltext_work){.gives_way = gives_way, .arg = &x->bg_task});
     const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
     fulltext_close(index);
     cards_close(cards);
     if (err == DI_OK)
-        chore_hurry(&x->findings);
+        bg_task_hurry(&x->findings);
     bool is_new = err != x->told;
     x->told = err;
     x->retries = has_unread ? x->retries + 1 : 0;
@@ -76,7 +76,7 @@ static bool keep_findings(void *arg)
     fulltext_close(index);
     cards_close(cards);
     if (err == DI_CORRUPT)
-        chore_on_change(&x->chore);
+        bg_task_on_change(&x->bg_task);
     return false;
 }
 
@@ -85,18 +85,18 @@ enum di_err indexer_new(const char *state, const char *library, struct indexer *
     struct indexer *x = calloc(1, sizeof *x);
     if (x == NULL)
         return DI_NOMEM;
-    x->place = (struct search_place){state, library, is_stopped, &x->chore};
-    chore_init(&x->chore, update, x);
-    x->chore.patience_s = PATIENCE_S;
-    chore_init(&x->findings, keep_findings, x);
+    x->place = (struct search_place){state, library, is_stopped, &x->bg_task};
+    bg_task_init(&x->bg_task, update, x);
+    x->bg_task.max_wait_s = MAX_WAIT_S;
+    bg_task_init(&x->findings, keep_findings, x);
     *out = x;
     return DI_OK;
 }
 
 void indexer_start(struct indexer *x)
 {
-    if (x != NULL && (chore_start(&x->chore, "indexer") != DI_OK ||
-                      chore_start(&x->findings, "findings") != DI_OK))
+    if (x != NULL && (bg_task_start(&x->bg_task, "indexer") != DI_OK ||
+                      bg_task_start(&x->findings, "findings") != DI_OK))
         log_write(LOG_WARN, "the texts are not indexed: no thread could be started");
 }
 
@@ -104,17 +104,17 @@ bool indexer_stop_by(struct indexer *x, int64_t until_us)
 {
     if (x == NULL)
         return true;
-    const bool has_ended = chore_stop_by(&x->chore, until_us);
-    return chore_stop_by(&x->findings, until_us) && has_ended;
+    const bool has_ended = bg_task_stop_by(&x->bg_task, until_us);
+    return bg_task_stop_by(&x->findings, until_us) && has_ended;
 }
 
 void indexer_free(struct indexer *x)
 {
     if (x == NULL)
         return;
-    chore_stop(&x->chore); /* each thread wakes the other */
-    chore_fini(&x->findings);
-    chore_fini(&x->chore);
+    bg_task_stop(&x->bg_task); /* each thread wakes the other */
+    bg_task_fini(&x->findings);
+    bg_task_fini(&x->bg_task);
     free(x);
 }
 
@@ -122,17 +122,17 @@ void indexer_on_change(struct indexer *x)
 {
     if (x == NULL)
         return;
-    chore_on_change(&x->chore);
-    chore_on_change(&x->findings);
+    bg_task_on_change(&x->bg_task);
+    bg_task_on_change(&x->findings);
 }
 
 void indexer_hurry(struct indexer *x)
 {
     if (x != NULL)
-        chore_hurry(&x->chore);
+        bg_task_hurry(&x->bg_task);
 }
 
 bool indexer_is_behind(struct indexer *x)
 {
-    return chore_is_behind(&x->chore);
+    return bg_task_is_behind(&x->bg_task);
 }

@@ -1,7 +1,7 @@
 /* Turns what somebody typed into terms. Pure. */
 #include "query_impl.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/lookup/cards/words.h"
 
 #include <stdio.h>
@@ -36,13 +36,13 @@ static bool is_listed(const char *list, const char *words)
 static struct piece take_piece(struct slice *rest)
 {
     size_t len = 0;
-    (void)typed_skip(rest, TYPED_BLANKS);
-    bool is_quoted = rest->n > 0 && typed_char(*rest, &len) == '"';
+    (void)user_text_skip(rest, USER_TEXT_BLANKS);
+    bool is_quoted = rest->n > 0 && user_text_char(*rest, &len) == '"';
     if (is_quoted)
         *rest = (struct slice){rest->p + len, rest->n - len};
     struct piece piece = {.text = {rest->p, 0}, .is_quoted = is_quoted};
     while (rest->n > 0) {
-        char c = typed_char(*rest, &len);
+        char c = user_text_char(*rest, &len);
         *rest = (struct slice){rest->p + len, rest->n - len};
         if (c == (is_quoted ? '"' : ' '))
             break;
@@ -55,7 +55,7 @@ static struct piece take_piece(struct slice *rest)
 static struct slice without_possessive(struct slice text)
 {
     for (size_t at = 0, len = 0; at < text.n; at += len)
-        if (typed_char((struct slice){text.p + at, text.n - at}, &len) == '\'' && at > 0 &&
+        if (user_text_char((struct slice){text.p + at, text.n - at}, &len) == '\'' && at > 0 &&
             at + len + 1 == text.n && text.p[at + len] == 's')
             return (struct slice){text.p, at};
     return text;
@@ -96,13 +96,13 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
         words[len - 1] = '\0';
         bool has_star = is_prefix(text, words);
         const bool is_how =
-            p > pieces && typed_is(p[-1].text, "how") && is_listed(after_how, words);
+            p > pieces && user_text_is(p[-1].text, "how") && is_listed(after_how, words);
         q->asks_amount |= is_how || is_listed(amounts, words);
         if (p == pieces && count >= QUESTION_WORDS_MIN && !p->is_quoted)
             q->is_question = is_listed(question_words, words) && !is_capitals(text, true);
         else if (q->is_question)
             q->asks_amount |= is_listed(
-                typed_is(p[-1].text, "how") ? "|short|" : "|highest|lowest|shortest|", words);
+                user_text_is(p[-1].text, "how") ? "|short|" : "|highest|lowest|shortest|", words);
         if (!with_fillers && !p->is_quoted && !has_star &&
             (is_how || is_filler(words, text, p == pieces))) {
             gap += length;

@@ -1,7 +1,7 @@
 /* Finds the RFCs, the section and the series that a query names. Pure. */
 #include "query_impl.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <string.h>
@@ -76,7 +76,7 @@ static bool read_list(struct search_query *q)
 static size_t take_rfc(struct search_query *q, const struct piece *p, size_t left)
 {
     struct rfc_place place;
-    size_t taken = left > 1 && !p[1].is_quoted && typed_is(text_of(p, 1), "rfc") ? 2 : 1;
+    size_t taken = left > 1 && !p[1].is_quoted && user_text_is(text_of(p, 1), "rfc") ? 2 : 1;
     if (!read_place(text_of(p, taken), &place) ||
         (!says_rfc(text_of(p, taken)) && place.anchor[0] == '\0'))
         return 0;

@@ -20,9 +20,9 @@ struct answers {
 };
 
 /* The time for a peer that is asked now. */
-static struct patience patience_of(const struct answers *a)
+static struct call_limits limits_of(const struct answers *a)
 {
-    struct patience p = a->query->patience;
+    struct call_limits p = a->query->limits;
     p.waker = a->q->env->stop.waker;
     if (a->query->whom.kind == WHOM_FAILED) {
         p.first_us = p.deadline_us;
@@ -37,7 +37,7 @@ static struct patience patience_of(const struct answers *a)
 static void ask_for_index(struct answers *a, const struct addr *peer)
 {
     bool changed = false;
-    struct patience now = patience_of(a);
+    struct call_limits now = limits_of(a);
     if (clock_mono_us() >= now.deadline_us)
         return;
     enum di_err err = a->query->insists

@@ -78,11 +78,11 @@ static bool ask_short_index(struct queries *q, const struct addr *peer, const st
 {
     int64_t now_us = clock_mono_us();
     bool changed = false;
-    struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
-                                .first_us = now_us + first_us,
-                                .waker = q->env->stop.waker,
-                                .rows_max = 2 * rfcs->count};
-    enum di_err err = query_one(q, peer, RFC_SCOPE_OWN, &patience, NULL, &changed);
+    struct call_limits limits = {.deadline_us = now_us + PEER_CALL_US,
+                                 .first_us = now_us + first_us,
+                                 .waker = q->env->stop.waker,
+                                 .rows_max = 2 * rfcs->count};
+    enum di_err err = query_one(q, peer, RFC_SCOPE_OWN, &limits, NULL, &changed);
     return err != DI_LIMIT && err != DI_IN_USE;
 }
 
@@ -90,7 +90,7 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
 {
     const struct numbers *rfcs = query->few;
     enum di_err err = DI_PROTOCOL;
-    struct claim claim = {.hurries_walled = query->patience.hurries_walled};
+    struct claim claim = {.hurries_firewalled = query->limits.hurries_firewalled};
     if (!originals_has(q->env->sink.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK ||
             (rfcs->count >= INDEX_FROM && !claim.is_silent &&
@@ -101,8 +101,8 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
     }
     if (err == DI_PROTOCOL) { /* it does not know such requests */
         bool changed = false;
-        struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
-                                    .waker = q->env->stop.waker};
-        (void)query_one(q, peer, RFC_SCOPE_OWN, &patience, NULL, &changed);
+        struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+                                     .waker = q->env->stop.waker};
+        (void)query_one(q, peer, RFC_SCOPE_OWN, &limits, NULL, &changed);
     }
 }

@@ -51,7 +51,7 @@ enum policy_step holder_search_step(struct holder_search *s)
         struct query query = policy_query(&s->state, clock_mono_us());
         query.meanwhile = s->on_news != NULL ? follow_news : NULL;
         query.arg = s;
-        query.patience.hurries_walled = s->hurries_walled;
+        query.limits.hurries_firewalled = s->hurries_firewalled;
         /* The table of neighbours keeps all other errors. */
         s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
     }
@@ -78,14 +78,14 @@ static void list_few(struct catalog *c, const struct peer_get *what, struct numb
 static void ask_rs(struct holder_search *s)
 {
     int64_t now_us = clock_mono_us();
-    const struct patience patience = {.deadline_us = now_us + PEER_CALL_US,
-                                      .first_us = now_us + TIMEOUT_PROMPT_US,
-                                      .stake =
-                                          s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
-                                      .waker = s->with->env->stop.waker};
+    const struct call_limits limits = {.deadline_us = now_us + PEER_CALL_US,
+                                       .first_us = now_us + TIMEOUT_PROMPT_US,
+                                       .stake =
+                                           s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
+                                       .waker = s->with->env->stop.waker};
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);
-    if (neighbours_refresh(s->with->neighbours, &patience, false, NULL) == DI_CANCELLED)
+    if (neighbours_refresh(s->with->neighbours, &limits, false, NULL) == DI_CANCELLED)
         s->err = DI_CANCELLED;
 }
 
@@ -97,12 +97,12 @@ static void pause_search(struct holder_search *s)
 }
 
 enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
-                                  bool hurries_walled,
+                                  bool hurries_firewalled,
                                   enum di_err (*on_news)(void *arg, bool grows), void *arg)
 {
     struct holder_search s = {.with = with,
                               .what = what,
-                              .hurries_walled = hurries_walled,
+                              .hurries_firewalled = hurries_firewalled,
                               .on_news = on_news,
                               .arg = arg};
     s.state.only = what->has_from ? &what->from : NULL;

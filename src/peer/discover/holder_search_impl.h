@@ -12,7 +12,7 @@ struct holder_search {
 
     /* For a get: holder_search_for_get. */
     const struct peer_get *what;
-    bool hurries_walled;
+    bool hurries_firewalled;
     enum di_err (*on_news)(void *arg, bool grows);
     void *arg;
     enum di_err err; /* of on_news */

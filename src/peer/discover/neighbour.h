@@ -73,9 +73,9 @@ static inline bool neighbour_has_told(const struct neighbour *e)
 }
 
 /* Has neither the RS nor this peer reached it, while the RS repeats what it holds? */
-static inline bool neighbour_is_walled(const struct neighbour *e)
+static inline bool neighbour_is_firewalled(const struct neighbour *e)
 {
-    return e->row.is_walled && !e->named && e->heard_us == 0;
+    return e->row.is_firewalled && !e->named && e->heard_us == 0;
 }
 
 /* Did its last answer not come, or was it useless? */

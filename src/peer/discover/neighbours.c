@@ -1,7 +1,7 @@
 /* The table of neighbours, and which of them may be asked and downloaded from. Any thread. */
 #include "neighbours_impl.h"
 
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 
 #include <stdlib.h>
 
@@ -166,7 +166,7 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
         d = (struct dealings){.asked = !neighbour_is_new(e),
                               .failed = e->distrusted || !answered,
                               .has_answered = neighbour_is_usable(e) && e->heard_us != 0,
-                              .is_walled = neighbour_is_walled(e)};
+                              .is_firewalled = neighbour_is_firewalled(e)};
     }
     lock_release(&n->lock);
     return d;

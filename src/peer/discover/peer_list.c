@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/client/originals.h"
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/registrar.h"
@@ -186,14 +186,14 @@ static uint64_t take_limit(struct neighbours *n)
     return limit;
 }
 
-enum di_err neighbours_refresh(struct neighbours *n, const struct patience *patience, bool always,
+enum di_err neighbours_refresh(struct neighbours *n, const struct call_limits *limits, bool always,
                                bool *changed)
 {
     struct changes_seen seen = {0};
     struct merged_list list;
     if (n->is_fixed)
         return DI_OK;
-    enum di_err err = registrar_ask_lists(n->with.registrar, take_limit(n), patience, &list);
+    enum di_err err = registrar_ask_lists(n->with.registrar, take_limit(n), limits, &list);
     if (err == DI_OK)
         err = take_list(n, &list, &seen);
     free(list.rows);

@@ -76,7 +76,7 @@ static struct query query_index(enum whom_kind kind, size_t others, int64_t now_
 {
     return (struct query){.whom = {.kind = kind, .others = others},
                           .scope = RFC_SCOPE_OWN,
-                          .patience = {.deadline_us = now_us + PEER_CALL_US}};
+                          .limits = {.deadline_us = now_us + PEER_CALL_US}};
 }
 
 struct query policy_query(const struct policy_search *s, int64_t now_us)
@@ -91,7 +91,7 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
         q = query_index(WHOM_FAILED, SIZE_MAX, now_us);
     } else if (s->only ==
                NULL) { /* most answer at once; a slow one gets its time in POLICY_RETRY */
-        q.patience.first_us = now_us + TIMEOUT_PROMPT_US;
+        q.limits.first_us = now_us + TIMEOUT_PROMPT_US;
     }
     return q;
 }
@@ -243,7 +243,7 @@ static bool is_doubtful(const struct neighbour *e)
 
 int64_t policy_connect_us(const struct neighbour *e)
 {
-    if (neighbour_is_walled(e))
+    if (neighbour_is_firewalled(e))
         return TIMEOUT_CONNECT_US;
     return is_doubtful(e) ? TIMEOUT_UNREACHED_US : CONNECT_US;
 }

@@ -73,12 +73,12 @@ static enum di_err poll_once(const struct poller *poller, struct client **kept, 
 {
     struct polls *p = poller->owner;
     unsigned wait_s = p->wait_s;
-    struct patience patience = {
+    struct call_limits limits = {
         .wait_s = wait_s,
         .deadline_us = clock_mono_us() + wait_s * CLOCK_US_PER_S + PEER_POLL_GRACE_US,
         .waker = p->interrupt,
     };
-    enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &patience, kept, changed);
+    enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &limits, kept, changed);
     if (err == DI_IN_USE) { /* another thread gets its news; polling goes on after that */
         *changed = true;
         return DI_OK;

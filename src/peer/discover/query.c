@@ -3,9 +3,9 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
-#include "p2pdi/peer/travel/travel.h"
 
 #include "merge.h"
 
@@ -14,12 +14,12 @@
 #define IN_USE_US (10 * CLOCK_US_PER_MS) /* pause while another thread asks the same peer */
 
 static enum di_err connect(struct queries *q, const struct addr *to,
-                           const struct patience *patience, int64_t connect_us, size_t cap,
+                           const struct call_limits *limits, int64_t connect_us, size_t cap,
                            struct client **out)
 {
     int64_t until_us = clock_mono_us() + connect_us;
-    int64_t first_us = patience->first_us != 0 ? patience->first_us : patience->deadline_us;
-    return client_open(&q->env->sink, to, cap, patience->waker,
+    int64_t first_us = limits->first_us != 0 ? limits->first_us : limits->deadline_us;
+    return client_open(&q->env->sink, to, cap, limits->waker,
                        until_us < first_us ? until_us : first_us, out);
 }
 
@@ -28,7 +28,7 @@ static enum di_err connect(struct queries *q, const struct addr *to,
  * is here. *reused: there was one already.
  */
 static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                       const struct patience *patience, struct client **kept, struct claim *claim,
+                       const struct call_limits *limits, struct client **kept, struct claim *claim,
                        bool *changed, bool *reused)
 {
     char *version = claim->since;
@@ -40,10 +40,10 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     request.accept = q->env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0;
     if (own && version[0] != '\0') {
         request.since = slice_of(version);
-        request.wait_s = patience->wait_s;
+        request.wait_s = limits->wait_s;
         request.takes_numbers = !claim->needs_rows;
     } else {
-        request.limit = patience->rows_max;
+        request.limit = limits->rows_max;
         request.port = own && request.limit == 0 ? env_offered_port(q->env) : 0;
         request.has_port = request.port != 0;
     }
@@ -54,7 +54,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     *reused = *link != NULL;
     struct reply reply;
     size_t cap = kept != NULL ? CALL_BUFFER : CLIENT_BUFFER;
-    enum di_err err = *reused ? DI_OK : connect(q, from, patience, claim->connect_us, cap, link);
+    enum di_err err = *reused ? DI_OK : connect(q, from, limits, claim->connect_us, cap, link);
     /* Connecting may take seconds, in which the neighbour may have left. */
     if (err == DI_OK && !neighbours_may_ask(q->neighbours, from)) {
         client_close(*link);
@@ -62,10 +62,9 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = DI_CLOSED;
     }
     if (err == DI_OK) {
-        if (q->env->has_far_server && client_trip_us(*link) >= DISTANCE_FAR_US &&
-            !q->env->cfg.is_manual)
+        if (q->env->has_far_server && client_rtt_us(*link) >= RTT_FAR_US && !q->env->cfg.is_manual)
             request.has_port = false; /* a relay takes three round trips */
-        err = client_call(&q->env->sink, from, &request, patience, link, &reply);
+        err = client_call(&q->env->sink, from, &request, limits, link, &reply);
         claim->heard = reply.head.status != 0;
     }
     if (err != DI_OK)
@@ -73,7 +72,8 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     char now[CHANGES_VERSION_SIZE];
     changes_copy_version(now, reply.head.index_version);
     if (reply.head.companions.p != NULL)
-        err = travel_on_heard(q->travel, from, reply.head.companions, patience->waker);
+        err =
+            companion_sync_on_heard(q->companion_sync, from, reply.head.companions, limits->waker);
     if (err != DI_OK) {
         reply_fini(&reply);
         return err;
@@ -117,11 +117,11 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
 }
 
 static enum di_err query_once(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                              const struct patience *patience, struct client **kept, bool *changed,
+                              const struct call_limits *limits, struct client **kept, bool *changed,
                               bool *reused)
 {
-    struct claim claim = {.hurries_walled = patience->hurries_walled};
-    struct patience now = *patience;
+    struct claim claim = {.hurries_firewalled = limits->hurries_firewalled};
+    struct call_limits now = *limits;
     *changed = *reused = false;
     const bool is_first = !neighbours_dealings(q->neighbours, from).asked;
     enum di_err err = neighbours_claim(q->neighbours, from, &claim);
@@ -145,21 +145,21 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
 }
 
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                      const struct patience *patience, struct client **kept, bool *changed)
+                      const struct call_limits *limits, struct client **kept, bool *changed)
 {
     bool reused = false;
-    enum di_err err = query_once(q, from, scope, patience, kept, changed, &reused);
+    enum di_err err = query_once(q, from, scope, limits, kept, changed, &reused);
     if (err != DI_CLOSED || !reused)
         return err;
     /* The peer may close an idle connection: tries a new one, unless the peer has left. */
-    enum di_err again = query_once(q, from, scope, patience, kept, changed, &reused);
+    enum di_err again = query_once(q, from, scope, limits, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
 }
 
 enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct patience *patience)
+                          const struct call_limits *limits)
 {
-    struct patience now = *patience;
+    struct call_limits now = *limits;
     bool changed = false;
     enum di_err err = DI_OK;
     while ((err = query_one(q, from, scope, &now, NULL, &changed)) == DI_IN_USE) {

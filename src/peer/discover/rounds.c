@@ -58,12 +58,12 @@ static void set_pause(struct rounds *r)
 static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
-    struct patience patience = {.deadline_us = clock_mono_us() + PEER_CALL_US,
-                                .waker = r->with->env->stop.waker};
+    struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+                                 .waker = r->with->env->stop.waker};
     r->listed_us = clock_mono_us();
     if (r->rs_silent) /* a server that was silent before gets little time */
-        patience.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
-    enum di_err err = neighbours_refresh(r->with->neighbours, &patience, false, &changed);
+        limits.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
+    enum di_err err = neighbours_refresh(r->with->neighbours, &limits, false, &changed);
     if (err == DI_OK) {
         r->rs_silent = false;
     } else if (!r->rs_silent && err != DI_CANCELLED) {

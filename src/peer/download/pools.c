@@ -43,7 +43,7 @@ void downloads_free(struct downloads *d)
         DL_DELETE(d->pools, pool);
         pool_free(pool);
     }
-    for (struct client *c; (c = spares_expire(&d->spares, INT64_MAX)) != NULL;)
+    for (struct client *c; (c = idle_conns_expire(&d->idle_conns, INT64_MAX)) != NULL;)
         client_close(c);
     HASH_FREE_ALL(missing, d->missing);
     numbers_fini(&d->refused);
@@ -133,7 +133,7 @@ void downloads_limit(struct downloads *d, uint64_t rate)
 struct client *downloads_borrow(struct downloads *d, const struct addr *holder)
 {
     lock_acquire(&d->lock);
-    struct client *c = spares_take(&d->spares, holder);
+    struct client *c = idle_conns_take(&d->idle_conns, holder);
     lock_release(&d->lock);
     return c;
 }
@@ -141,10 +141,10 @@ struct client *downloads_borrow(struct downloads *d, const struct addr *holder)
 void downloads_keep(struct downloads *d, struct client *c)
 {
     lock_acquire(&d->lock);
-    bool first = spares_when(&d->spares) == INT64_MAX;
-    struct client *gone = spares_put(&d->spares, c, clock_mono_us());
+    bool first = idle_conns_when(&d->idle_conns) == INT64_MAX;
+    struct client *gone = idle_conns_put(&d->idle_conns, c, clock_mono_us());
     if (gone == NULL)
-        gone = spares_expire(&d->spares, clock_mono_us());
+        gone = idle_conns_expire(&d->idle_conns, clock_mono_us());
     if (first && c != NULL && d->pools != NULL)
         cond_signal(&d->pools->work); /* an idle thread closes it when its time is over */
     lock_release(&d->lock);
@@ -156,7 +156,7 @@ void downloads_close_unused(struct downloads *d)
     struct client *c = NULL;
     do {
         lock_acquire(&d->lock);
-        c = d->pools == NULL ? spares_expire(&d->spares, INT64_MAX) : NULL;
+        c = d->pools == NULL ? idle_conns_expire(&d->idle_conns, INT64_MAX) : NULL;
         lock_release(&d->lock);
         client_close(c);
     } while (c != NULL);

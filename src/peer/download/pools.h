@@ -26,7 +26,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/client/spares.h"
+#include "p2pdi/common/client/idle_conns.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
@@ -80,7 +80,7 @@ struct downloads {
     struct pool *pools;  /* guarded by lock, as all below and everything in pools */
     struct pool *common; /* of pools; NULL before the first use */
     bool is_library_away;
-    struct spares spares;
+    struct idle_conns idle_conns;
     uint64_t seed;
     uint64_t rate; /* the limit, in bytes a second; 0: none */
     struct sched_neighbours neighbours;

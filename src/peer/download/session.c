@@ -13,8 +13,7 @@ void session_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);
     sched_link_up(s->pool->sched, s->link);
-    s->is_far =
-        sched_link_trip(s->pool->sched, s->link, client_trip_us(s->client), clock_mono_us());
+    s->is_far = sched_link_rtt(s->pool->sched, s->link, client_rtt_us(s->client), clock_mono_us());
     lock_release(&s->owner->lock);
 }
 

@@ -31,7 +31,7 @@ struct session {
      * nobody's failure: the requests in flight are sent again over a new one.
      */
     bool may_reconnect;
-    bool is_far;    /* see sched_link_trip */
+    bool is_far;    /* see sched_link_rtt */
     size_t pending; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the one that its requests name; NULL: none */
     bool fetches_dictionary;       /* it downloads that one, and other sessions wait for it */

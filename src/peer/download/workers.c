@@ -4,7 +4,7 @@
  * named.
  */
 #include "body.h"
-#include "fetch.h"
+#include "fetch_session.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     lock_assert_held(&d->lock);
     if (retry_us == INT64_MAX && !report_stuck_locked(pool))
         return;
-    int64_t idle_us = spares_when(&d->spares);
+    int64_t idle_us = idle_conns_when(&d->idle_conns);
     int64_t until_us = retry_us < idle_us ? retry_us : idle_us;
     if (until_us == INT64_MAX || sched_pending(pool->sched) == 0)
         body_fini(body); /* an idle peer needs little memory */
@@ -42,7 +42,7 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
         cond_wait(&pool->work, &d->lock);
     else
         (void)cond_wait_until(&pool->work, &d->lock, until_us);
-    struct client *idle = spares_expire(&d->spares, clock_mono_us());
+    struct client *idle = idle_conns_expire(&d->idle_conns, clock_mono_us());
     if (idle != NULL) {
         lock_release(&d->lock);
         client_close(idle);
@@ -68,7 +68,7 @@ static void work_locked(struct session *s)
 {
     struct downloads *d = s->owner;
     lock_assert_held(&d->lock);
-    struct client *kept = spares_take(&d->spares, &s->holder);
+    struct client *kept = idle_conns_take(&d->idle_conns, &s->holder);
     cond_signal(&s->pool->work); /* there may be work for the next thread */
     lock_release(&d->lock);
     fetch_run(s, &kept);

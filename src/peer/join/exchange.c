@@ -11,7 +11,7 @@ void registrar_tell_locked(struct membership *m)
 {
     lock_assert_held(&m->all->lock);
     cond_broadcast(&m->all->changed);
-    if (m->is_tied)
+    if (m->has_tether)
         net_waker_wake(m->waker);
 }
 
@@ -66,11 +66,10 @@ static enum di_err call(struct membership *m, struct wire_request *q, int64_t de
 {
     /* The RS may carry out a REGISTER that was sent: without its answer there would be a record that
      * nobody can take back. */
-    struct patience patience = {
-        .deadline_us = deadline_us, .waker = m->waker, .distance = &m->distance};
+    struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        patience.linger_us = timeout_for(NULL, m->all->count > 1 ? STAKE_MORE : STAKE_HINT);
-    return rs_call(m->all->rs, m->server, q, &patience, out);
+        limits.linger_us = timeout_for(NULL, m->all->count > 1 ? STAKE_MORE : STAKE_HINT);
+    return rs_call(m->all->rs, m->server, q, &limits, out);
 }
 
 static enum wire_reachable reachable_of(struct slice word)
@@ -148,7 +147,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     wire_version(head->server, m->rs_version);
     m->registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
-    m->tie_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TIE_US);
+    m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
     registrar_tell_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_told)
@@ -213,7 +212,7 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
 static void take_tether(struct membership *m, struct reply *reply)
 {
     lock_acquire(&m->all->lock);
-    m->tie_us = INT64_MAX;
+    m->tether_due_us = INT64_MAX;
     lock_release(&m->all->lock);
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->all->run)))
         m->tether = reply_release(reply);

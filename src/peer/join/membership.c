@@ -50,7 +50,8 @@ void membership_on_changed(struct membership *m, bool woke)
 
 static int64_t next_due_us_locked(const struct membership *m)
 {
-    const int64_t soon_us = m->holds_us < m->tie_us && m->backoff_us == 0 ? m->holds_us : m->tie_us;
+    const int64_t soon_us =
+        m->holds_us < m->tether_due_us && m->backoff_us == 0 ? m->holds_us : m->tether_due_us;
     return m->registered && soon_us < m->due_us ? soon_us : m->due_us;
 }
 
@@ -74,7 +75,7 @@ static void fail_locked(struct membership *m, const char *what, enum di_err err)
         more_us = BACKOFF_FIRST_US;
     m->backoff_us = more_us < BACKOFF_LAST_US ? more_us : BACKOFF_LAST_US;
     m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
-    m->tie_us = m->due_us;
+    m->tether_due_us = m->due_us;
     bool first = !m->reported;
     m->reported = true;
     if (!first)
@@ -100,17 +101,17 @@ static void act_locked(struct membership *m, const struct addr *source)
     struct registrar *r = m->all;
     int64_t now_us = clock_mono_us(), deadline_us = now_us + PEER_CALL_US;
     uint64_t asked = m->asked;
-    enum wish wish = m->wish;
+    enum target target = m->target;
     const struct addr before = m->source;
     bool is_wanted = r->wanted, registered = m->registered;
-    bool renews = registered && !has_moved_locked(m, source) && wish < WISH_ANEW;
-    bool is_due = wish >= WISH_RENEWED || now_us >= next_due_us_locked(m);
-    bool is_done = is_wanted && renews && wish < WISH_RENEWED; /* all that callers want */
+    bool renews = registered && !has_moved_locked(m, source) && target < TARGET_ANEW;
+    bool is_due = target >= TARGET_RENEWED || now_us >= next_due_us_locked(m);
+    bool is_done = is_wanted && renews && target < TARGET_RENEWED; /* all that callers want */
     enum di_err err = DI_OK;
-    if (m->patience_us > deadline_us)
-        deadline_us = m->patience_us;
-    m->wish = WISH_NONE;
-    m->patience_us = 0;
+    if (m->deadline_us > deadline_us)
+        deadline_us = m->deadline_us;
+    m->target = TARGET_NONE;
+    m->deadline_us = 0;
     m->source = *source;
     m->is_changed = false;
     if (!stop_is_requested(&r->env->stop))
@@ -126,8 +127,8 @@ static void act_locked(struct membership *m, const struct addr *source)
     if (err != DI_OK)
         m->source = before;
     if (err != DI_OK && m->is_changed && !stop_is_requested(&r->env->stop)) {
-        m->wish = wish > m->wish ? wish : m->wish; /* once more, from the new address */
-        m->tie_us = m->due_us;
+        m->target = target > m->target ? target : m->target; /* once more, from the new address */
+        m->tether_due_us = m->due_us;
         return;
     }
     if (is_wanted && err != DI_OK && err != DI_CANCELLED)
@@ -151,7 +152,7 @@ static void wait_locked(struct membership *m, int64_t until_us)
         (void)cond_wait_until(&r->changed, &r->lock, until_us);
         return;
     }
-    m->is_tied = true;
+    m->has_tether = true;
     lock_release(&r->lock);
     enum di_err err = client_head(m->tether, &nothing, until_us);
     bool has_ended = err != DI_TIMEOUT && err != DI_CANCELLED;
@@ -160,11 +161,11 @@ static void wait_locked(struct membership *m, int64_t until_us)
         m->tether = NULL;
     }
     lock_acquire(&r->lock);
-    m->is_tied = false;
+    m->has_tether = false;
     if (!stop_is_requested(&r->env->stop))
         net_waker_reset(m->waker);
     if (has_ended)
-        m->tie_us = clock_mono_us() + registrar_jitter_locked(r, TETHER_LOST_US);
+        m->tether_due_us = clock_mono_us() + registrar_jitter_locked(r, TETHER_LOST_US);
 }
 
 /* The peer ends: sends the last LEAVE. registrar_stop ends that early by the waker. */
@@ -177,7 +178,7 @@ static void end_locked(struct membership *m)
         net_waker_reset(m->waker);
         lock_release(&r->lock);
         enum di_err err = exchange_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
-                                                timeout_extra_us(&m->distance));
+                                                timeout_extra_us(&m->rtt));
         (void)rs_report_one(r->rs, m->server, "leaving failed", err);
         lock_acquire(&r->lock);
     }

@@ -43,7 +43,7 @@ static enum di_err read_rows(const struct reply *reply, struct rows *out)
         place_row(&row, client_remote(reply->client));
         if (!ARRAY_ROOM(out->list, out->count, out->cap))
             return DI_NOMEM;
-        row.holds = row.is_walled ? strndup(cursor.holds.p, cursor.holds.n) : NULL;
+        row.holds = row.is_firewalled ? strndup(cursor.holds.p, cursor.holds.n) : NULL;
         out->list[out->count++] = row;
     }
     return cursor.fault[0] != '\0' ? DI_PROTOCOL : DI_OK;
@@ -143,7 +143,7 @@ static enum di_err take_answer(struct membership *m, const struct reply *reply, 
 }
 
 /* *unknown: the server does not know the cookie. This peer has registered anew if it should. */
-static enum di_err ask_once(struct membership *m, uint64_t limit, const struct patience *patience,
+static enum di_err ask_once(struct membership *m, uint64_t limit, const struct call_limits *limits,
                             bool *unknown)
 {
     struct registrar *r = m->all;
@@ -157,10 +157,10 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct p
         q.limit = limit;
     } else {
         q.since = slice_of(since);
-        q.wait_s = patience->wait_s;
+        q.wait_s = limits->wait_s;
     }
     int64_t asked_us = clock_mono_us();
-    enum di_err err = rs_call(r->rs, m->server, &q, patience, &reply);
+    enum di_err err = rs_call(r->rs, m->server, &q, limits, &reply);
     if (err != DI_OK)
         return err;
     int status = reply.head.status;
@@ -179,15 +179,15 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct p
         err = reply_fault(&reply);
     }
     reply_fini(&reply);
-    return *unknown ? registrar_await_listed(m, patience->deadline_us) : err;
+    return *unknown ? registrar_await_listed(m, limits->deadline_us) : err;
 }
 
-static enum di_err ask(struct membership *m, uint64_t limit, const struct patience *patience)
+static enum di_err ask(struct membership *m, uint64_t limit, const struct call_limits *limits)
 {
     bool unknown = false;
-    enum di_err err = ask_once(m, limit, patience, &unknown);
+    enum di_err err = ask_once(m, limit, limits, &unknown);
     if (err == DI_OK && unknown)
-        err = ask_once(m, limit, patience, &unknown);
+        err = ask_once(m, limit, limits, &unknown);
     return err == DI_OK && unknown ? DI_PROTOCOL : err;
 }
 
@@ -197,7 +197,7 @@ static void run(void *arg)
 {
     struct membership *m = arg;
     struct roster *l = &m->roster;
-    enum di_err err = ask(m, l->limit, &l->patience);
+    enum di_err err = ask(m, l->limit, &l->limits);
     lock_acquire(&m->all->lock);
     l->err = err;
     l->is_running = l->is_overdue = false;
@@ -209,21 +209,21 @@ static void run(void *arg)
  * Starts the threads of those servers that are not being asked. only_hurried: of those that have failed
  * because an earlier caller gave them little time.
  */
-static void begin_locked(struct registrar *r, uint64_t limit, const struct patience *patience,
+static void begin_locked(struct registrar *r, uint64_t limit, const struct call_limits *limits,
                          bool only_hurried)
 {
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         struct roster *l = &r->with[i].roster;
-        if (l->is_running || (only_hurried && (l->err != DI_TIMEOUT || l->patience.first_us == 0)))
+        if (l->is_running || (only_hurried && (l->err != DI_TIMEOUT || l->limits.first_us == 0)))
             continue;
         thread_join(&l->thread); /* has ended */
         int64_t now_us = clock_mono_us();
-        l->patience =
-            (struct patience){.deadline_us = now_us + PEER_CALL_US,
-                              .first_us = patience->stake == STAKE_VERDICT ? 0 : patience->first_us,
-                              .distance = &r->with[i].distance,
-                              .waker = r->env->stop.waker};
+        l->limits =
+            (struct call_limits){.deadline_us = now_us + PEER_CALL_US,
+                                 .first_us = limits->stake == STAKE_VERDICT ? 0 : limits->first_us,
+                                 .rtt = &r->with[i].rtt,
+                                 .waker = r->env->stop.waker};
         l->limit = limit;
         l->asked_us = now_us;
         enum di_err err = thread_start(&l->thread, "list", run, &r->with[i]);
@@ -246,7 +246,7 @@ static struct progress look_locked(struct registrar *r, bool all, enum stake sta
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
-        const struct distance *d = &r->with[i].distance;
+        const struct rtt *d = &r->with[i].rtt;
         if (l->is_running) {
             const int64_t own_us = l->err == DI_OK ? l->asked_us + timeout_for(d, STAKE_ANSWER) : 0;
             const int64_t due_us = stake != STAKE_NOTHING ? l->asked_us + timeout_for(d, stake) : 0;
@@ -268,7 +268,7 @@ static struct progress look_locked(struct registrar *r, bool all, enum stake sta
 }
 
 /* Takes what the first servers answer. *is_partial: another one will probably answer, too. */
-static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct patience *patience,
+static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct call_limits *limits,
                            bool *is_partial)
 {
     struct progress p;
@@ -276,13 +276,13 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct pat
     lock_acquire(&r->lock);
     const bool all = limit == 0 || r->wants_all;
     r->wants_all = false;
-    begin_locked(r, limit, patience, false);
+    begin_locked(r, limit, limits, false);
     do {
-        if (patience->stake == STAKE_VERDICT)
-            begin_locked(r, limit, patience, true);
-        p = look_locked(r, all, patience->stake);
-    } while (registrar_wait_more_locked(r, &p, &good_us, patience->deadline_us));
-    for (size_t i = 0; i < r->count && patience->stake != STAKE_NOTHING; i++)
+        if (limits->stake == STAKE_VERDICT)
+            begin_locked(r, limit, limits, true);
+        p = look_locked(r, all, limits->stake);
+    } while (registrar_wait_more_locked(r, &p, &good_us, limits->deadline_us));
+    for (size_t i = 0; i < r->count && limits->stake != STAKE_NOTHING; i++)
         r->with[i].roster.is_overdue = r->with[i].roster.is_running;
     lock_release(&r->lock);
     *is_partial = p.hopeful > 0;
@@ -297,7 +297,7 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct pat
 struct poll {
     struct membership *m;
     uint64_t limit;
-    const struct patience *patience;
+    const struct call_limits *limits;
     enum di_err err;
 };
 
@@ -305,16 +305,16 @@ struct poll {
 static void run_poll(void *arg, size_t i)
 {
     struct poll *p = (struct poll *)arg + i;
-    p->err = ask(p->m, p->limit, p->patience);
+    p->err = ask(p->m, p->limit, p->limits);
     if (p->err == DI_OK)
-        net_waker_wake(p->patience->waker);
+        net_waker_wake(p->limits->waker);
 }
 
 /*
  * Waits until one of the servers that answered last time has news, or has none for the whole time.
  * DI_NOT_FOUND: none of them can be asked for changes.
  */
-static enum di_err await_news(struct registrar *r, uint64_t limit, const struct patience *patience)
+static enum di_err await_news(struct registrar *r, uint64_t limit, const struct call_limits *limits)
 {
     struct poll polls[PEER_RS_MAX] = {0};
     enum di_err err = DI_NOT_FOUND;
@@ -322,7 +322,7 @@ static enum di_err await_news(struct registrar *r, uint64_t limit, const struct 
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++)
         if (r->with[i].roster.version[0] != '\0' && rs_client_is_heard(r->rs, i))
-            polls[count++] = (struct poll){.m = &r->with[i], .limit = limit, .patience = patience};
+            polls[count++] = (struct poll){.m = &r->with[i], .limit = limit, .limits = limits};
     lock_release(&r->lock);
     at_once_run(&(struct at_once){.count = count, .ask = run_poll, .arg = polls});
     for (size_t i = 0; i < count; i++)
@@ -348,8 +348,8 @@ static int by_place(const void *a, const void *b)
         return x->row.dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
-    if (x->row.is_walled != y->row.is_walled)
-        return x->row.is_walled ? -1 : 1;
+    if (x->row.is_firewalled != y->row.is_firewalled)
+        return x->row.is_firewalled ? -1 : 1;
     return (x->number > y->number) - (x->number < y->number);
 }
 
@@ -455,16 +455,16 @@ size_t registrar_dead(struct registrar *r, struct addr *one)
 }
 
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
-                                const struct patience *patience, struct merged_list *out)
+                                const struct call_limits *limits, struct merged_list *out)
 {
     *out = (struct merged_list){0};
     enum di_err err = DI_NOT_FOUND;
     if (r->count == 1)
-        err = ask(&r->with[0], limit, patience);
-    else if (patience->wait_s > 0 && patience->waker != r->env->stop.waker)
-        err = await_news(r, limit, patience);
+        err = ask(&r->with[0], limit, limits);
+    else if (limits->wait_s > 0 && limits->waker != r->env->stop.waker)
+        err = await_news(r, limit, limits);
     if (r->count > 1 && err == DI_NOT_FOUND)
-        err = ask_all(r, limit, patience, &out->is_partial);
+        err = ask_all(r, limit, limits, &out->is_partial);
     if (err != DI_OK)
         return err;
     lock_acquire(&r->lock);
@@ -498,7 +498,7 @@ size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_
         rs_client_name(r->rs, i, out[count].name, sizeof(out[count].name));
         out[count].why = err;
         out[count++].hangs =
-            m->distance.has_accepted && (err == DI_TIMEOUT || err == DI_CLOSED || err == DI_BUSY);
+            m->rtt.has_accepted && (err == DI_TIMEOUT || err == DI_CLOSED || err == DI_BUSY);
     }
     return count;
 }

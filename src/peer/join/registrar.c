@@ -95,7 +95,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
         struct membership *m = &r->with[i];
         m->all = r;
         m->server = i;
-        m->tie_us = m->holds_us = INT64_MAX;
+        m->tether_due_us = m->holds_us = INT64_MAX;
         if (!env->cfg.only_downloads)
             load_cookie(m);
         err = net_waker_new(&m->waker);
@@ -131,25 +131,25 @@ void registrar_free(struct registrar *r)
 
 /* ---- what the user asks for ------------------------------------------------------------------ */
 
-static void ask_one_locked(struct membership *m, enum wish wish, int64_t deadline_us)
+static void ask_one_locked(struct membership *m, enum target target, int64_t deadline_us)
 {
     lock_assert_held(&m->all->lock);
     /* A server may take a second to find out whether it reaches a peer that registers. */
-    bool registers = m->all->wanted && wish != WISH_RENEWED;
+    bool registers = m->all->wanted && target != TARGET_RENEWED;
     if (m->answered == m->asked)
         m->prompt_us = clock_mono_us() + (registers ? REGISTERING_US : 0);
     m->asked++;
-    m->wish = wish > m->wish ? wish : m->wish;
-    m->patience_us = deadline_us > m->patience_us ? deadline_us : m->patience_us;
+    m->target = target > m->target ? target : m->target;
+    m->deadline_us = deadline_us > m->deadline_us ? deadline_us : m->deadline_us;
     registrar_tell_locked(m);
 }
 
 /* Wants something of each thread at once. Whoever waits for the results reports failures. */
-static void ask_locked(struct registrar *r, enum wish wish, int64_t deadline_us)
+static void ask_locked(struct registrar *r, enum target target, int64_t deadline_us)
 {
     for (size_t i = 0; i < r->count; i++) {
         r->with[i].reported = true;
-        ask_one_locked(&r->with[i], wish, deadline_us);
+        ask_one_locked(&r->with[i], target, deadline_us);
     }
 }
 
@@ -162,8 +162,8 @@ static struct progress look_locked(struct registrar *r, const uint64_t asked[PEE
         if (m->answered < asked[i]) {
             p.busy++;
             p.hopeful++;
-            if (p.extra_us < timeout_extra_us(&m->distance))
-                p.extra_us = timeout_extra_us(&m->distance);
+            if (p.extra_us < timeout_extra_us(&m->rtt))
+                p.extra_us = timeout_extra_us(&m->rtt);
             if (rs_client_is_heard(r->rs, i) && p.prompt_us < m->prompt_us)
                 p.prompt_us = m->prompt_us;
         } else if (m->result == DI_OK) {
@@ -243,7 +243,7 @@ static void tell_news(struct registrar *r)
 }
 
 /* Does what the user asks for, with all servers. what: for the failure of one. */
-static enum di_err carry_out(struct registrar *r, bool is_wanted, enum wish wish,
+static enum di_err carry_out(struct registrar *r, bool is_wanted, enum target target,
                              int64_t timeout_us, const char *what)
 {
     int64_t deadline_us = clock_mono_us() + timeout_us;
@@ -251,7 +251,7 @@ static enum di_err carry_out(struct registrar *r, bool is_wanted, enum wish wish
     r->wanted = is_wanted;
     for (size_t i = 0; i < r->count; i++)
         r->with[i].callers++;
-    ask_locked(r, wish, deadline_us);
+    ask_locked(r, target, deadline_us);
     lock_release(&r->lock);
     enum di_err err = await(r, deadline_us, what);
     tell_news(r);
@@ -265,7 +265,8 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
                             "was found. With --rs it would offer its documents there");
         return DI_ACCESS;
     }
-    enum di_err err = carry_out(r, true, WISH_ANEW, timeout_us, "registering failed; trying again");
+    enum di_err err =
+        carry_out(r, true, TARGET_ANEW, timeout_us, "registering failed; trying again");
     return rs_report(r->rs, "registering failed", err);
 }
 
@@ -273,7 +274,7 @@ void registrar_begin(struct registrar *r)
 {
     lock_acquire(&r->lock);
     r->wanted = true;
-    ask_locked(r, WISH_LISTED, 0);
+    ask_locked(r, TARGET_LISTED, 0);
     lock_release(&r->lock);
 }
 
@@ -285,7 +286,7 @@ enum di_err registrar_await(struct registrar *r, int64_t deadline_us)
 enum di_err registrar_leave(struct registrar *r, int64_t timeout_us)
 {
     static const char what[] = "leaving failed";
-    return rs_report(r->rs, what, carry_out(r, false, WISH_LISTED, timeout_us, what));
+    return rs_report(r->rs, what, carry_out(r, false, TARGET_LISTED, timeout_us, what));
 }
 
 enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
@@ -296,7 +297,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
     lock_release(&r->lock);
     enum di_err err = DI_NOT_FOUND;
     if (is_wanted)
-        err = carry_out(r, true, WISH_RENEWED, timeout_us, what);
+        err = carry_out(r, true, TARGET_RENEWED, timeout_us, what);
     return rs_report(r->rs, what, err);
 }
 
@@ -352,7 +353,7 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
     enum di_err err = DI_OK;
     lock_acquire(&r->lock);
     if (r->wanted && !m->registered) {
-        ask_one_locked(m, WISH_LISTED, deadline_us);
+        ask_one_locked(m, TARGET_LISTED, deadline_us);
         uint64_t asked = m->asked;
         while (m->answered < asked && cond_wait_until(&r->changed, &r->lock, deadline_us))
             continue;
@@ -373,7 +374,7 @@ static void on_changed(void *arg, bool woke)
 
 enum di_err registrar_start(struct registrar *r)
 {
-    enum di_err err = net_surroundings_watch(on_changed, r, &r->surroundings);
+    enum di_err err = net_monitor_watch(on_changed, r, &r->monitor);
     if (err != DI_OK)
         log_write(LOG_DEBUG, "changes of the network are not noticed: %s", di_err_text(err));
     err = DI_OK;
@@ -405,7 +406,7 @@ static int64_t leaving_until_us_locked(struct registrar *r, int64_t *left_us)
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->with[i];
-        const int64_t own_us = timeout_for(&m->distance, STAKE_HINT);
+        const int64_t own_us = timeout_for(&m->rtt, STAKE_HINT);
         bool is_busy = m->thread.started && !m->is_over;
         is_leaving = is_leaving || is_busy;
         if (is_busy && rs_client_is_heard(r->rs, i) && own_us > wait_us)
@@ -435,8 +436,8 @@ void registrar_stop(struct registrar *r)
     for (size_t i = 0; i < r->count; i++)
         registrar_tell_locked(&r->with[i]);
     lock_release(&r->lock);
-    net_surroundings_free(r->surroundings);
-    r->surroundings = NULL;
+    net_monitor_free(r->monitor);
+    r->monitor = NULL;
     await_leaves(r);
     for (size_t i = 0; i < r->count; i++) {
         thread_join(&r->with[i].thread);

@@ -14,7 +14,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/changes.h"
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/peer/join/registrar.h"
 
 struct rows {
@@ -34,7 +34,7 @@ struct roster {
 
     /* Of one of several servers. */
     struct thread thread; /* asks the server */
-    struct patience patience;
+    struct call_limits limits;
     uint64_t limit; /* asks for a random sample of so many peers if there are more; 0: for all */
     bool is_running;
     int64_t asked_us; /* when the thread began */
@@ -43,11 +43,11 @@ struct roster {
 };
 
 /* What a caller may want of a thread at once. Each includes those before it. */
-enum wish {
-    WISH_NONE,
-    WISH_LISTED,  /* the peer is registered; or has left, if the user does not want that */
-    WISH_RENEWED, /* the RS has confirmed it since then */
-    WISH_ANEW     /* by a new REGISTER */
+enum target {
+    TARGET_NONE,
+    TARGET_LISTED,  /* the peer is registered; or has left, if the user does not want that */
+    TARGET_RENEWED, /* the RS has confirmed it since then */
+    TARGET_ANEW     /* by a new REGISTER */
 };
 
 /*
@@ -64,7 +64,7 @@ struct membership {
     struct registrar *all;
     size_t server; /* its number (rs_client.h) */
     struct thread thread;
-    struct distance distance;
+    struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
     bool registered;     /* the RS lists this peer, as far as is known here */
@@ -73,8 +73,8 @@ struct membership {
     uint64_t answered;   /* and how many of them the thread has dealt with */
     enum di_err result;  /* of the last one that it dealt with */
     uint64_t told;       /* answered, when the user was last told of a result */
-    enum wish wish;      /* the greatest of the others, */
-    int64_t patience_us; /* how long a caller waits for it, */
+    enum target target;  /* the greatest of the others, */
+    int64_t deadline_us; /* how long a caller waits for it, */
     int64_t prompt_us;   /* and when it is done unless the server hangs */
     unsigned callers;    /* report the next event in their own threads: */
     bool has_news;
@@ -98,8 +98,8 @@ struct membership {
      */
     struct client *tether;
     struct net_waker *waker; /* ends the thread's calls, and its wait for the tether's end */
-    bool is_tied;            /* the thread waits there; guarded by the lock */
-    int64_t tie_us;          /* when it asks for a tether; INT64_MAX: with the next renewal */
+    bool has_tether;         /* the thread waits there; guarded by the lock */
+    int64_t tether_due_us;   /* when it asks for a tether; INT64_MAX: with the next renewal */
 
     /* This machine's address when it registered or renewed; all zero: it has not. */
     struct addr source;
@@ -115,8 +115,8 @@ struct registrar {
     struct peer_env *env;
     struct rs_client *rs;
     struct join_events events;
-    struct net_surroundings *surroundings; /* NULL: the system does not tell of changes */
-    char run[24]; /* a number that only this run of the peer has, as text */
+    struct net_monitor *monitor; /* NULL: the system does not tell of changes */
+    char run[24];                /* a number that only this run of the peer has, as text */
 
     struct lock lock; /* guards all below; never held while waiting for a server */
     struct cond changed;

@@ -172,7 +172,7 @@ static void set_last_locked(struct rs_client *c, struct link *l, const struct cl
     for (size_t i = 0; i < l->is.count; i++)
         l->at = addr_equal(&l->is.addr[i], client_remote(by)) ? i : l->at;
     l->heard = true;
-    l->is_near = l->is_near || client_trip_us(by) < DISTANCE_FAR_US;
+    l->is_near = l->is_near || client_rtt_us(by) < RTT_FAR_US;
     for (size_t i = 0; i < c->count; i++)
         is_any_far = is_any_far || (c->links[i].heard && !c->links[i].is_near);
     c->env->has_far_server = is_any_far;
@@ -201,34 +201,34 @@ bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
 
 /* Only the thread that registers with that server uses l->kept. *was_kept: the answer came over it. */
 static enum di_err call(struct sink *sink, struct link *l, const struct addr *rs,
-                        const struct wire_request *request, const struct patience *patience,
+                        const struct wire_request *request, const struct call_limits *limits,
                         struct reply *out, bool *was_kept)
 {
     enum di_err err = DI_CLOSED;
     if ((request->method == WIRE_REGISTER || request->method == WIRE_LEAVE) && l->kept != NULL &&
         addr_equal(client_remote(l->kept), rs) && clock_mono_us() < l->kept_us + KEPT_US)
-        err = client_call(sink, rs, request, patience, &l->kept, out);
+        err = client_call(sink, rs, request, limits, &l->kept, out);
     *was_kept = err == DI_OK;
-    return err == DI_CLOSED ? client_call(sink, rs, request, patience, NULL, out) : err;
+    return err == DI_CLOSED ? client_call(sink, rs, request, limits, NULL, out) : err;
 }
 
 /* Tries each address in turn, first the one that answered last. */
 static enum di_err try_all(struct rs_client *c, size_t server, const struct wire_request *request,
-                           const struct patience *patience, struct reply *out)
+                           const struct call_limits *limits, struct reply *out)
 {
     struct peer_env *env = c->env;
     struct link *l = &c->links[server];
     struct addr rs[PEER_RS_MAX];
     size_t count = list_addresses(c, l, rs);
-    int64_t prompt_us = patience->first_us - clock_mono_us(); /* for each of them */
+    int64_t prompt_us = limits->first_us - clock_mono_us(); /* for each of them */
 
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
-        struct patience until = *patience;
+        struct call_limits until = *limits;
         int64_t soon_us = clock_mono_us() + TRY_US + request->wait_s * CLOCK_US_PER_S;
         if (i + 1 < count && soon_us < until.deadline_us)
             until.deadline_us = soon_us;
-        if (patience->first_us != 0)
+        if (limits->first_us != 0)
             until.first_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
         err = call(&env->sink, l, &rs[i], request, &until, out, &was_kept);
@@ -260,7 +260,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
 }
 
 enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *request,
-                    const struct patience *patience, struct reply *out)
+                    const struct call_limits *limits, struct reply *out)
 {
     request->form = WIRE_FRAMED;
     request->host = slice_of(c->host);
@@ -270,7 +270,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     request->port = env_port(c->env);
     for (;;) {
         c->events.sign(c->events.arg, server, request);
-        enum di_err err = try_all(c, server, request, patience, out);
+        enum di_err err = try_all(c, server, request, limits, out);
         /* With a key, a busy server may refuse the handshake: then there is no reply. */
         if (err == DI_OK ? reply_fault(out) != DI_BUSY : err != DI_BUSY)
             return err;
@@ -279,7 +279,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
         int64_t again_us =
             clock_mono_us() + CLOCK_US_PER_S * (later ? (int64_t)out->head.retry_after_s : 1);
         reply_fini(out);
-        if (again_us >= patience->deadline_us)
+        if (again_us >= limits->deadline_us)
             return DI_BUSY;
         if (stop_sleep(&c->env->stop, again_us) != DI_OK)
             return DI_CANCELLED;

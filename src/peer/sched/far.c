@@ -28,18 +28,18 @@
 
 static bool is_distant(const struct holder *h)
 {
-    return h->line.trip_us >= DISTANCE_FAR_US;
+    return h->line.rtt_us >= RTT_FAR_US;
 }
 
-static bool is_much_nearer(int64_t trip_us, const struct holder *than)
+static bool is_much_nearer(int64_t rtt_us, const struct holder *than)
 {
-    return trip_us * NEARER_TIMES < than->line.trip_us;
+    return rtt_us * NEARER_TIMES < than->line.rtt_us;
 }
 
 /* If nothing has come from a neighbour by then, this peer takes their shares, too. */
 static int64_t shares_until_us(const struct sched *s, const struct holder *h)
 {
-    return s->shared_us + PASS_US + 2 * h->line.trip_us;
+    return s->shared_us + PASS_US + 2 * h->line.rtt_us;
 }
 
 /* Counts the neighbours that seem to download, too. rfc: only those that take it before this peer. */
@@ -61,7 +61,7 @@ static unsigned count_shares(const struct sched *s, const struct holder *h, int6
     /* The full queues of a near swarm look like distance. Its server tells the two apart. */
     if (!is_distant(h) || s->cfg.serial || (s->is_swarm && !s->neighbours.has_far_server))
         return 0;
-    if (s->passing_trip_us != 0 && !is_much_nearer(s->passing_trip_us, h))
+    if (s->passing_rtt_us != 0 && !is_much_nearer(s->passing_rtt_us, h))
         return 0;
     const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
     const unsigned shares = 1 + (is_shared ? count_takers(s, h, 0) : 0);
@@ -72,7 +72,7 @@ static unsigned count_shares(const struct sched *s, const struct holder *h, int6
 static bool has_nearer(const struct offer *o)
 {
     for (const struct offer *other = o->doc->offers; other != NULL; other = other->doc_next)
-        if (ready_has(&other->ready) && is_much_nearer(other->holder->line.trip_us, o->holder))
+        if (ready_has(&other->ready) && is_much_nearer(other->holder->line.rtt_us, o->holder))
             return true;
     return false;
 }
@@ -114,10 +114,10 @@ static double window_bytes(const struct line *line, unsigned links)
 {
     const double ratio = ((double)line->text_bytes + USUAL_RATIO * AHEAD_BYTES) /
                          ((double)line->wire_bytes + AHEAD_BYTES);
-    const double last = line->rate * (double)line->trip_us,
+    const double last = line->rate * (double)line->rtt_us,
                  current = (double)line->period_bytes / PERIOD_TRIPS;
     /* A nearer line tells its rate soon, and whether others share it. */
-    const double share = line->trip_us < AHEAD_FULL_US ? (double)line->trip_us / AHEAD_FULL_US : 1;
+    const double share = line->rtt_us < AHEAD_FULL_US ? (double)line->rtt_us / AHEAD_FULL_US : 1;
 
     return ratio * (AHEAD_BYTES * share + AHEAD_TRIPS * (last > current ? last : current) / links);
 }
@@ -175,9 +175,9 @@ void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_
 
 static void note_passing(struct sched *s, const struct holder *h)
 {
-    if (h->passes_on && h->line.trip_us != 0 &&
-        (s->passing_trip_us == 0 || h->line.trip_us < s->passing_trip_us))
-        s->passing_trip_us = h->line.trip_us;
+    if (h->passes_on && h->line.rtt_us != 0 &&
+        (s->passing_rtt_us == 0 || h->line.rtt_us < s->passing_rtt_us))
+        s->passing_rtt_us = h->line.rtt_us;
 }
 
 void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *holder)
@@ -191,7 +191,7 @@ void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *hold
     note_passing(s, h);
 }
 
-bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us)
+bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_us)
 {
     const struct link *l = link_find(s, link);
 
@@ -201,13 +201,13 @@ bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t no
     const bool goes_on = s->active_us != 0 && now_us < s->active_us + RUN_GAP_US;
     s->began_us = goes_on ? s->began_us : now_us;
     s->active_us = now_us;
-    s->passing_trip_us = goes_on ? s->passing_trip_us : 0;
+    s->passing_rtt_us = goes_on ? s->passing_rtt_us : 0;
     s->is_swarm = (goes_on && s->is_swarm) || HASH_COUNT(s->holders) >= SWARM_MIN ||
                   1 + count_takers(s, l->holder, 0) >= SWARM_MIN;
-    if (line->trip_us == 0)
-        *line = (struct line){.trip_us = trip_us, .links = 2};
-    if (trip_us < line->trip_us)
-        line->trip_us = trip_us;
+    if (line->rtt_us == 0)
+        *line = (struct line){.rtt_us = rtt_us, .links = 2};
+    if (rtt_us < line->rtt_us)
+        line->rtt_us = rtt_us;
     note_passing(s, l->holder);
     if (l->holder->links == 1)
         line->period_us = 0;
@@ -224,7 +224,7 @@ bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us)
     line->wire_bytes += bytes;
     line->period_bytes += bytes;
     line->period_us = line->period_us != 0 ? line->period_us : now_us;
-    if (now_us - line->period_us <= PERIOD_TRIPS * line->trip_us ||
+    if (now_us - line->period_us <= PERIOD_TRIPS * line->rtt_us ||
         line->period_bytes < PERIOD_BYTES)
         return false;
     line->rate = (double)line->period_bytes / (double)(now_us - line->period_us);

@@ -1,5 +1,5 @@
 /* Decides whether a document that cannot come waits or fails. Pure, under the caller's lock. */
-#include "trouble.h"
+#include "backoff.h"
 
 #include <utlist.h>
 
@@ -18,7 +18,7 @@ void sched_forgive(struct sched *s, const struct addr *holder)
     if (h == NULL || h->state == HOLDER_SHUNNED)
         return;
     h->state = HOLDER_GOOD;
-    trouble_forget(h);
+    backoff_forget(h);
     h->not_before_us = 0;
     h->busy_until_us = 0;
     DL_FOREACH2 (h->offers, o, holder_next)
@@ -49,7 +49,7 @@ static bool waits_without_end(const struct wanted_doc *d)
     return d->offers == NULL && d->terms.timeout == SCHED_EVEN_UNKNOWN;
 }
 
-/* May one of its holders still be restarting? A silent one has had its time (trouble_is_outage). */
+/* May one of its holders still be restarting? A silent one has had its time (backoff_is_outage). */
 static bool awaits_return(const struct wanted_doc *d, int64_t now_us, struct addr *lost)
 {
     bool awaits = false;

@@ -4,7 +4,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
 
@@ -96,7 +96,7 @@ static void send_document_head(struct service_request *q, const struct library_d
 {
     struct buf head;
     STATS_ADD(q->service->stats, getrfc_total, 1);
-    chore_on_serving();
+    bg_task_on_serving();
     if (q->wire->form == WIRE_LINE) {
         clients_on_document(q, doc->rfc, len);
         return; /* the answer is the document alone, and ends with the connection */
@@ -165,7 +165,7 @@ static bool is_sent_elsewhere(struct service_request *q, const struct library_do
     struct slots_client client = {.addr = *net_conn_remote(q->conn),
                                   .allows_redirect = q->wire->allows_redirect,
                                   .forbids_redirect = q->wire->forbids_redirect,
-                                  .trip_us = net_conn_round_trip_us(q->conn)};
+                                  .rtt_us = net_conn_rtt_us(q->conn)};
     client.addr.port = q->wire->port;
     enum slots_ask what = SLOTS_OWN;
     if (doc->downloaded_us != 0 && q->now_us - doc->downloaded_us < PASSED_ON_US)

@@ -29,10 +29,10 @@
 #include "p2pdi/peer/sched/slots.h"
 #include "p2pdi/peer/serve/serve.h"
 
-#include "race.h"
+#include "compress_choice.h"
 
-#define RACES 16         /* among more clients than that, none keeps the compressor busy */
-#define CLIENT_ANSWERS 8 /* see struct client_place */
+#define COMPRESS_CHOICES 16 /* among more clients than that, none keeps the compressor busy */
+#define CLIENT_ANSWERS 8    /* see struct client_place */
 
 /* See serve_look_at_clients. */
 struct serve_clients {
@@ -65,15 +65,15 @@ struct serve {
     struct peer_env *env;
     struct catalog *catalog;
     struct compressed_cache *compressed;
-    struct prepared *prepared; /* may be NULL */
+    struct precompress *precompress; /* may be NULL */
     struct serve_events events;
     _Atomic(bool) listening; /* the server runs */
 
-    struct lock races_lock;
-    struct serve_race {
+    struct lock compress_choices_lock;
+    struct serve_compress_choice {
         struct addr host; /* its connections share one link */
-        struct race race;
-    } races[RACES];
+        struct compress_choice compress_choice;
+    } compress_choices[COMPRESS_CHOICES];
 
     struct lock slots_lock;
     struct slots *slots; /* guarded by slots_lock, as the chains */

@@ -56,7 +56,7 @@ static const struct service_role role = {
 /* ---- start and stop -------------------------------------------------------------------------- */
 
 enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
-                      struct compressed_cache *compressed, struct prepared *prepared,
+                      struct compressed_cache *compressed, struct precompress *precompress,
                       const struct serve_events *events, struct serve **out)
 {
     struct serve *s = calloc(1, sizeof(*s));
@@ -70,10 +70,10 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     s->env = env;
     s->catalog = catalog;
     s->compressed = compressed;
-    s->prepared = prepared;
+    s->precompress = precompress;
     s->events = *events;
     lock_init(&s->slots_lock);
-    lock_init(&s->races_lock);
+    lock_init(&s->compress_choices_lock);
     lock_init(&s->clients.lock);
     enum di_err err = slots_new(&s->slots);
     if (err == DI_OK)
@@ -119,7 +119,7 @@ void serve_free(struct serve *s)
     service_fini(&s->service);
     slots_free(s->slots);
     lock_fini(&s->slots_lock);
-    lock_fini(&s->races_lock);
+    lock_fini(&s->compress_choices_lock);
     lock_fini(&s->clients.lock);
     free(s);
 }

@@ -1,7 +1,7 @@
 /* Queues the requests for pages, limits them, and answers them. Workers, and its two threads. */
 #include "p2pdi/peer/web/web.h"
 
-#include "kept.h"
+#include "page_cache.h"
 #include "pages.h"
 #include "writer.h"
 
@@ -55,7 +55,7 @@ struct lane {
 
 struct web {
     struct web_parts with;
-    struct kept kept;
+    struct page_cache kept;
     _Atomic(uint64_t) unsent_bytes;
     struct lane lanes[2]; /* the second one asks other peers */
 
@@ -119,7 +119,7 @@ static void answer(struct lane *l, const struct job *job)
         service_page_describe(about, service_page_text(page), HTML_POLICY);
         about->is_not_found = err == DI_NOT_FOUND;
         if (route->write == read_page && job->visit.hit[0] == '\0' && made.is_of_own_text)
-            kept_put(&l->web->kept, job->visit.rfc, &made.text, page);
+            page_cache_put(&l->web->kept, job->visit.rfc, &made.text, page);
         service_answer_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
     } else {
         answer_failure(job, err);
@@ -153,7 +153,7 @@ static void run(void *arg)
         } else if (!cond_wait_until(&l->wake, &w->lock, trim_us)) {
             trim_us = 0;
             lock_release(&w->lock);
-            kept_clear(&w->kept);
+            page_cache_clear(&w->kept);
             system_trim_heap();
             lock_acquire(&w->lock);
         }
@@ -219,7 +219,7 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
     struct library *lib = w->with.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
     struct service_page *page = doc != NULL && v->route->write == read_page && v->hit[0] == '\0'
-                                    ? kept_get(&w->kept, v->rfc, &doc->sha256)
+                                    ? page_cache_get(&w->kept, v->rfc, &doc->sha256)
                                     : NULL;
     const struct peer_config *cfg = &w->with.env->cfg;
     bool asks_others = (v->route->needs & NEEDS_OTHERS) &&
@@ -261,7 +261,7 @@ enum di_err web_new(const struct web_parts *parts, struct web **out)
     if (w == NULL)
         return DI_NOMEM;
     w->with = *parts;
-    kept_init(&w->kept);
+    page_cache_init(&w->kept);
     lock_init(&w->lock);
     for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
         l->web = w;
@@ -292,7 +292,7 @@ void web_free(struct web *w)
         return;
     for (struct lane *l = w->lanes; l < w->lanes + 2; l++)
         cond_fini(&l->wake);
-    kept_fini(&w->kept);
+    page_cache_fini(&w->kept);
     lock_fini(&w->lock);
     free(w);
 }

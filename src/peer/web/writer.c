@@ -57,10 +57,11 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
     return true;
 }
 
-static bool walk_hearers(void *arg, const struct consult_walk *walk)
+static bool walk_search_peers(void *arg, const struct consult_walk *walk)
 {
     const struct writer *w = arg;
-    return !is_worth_asking(w, walk) || w->with->walk_hearers(w->with->arg, walk->visit, walk->arg);
+    return !is_worth_asking(w, walk) ||
+           w->with->walk_search_peers(w->with->arg, walk->visit, walk->arg);
 }
 
 /* The catalog knows the holders. */
@@ -151,7 +152,7 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
     if (w->asks_others) {
         w->others_have_more = others_have_more(w);
         cfg.walk_peers = walk_peers;
-        cfg.walk_hearers = walk_hearers;
+        cfg.walk_search_peers = walk_search_peers;
         cfg.may_borrow = true;
         cfg.may_keep_signed = env->cfg.only_downloads; /* other peers get them into their library */
     }

@@ -1,7 +1,7 @@
 /* Numbers and words in commands and filters. Pure. */
 #include "p2pdi/rfc/cite/pattern.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,12 +30,12 @@ static bool is_comparison(struct slice pattern, uint32_t rfc, bool *holds)
 {
     uint32_t bound = 0;
 
-    pattern = typed_trim(pattern);
-    bool is_above = typed_skip(&pattern, ">") == 1;
-    if (!is_above && typed_skip(&pattern, "<") != 1)
+    pattern = user_text_trim(pattern);
+    bool is_above = user_text_skip(&pattern, ">") == 1;
+    if (!is_above && user_text_skip(&pattern, "<") != 1)
         return false;
-    bool may_equal = typed_skip(&pattern, "=") == 1;
-    if (!text_parse_u32(typed_trim(pattern), UINT32_MAX, &bound))
+    bool may_equal = user_text_skip(&pattern, "=") == 1;
+    if (!text_parse_u32(user_text_trim(pattern), UINT32_MAX, &bound))
         return false;
     *holds = rfc == bound ? may_equal : is_above == (rfc > bound);
     return true;
@@ -62,12 +62,12 @@ static bool skip_title(struct slice *pattern)
 {
     struct slice rest = *pattern;
 
-    typed_skip(&rest, TYPED_BLANKS);
-    if (!typed_take(&rest, "title"))
+    user_text_skip(&rest, USER_TEXT_BLANKS);
+    if (!user_text_take(&rest, "title"))
         return false;
-    typed_skip(&rest, ": ");
+    user_text_skip(&rest, ": ");
     struct slice others = rest;
-    if (typed_word(&others).n == 0)
+    if (user_text_word(&others).n == 0)
         return false;
     *pattern = rest;
     return true;
@@ -85,7 +85,7 @@ bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
 
     if (selects_numbers(&pattern, rfc, &inside))
         return inside;
-    for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern))
+    for (struct slice word = user_text_word(&pattern); word.n > 0; word = user_text_word(&pattern))
         if (!has_word(title, word))
             return false;
     return true;
@@ -125,7 +125,8 @@ enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char 
 
     if (selects_numbers(&pattern, rfc, &inside))
         return worst;
-    for (struct slice word = typed_word(&pattern); word.n > 0; word = typed_word(&pattern)) {
+    for (struct slice word = user_text_word(&pattern); word.n > 0;
+         word = user_text_word(&pattern)) {
         if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
             continue;
         const enum pattern_grade grade = grade_word(title, word);
@@ -179,19 +180,19 @@ bool pattern_is_author(struct slice name, const char *authors)
 
 struct slice pattern_of_command(struct slice typed)
 {
-    struct slice rest = typed, word = typed_word(&rest);
+    struct slice rest = typed, word = user_text_word(&rest);
 
-    if (typed_is(word, "all")) {
-        word = typed_word(&rest);
-        if (typed_is(word, "rfcs"))
-            word = typed_word(&rest);
+    if (user_text_is(word, "all")) {
+        word = user_text_word(&rest);
+        if (user_text_is(word, "rfcs"))
+            word = user_text_word(&rest);
     }
     return word.n == 0 ? SLICE("") : slice_trim(typed);
 }
 
 bool pattern_is_missing(struct slice pattern)
 {
-    return typed_is(typed_word(&pattern), "missing") && typed_word(&pattern).n == 0;
+    return user_text_is(user_text_word(&pattern), "missing") && user_text_word(&pattern).n == 0;
 }
 
 bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])

@@ -1,12 +1,12 @@
 /* Splits what was typed into an RFC and a section, in either order. Pure. */
 #include "p2pdi/rfc/cite/place.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <string.h>
 
-#define OPENING TYPED_BLANKS "([<"
+#define OPENING USER_TEXT_BLANKS "([<"
 #define CLOSING "?!.,;:)]> "
 #define SECTION_MAX 99       /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
 #define SECTION_BYTES_MAX 48 /* of "Section 8.3 of", before an RFC */
@@ -18,12 +18,12 @@ static bool ends_with(struct slice text, struct slice end)
 
 struct slice rfc_place_trim(struct slice text)
 {
-    text = typed_trim(text);
+    text = user_text_trim(text);
     while (text.n > 0 && strchr(CLOSING, text.p[text.n - 1]) != NULL)
         text.n--;
     if (ends_with(text, SLICE("'s")))
         text.n -= 2;
-    (void)typed_skip(&text, OPENING);
+    (void)user_text_skip(&text, OPENING);
     return text;
 }
 
@@ -37,7 +37,7 @@ static bool take_section_word(struct slice *text)
         return true;
     }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-        if (typed_take(text, words[i]))
+        if (user_text_take(text, words[i]))
             return true;
     return false;
 }
@@ -59,7 +59,7 @@ bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_S
     text = rfc_place_trim(text);
     if (!take_section_word(&text) && !(is_bare && is_bare_section(text)))
         return false;
-    (void)typed_skip(&text, TYPED_BLANKS);
+    (void)user_text_skip(&text, USER_TEXT_BLANKS);
     (void)text_clean(typed, sizeof(typed), text);
     if (!rfc_anchor_number(typed, number))
         return false;
@@ -119,7 +119,7 @@ static bool read_with_anchor(struct slice text, struct rfc_place *out)
     text.n = digit + slice_split((struct slice){text.p + digit, text.n - digit}, '#', &anchor).n;
     if (anchor.p == NULL || !read_rfc(text, out))
         return false;
-    (void)text_clean(out->anchor, sizeof(out->anchor), typed_trim(anchor));
+    (void)text_clean(out->anchor, sizeof(out->anchor), user_text_trim(anchor));
     return true;
 }
 
@@ -129,10 +129,10 @@ static bool read_section_first(struct slice text, struct rfc_place *out)
     for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
         struct slice rest = {text.p + i, text.n - i};
 
-        if (typed_skip(&rest, TYPED_BLANKS) == 0 ||
+        if (user_text_skip(&rest, USER_TEXT_BLANKS) == 0 ||
             !rfc_place_section((struct slice){text.p, i}, false, out->anchor))
             continue;
-        (void)(typed_take(&rest, "of") || typed_take(&rest, "in"));
+        (void)(user_text_take(&rest, "of") || user_text_take(&rest, "in"));
         return read_rfc(rest, out);
     }
     return false;
@@ -145,7 +145,7 @@ static enum rfc_place_fit read_rfc_first(struct slice text, struct rfc_place *ou
 
     if (!take_rfc(&text, out, &is_bare))
         return RFC_PLACE_NONE;
-    (void)typed_skip(&text, OPENING CLOSING);
+    (void)user_text_skip(&text, OPENING CLOSING);
     if (rfc_place_section(text, !is_bare, out->anchor))
         return RFC_PLACE_SURE;
     (void)text_clean(out->anchor, sizeof(out->anchor), text);
@@ -158,7 +158,7 @@ enum rfc_place_fit rfc_place_parse(struct slice text, struct rfc_place *out)
                                                                       read_section_first};
 
     text = rfc_place_trim(text);
-    if (typed_take(&text, "see"))
+    if (user_text_take(&text, "see"))
         text = rfc_place_trim(text);
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         *out = (struct rfc_place){0};

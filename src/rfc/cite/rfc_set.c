@@ -1,13 +1,13 @@
 /* Numbers, ranges and lists of RFCs, as people write them. Pure. */
 #include "p2pdi/rfc/cite/rfc_set.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define BEFORE TYPED_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
-#define AFTER TYPED_BLANKS TYPED_QUOTES ",;&+/)]}"
+#define BEFORE USER_TEXT_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
+#define AFTER USER_TEXT_BLANKS TYPED_QUOTES ",;&+/)]}"
 #define STOPS ".~:" /* may follow a part, before the next blank */
 #define WORD_SHOWN 60
 #define NUMBER_MAX 99999999 /* all callers take at least that */
@@ -17,16 +17,16 @@ static char peek(struct slice s)
     size_t len = 0;
     if (s.n == 0)
         return ' ';
-    return typed_char(s, &len);
+    return user_text_char(s, &len);
 }
 
 /* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
 static bool skip_rfc(struct slice *s)
 {
-    if (!typed_take(s, "rfcs") && !typed_take(s, "rfc"))
+    if (!user_text_take(s, "rfcs") && !user_text_take(s, "rfc"))
         return false;
     struct slice after = *s;
-    typed_skip(&after, TYPED_BLANKS "-_:.#");
+    user_text_skip(&after, USER_TEXT_BLANKS "-_:.#");
     if (text_is_digit(peek(after)))
         *s = after;
     return true;
@@ -41,13 +41,13 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
         return false;
     while (text_is_digit(peek(at))) {
         size_t len = 0;
-        value = value * 10 + (uint64_t)(typed_char(at, &len) - '0');
+        value = value * 10 + (uint64_t)(user_text_char(at, &len) - '0');
         if (value > max)
             return false;
         at = (struct slice){at.p + len, at.n - len};
     }
     if (peek(at) == '.')
-        (void)(typed_take(&at, ".txt.gz") || typed_take(&at, ".txt"));
+        (void)(user_text_take(&at, ".txt.gz") || user_text_take(&at, ".txt"));
     *out = (uint32_t)value;
     *s = at;
     return true;
@@ -57,17 +57,17 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
 static bool take_dash(struct slice *s)
 {
     struct slice at = *s;
-    bool blank = typed_skip(&at, TYPED_BLANKS) > 0;
-    bool dash = typed_skip(&at, "-") > 0;
-    size_t dots = dash ? 0 : typed_skip(&at, ".");
+    bool blank = user_text_skip(&at, USER_TEXT_BLANKS) > 0;
+    bool dash = user_text_skip(&at, "-") > 0;
+    size_t dots = dash ? 0 : user_text_skip(&at, ".");
 
     /* "6to4" is a word of titles. */
-    bool joins = dash || dots > 0 || typed_skip(&at, "~") > 0 ||
-                 (blank && (typed_take(&at, "to") || typed_take(&at, "through")));
+    bool joins = dash || dots > 0 || user_text_skip(&at, "~") > 0 ||
+                 (blank && (user_text_take(&at, "to") || user_text_take(&at, "through")));
     if (!joins || dots == 1)
         return false;
     struct slice number = at;
-    typed_skip(&number, TYPED_BLANKS);
+    user_text_skip(&number, USER_TEXT_BLANKS);
     (void)skip_rfc(&number);
     if (!dash && dots != 2 && !text_is_digit(peek(number)))
         return false;
@@ -80,7 +80,7 @@ static bool is_end(struct slice s)
 {
     struct slice after = s;
 
-    typed_skip(&after, STOPS);
+    user_text_skip(&after, STOPS);
     return strchr(AFTER, peek(after)) != NULL && !take_dash(&s);
 }
 
@@ -91,7 +91,7 @@ static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
     bool has_first = take_number(s, max, &out->first);
 
     struct slice after = *s;
-    if (has_first && typed_skip(&after, "+") == 1 && is_end(after)) { /* "9000+" */
+    if (has_first && user_text_skip(&after, "+") == 1 && is_end(after)) { /* "9000+" */
         *s = after;
         return true;
     }
@@ -100,7 +100,7 @@ static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
         return has_first && is_end(*s);
     }
     struct slice end = *s;
-    typed_skip(&end, TYPED_BLANKS);
+    user_text_skip(&end, USER_TEXT_BLANKS);
     if (take_number(&end, max, &out->last))
         *s = end;
     else if (!has_first)
@@ -147,7 +147,7 @@ static bool take_link(struct slice word, struct slice *rest, uint32_t max, struc
             : file_name(path);
     uint32_t other = 0;
 
-    if (name.n > 5 && typed_is((struct slice){name.p + name.n - 5, 5}, ".html"))
+    if (name.n > 5 && user_text_is((struct slice){name.p + name.n - 5, 5}, ".html"))
         name.n -= 5;
     /* In "8609#8610" the second number is hardly a section. */
     if (name.n == 0 || !take_range(&name, max, out) || name.n > 0 ||
@@ -162,19 +162,20 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
                                struct slice *word)
 {
     for (;;) {
-        typed_skip(rest, BEFORE);
+        user_text_skip(rest, BEFORE);
         struct slice s = *rest;
         bool digit = text_is_digit(peek(s));
         *word = s;
         if (s.n == 0)
             return RFC_SET_END;
-        if (!digit && (typed_take(&s, "and") || skip_rfc(&s) || typed_skip(&s, STOPS) > 0) &&
+        if (!digit &&
+            (user_text_take(&s, "and") || skip_rfc(&s) || user_text_skip(&s, STOPS) > 0) &&
             is_end(s)) {
             *rest = s;
             continue;
         }
         s = *rest;
-        if (!digit && (typed_take(&s, "all") || typed_take(&s, "missing")) && is_end(s)) {
+        if (!digit && (user_text_take(&s, "all") || user_text_take(&s, "missing")) && is_end(s)) {
             word->n = (size_t)(s.p - word->p);
             *rest = s;
             return RFC_SET_ALL;
@@ -185,7 +186,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             word->n = (size_t)(s.p - word->p);
         } else {
             s = *rest;
-            *word = typed_word(&s);
+            *word = user_text_word(&s);
             found = take_link(*word, &s, max, out);
         }
         *rest = s;
@@ -215,7 +216,7 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
     uint32_t number = 0;
     char more[64];
 
-    if (typed_take(&s, "bcp") || typed_take(&s, "std") || typed_take(&s, "fyi"))
+    if (user_text_take(&s, "bcp") || user_text_take(&s, "std") || user_text_take(&s, "fyi"))
         snprintf(more, sizeof(more), "the number of a series: give the RFC's own number");
     else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
         snprintf(more, sizeof(more), "not clear: write %u-%ju or %u-%u", r.first,
@@ -224,7 +225,7 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
         snprintf(more, sizeof(more), "followed by a dash: list what you want, as in 1-4,6-9");
     else if (name.n > 0 && take_number(&name, UINT32_MAX, &number) && peek(name) == '.')
         snprintf(more, sizeof(more), "no RFC number: write %u", number);
-    else if (typed_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
+    else if (user_text_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
         snprintf(more, sizeof(more), "no RFC number or range: write 8609 or 8600-8610");
     else
         return false;

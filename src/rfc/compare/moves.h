@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_MOVES_H
 #define P2PDI_RFC_MOVES_H
 
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 struct moves;
 

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/ui/widget/cells.h"
 

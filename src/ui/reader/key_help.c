@@ -14,7 +14,7 @@
 
 struct help_text {
     struct buf text, styles; /* styles: a byte for each line */
-    const struct help_wish *wish;
+    const struct help_request *request;
 };
 
 static void add_title(struct help_text *h, const char *title)
@@ -29,7 +29,7 @@ static void add_title(struct help_text *h, const char *title)
 
 static void add_line(struct help_text *h, unsigned contexts, const char *sign, struct slice what)
 {
-    const int room = h->wish->cells > 2 * MARGIN ? h->wish->cells - MARGIN : WHAT_SIZE;
+    const int room = h->request->cells > 2 * MARGIN ? h->request->cells - MARGIN : WHAT_SIZE;
     char text[WHAT_SIZE];
 
     snprintf(text, sizeof(text), "%.*s", (int)what.n, what.p);
@@ -38,7 +38,7 @@ static void add_line(struct help_text *h, unsigned contexts, const char *sign, s
 
         buf_printf(&h->text, "  %s%*s %.*s\n", sign, SIGN_CELLS - text_cells(sign), "", (int)n,
                    rest);
-        buf_append_char(&h->styles, (contexts & h->wish->context) != 0 ? STYLE_TEXT : STYLE_DIM);
+        buf_append_char(&h->styles, (contexts & h->request->context) != 0 ? STYLE_TEXT : STYLE_DIM);
         rest += n + strspn(rest + n, " ");
     }
 }
@@ -61,10 +61,10 @@ static void add_table(struct help_text *h, const char *pane, const struct table_
             add_line(h, KEY_IN_ANY, t->columns[c].title, slice_of(t->columns[c].about));
 }
 
-static bool is_listed(const struct help_wish *wish, const struct key_row *key)
+static bool is_listed(const struct help_request *request, const struct key_row *key)
 {
-    return wish->has_dashboard ||
-           ((key->contexts & wish->context) != 0 && strcmp(key->section, KEYS_PEER) != 0);
+    return request->has_dashboard ||
+           ((key->contexts & request->context) != 0 && strcmp(key->section, KEYS_PEER) != 0);
 }
 
 static void add_section(struct help_text *h, const char *section)
@@ -72,7 +72,7 @@ static void add_section(struct help_text *h, const char *section)
     bool has_title = false;
 
     for (const struct key_row *key = keys; key < keys + keys_count; key++) {
-        if (strcmp(key->section, section) != 0 || !is_listed(h->wish, key))
+        if (strcmp(key->section, section) != 0 || !is_listed(h->request, key))
             continue;
         if (!has_title)
             add_title(h, section);
@@ -86,9 +86,9 @@ static void add_keys(struct help_text *h)
     static const char *const of_reader[] = {KEYS_READER, KEYS_SEARCH, KEYS_LESS, NULL};
     static const char *const of_library[] = {KEYS_SEARCH, KEYS_TABLE, NULL};
     static const char *const none[] = {NULL};
-    const char *const *first = h->wish->has_dashboard ? none : of_library;
+    const char *const *first = h->request->has_dashboard ? none : of_library;
 
-    if (h->wish->context == KEY_IN_READER)
+    if (h->request->context == KEY_IN_READER)
         first = of_reader;
     for (size_t i = 0; first[i] != NULL; i++)
         add_section(h, first[i]);
@@ -102,15 +102,15 @@ static void add_keys(struct help_text *h)
     }
 }
 
-enum di_err help_new(const struct help_wish *wish, struct document **out)
+enum di_err help_new(const struct help_request *request, struct document **out)
 {
-    struct help_text h = {.wish = wish};
+    struct help_text h = {.request = request};
     char version[8 + P2PDI_VERSION_SIZE];
 
     buf_init(&h.text, 1 << 16);
     buf_init(&h.styles, 1 << 12);
-    if (wish->table != NULL)
-        add_table(&h, wish->pane, wish->table);
+    if (request->table != NULL)
+        add_table(&h, request->pane, request->table);
     add_keys(&h);
     snprintf(version, sizeof(version), "p2pdi %s", p2pdi_version());
     add_title(&h, version);

@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/pattern.h"
 
 #include <stdio.h>
@@ -57,7 +57,7 @@ void command_run(struct app *a, const char *line)
     struct slice rest = slice_of(line);
     char shown[LINE_SHOWN + 8];
 
-    typed_skip(&rest, TYPED_BLANKS);
+    user_text_skip(&rest, USER_TEXT_BLANKS);
     line = rest.p;
     if (*line == '\0')
         return;

@@ -1,9 +1,9 @@
 /* See dash.h. */
 #include "dash.h"
 
-#include "captions.h"
 #include "p2pdi/ui/widget/hints.h"
 #include "p2pdi/ui/widget/terminal.h"
+#include "pane_titles.h"
 #include "totals.h"
 #include "views.h"
 

@@ -3,9 +3,9 @@
 
 #include "layout.h"
 
+#include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/grid.h"
 #include "p2pdi/ui/widget/hints.h"
-#include "p2pdi/ui/widget/parts.h"
 
 #include <stdio.h>
 
@@ -76,27 +76,27 @@ static void draw_header(struct rect r, const struct moment *m)
     const struct snap_demo *d = &m->content->demo;
     const char *task = experiment_task_title(d->task);
     char run[48], duration[TEXT_HUMAN_SIZE] = "";
-    struct parts p = {0};
+    struct fitted_line p = {0};
 
     if (r.h < 1)
         return;
-    parts_add(&p, 50, STYLE_TITLE, d->is_experiment ? "P2P-DI experiment" : "P2P-DI demo");
+    fitted_line_add(&p, 50, STYLE_TITLE, d->is_experiment ? "P2P-DI experiment" : "P2P-DI demo");
     if (d->text != NULL) {
-        parts_add(&p, 60, STYLE_HEAD, "who was faster");
+        fitted_line_add(&p, 60, STYLE_HEAD, "who was faster");
     } else {
         int n = snprintf(run, sizeof(run), "%zu of %zu", d->run, d->runs);
         bool has_room = n + 2 + text_cells(task) + HEADER_REST <= r.w;
 
         if (d->runs > 0)
-            parts_add(&p, 60, STYLE_HEAD, "%s%s%s", run, has_room ? ": " : "",
-                      has_room ? task : "");
+            fitted_line_add(&p, 60, STYLE_HEAD, "%s%s%s", run, has_room ? ": " : "",
+                            has_room ? task : "");
         if (d->start_us != 0)
             text_human_duration_us(elapsed_us(m), duration);
-        parts_add(&p, 80, STYLE_BUSY, "%s", d->doing);
-        parts_add(&p, 70, STYLE_HEAD, "%s", duration);
+        fitted_line_add(&p, 80, STYLE_BUSY, "%s", d->doing);
+        fitted_line_add(&p, 70, STYLE_HEAD, "%s", duration);
     }
-    parts_add(&p, PART_RIGHT + 90, STYLE_DIM, "q quit");
-    parts_draw(&p, r, 2);
+    fitted_line_add(&p, PART_RIGHT + 90, STYLE_DIM, "q quit");
+    fitted_line_draw(&p, r, 2);
 }
 
 /* ---- the table: the RS, then the peers ------------------------------------------------------- */

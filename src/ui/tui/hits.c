@@ -4,8 +4,8 @@
  */
 #include "hits.h"
 
+#include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/hints.h"
-#include "p2pdi/ui/widget/parts.h"
 #include "p2pdi/ui/widget/terminal.h"
 #include "views.h"
 
@@ -232,15 +232,15 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct moment 
 static void draw_header(const struct hits *h, struct rect r)
 {
     const struct search_results *results = &h->found.results;
-    struct parts p = {0};
+    struct fitted_line p = {0};
 
-    parts_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s", (int)text_fit(h->query.typed, r.w / 2),
-              h->query.typed);
+    fitted_line_add(&p, 9, STYLE_TEXT | STYLE_BOLD, "find: %.*s",
+                    (int)text_fit(h->query.typed, r.w / 2), h->query.typed);
     if (results->count > 0 && h->found.note[0] != '\0')
-        parts_add(&p, 6, STYLE_BUSY, "%s", h->found.note);
+        fitted_line_add(&p, 6, STYLE_BUSY, "%s", h->found.note);
     if (results->count > 0)
-        parts_add(&p, PART_RIGHT + 8, STYLE_TEXT, "%zu/%zu", h->at + 1, results->count);
-    parts_draw(&p, r, 2);
+        fitted_line_add(&p, PART_RIGHT + 8, STYLE_TEXT, "%zu/%zu", h->at + 1, results->count);
+    fitted_line_draw(&p, r, 2);
 }
 
 void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,

@@ -324,15 +324,15 @@ void open_help(struct app *a)
     const struct table_type *type = app_document(a) != NULL || a->hits.is_open ? NULL
                                     : t != NULL                                ? t->type
                                                                                : &view_rates;
-    const struct help_wish wish = {.context = app_context(a),
-                                   .has_dashboard =
-                                       a->cfg->kind != TUI_LIBRARY && a->cfg->read_rfc == 0,
-                                   .pane = dash_pane_name(&a->dash, a->dash.focus),
-                                   .table = type,
-                                   .cells = screen_width()};
+    const struct help_request request = {.context = app_context(a),
+                                         .has_dashboard =
+                                             a->cfg->kind != TUI_LIBRARY && a->cfg->read_rfc == 0,
+                                         .pane = dash_pane_name(&a->dash, a->dash.focus),
+                                         .table = type,
+                                         .cells = screen_width()};
     struct document *d;
 
-    if (help_new(&wish, &d) == DI_OK)
+    if (help_new(&request, &d) == DI_OK)
         reader_show(&a->help, d);
     else
         app_say(a, "out of memory");

@@ -2,8 +2,8 @@
 #include "totals.h"
 
 #include "curves.h"
+#include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/grid.h"
-#include "p2pdi/ui/widget/parts.h"
 
 #include "p2pdi/common/base/clock.h"
 
@@ -28,60 +28,60 @@ void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 /* ---- all downloads --------------------------------------------------------------------------- */
 
 /* Adds what is known about the documents that are still to come. */
-static void add_left(struct parts *p, const struct moment *m, const char *dot)
+static void add_left(struct fitted_line *p, const struct moment *m, const char *dot)
 {
     const struct snap_peer_status *s = &m->content->peer;
     const char *least = "at least ";
     char text[WHOLE_SIZE];
 
-    parts_add(p, 90, STYLE_TEXT | STYLE_BOLD, "%zu of %s%zu", s->run_done, s->grows ? least : "",
-              s->run_total);
+    fitted_line_add(p, 90, STYLE_TEXT | STYLE_BOLD, "%zu of %s%zu", s->run_done,
+                    s->grows ? least : "", s->run_total);
     if (s->run_failed > 0)
-        parts_add(p, 60, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
+        fitted_line_add(p, 60, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
     if (s->run_start_us != 0 && s->run_end_us == 0) {
         text_human_duration_us(curves_total_us(m), text);
-        parts_add(p, 85, STYLE_TEXT, "%s%s", dot, text);
+        fitted_line_add(p, 85, STYLE_TEXT, "%s%s", dot, text);
     }
     if (s->left_bytes > 0) {
         text_human_bytes(s->left_bytes, text);
-        parts_add(p, 70, STYLE_TEXT, "%s%s%s left", dot, s->more_left ? least : "", text);
+        fitted_line_add(p, 70, STYLE_TEXT, "%s%s%s left", dot, s->more_left ? least : "", text);
     }
     if (s->down_bps > 0 && s->left_bytes > 0 && !s->more_left && !s->load.paused) {
         whole_format_left((s->left_bytes + s->down_bps - 1) / s->down_bps, text);
-        parts_add(p, 80, STYLE_TEXT | STYLE_BOLD, "%sabout %s", dot, text);
+        fitted_line_add(p, 80, STYLE_TEXT | STYLE_BOLD, "%sabout %s", dot, text);
     }
 }
 
 /* Adds what came of the last downloads. */
-static void add_result(struct parts *p, const struct snap_peer_status *s, const char *dot)
+static void add_result(struct fitted_line *p, const struct snap_peer_status *s, const char *dot)
 {
     char size[TEXT_HUMAN_SIZE], time[TEXT_HUMAN_SIZE];
 
     text_human_bytes(s->bytes, size);
     text_human_duration_us(s->run_end_us - s->run_start_us, time);
-    parts_add(p, 90, s->run_failed == 0 ? STYLE_GOOD : STYLE_TEXT, "%zu of %zu done", s->run_done,
-              s->run_total);
+    fitted_line_add(p, 90, s->run_failed == 0 ? STYLE_GOOD : STYLE_TEXT, "%zu of %zu done",
+                    s->run_done, s->run_total);
     if (s->run_failed > 0)
-        parts_add(p, 80, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
+        fitted_line_add(p, 80, STYLE_BAD, "%s%zu failed", dot, s->run_failed);
     if (s->run_done > 0)
-        parts_add(p, 70, STYLE_TEXT, "%s%s in %s", dot, size, time);
+        fitted_line_add(p, 70, STYLE_TEXT, "%s%s in %s", dot, size, time);
 }
 
 /* How far the lists are that say what there is to download. */
-static void add_lists(struct parts *p, const struct snap_peer_status *s, const char *dot)
+static void add_lists(struct fitted_line *p, const struct snap_peer_status *s, const char *dot)
 {
     char here[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE];
 
     text_human_bytes(s->list_here, here);
     text_human_bytes(s->list_bytes, all);
-    parts_add(p, 75, STYLE_DIM, "%sreading indexes: %s of %s", dot, here, all);
+    fitted_line_add(p, 75, STYLE_DIM, "%sreading indexes: %s of %s", dot, here, all);
 }
 
 void whole_draw_line(struct rect line, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
     const char *dot = cells_glyphs()->utf8 ? "· " : "- ";
-    struct parts p = {0};
+    struct fitted_line p = {0};
 
     if (s->run_done + s->run_failed < s->run_total)
         add_left(&p, m, dot);
@@ -94,7 +94,7 @@ void whole_draw_line(struct rect line, const struct moment *m)
         cells += text_cells(p.part[i].text) + 1;
     if (cells > 0 && line.x > 0)
         draw_blank(line.y, line.x - 1, 1 + (cells <= line.w ? cells : line.w + 1), STYLE_TEXT);
-    parts_draw(&p, line, 1);
+    fitted_line_draw(&p, line, 1);
 }
 
 /* ---- uploads --------------------------------------------------------------------------------- */
@@ -146,18 +146,18 @@ static const struct table_type uploads = {.columns = TABLE_COLUMNS(columns),
 /* Sums up in one line the uploads from `first` on. */
 static void draw_more(struct rect line, const struct rows *rows, size_t first)
 {
-    struct parts p = {0};
+    struct fitted_line p = {0};
     char name[CELL_SIZE];
 
-    parts_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up, rows->count - first,
-              first > 0 ? "more" : "uploads");
+    fitted_line_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up, rows->count - first,
+                    first > 0 ? "more" : "uploads");
     for (size_t i = first; i < rows->count; i++) {
         const struct snap_upload *u = rows_at(rows, i);
 
         peer_format(u->peer, NULL, &u->addr, line.w, name);
-        parts_add(&p, 80, upload_style(u), "%u to %s", u->rfc, name);
+        fitted_line_add(&p, 80, upload_style(u), "%u to %s", u->rfc, name);
     }
-    parts_draw(&p, line, 2);
+    fitted_line_draw(&p, line, 2);
 }
 
 struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment *m)

@@ -87,7 +87,7 @@ static bool take_answers(struct app *a)
 static const int caught[] = {SIGTSTP, SIGCONT, SIGWINCH};
 #define CAUGHT (sizeof(caught) / sizeof(caught[0]))
 static atomic_bool has_come[CAUGHT];
-static struct bell signals;
+static struct wake_fd signals;
 
 static void note_signal(int sig)
 {
@@ -96,12 +96,12 @@ static void note_signal(int sig)
             has_come[i] = true;
         else if (caught[i] == SIGTSTP && sig == SIGCONT) /* as with a signal that is pending */
             has_come[i] = false;
-    bell_ring(signals);
+    wake_fd_signal(signals);
 }
 
 static void on_signals(struct app *a)
 {
-    bell_clear(signals);
+    wake_fd_clear(signals);
     for (size_t i = 0; i < CAUGHT; i++) {
         if (!atomic_exchange(&has_come[i], false))
             continue;
@@ -186,7 +186,7 @@ static enum di_err loop(struct app *a)
         if (system_poll(fds, SOURCES, wait_us <= 0 ? 0 : wait_us) < 0 && errno != EINTR)
             return DI_IO;
         if (fds[FROM_WAKE].revents != 0) {
-            bell_clear((struct bell){.fd = a->cfg->wake_fd});
+            wake_fd_clear((struct wake_fd){.fd = a->cfg->wake_fd});
             news = true;
         }
         if (a->cfg->stopping(a->cfg->ctx))
@@ -212,7 +212,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
     enum di_err err = DI_NOMEM;
 
     snprintf(why, 256, "out of memory");
-    if (a == NULL || bell_open(&signals) != 0) {
+    if (a == NULL || wake_fd_open(&signals) != 0) {
         free(a);
         return err;
     }
@@ -253,7 +253,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
 out:
     for (size_t i = 0; i < CAUGHT; i++)
         sigaction(caught[i], &before[i], NULL);
-    bell_close(signals);
+    wake_fd_close(signals);
     free(a);
     return err;
 }

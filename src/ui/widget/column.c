@@ -162,11 +162,11 @@ void column_format(const struct column *c, const struct moment *m, const void *r
 static void share_rest(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
 {
     for (size_t c = 0; c < type->column_count; c++) {
-        int wish = type->columns[c].whole && widths[c] > 0 ? WHOLE_FIRST - widths[c] : 0;
+        int extra = type->columns[c].whole && widths[c] > 0 ? WHOLE_FIRST - widths[c] : 0;
 
-        wish = wish < rest ? wish : rest;
-        widths[c] += wish > 0 ? wish : 0;
-        rest -= wish > 0 ? wish : 0;
+        extra = extra < rest ? extra : rest;
+        widths[c] += extra > 0 ? extra : 0;
+        rest -= extra > 0 ? extra : 0;
     }
     while (rest > 0) {
         int takers = 0;

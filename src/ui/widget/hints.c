@@ -1,8 +1,8 @@
 /* See hints.h. Which key it is comes from the table of keys. */
 #include "p2pdi/ui/widget/hints.h"
 
+#include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/keys.h"
-#include "p2pdi/ui/widget/parts.h"
 
 #include <string.h>
 
@@ -83,7 +83,7 @@ static int key_of(enum key_action action, const char **key)
 
 void hints_draw(struct rect r, unsigned place, const char *next)
 {
-    struct parts p = {0};
+    struct fitted_line p = {0};
 
     for (size_t i = 0; i < HINT_COUNT; i++) {
         const struct hint *h = &hints[i];
@@ -94,9 +94,9 @@ void hints_draw(struct rect r, unsigned place, const char *next)
         bool is_letter = key_len == 1 && also_len == 0 && key[0] == word[0];
 
         if ((h->places & place) != 0 && word[0] != '\0')
-            parts_add(&p, to_next ? RANK_PANE_HIDDEN : h->rank, STYLE_TEXT, "[%.*s%s%.*s]%s",
-                      key_len, key, key_len > 1 && also_len > 0 ? " " : "", also_len, also,
-                      word + is_letter);
+            fitted_line_add(&p, to_next ? RANK_PANE_HIDDEN : h->rank, STYLE_TEXT, "[%.*s%s%.*s]%s",
+                            key_len, key, key_len > 1 && also_len > 0 ? " " : "", also_len, also,
+                            word + is_letter);
     }
-    parts_draw(&p, r, 1);
+    fitted_line_draw(&p, r, 1);
 }

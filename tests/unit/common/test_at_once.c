@@ -85,7 +85,7 @@ TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
                                       .ask = answer_when_all_are_asked,
                                       .cancel = cancel,
                                       .stake = STAKE_VERDICT,
-                                      .distance = &(struct distance){.trip_us = NEVER_US}}));
+                                      .rtt = &(struct rtt){.rtt_us = NEVER_US}}));
 }
 
 TEST(silent_ones_are_cancelled_once_the_answers_are_enough)

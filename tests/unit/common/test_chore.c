@@ -2,7 +2,7 @@
 /* ld: -Wl,--wrap=cond_wait_until,--wrap=clock_mono_us */
 #include "../../support/test.h"
 
-#include "p2pdi/common/base/chore.h"
+#include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/clock.h"
 
 static _Atomic(unsigned) pauses;
@@ -25,33 +25,33 @@ bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t until_us)
     pauses++;
     if (busy_pauses > 0) {
         busy_pauses--;
-        chore_on_serving();
+        bg_task_on_serving();
     }
     return false;
 }
 
-static unsigned pauses_of_a_step(struct chore *c, unsigned served)
+static unsigned pauses_of_a_step(struct bg_task *c, unsigned served)
 {
     pauses = 0;
     while (served-- > 0)
-        chore_on_serving();
-    chore_yield(c);
+        bg_task_on_serving();
+    bg_task_yield(c);
     return pauses;
 }
 
 TEST(work_pauses_once_for_each_step_during_which_somebody_was_served)
 {
-    struct chore c;
+    struct bg_task c;
 
-    chore_init(&c, NULL, NULL);
+    bg_task_init(&c, NULL, NULL);
     c.due_us = INT64_MAX; /* as during the work */
     assert_int_equal(pauses_of_a_step(&c, 0), 0);
     assert_int_equal(pauses_of_a_step(&c, 100), 1);
     assert_int_equal(pauses_of_a_step(&c, 1), 1);
     assert_int_equal(pauses_of_a_step(&c, 0), 0);
-    chore_on_change(&c); /* the work ends soon, and does not wait for that */
+    bg_task_on_change(&c); /* the work ends soon, and does not wait for that */
     assert_int_equal(pauses_of_a_step(&c, 1), 0);
-    chore_fini(&c);
+    bg_task_fini(&c);
 }
 
 static bool note_beginning(void *arg)
@@ -65,17 +65,17 @@ static bool note_beginning(void *arg)
 static int64_t delay_s(unsigned patience_s, unsigned busy, bool is_hurried)
 {
     const int64_t start_us = now_us;
-    struct chore c;
+    struct bg_task c;
 
     busy_pauses = busy;
-    chore_init(&c, note_beginning, NULL);
-    c.patience_s = patience_s;
+    bg_task_init(&c, note_beginning, NULL);
+    c.max_wait_s = patience_s;
     if (is_hurried)
-        chore_hurry(&c);
-    assert_int_equal(chore_start(&c, "chore"), DI_OK);
-    while (chore_is_behind(&c))
+        bg_task_hurry(&c);
+    assert_int_equal(bg_task_start(&c, "chore"), DI_OK);
+    while (bg_task_is_behind(&c))
         clock_nap();
-    chore_fini(&c);
+    bg_task_fini(&c);
     busy_pauses = 0;
     return (begun_us - start_us) / CLOCK_US_PER_S;
 }

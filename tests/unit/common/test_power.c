@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "p2pdi/common/base/power.h"
+#include "p2pdi/common/base/power_source.h"
 
 static void set(const char *supply, const char *name, const char *value)
 {

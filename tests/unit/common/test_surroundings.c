@@ -6,7 +6,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/net/surroundings.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/system/system.h"
 
 #include <stdatomic.h>
@@ -55,8 +55,8 @@ static void on_changed(void *arg, bool woke)
 
 TEST(each_wake_up_is_told_once)
 {
-    struct net_surroundings *s = NULL;
-    assert_int_equal(net_surroundings_watch(on_changed, NULL, &s), DI_OK);
+    struct net_monitor *s = NULL;
+    assert_int_equal(net_monitor_watch(on_changed, NULL, &s), DI_OK);
     for (int i = 1; i <= 2; i++) {
         slept_s += 60;
         if (system_watches_files) {
@@ -68,6 +68,6 @@ TEST(each_wake_up_is_told_once)
             clock_nap();
         }
     }
-    net_surroundings_free(s);
+    net_monitor_free(s);
     assert_int_equal(woken, 2);
 }

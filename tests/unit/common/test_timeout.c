@@ -6,18 +6,18 @@
 
 #define FAR_US (600 * CLOCK_US_PER_MS)
 
-static void connect_in(struct distance *d, int64_t trip_us, enum di_err outcome)
+static void connect_in(struct rtt *d, int64_t trip_us, enum di_err outcome)
 {
-    distance_begin(d);
-    (void)distance_end(d, trip_us, outcome);
+    rtt_begin(d);
+    (void)rtt_end(d, trip_us, outcome);
 }
 
 TEST(a_far_machine_gets_time_to_connect_and_then_to_answer)
 {
-    struct distance d = {0};
-    distance_begin(&d);
+    struct rtt d = {0};
+    rtt_begin(&d);
     assert_true(timeout_for(&d, STAKE_MORE) > FAR_US);
-    (void)distance_end(&d, FAR_US, DI_OK);
+    (void)rtt_end(&d, FAR_US, DI_OK);
     connect_in(&d, 0, DI_OK);
     assert_true(timeout_for(&d, STAKE_MORE) > 3 * FAR_US);
     assert_int_equal(timeout_for(&d, STAKE_NOTHING), timeout_for(NULL, STAKE_NOTHING));
@@ -25,7 +25,7 @@ TEST(a_far_machine_gets_time_to_connect_and_then_to_answer)
 
 TEST(silence_is_no_round_trip)
 {
-    struct distance d = {0};
+    struct rtt d = {0};
     connect_in(&d, FAR_US, DI_TIMEOUT);
     assert_int_equal(timeout_extra_us(&d), 0);
     assert_false(d.has_accepted);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/front/dashboard/mirror.h"
+#include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #define STEPS 600
 
@@ -87,7 +87,7 @@ static void assert_same(const struct snap_content *a, const struct snap_content 
 
 static enum di_err read_all(struct snap_board *b, const struct buf *message)
 {
-    return mirror_read(b, (struct slice){buf_bytes(message), message->len});
+    return snapshot_codec_read(b, (struct slice){buf_bytes(message), message->len});
 }
 
 TEST(the_copy_follows_every_change)
@@ -109,7 +109,7 @@ TEST(the_copy_follows_every_change)
 
         assert_non_null(s);
         buf_clear(&message);
-        mirror_write(&message, before, s);
+        snapshot_codec_write(&message, before, s);
         assert_int_equal(read_all(&there, &message), DI_OK);
         assert_same(&s->content, &there.content);
         snapshot_unref(before);
@@ -136,7 +136,7 @@ TEST(only_what_changed_is_sent)
     change_record(rows_edit(&b.content.records, 5000), &r);
     change_record(rows_append(&b.content.records), &r);
     struct snapshot *second = snap_board_snapshot(&b);
-    mirror_write(&message, first, second);
+    snapshot_codec_write(&message, first, second);
     assert_in_range(message.len, 1, 300 * (sizeof(struct snap_record) + 60));
     snapshot_unref(first);
     snapshot_unref(second);
@@ -159,7 +159,7 @@ TEST(a_damaged_message_is_refused_or_harmless)
         change_record(rows_append(&b.content.records), &r);
     snap_board_log(&b, SNAP_WARN, 1, SLICE("a line"));
     struct snapshot *s = snap_board_snapshot(&b);
-    mirror_write(&good, NULL, s);
+    snapshot_codec_write(&good, NULL, s);
     snapshot_unref(s);
     for (int i = 0; i < 2000; i++) {
         struct snap_board copy;
@@ -193,7 +193,7 @@ TEST(texts_cannot_command_the_terminal)
     buf_init(&message, SIZE_MAX);
     b.content.rs.store = shared_text_new(SLICE("a\033[2Jb"));
     struct snapshot *s = snap_board_snapshot(&b);
-    mirror_write(&message, NULL, s);
+    snapshot_codec_write(&message, NULL, s);
     assert_int_equal(read_all(&copy, &message), DI_OK);
     assert_string_equal(shared_text_str(copy.content.rs.store), "a [2Jb");
     snapshot_unref(s);

@@ -297,9 +297,10 @@ TEST_WITH(words_go_only_to_the_peers_that_may_hear_them, shelf_setup, shelf_tear
     static consult_walk_fn *const hearers[] = {NULL, silent_server, one_peer};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     for (size_t i = 0; i < 6; i++) {
-        struct consult *c = open_door(
-            *state, (struct consult_config){
-                        .may_index = true, .walk_peers = one_peer, .walk_hearers = hearers[i / 2]});
+        struct consult *c =
+            open_door(*state, (struct consult_config){.may_index = true,
+                                                      .walk_peers = one_peer,
+                                                      .walk_search_peers = hearers[i / 2]});
         other_peer.has_heard_words = false;
         free(search_in(c, i % 2 == 0 ? "secret" : "bcp14 secret").hits);
         assert_int_equal(other_peer.has_heard_words, hearers[i / 2] == one_peer);

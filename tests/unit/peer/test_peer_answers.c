@@ -23,7 +23,7 @@ uint64_t __wrap_prng_below(struct prng *r, uint64_t bound);
 /* Puts off the KEEP-ALIVE for the tether. It would take an answer that is meant for the test's request. */
 uint64_t __wrap_prng_below(struct prng *r, uint64_t bound)
 {
-    return bound == REGISTRAR_TIE_US ? HOUR_US : __real_prng_below(r, bound);
+    return bound == REGISTRAR_TETHER_US ? HOUR_US : __real_prng_below(r, bound);
 }
 
 static int start(void **state)

@@ -1,5 +1,5 @@
 /* Whether a holder compresses for a client, in virtual time. */
-#include "../../../src/peer/serve/race.h"
+#include "../../../src/peer/serve/compress_choice.h"
 #include "../../support/test.h"
 
 #define DOCUMENTS 100000
@@ -13,12 +13,12 @@ enum manner { NEVER, ALWAYS, BY_THE_RACE };
 static int64_t send_all_us(int64_t link_rate, int64_t compressor_rate, enum manner manner)
 {
     int64_t now_us = 0, free_us = 0, asked_us[IN_FLIGHT] = {0};
-    struct race race = {0};
+    struct compress_choice race = {0};
 
     for (int i = 0; i < DOCUMENTS; i++) {
         now_us = asked_us[i % IN_FLIGHT] > now_us ? asked_us[i % IN_FLIGHT] : now_us;
         const bool packs =
-            manner == BY_THE_RACE ? race_compresses(&race, SIZE, now_us) : manner == ALWAYS;
+            manner == BY_THE_RACE ? compress_choice_next(&race, SIZE, now_us) : manner == ALWAYS;
         const int64_t took_us = packs ? SIZE * 1000 / compressor_rate : 0;
 
         now_us += took_us;

@@ -34,7 +34,7 @@ static size_t fill(void)
         if (sched_link_open(s, now_us, &holder, &links[link_count], &(int64_t){0}) != DI_OK)
             return count;
         sched_link_up(s, links[link_count]);
-        (void)sched_link_trip(s, links[link_count], TRIP_US, now_us);
+        (void)sched_link_rtt(s, links[link_count], TRIP_US, now_us);
     }
 }
 
@@ -114,7 +114,7 @@ static size_t ask_beside(int64_t trip_us, bool is_fresh)
         sched_on_fresh_offer(s, RFCS + 1, &other);
     assert_int_equal(sched_link_open(s, now_us, &other, &link, &(int64_t){0}), DI_OK);
     sched_link_up(s, link);
-    (void)sched_link_trip(s, link, trip_us, now_us);
+    (void)sched_link_rtt(s, link, trip_us, now_us);
     while (link_count > 0)
         sched_link_closed(s, links[--link_count], SCHED_SLOW, now_us);
     now_us += 1000000;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "p2pdi/rfc/compare/change_list.h"
-#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/compare/later_rfcs.h"
 #include "p2pdi/rfc/notes/changes.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/rfc/notes/annotations.h"
 #include "p2pdi/rfc/notes/errata_place.h"
-#include "p2pdi/rfc/notes/notes.h"
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/blocks.h"
 

@@ -112,7 +112,7 @@ TEST_RS(holds_is_repeated_only_for_a_peer_that_is_not_reached)
     const struct {
         const char *method, *fields;
         uint64_t cookie;
-        bool is_walled;
+        bool is_firewalled;
     } steps[] = {
         {"KEEP-ALIVE", "Holds: 1-3,9\r\n", reached, false},
         {"KEEP-ALIVE", "Holds: 1-3,9\r\n", walled, true},
@@ -126,7 +126,7 @@ TEST_RS(holds_is_repeated_only_for_a_peer_that_is_not_reached)
         assert_int_equal(ask(&c, steps[i].method, steps[i].cookie, steps[i].fields), 200);
         assert_int_equal(ask(&c, "PQUERY", steps[i].cookie == walled ? reached : walled, ""), 200);
         assert_int_equal(rows(&c, &row), 1);
-        assert_int_equal(row.is_walled, steps[i].is_walled);
+        assert_int_equal(row.is_firewalled, steps[i].is_firewalled);
         assert_int_equal(memmem(buf_bytes(&c.body), c.body.len, "\t1-3,9\n", 7) != NULL,
                          i == 1 || i == 2);
     }

@@ -31,25 +31,25 @@ enum stake {
     STAKE_VERDICT  /* an all-clear would be wrong, or a flawed copy would stay */
 };
 
-#define DISTANCE_FAR_US INT64_C(10000) /* from this round trip on, saving round trips pays */
+#define RTT_FAR_US INT64_C(10000) /* from this round trip on, saving round trips pays */
 
 /* What connecting has shown about one machine, or about several. Zeroed: nothing. */
-struct distance {
-    _Atomic(int64_t) trip_us;     /* the longest round trip of late, */
+struct rtt {
+    _Atomic(int64_t) rtt_us;      /* the longest round trip of late, */
     _Atomic(int64_t) measured_us; /* and when that was */
     _Atomic(unsigned) connecting; /* attempts that are under way */
     _Atomic(bool) has_accepted;   /* the last one that ended */
 };
 
 /* Notes that an attempt to connect begins. */
-void distance_begin(struct distance *d);
+void rtt_begin(struct rtt *d);
 /* Notes how it has ended. Returns what a request on that connection adds to its deadline. */
-int64_t distance_end(struct distance *d, int64_t took_us, enum di_err outcome);
+int64_t rtt_end(struct rtt *d, int64_t took_us, enum di_err outcome);
 
 /* Returns what one request to the farthest of these machines adds to its deadline. */
-int64_t timeout_extra_us(const struct distance *d);
+int64_t timeout_extra_us(const struct rtt *d);
 /* Returns the microseconds that they get for a question of a few requests. NULL: they are near. */
-int64_t timeout_for(const struct distance *d, enum stake stake);
+int64_t timeout_for(const struct rtt *d, enum stake stake);
 /* Waits for a signal, but at most TIMEOUT_LOOK_US. Returns false at once if until_us has passed. */
 bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us);
 

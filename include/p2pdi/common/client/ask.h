@@ -35,7 +35,7 @@ void asker_note_peer(struct asker *a, const struct wire_peer_row *row);
  */
 void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t count);
 /* Returns how far the machines are that it has connected to. */
-const struct distance *asker_distance(const struct asker *a);
+const struct rtt *asker_rtt(const struct asker *a);
 /* Makes all calls return DI_CANCELLED, also later ones. Any thread. */
 void asker_cancel(struct asker *a);
 

@@ -16,7 +16,7 @@ struct at_once {
     void (*cancel)(void *arg);
     /* These decide how long the other answers may take after at_once_enough. ask may change stake. */
     _Atomic(enum stake) stake;
-    const struct distance *distance;
+    const struct rtt *rtt;
     /* Runs once in the caller's thread while others ask; nothing is cancelled then. May be NULL. */
     void (*meanwhile)(void *arg);
     void *arg;

@@ -20,7 +20,7 @@
 struct sink;
 
 /* How long a request may take nearby. A machine that accepts the connection gets round trips besides. */
-struct patience {
+struct call_limits {
     int64_t deadline_us;
     int64_t first_us;        /* by then the answer must have begun; 0: by deadline_us */
     struct net_waker *waker; /* ends the call early: DI_CANCELLED. May be NULL */
@@ -28,8 +28,8 @@ struct patience {
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
     bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
-    bool hurries_walled;       /* a walled peer (wire/rows.h) gets only a moment to accept */
-    struct distance *distance; /* learns the round trip; NULL: that of the sink */
+    bool hurries_firewalled; /* a walled peer (wire/rows.h) gets only a moment to accept */
+    struct rtt *rtt;         /* learns the round trip; NULL: that of the sink */
     enum stake stake; /* of a list of peers: if another server has answered, and this one not */
 };
 
@@ -45,7 +45,7 @@ void client_limit(struct client *c, struct net_limit *limit);
 void client_close(struct client *c);
 const struct addr *client_remote(const struct client *c);
 /* Returns the round trip of connecting; 1 for a program of the original. */
-int64_t client_trip_us(const struct client *c);
+int64_t client_rtt_us(const struct client *c);
 /* Returns the deadline, put off by the round trips of one request. */
 int64_t client_extend(const struct client *c, int64_t deadline_us);
 /* Is it still open, with nothing left to read? */
@@ -94,7 +94,7 @@ struct reply {
  * DI_BUSY: with this one, the long bodies of all threads would take more than PEER_BODY_MAX.
  */
 enum di_err client_call(struct sink *sink, const struct addr *to,
-                        const struct wire_request *request, const struct patience *patience,
+                        const struct wire_request *request, const struct call_limits *limits,
                         struct client **kept, struct reply *out) DI_MUST_CHECK;
 void reply_fini(struct reply *r);
 /* The length of the decoded body, or more. */

@@ -40,7 +40,7 @@ struct sink {
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
     void *arg;
     struct service_tracer tracer;
-    struct distance distance;
+    struct rtt rtt;
     struct originals *originals;       /* servers that speak only the one-line form; may be NULL */
     const struct wire_peer_row *peers; /* see asker_know_peers */
     size_t peer_count;

@@ -42,7 +42,7 @@ struct peer_record {
     bool dead;                 /* active, but it has ended without leaving */
     bool reachable;            /* the RS could connect to that address. Not stored */
     bool was_reached;          /* the same, also before the RS restarted */
-    bool on_each_card;         /* it listens on all addresses of the RS's machine. Not stored */
+    bool on_all_interfaces;    /* it listens on all addresses of the RS's machine. Not stored */
     uint32_t ttl_s;            /* left, 1 to 7200; 0 if inactive */
     int64_t expires_us;        /* monotonic; only while active */
     uint32_t registrations;    /* in the last 30 days */
@@ -98,7 +98,7 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
  * the peer registers at another one.
  */
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
-                              const struct addr *addr, bool reachable, bool on_each_card);
+                              const struct addr *addr, bool reachable, bool on_all_interfaces);
 /*
  * Keeps the field Holds of an active peer, until that is reached, registers or leaves. It is a change.
  * All of them together have a limit; beyond it they are not kept.

@@ -133,7 +133,7 @@ const struct addr *net_conn_local(struct net_conn *c);
 /* Has the client shown that it has one of our keys? */
 bool net_conn_has_key(const struct net_conn *c);
 /* How long a packet to the client and its answer take, as the system measures it. 0: not known. */
-int64_t net_conn_round_trip_us(const struct net_conn *c);
+int64_t net_conn_rtt_us(const struct net_conn *c);
 /* Takes the buffer's memory (leaves it empty). A buffer that has failed closes the connection. */
 void net_conn_send_buf(struct net_conn *c, struct buf *b);
 /* Borrows bytes as struct net_shared says. */

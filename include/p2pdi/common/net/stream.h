@@ -74,12 +74,12 @@ enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct n
                             struct net_stream **out) DI_MUST_CHECK;
 /* The same, and notes the round trip in d. The other machine must also accept by accept_by_us. */
 enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us,
-                                     int64_t deadline_us, struct net_waker *cancel,
-                                     struct distance *d, struct net_stream **out) DI_MUST_CHECK;
+                                     int64_t deadline_us, struct net_waker *cancel, struct rtt *d,
+                                     struct net_stream **out) DI_MUST_CHECK;
 /* Returns the deadline, put off by the round trips of one request. The handshake gets that, too. */
 int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
 /* Finds out whether a connection is accepted there, and sends nothing. Errors as without keys. */
-enum di_err net_knock(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
+enum di_err net_probe_port(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
     DI_MUST_CHECK;
 void net_stream_close(struct net_stream *s);
 /*
@@ -90,7 +90,7 @@ void net_stream_limit(struct net_stream *s, struct net_limit *l);
 /* Replaces its waker. NULL: its waits end at the deadline alone. */
 void net_stream_cancel_by(struct net_stream *s, struct net_waker *cancel);
 /* Returns the round trip of connecting; at least 1. */
-int64_t net_stream_trip_us(const struct net_stream *s);
+int64_t net_stream_rtt_us(const struct net_stream *s);
 /* Sends all of it. DI_CLOSED, DI_TIMEOUT, DI_CANCELLED, DI_IO. */
 enum di_err net_stream_send(struct net_stream *s, const void *bytes, size_t len,
                             int64_t deadline_us) DI_MUST_CHECK;

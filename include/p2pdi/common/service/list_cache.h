@@ -10,7 +10,7 @@
 #define P2PDI_SERVICE_LIST_CACHE_H
 
 #include "p2pdi/common/base/addr.h"
-#include "p2pdi/common/service/page.h"
+#include "p2pdi/common/service/shared_body.h"
 
 #define LIST_KINDS_MAX 6
 

@@ -25,7 +25,7 @@ extern const bool system_shares_groups;
 struct tcp_facts {
     bool is_open;
     uint32_t silent_ms; /* since the last packet of the other machine */
-    uint32_t round_trip_us;
+    uint32_t rtt_us;
 };
 struct tcp_facts system_tcp_facts(int fd);
 

@@ -40,15 +40,15 @@ void system_end_with(pid_t parent);
 int system_poll(struct pollfd *fds, size_t count, int64_t wait_us);
 int system_pipe(int ends[2]);
 
-/* Wakes a thread that polls: fd is readable from bell_ring until bell_clear. It may be copied. */
-struct bell {
+/* Wakes a thread that polls: fd is readable from wake_fd_signal until wake_fd_clear. It may be copied. */
+struct wake_fd {
     int fd, ring_fd;
 };
 
-/* After a failure both are -1, and bell_close is harmless. */
-int bell_open(struct bell *b);
+/* After a failure both are -1, and wake_fd_close is harmless. */
+int wake_fd_open(struct wake_fd *b);
 
-static inline void bell_close(struct bell b)
+static inline void wake_fd_close(struct wake_fd b)
 {
     close_if_open(b.fd);
     if (b.ring_fd != b.fd)
@@ -56,7 +56,7 @@ static inline void bell_close(struct bell b)
 }
 
 /* Is safe in a signal handler. The write fails only if fd is readable anyway. */
-static inline void bell_ring(struct bell b)
+static inline void wake_fd_signal(struct wake_fd b)
 {
     const int errnum = errno;
 
@@ -64,7 +64,7 @@ static inline void bell_ring(struct bell b)
     errno = errnum;
 }
 
-static inline void bell_clear(struct bell b)
+static inline void wake_fd_clear(struct wake_fd b)
 {
     uint64_t rings[64];
 

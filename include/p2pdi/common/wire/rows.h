@@ -21,9 +21,9 @@ struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
     bool active;
-    bool dead;      /* active, but it has ended without leaving */
-    bool is_walled; /* the server cannot reach it, and repeats what it holds */
-    char *holds;    /* that column, or NULL; a parser leaves it in its cursor instead */
+    bool dead;          /* active, but it has ended without leaving */
+    bool is_firewalled; /* the server cannot reach it, and repeats what it holds */
+    char *holds;        /* that column, or NULL; a parser leaves it in its cursor instead */
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */

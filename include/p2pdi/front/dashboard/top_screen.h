@@ -15,7 +15,7 @@
 #include <stdbool.h>
 
 struct top_screen {
-    struct bell wake;
+    struct wake_fd wake;
     events_line_fn *line; /* gets what this process prints while it is shown; NULL: nothing does */
     struct lock lock;     /* guards what follows */
     struct cond changed;

@@ -46,7 +46,7 @@ struct viewer_message {
 /* What the viewers see. */
 struct viewers_config {
     struct tui_config screen; /* its callbacks are called by the thread "viewers" */
-    struct bell wake;         /* rings when there is news */
+    struct wake_fd wake;      /* rings when there is news */
     /* Called by it, too, when somebody looks. false: there is no memory for that. */
     bool (*begin)(void *ctx);
     /* Called when the last viewer has gone. false: that is too early, and it is called again. */

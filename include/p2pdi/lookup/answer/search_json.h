@@ -9,7 +9,7 @@
 
 #include "p2pdi/lookup/answer/answer.h"
 #include "p2pdi/lookup/answer/briefs.h"
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 /* What a peer can search. */
 struct holdings {

@@ -16,9 +16,9 @@
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/lookup/answer/search_json.h"
-#include "p2pdi/lookup/consult/gaps.h"
+#include "p2pdi/lookup/consult/answer_gaps.h"
 #include "p2pdi/rfc/compare/diff.h"
-#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/compare/later_rfcs.h"
 #include "p2pdi/rfc/extract/grammar.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 
@@ -60,8 +60,8 @@ struct consult_config {
     bool skips_listing; /* the libraries are not looked through for new texts */
     bool takes_earlier; /* while another reads new facts, the earlier ones will do */
 
-    consult_walk_fn *walk_peers;   /* those that may be asked for numbers */
-    consult_walk_fn *walk_hearers; /* those that may also hear what the user has typed */
+    consult_walk_fn *walk_peers;        /* those that may be asked for numbers */
+    consult_walk_fn *walk_search_peers; /* those that may also hear what the user has typed */
     enum stake stake; /* if slow peers add nothing to briefs and notes; 0: STAKE_ANSWER */
     peer_trace_fn *trace;
     void *trace_arg;

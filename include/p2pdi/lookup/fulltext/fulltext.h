@@ -8,7 +8,7 @@
 
 #include "p2pdi/lookup/cards/cards.h"
 #include "p2pdi/lookup/query/rank.h"
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 #define FULLTEXT_TEXT_MAX ((size_t)4 << 20) /* of a longer file only the beginning is indexed */
 #define SEARCH_LIMIT_MAX 100

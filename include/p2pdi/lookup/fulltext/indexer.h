@@ -15,7 +15,7 @@ struct indexer;
 
 /* Borrows both strings (struct search_place). */
 enum di_err indexer_new(const char *state, const char *library, struct indexer **out) DI_MUST_CHECK;
-/* See chore_stop_by. NULL is fine. */
+/* See bg_task_stop_by. NULL is fine. */
 bool indexer_stop_by(struct indexer *x, int64_t until_us);
 /* Stops the work and the thread. NULL is fine, here and for the next two. */
 void indexer_free(struct indexer *x);

@@ -11,10 +11,10 @@
  * Finds out which documents a get of ranges or of all means. Single numbers need no search: the seeker
  * looks for their holders. While answers come, it calls on_news in the caller's thread; grows: nobody
  * knows yet how many the documents are. An error of on_news ends the search and is returned.
- * hurries_walled: see struct patience.
+ * hurries_firewalled: see struct patience.
  */
 enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
-                                  bool hurries_walled,
+                                  bool hurries_firewalled,
                                   enum di_err (*on_news)(void *arg, bool grows), void *arg)
     DI_MUST_CHECK;
 

@@ -48,7 +48,7 @@ void neighbours_free(struct neighbours *n);
  * Sends PQUERY. If peers came or went, it sets *changed (changed may be NULL). Then, or with always,
  * it emits PEER_EV_PEERS.
  */
-enum di_err neighbours_refresh(struct neighbours *n, const struct patience *patience, bool always,
+enum di_err neighbours_refresh(struct neighbours *n, const struct call_limits *limits, bool always,
                                bool *changed) DI_MUST_CHECK;
 /* Takes these rows as the list. From then on neighbours_refresh asks nobody and changes nothing. */
 enum di_err neighbours_fix_list(struct neighbours *n, struct wire_peer_row *rows, size_t count)
@@ -97,10 +97,10 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 
 /* What this peer and one neighbour have exchanged. Zeroed: nothing. */
 struct dealings {
-    bool has_answered; /* and has not left since */
-    bool is_walled;    /* see wire/rows.h; and it has never answered here */
-    bool asked;        /* for its index */
-    bool failed;       /* the last answer did not come or was useless */
+    bool has_answered;  /* and has not left since */
+    bool is_firewalled; /* see wire/rows.h; and it has never answered here */
+    bool asked;         /* for its index */
+    bool failed;        /* the last answer did not come or was useless */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -140,7 +140,7 @@ struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of its own rows that we have */
     bool is_silent;                   /* it did not answer last time */
     int64_t connect_us;               /* so long a connection to it may take */
-    bool hurries_walled;              /* set by the caller beforehand: see struct patience */
+    bool hurries_firewalled;          /* set by the caller beforehand: see struct patience */
     int64_t asked_us;
     bool heard;      /* set by the caller: an answer began to come, though it may have broken off */
     size_t rows;     /* set by the caller: of the index that came */

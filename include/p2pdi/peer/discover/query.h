@@ -21,7 +21,7 @@ struct queries {
     struct downloads *downloads;
     struct neighbours *neighbours;
     struct rs_client *rs;
-    struct travel *travel;
+    struct companion_sync *companion_sync;
     void (*on_first_index)(void *arg); /* of a neighbour, which can then be polled; may be NULL */
     void *arg;
     /*
@@ -38,11 +38,11 @@ struct queries {
  * be asked.
  */
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                      const struct patience *patience, struct client **kept, bool *changed);
+                      const struct call_limits *limits, struct client **kept, bool *changed);
 
 /* The same, but it waits until that thread is done. After the deadline that is DI_TIMEOUT. */
 enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct patience *patience);
+                          const struct call_limits *limits);
 
 /* A question to several neighbours. */
 struct query {
@@ -55,7 +55,7 @@ struct query {
      * The time for each index, from when it is asked for: a silent peer takes no time from those that
      * come later. With WHOM_FAILED only the deadline counts, for all together. A stop ends it.
      */
-    struct patience patience;
+    struct call_limits limits;
     /*
      * The caller's thread calls it again and again until all have answered. It has to return when there
      * are more news than `seen` (neighbours_wait_news). May be NULL.

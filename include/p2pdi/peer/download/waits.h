@@ -37,7 +37,7 @@ struct peer_result {
         struct rfc_range ranges[PEER_MISSING_MAX];
         size_t range_count;
         unsigned companions;
-    } walled;
+    } firewalled;
     struct holding
         cut[PEER_SILENT_MAX]; /* a text here looks cut, and that silent peer may have it */
     size_t cut_count;

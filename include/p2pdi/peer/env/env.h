@@ -82,7 +82,7 @@ struct peer_env {
     struct peer_event early_list;
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
-    atomic_bool has_far_server; /* each connection to it has taken DISTANCE_FAR_US or more */
+    atomic_bool has_far_server; /* each connection to it has taken RTT_FAR_US or more */
     atomic_bool told_unstored;  /* the user knows, and none was stored since */
     /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
     _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];

@@ -17,7 +17,7 @@
  * About so long after registering, the peer sends a KEEP-ALIVE that makes its tether. Without a tether, a
  * copy of this machine could take this peer's record.
  */
-#define REGISTRAR_TIE_US INT64_C(20000)
+#define REGISTRAR_TETHER_US INT64_C(20000)
 
 struct registrar;
 struct rs_client;
@@ -87,7 +87,7 @@ struct merged_list {
  * first answer wakes the waker. With the waker that ends the peer it does not wait for news then.
  */
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
-                                const struct patience *patience, struct merged_list *out)
+                                const struct call_limits *limits, struct merged_list *out)
     DI_MUST_CHECK;
 struct unheard_server {
     char name[300];

@@ -39,7 +39,7 @@ unsigned rs_client_place(const struct rs_client *c, size_t server);
  * DI_BUSY: it did until the deadline. Any other error is that of the last address tried.
  */
 enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *request,
-                    const struct patience *patience, struct reply *out) DI_MUST_CHECK;
+                    const struct call_limits *limits, struct reply *out) DI_MUST_CHECK;
 /* The address that answered last, else the first one. *silent: the last call had no answer. */
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent);
 /* Has it answered, and not been silent since? */

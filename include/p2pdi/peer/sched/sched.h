@@ -158,7 +158,7 @@ void sched_link_up(struct sched *s, uint32_t link);
 #define SCHED_FAR_WINDOW                                                                           \
     64U /* requests in flight on a link to a far holder, whatever window_max says */
 /* Tells the round trip of connecting. Returns whether the holder is far: then call sched_on_wire. */
-bool sched_link_trip(struct sched *s, uint32_t link, int64_t trip_us, int64_t now_us);
+bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_us);
 /* So many bytes have come over the line. Returns whether the holder may get further links. */
 bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us);
 /*

@@ -53,7 +53,7 @@ enum slots_ask {
 struct slots_client {
     struct addr addr;                       /* where it serves */
     bool allows_redirect, forbids_redirect; /* as its request says */
-    int64_t trip_us;                        /* 0: not known */
+    int64_t rtt_us;                         /* 0: not known */
 };
 
 enum di_err slots_new(struct slots **out) DI_MUST_CHECK;

@@ -25,11 +25,11 @@ struct serve_events {
     void *arg;
 };
 
-struct prepared;
+struct precompress;
 
 /* prepared may be NULL. */
 enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
-                      struct compressed_cache *compressed, struct prepared *prepared,
+                      struct compressed_cache *compressed, struct precompress *precompress,
                       const struct serve_events *events, struct serve **out) DI_MUST_CHECK;
 /* Binds the port, sets env->addr, and answers from then on. why gets a sentence on failure. */
 enum di_err serve_start(struct serve *s, char why[256]) DI_MUST_CHECK;

@@ -27,9 +27,9 @@ struct web_parts {
     void (*look_around)(void *arg);
     void (*walk_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *visit_arg);
-    /* As peer_walk_hearers. */
-    bool (*walk_hearers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
-                         void *visit_arg);
+    /* As peer_walk_search_peers. */
+    bool (*walk_search_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
+                              void *visit_arg);
     void *arg;
 };
 

@@ -5,7 +5,7 @@
 #ifndef P2PDI_RFC_DIFF_H
 #define P2PDI_RFC_DIFF_H
 
-#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/compare/later_rfcs.h"
 
 /* In an item's text these bytes begin words that went or came. The third ends them, in the same line. */
 #define RFC_DIFF_MARKS "\1\2\3"

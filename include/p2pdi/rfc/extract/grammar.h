@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_GRAMMAR_H
 #define P2PDI_RFC_GRAMMAR_H
 
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 struct rfc_grammar {
     /* The caller sets these two, and leaves the rest zero. */

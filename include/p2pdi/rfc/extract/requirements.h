@@ -2,7 +2,7 @@
 #ifndef P2PDI_RFC_REQUIREMENTS_H
 #define P2PDI_RFC_REQUIREMENTS_H
 
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 #define RFC_REQUIREMENT_ERRATA_MAX 8
 

@@ -4,7 +4,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 struct document {
     uint32_t rfc; /* 0: it is the help */

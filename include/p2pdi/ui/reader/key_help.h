@@ -6,7 +6,7 @@
 #include "p2pdi/ui/widget/column.h"
 #include "p2pdi/ui/widget/keys.h"
 
-struct help_wish {
+struct help_request {
     enum key_context context;       /* where the user has asked */
     bool has_dashboard;             /* else only the keys that work there are listed */
     const char *pane;               /* its name, and what it shows: */
@@ -18,6 +18,6 @@ struct help_wish {
  * Explains the states and columns of a pane, and lists the keys. In the reader its own keys come
  * first. Those that do not work here are dim. DI_NOMEM.
  */
-enum di_err help_new(const struct help_wish *wish, struct document **out) DI_MUST_CHECK;
+enum di_err help_new(const struct help_request *request, struct document **out) DI_MUST_CHECK;
 
 #endif

@@ -12,7 +12,7 @@
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/lookup/consult/consult.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
-#include "p2pdi/rfc/notes/notes.h"
+#include "p2pdi/rfc/notes/annotations.h"
 
 #include <stdbool.h>
 #include <stddef.h>

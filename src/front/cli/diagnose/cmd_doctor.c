@@ -8,17 +8,17 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/home.h"
-#include "p2pdi/front/setup/membership.h"
 #include "p2pdi/front/setup/nearby.h"
+#include "p2pdi/front/setup/network_key.h"
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
-#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/peer/join/firewall.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -41,9 +41,9 @@
 
 static void check_key(struct doctor *d)
 {
-    char text[MEMBERSHIP_TEXT_SIZE];
+    char text[NETWORK_KEY_TEXT_SIZE];
 
-    if (membership_describe(text))
+    if (network_key_describe(text))
         doctor_report(d, CLI_EXIT_OK, "key", "", "%s", text);
 }
 
@@ -92,7 +92,7 @@ static void check_listen(struct doctor *d)
 /* ---- the server ------------------------------------------------------------------------------ */
 
 /* Counts active peers and looks for one of them. */
-struct census {
+struct peer_counts {
     uint32_t peer; /* 0: none is looked for */
     bool found;
     size_t active;
@@ -101,7 +101,7 @@ struct census {
 
 static bool count_row(void *arg, const struct wire_peer_row *row)
 {
-    struct census *c = arg;
+    struct peer_counts *c = arg;
 
     c->active++;
     if (c->peer != 0 && row->peer == c->peer) {
@@ -117,7 +117,7 @@ struct question {
     const struct addr *to;
     int64_t deadline_us;
     enum di_err err;
-    struct census seen;
+    struct peer_counts seen;
 };
 
 static void ask_server(void *arg, size_t i)
@@ -259,7 +259,7 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
  */
 static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
 {
-    struct census c = {.peer = peer};
+    struct peer_counts c = {.peer = peer};
 
     enum di_err err = asker_peers(d->asker, rs, clock_mono_us() + ASK_US, count_row, &c);
     if (err != DI_OK || !c.found) {

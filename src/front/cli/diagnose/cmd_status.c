@@ -8,8 +8,8 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/unusable.h"
-#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/text_file.h"
@@ -17,7 +17,7 @@
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/library/store/prepared.h"
+#include "p2pdi/library/store/precompress.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -131,7 +131,7 @@ static void add_list(struct sheet *s, int dir_fd)
     bool is_trusted = false;
     size_t listed = 0, here = 0;
     uint64_t serial = 0;
-    const char *why = vouched_list(dir_fd, &list, &is_trusted);
+    const char *why = signed_list(dir_fd, &list, &is_trusted);
 
     json_bool(&s->json, "signed", why == NULL);
     if (why != NULL) {
@@ -217,7 +217,7 @@ static void add_peer(struct sheet *s, const char *state)
         add_work(s, &count, "indexing the texts");
     char directory[STATE_PATH_SIZE];
     if (state_library_directory(state, peer.library, directory) == DI_OK &&
-        state_is_locked(directory, PREPARED_FILE))
+        state_is_locked(directory, PRECOMPRESS_FILE))
         add_work(s, &count, "compressing the texts for slow links");
     if (count == 0)
         row(s, "work", "none in the background");
@@ -269,7 +269,7 @@ static void add_disk(struct sheet *s, const char *state)
     json_text(&s->json, "state", state);
     add_size(s, "", "state_bytes", disk_bytes(state, NULL), "in ", state);
     add_size(s, "", "search_bytes", disk_bytes(state, "search.db"), "  of which for searching", "");
-    add_size(s, "", "compressed_bytes", disk_bytes(state, PREPARED_FILE),
+    add_size(s, "", "compressed_bytes", disk_bytes(state, PRECOMPRESS_FILE),
              "  of which compressed texts, for slow links", "");
     json_array_begin(&s->json, "unused");
     state_left_behind(state, s->library, add_left, s);

@@ -8,7 +8,7 @@
 #include "p2pdi/front/console/unheard.h"
 #include "p2pdi/front/setup/nearby.h"
 #include "p2pdi/front/setup/setup.h"
-#include "p2pdi/front/setup/vouched.h"
+#include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/pace.h"
@@ -258,8 +258,8 @@ static bool compare_file(void *arg, const struct surveyed *f)
         numbers_add(&c->differing, f->file);
     c->unlisted += verdict == TRUST_UNLISTED;
     if (verdict != TRUST_RIGHT && c->events != NULL)
-        vouched_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted", f->file,
-                           f->doubt);
+        signed_list_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted",
+                               f->file, f->doubt);
     return signals_exit_code() == 0;
 }
 
@@ -303,7 +303,7 @@ static enum cli_exit compare(const struct where *w, struct events *e, struct com
     const char *dir = w->library;
     uint64_t serial = 0;
     int dir_fd = -1;
-    enum cli_exit code = vouched_open_library(w, e, &dir_fd);
+    enum cli_exit code = signed_list_open_library(w, e, &dir_fd);
 
     if (code != CLI_EXIT_OK)
         return code;
@@ -343,7 +343,7 @@ static enum cli_exit print_totals(struct events *e, const struct comparison *c, 
     numbers_remove(&missing, &c->unread);
     v.missing = missing.count;
     while (missing.count > 0 && missing.n[missing.count - 1] >= SUMS_COMPANION(0))
-        vouched_print_file(e, "missing", missing.n[--missing.count], NULL);
+        signed_list_print_file(e, "missing", missing.n[--missing.count], NULL);
     buf_init(&out, EVENTS_RESULT_MAX);
     print_missing(e, &missing, &out);
     if (e->json)

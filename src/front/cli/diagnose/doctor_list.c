@@ -1,6 +1,6 @@
 /* The checks of `p2pdi doctor` for signed lists. Main thread; threads "ask N" ask the peers. */
 #include "doctor.h"
-#include "p2pdi/front/setup/vouched.h"
+#include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/ask.h"
@@ -17,7 +17,7 @@
 
 static void check_library(struct doctor *d, const char *dir, int dir_fd)
 {
-    char what[VOUCHED_WHAT_SIZE];
+    char what[SIGNED_LIST_WHAT_SIZE];
     struct sums *list = NULL;
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
@@ -30,17 +30,17 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
 
     if (why != NULL) {
         doctor_report(d, NOTE, "signed",
-                      "a new copy of it and of its signature; or " VOUCHED_SIGN_HINT,
+                      "a new copy of it and of its signature; or " SIGNED_LIST_SIGN_HINT,
                       SUMS_FILE " does not hold: %s", why);
         return;
     }
     if (list->serial != serial)
-        doctor_report(d, NOTE, "signed", VOUCHED_SIGN_HINT,
+        doctor_report(d, NOTE, "signed", SIGNED_LIST_SIGN_HINT,
                       "a program was stopped while it wrote " SUMS_FILE
                       ": the list holds, but not for ssh-keygen or an earlier p2pdi");
     sums_unref(list);
-    if (vouched_has_unsigned(dir, what))
-        doctor_report(d, NOTE, "signed", VOUCHED_SIGN_HINT "; else p2pdi verify --trust SIGNER",
+    if (signed_list_has_unsigned(dir, what))
+        doctor_report(d, NOTE, "signed", SIGNED_LIST_SIGN_HINT "; else p2pdi verify --trust SIGNER",
                       "%s", what);
 }
 

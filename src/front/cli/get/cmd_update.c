@@ -3,8 +3,8 @@
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/unusable.h"
-#include "p2pdi/front/setup/vouched.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
@@ -267,7 +267,7 @@ enum cli_exit cmd_update(struct where *w, struct events *e)
     if (result.offered > 0 || t.lacking > 0)
         tell_result(&t, &result, err == DI_OK);
     if (result.offered > 0 && err != DI_CANCELLED && e->level != EVENTS_QUIET)
-        vouched_remind_to_sign(w);
+        signed_list_remind_to_sign(w);
     buf_fini(&t.new_rfcs);
     buf_fini(&t.others);
     const enum cli_exit code = result.offered > 0 ? hand_over(w, &t, err == DI_OK) : CLI_EXIT_OK;

@@ -7,7 +7,7 @@
 #include "p2pdi/front/mcp/answers.h"
 #include "p2pdi/front/mcp/session.h"
 #include "p2pdi/front/setup/home.h"
-#include "p2pdi/front/setup/vouched.h"
+#include "p2pdi/front/setup/signed_list.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -99,7 +99,7 @@ static enum cli_exit run_call(struct server *s, const struct options *o)
     struct facts facts;
     needs.sends_words = s->call.tool == MCP_SEARCH;
     struct where w = home_choose(&needs, o, NULL, &facts, s->events);
-    vouched_look(&w);
+    signed_list_look(&w);
     const enum cli_exit code = inquiry_run(&w, s->events, ask, s);
     return code != CLI_EXIT_OK ? code : s->code;
 }

@@ -5,7 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/rfc/cite/citations.h"
-#include "p2pdi/rfc/compare/findings.h"
+#include "p2pdi/rfc/compare/later_rfcs.h"
 
 #define FINDING_HELP                                                                               \
     ("To accept a citation, write \"" RFC_CITATION_MARK                                            \

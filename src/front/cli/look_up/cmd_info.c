@@ -6,7 +6,7 @@
 #include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/front/setup/drafts.h"
 #include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/bibtex.h"
@@ -336,7 +336,8 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
     if (part == RFC_SET_END && a->rfcs.count > 0)
         return CLI_EXIT_OK;
     struct slice name = word;
-    if (typed_take(&name, "bcp") || typed_take(&name, "std") || typed_take(&name, "fyi"))
+    if (user_text_take(&name, "bcp") || user_text_take(&name, "std") ||
+        user_text_take(&name, "fyi"))
         (void)snprintf(why, sizeof why, "info takes a name such as bcp14 only by itself");
     else if (part != RFC_SET_WORD || !rfc_set_explain(word, why))
         (void)snprintf(why, sizeof why, "info takes numbers of RFCs, or one name such as bcp14%s",

@@ -8,7 +8,7 @@
 #include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/inquiry.h"
 
-#include "p2pdi/common/base/typed.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/pattern.h"
 #include "p2pdi/rfc/cite/place.h"
 
@@ -176,7 +176,7 @@ enum cli_exit cmd_ls(struct where *w, struct events *e)
     l.holders.author = options_text(o, OPT_AUTHOR);
     l.holders.since = (unsigned)options_number(o, OPT_SINCE);
     l.table.failed = buf_status(&text) != DI_OK;
-    if (o->arg_count == 1 && l.holders.pattern.n == 0 && typed_is(slice_of(o->args[0]), "all"))
+    if (o->arg_count == 1 && l.holders.pattern.n == 0 && user_text_is(slice_of(o->args[0]), "all"))
         events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");
 
     const enum cli_exit code = inquiry_run(w, e, list_documents, &l);

@@ -5,7 +5,7 @@
 #include "checklist.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
-#include "p2pdi/front/dashboard/librarian.h"
+#include "p2pdi/front/dashboard/search_worker.h"
 #include "p2pdi/front/dashboard/top_screen.h"
 #include "p2pdi/front/setup/inquiry.h"
 
@@ -375,11 +375,12 @@ static enum cli_exit fail_empty(const struct where *w, struct events *e)
 /* Shows the list of the library. It asks no other machine. */
 static enum di_err browse(struct inquiry *in, struct reading *r)
 {
-    const struct librarian_config with = {.state = options_text(in->where->options, OPT_STATE),
-                                          .library = in->where->library,
-                                          .second = in->where->second,
-                                          .has_index = options_flag(in->where->options, OPT_SEARCH),
-                                          .wake = r->screen.wake};
+    const struct search_worker_config with = {.state = options_text(in->where->options, OPT_STATE),
+                                              .library = in->where->library,
+                                              .second = in->where->second,
+                                              .has_index =
+                                                  options_flag(in->where->options, OPT_SEARCH),
+                                              .wake = r->screen.wake};
     struct tui_config cfg = {.kind = TUI_LIBRARY, .open = open_text, .title = with.library};
     const enum di_err err = consult_cards(in->consult, NULL, add_row, r);
 
@@ -392,10 +393,10 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
     in->has_looked = true;
     in->screen = &waits;
 
-    struct librarian *librarian = librarian_new(&with, &cfg);
+    struct search_worker *search_worker = search_worker_new(&with, &cfg);
 
     r->code = top_screen_run(&r->screen, in->events, &cfg);
-    librarian_free(librarian);
+    search_worker_free(search_worker);
     return DI_OK;
 }
 

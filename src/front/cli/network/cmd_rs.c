@@ -7,10 +7,10 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/net/group.h"
+#include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/peer/peer.h"
-#include "p2pdi/rs/finder.h"
+#include "p2pdi/rs/discovery.h"
 #include "p2pdi/rs/rs.h"
 
 #include <stdio.h>
@@ -45,14 +45,14 @@ static void tell_command(struct events *e, struct rs *rs, bool on_screen)
 }
 
 /* Lets programs of this network find the server, unless the user does not want that. */
-static struct finder *answer_finders(const struct options *o, const struct rs *rs)
+static struct discovery *answer_discovery(const struct options *o, const struct rs *rs)
 {
-    struct finder *f = NULL;
+    struct discovery *f = NULL;
     bool wanted = options_text(o, OPT_DISCOVER) == NULL || options_flag(o, OPT_DISCOVER);
 
     if (!wanted || addr_is_loopback(rs_addr(rs)))
         return NULL;
-    enum di_err err = finder_start(rs_addr(rs), &f);
+    enum di_err err = discovery_start(rs_addr(rs), &f);
     if (err != DI_OK)
         log_write(LOG_WARN, "other machines need --rs to find this server: %s", di_err_text(err));
     return f;
@@ -80,13 +80,13 @@ static enum cli_exit serve(const struct where *w, struct events *e, struct scree
     if (browser_site(rs_addr(rs), true, site))
         events_say(e, "in a browser: %s/library", site);
     tell_command(e, rs, !screen_is_hidden(screen));
-    struct finder *finder = answer_finders(w->options, rs);
+    struct discovery *discovery = answer_discovery(w->options, rs);
     if (screen_is_hidden(screen))
         (void)input_sleep(INT64_MAX);
     else
         code = screen_run_rs(screen, cfg->state);
     screen_serve_end(screen);
-    finder_stop(finder);
+    discovery_stop(discovery);
     rs_stop(rs);
     return signals_exit_or(code);
 }

@@ -5,8 +5,8 @@
 #include "p2pdi/front/top/top.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
-#include "p2pdi/common/net/surroundings.h"
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/library/companion/sums.h"
-#include "p2pdi/peer/standing.h"
+#include "p2pdi/peer/mirror_status.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,17 +26,17 @@ static const char *plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-static void append_lacking(struct buf *out, const struct peer_standing *s)
+static void append_lacking(struct buf *out, const struct mirror_status *s)
 {
     const char *gap = " ";
     if (s->lacking > 0) {
         buf_printf(out, " %zu RFC%s (", s->lacking, plural(s->lacking));
-        for (size_t i = 0; i < s->range_count && i < STANDING_RANGES_MAX; i++) {
+        for (size_t i = 0; i < s->range_count && i < MIRROR_RANGES_MAX; i++) {
             buf_printf(out, "%s%u", i > 0 ? ", " : "", s->ranges[i].first);
             if (s->ranges[i].last != s->ranges[i].first)
                 buf_printf(out, "-%u", s->ranges[i].last);
         }
-        buf_append_str(out, s->range_count > STANDING_RANGES_MAX ? " and more)" : ")");
+        buf_append_str(out, s->range_count > MIRROR_RANGES_MAX ? " and more)" : ")");
         gap = " and ";
     }
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
@@ -48,7 +48,7 @@ static void append_lacking(struct buf *out, const struct peer_standing *s)
 }
 
 /* Appends what follows "the mirror". With --trust alone, other peers add nothing to the goal. */
-static enum phase describe(const struct peer_standing *s, bool takes_unlisted, struct buf *out)
+static enum phase describe(const struct mirror_status *s, bool takes_unlisted, struct buf *out)
 {
     const bool needs_peers = !s->is_trusting || takes_unlisted;
     char date[SUMS_DATE_SIZE];
@@ -91,7 +91,7 @@ static enum phase describe(const struct peer_standing *s, bool takes_unlisted, s
     return PHASE_LACKING;
 }
 
-static void tell(const struct mirror_report *r, const struct peer_standing *s, enum phase phase,
+static void tell(const struct mirror_report *r, const struct mirror_status *s, enum phase phase,
                  const char *sentence)
 {
     struct buf line;
@@ -165,13 +165,13 @@ static void run(void *arg)
     char seen[MIRROR_SENTENCE_SIZE] = "", told[MIRROR_SENTENCE_SIZE] = "",
          noted[MIRROR_SENTENCE_SIZE] = "";
     int64_t until_us = 0, progress_us = clock_mono_us() + PROGRESS_US;
-    struct peer_standing s;
+    struct mirror_status s;
     struct buf text;
 
     buf_init(&text, MIRROR_SENTENCE_SIZE);
     while (rest(r, until_us)) {
         const int64_t now_us = clock_mono_us();
-        peer_standing(r->own->peer, &s);
+        peer_mirror_status(r->own->peer, &s);
         buf_clear(&text);
         const enum phase phase = describe(&s, options_flag(r->where->options, OPT_UNLISTED), &text);
         const struct slice sentence = buf_slice(&text);

@@ -3,7 +3,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/membership.h"
+#include "p2pdi/front/setup/network_key.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/key.h"
@@ -348,5 +348,5 @@ enum cli_exit cmd_key(struct where *w, struct events *e)
 
     enum di_err err = key_list_load(k.path, &k.list, why);
 
-    return err == DI_OK || err == DI_NOT_FOUND ? a->run(&k) : membership_fail(e, k.path, err, why);
+    return err == DI_OK || err == DI_NOT_FOUND ? a->run(&k) : network_key_fail(e, k.path, err, why);
 }

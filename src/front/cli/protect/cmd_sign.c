@@ -6,8 +6,8 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/unusable.h"
-#include "p2pdi/front/setup/vouched.h"
 #include "sign_key.h"
 
 #include "p2pdi/common/base/array.h"
@@ -64,7 +64,8 @@ static bool on_file(void *arg, const struct surveyed *f)
         s->changed += last != NULL && !is_companion; /* those change every week */
         s->doubted += f->doubt != NULL;
         if (s->last.count > 0 || f->doubt != NULL) /* a first list would name all */
-            vouched_print_file(s->events, last == NULL ? "added" : "changed", f->file, f->doubt);
+            signed_list_print_file(s->events, last == NULL ? "added" : "changed", f->file,
+                                   f->doubt);
     }
     return signals_exit_code() == 0;
 }
@@ -78,7 +79,7 @@ static void tell_removed(struct signing *s)
 
         texts += file < SUMS_COMPANION(0);
         if (sums_find(&s->next, file) == NULL) {
-            vouched_print_file(s->events, "removed", file, NULL);
+            signed_list_print_file(s->events, "removed", file, NULL);
             s->removed++;
             texts_gone += file < SUMS_COMPANION(0);
         }
@@ -260,7 +261,7 @@ enum cli_exit cmd_sign(struct where *w, struct events *e)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi sign --with ~/.ssh/id_ed25519",
                            "--with must name an SSH key", "sign");
 
-    enum cli_exit code = vouched_open_library(w, e, &s.dir_fd);
+    enum cli_exit code = signed_list_open_library(w, e, &s.dir_fd);
 
     if (code != CLI_EXIT_OK)
         return code;

@@ -30,8 +30,8 @@ static void fail(const struct sign_key *key, const char *why, const char *hint, 
 }
 
 /* The advice is to run that command on the key's file. */
-static void fail_mend(const struct sign_key *key, const char *why, const char *command,
-                      struct problem *p)
+static void fail_with_fix(const struct sign_key *key, const char *why, const char *command,
+                          struct problem *p)
 {
     const char q = quote_of(key->path);
 
@@ -59,7 +59,7 @@ bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
     if (errno == ENOENT)
         fail_other_key(key, strerror(errno), p);
     else
-        fail_mend(key, strerror(errno), "ls -l", p);
+        fail_with_fix(key, strerror(errno), "ls -l", p);
     return false;
 }
 
@@ -85,9 +85,9 @@ static void find_cause(const struct sign_key *key, struct problem *p)
     const struct slice head = {seen.head, seen.head_len}; /* also of UTF-16 */
 
     if (S_ISDIR(st.st_mode))
-        fail_mend(key, "it is a directory, and --with needs the key's file", "ls", p);
+        fail_with_fix(key, "it is a directory, and --with needs the key's file", "ls", p);
     else if (has(head, "PuTTY-User-Key-File"))
-        fail_mend(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
+        fail_with_fix(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
     else if (has(head, "ssh-ed25519 "))
         fail(key, "it is the public key, and no agent has signed for it",
              "--with the secret key, whose name lacks .pub; or ssh-add that one", p);
@@ -97,13 +97,13 @@ static void find_cause(const struct sign_key *key, struct problem *p)
                                                   : "it is no secret key in OpenSSH's format",
                        p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-        fail_mend(key, "other users may read or change it", "chmod 600", p);
+        fail_with_fix(key, "other users may read or change it", "chmod 600", p);
     else if (memchr(raw.p, '\0', raw.n) != NULL)
-        fail_mend(key, "it was saved as UTF-16", "dos2unix", p);
+        fail_with_fix(key, "it was saved as UTF-16", "dos2unix", p);
     else if (has(raw, "\r"))
-        fail_mend(key, "it has CRLF line ends", "dos2unix", p);
+        fail_with_fix(key, "it has CRLF line ends", "dos2unix", p);
     else if (has(raw, "\xef\xbb\xbf"))
-        fail_mend(key, "it has a byte order mark", "dos2unix", p);
+        fail_with_fix(key, "it has a byte order mark", "dos2unix", p);
     else if (has(head, NO_CIPHER))
         fail(key, "ssh-keygen refuses it; it may be cut off, or lack its last line end",
              "a new copy of that file", p);

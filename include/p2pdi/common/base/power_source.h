@@ -1,0 +1,12 @@
+/* Where the machine's power comes from. Any thread. */
+#ifndef P2PDI_BASE_POWER_SOURCE_H
+#define P2PDI_BASE_POWER_SOURCE_H
+
+#include <stdbool.h>
+
+#define POWER_SUPPLIES "/sys/class/power_supply"
+
+/* Is one of the machine's own batteries discharging? supplies: POWER_SUPPLIES, or a copy of it. */
+bool power_is_on_battery(const char *supplies);
+
+#endif

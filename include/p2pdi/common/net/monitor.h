@@ -1,0 +1,34 @@
+/*
+ * Notices what happens around a running program: the machine gets another address or route, wakes
+ * up, or its clock is set. On Linux a thread blocks until the system reports such a change. Elsewhere it
+ * looks every two seconds, and does not see routes.
+ */
+#ifndef P2PDI_NET_MONITOR_H
+#define P2PDI_NET_MONITOR_H
+
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+
+#include <stdbool.h>
+
+struct net_monitor;
+
+/* Called by the thread. woke: the machine woke up, or its clock was set; else a route changed. */
+typedef void net_changed_fn(void *arg, bool woke);
+
+/* Fails where the system does not tell: DI_UNREACHABLE, DI_LIMIT, DI_NOMEM and others. */
+enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
+    DI_MUST_CHECK;
+/* Ends the thread. NULL is fine. */
+void net_monitor_free(struct net_monitor *s);
+
+/* The address from which this machine would connect there. false: there is no way. Sends nothing. */
+bool net_source(const struct addr *to, struct addr *out);
+/* Is it an address of this machine? */
+static inline bool net_is_here(const struct addr *a)
+{
+    struct addr self;
+    return addr_is_loopback(a) || (net_source(a, &self) && addr_same_host(a, &self));
+}
+
+#endif

@@ -1,0 +1,22 @@
+/* Gives the process the user's keys, before any command runs. Main thread. */
+#ifndef P2PDI_SETUP_NETWORK_KEY_H
+#define P2PDI_SETUP_NETWORK_KEY_H
+
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/setup/where.h"
+
+/*
+ * Does what --key and --web say, or reports why it cannot. A command without --key has no key, and
+ * neither have the programs that it starts. Call net_keys_close after the command.
+ */
+enum cli_exit network_key_begin(const struct needs *n, const struct options *o, struct events *e)
+    DI_MUST_CHECK;
+/* Reports an error of key_list_load. */
+enum cli_exit network_key_fail(struct events *e, const char *path, enum di_err err,
+                               const char *why);
+
+#define NETWORK_KEY_TEXT_SIZE 160
+/* Says which keys are in use, and who can read the pages. false: there is no key. */
+bool network_key_describe(char out[NETWORK_KEY_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,155 @@
+/* See chore.h. */
+#include "p2pdi/common/base/bg_task.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/system/system.h"
+
+#define REST_US (2 * CLOCK_US_PER_S)
+#define YIELD_US (250 * CLOCK_US_PER_MS)
+#define NICE 19
+#define AT_ONCE 0
+#define NEVER INT64_MAX
+
+static _Atomic(unsigned) served; /* counts bg_task_on_serving */
+
+static void run(void *arg)
+{
+    struct bg_task *c = arg;
+    unsigned put_off = 0;
+    host_lower_thread(NICE);
+    lock_acquire(&c->lock);
+    while (!atomic_load(&c->stop)) {
+        if (c->due_us == NEVER) {
+            cond_wait(&c->wake, &c->lock);
+        } else if (clock_mono_us() < c->due_us) {
+            (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
+        } else if (c->due_us != AT_ONCE && c->served != served && put_off < c->max_wait_s) {
+            put_off++;
+            c->served = served;
+            c->due_us = clock_mono_us() + CLOCK_US_PER_S;
+        } else {
+            put_off = 0;
+            c->due_us = NEVER;
+            c->is_working = true;
+            c->served = served;
+            lock_release(&c->lock);
+            bool again = c->work(c->arg);
+            system_trim_heap();
+            lock_acquire(&c->lock);
+            c->is_working = false;
+            if (again && c->due_us == NEVER)
+                c->due_us = clock_mono_us() + REST_US;
+        }
+    }
+    c->is_running = false;
+    cond_broadcast(&c->wake);
+    lock_release(&c->lock);
+}
+
+void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg)
+{
+    *c = (struct bg_task){.work = work, .arg = arg, .due_us = clock_mono_us() + REST_US};
+    lock_init(&c->lock);
+    cond_init(&c->wake);
+}
+
+enum di_err bg_task_start(struct bg_task *c, const char *name)
+{
+    lock_acquire(&c->lock);
+    enum di_err err = atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, run, c);
+    c->is_running = c->thread.started;
+    lock_release(&c->lock);
+    return err;
+}
+
+void bg_task_stop(struct bg_task *c)
+{
+    lock_acquire(&c->lock);
+    atomic_store(&c->stop, true);
+    cond_broadcast(&c->wake);
+    while (c->is_running)
+        cond_wait(&c->wake, &c->lock);
+    lock_release(&c->lock);
+    thread_join(&c->thread);
+}
+
+bool bg_task_stop_by(struct bg_task *c, int64_t until_us)
+{
+    lock_acquire(&c->lock);
+    atomic_store(&c->stop, true);
+    cond_broadcast(&c->wake);
+    while (c->is_running && cond_wait_until(&c->wake, &c->lock, until_us))
+        continue;
+    const bool has_ended = !c->is_running;
+    lock_release(&c->lock);
+    if (has_ended)
+        thread_join(&c->thread);
+    else if (until_us != 0) /* the process may end without bg_task_stop */
+        thread_detach(&c->thread);
+    return has_ended;
+}
+
+void bg_task_fini(struct bg_task *c)
+{
+    bg_task_stop(c);
+    cond_fini(&c->wake);
+    lock_fini(&c->lock);
+}
+
+void bg_task_on_change(struct bg_task *c)
+{
+    lock_acquire(&c->lock);
+    if (c->due_us == NEVER) /* else the thread finds the later time when it wakes up */
+        cond_signal(&c->wake);
+    c->due_us = clock_mono_us() + REST_US;
+    lock_release(&c->lock);
+}
+
+void bg_task_hurry(struct bg_task *c)
+{
+    lock_acquire(&c->lock);
+    if (!c->is_working) {
+        c->due_us = AT_ONCE;
+        cond_signal(&c->wake);
+    }
+    lock_release(&c->lock);
+}
+
+bool bg_task_is_due(struct bg_task *c)
+{
+    lock_acquire(&c->lock);
+    bool is_due = c->due_us != NEVER;
+    lock_release(&c->lock);
+    return is_due;
+}
+
+bool bg_task_is_behind(struct bg_task *c)
+{
+    lock_acquire(&c->lock);
+    bool is_behind = c->is_working || c->due_us != NEVER;
+    lock_release(&c->lock);
+    return is_behind;
+}
+
+void bg_task_pause(struct bg_task *c, int64_t pause_us)
+{
+    const int64_t until_us = clock_mono_us() + pause_us;
+    lock_acquire(&c->lock);
+    while (!atomic_load(&c->stop) && c->due_us == NEVER &&
+           cond_wait_until(&c->wake, &c->lock, until_us))
+        continue;
+    lock_release(&c->lock);
+}
+
+void bg_task_yield(struct bg_task *c)
+{
+    const unsigned before = c->served;
+    c->served = served;
+    if (c->served != before)
+        bg_task_pause(c, YIELD_US);
+}
+
+void bg_task_on_serving(void)
+{
+    served++;
+}

@@ -1,0 +1,35 @@
+/* See power.h. The files are those of Linux's sysfs-class-power. */
+#include "p2pdi/common/base/power_source.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool says(DIR *all, const char *supply, const char *name, const char *line)
+{
+    char path[300], text[32] = "";
+    (void)snprintf(path, sizeof path, "%s/%s", supply, name);
+    const int fd = openat(dirfd(all), path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_read = read(fd, text, sizeof text - 1) > 0;
+    (void)close(fd);
+    return is_read && strcmp(text, line) == 0;
+}
+
+bool power_is_on_battery(const char *supplies)
+{
+    DIR *all = opendir(supplies);
+    bool is = false;
+    if (all == NULL)
+        return false;
+    /* The battery of a mouse or a pen has the scope "Device". */
+    for (const struct dirent *e; !is && (e = readdir(all)) != NULL;)
+        is = says(all, e->d_name, "type", "Battery\n") &&
+             !says(all, e->d_name, "scope", "Device\n") &&
+             says(all, e->d_name, "status", "Discharging\n");
+    (void)closedir(all);
+    return is;
+}

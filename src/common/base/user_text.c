@@ -1,0 +1,106 @@
+/* Characters and words as people type them. Pure. */
+#include "p2pdi/common/base/user_text.h"
+
+#include <string.h>
+
+#define OTHER '\x7f'
+#define BETWEEN USER_TEXT_BLANKS ",;"
+
+/* What stands for the characters of other scripts and of typesetting. */
+static char ascii_of(uint32_t cp)
+{
+    static const struct {
+        uint32_t first, last;
+        char ascii;
+    } kinds[] = {
+        {0x85, 0x85, ' '},     {0xa0, 0xa0, ' '},     {0xab, 0xab, '"'},      {0xbb, 0xbb, '"'},
+        {0x2000, 0x200f, ' '}, {0x2010, 0x2015, '-'}, {0x2018, 0x201b, '\''}, {0x201c, 0x201f, '"'},
+        {0x2026, 0x2026, '~'}, {0x2028, 0x202f, ' '}, {0x2039, 0x203a, '"'},  {0x205f, 0x206f, ' '},
+        {0x2212, 0x2212, '-'}, {0x3000, 0x3000, ' '}, {0x3001, 0x3001, ','},  {0x300c, 0x300f, '"'},
+        {0x301c, 0x301c, '-'}, {0xfe58, 0xfe58, '-'}, {0xfe63, 0xfe63, '-'},  {0xfeff, 0xfeff, ' '},
+    };
+
+    if (cp >= 0xff01 && cp <= 0xff5e) /* full-width forms of ASCII */
+        return (char)(cp - 0xff01 + '!');
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+        if (cp >= kinds[i].first && cp <= kinds[i].last)
+            return kinds[i].ascii;
+    return OTHER;
+}
+
+char user_text_char_of_many(struct slice s, size_t *len)
+{
+    uint32_t cp = 0;
+
+    *len = text_utf8_next(s, &cp);
+    return ascii_of(cp);
+}
+
+static void advance(struct slice *s, size_t len)
+{
+    s->p += len;
+    s->n -= len;
+}
+
+size_t user_text_skip(struct slice *s, const char *set)
+{
+    size_t count = 0, len = 0;
+
+    for (; s->n > 0 && strchr(set, user_text_char(*s, &len)) != NULL; count++)
+        advance(s, len);
+    return count;
+}
+
+struct slice user_text_trim(struct slice s)
+{
+    size_t len = 0, n = 0;
+
+    user_text_skip(&s, USER_TEXT_BLANKS);
+    for (size_t at = 0; at < s.n; at += len)
+        if (strchr(USER_TEXT_BLANKS, user_text_char((struct slice){s.p + at, s.n - at}, &len)) ==
+            NULL)
+            n = at + len;
+    return (struct slice){s.p, n};
+}
+
+struct slice user_text_word(struct slice *rest)
+{
+    size_t len = 0, n = 0;
+
+    user_text_skip(rest, BETWEEN TYPED_QUOTES);
+    struct slice word = {rest->p, 0};
+    while (rest->n > 0) {
+        char c = user_text_char(*rest, &len);
+        if (strchr(BETWEEN, c) != NULL)
+            break;
+        n += len;
+        if (strchr(TYPED_QUOTES, c) == NULL) /* those at the end do not belong to it */
+            word.n = n;
+        advance(rest, len);
+    }
+    return word;
+}
+
+bool user_text_take(struct slice *s, const char *text)
+{
+    struct slice at = *s;
+    size_t len = 0;
+
+    for (; *text != '\0'; text++) {
+        if (at.n == 0 || text_lower(user_text_char(at, &len)) != text_lower(*text))
+            return false;
+        advance(&at, len);
+    }
+    char next = ' ';
+    if (at.n > 0)
+        next = text_lower(user_text_char(at, &len));
+    if (next == OTHER || (next >= 'a' && next <= 'z'))
+        return false;
+    *s = at;
+    return true;
+}
+
+bool user_text_is(struct slice word, const char *text)
+{
+    return user_text_take(&word, text) && word.n == 0;
+}

@@ -1,0 +1,149 @@
+/* Open addressing for both indexes. Pure. */
+#include "hash_set.h"
+
+#include "p2pdi/common/base/hash.h"
+
+#include <assert.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TABLE_SIZE_MIN 16
+#define AHEAD 16
+
+void hash_set_fini(struct hash_set *t)
+{
+    free(t->slots);
+    t->slots = NULL;
+    t->size = 0;
+    t->count = 0;
+}
+
+static const unsigned char *key_of(const struct hash_set *t, const void *item)
+{
+    return (const unsigned char *)item + t->key_at;
+}
+
+/* Keys come from the network: nobody can choose them so that they collide. */
+static size_t slot_of(const struct hash_set *t, const void *key)
+{
+    return hash_bytes(key, t->key_len) & (t->size - 1);
+}
+
+static size_t home(const struct hash_set *t, const void *item)
+{
+    return slot_of(t, key_of(t, item));
+}
+
+/* Takes the same time wherever they differ, since digests of cookies are compared. */
+static bool is_same(const unsigned char *a, const unsigned char *b, size_t len)
+{
+    uint64_t difference = 0;
+
+    for (; len >= sizeof(difference); len -= sizeof(difference)) {
+        uint64_t x, y;
+
+        memcpy(&x, a, sizeof(x));
+        memcpy(&y, b, sizeof(y));
+        difference |= x ^ y;
+        a += sizeof(x);
+        b += sizeof(y);
+    }
+    while (len-- > 0)
+        difference |= *a++ ^ *b++;
+    return difference == 0;
+}
+
+static size_t after(const struct hash_set *t, size_t at)
+{
+    return (at + 1) & (t->size - 1);
+}
+
+static void put(struct hash_set *t, void *item)
+{
+    size_t at = home(t, item);
+
+    while (t->slots[at] != NULL)
+        at = after(t, at);
+    t->slots[at] = item;
+}
+
+enum di_err hash_set_reserve(struct hash_set *t, size_t more)
+{
+    size_t want = t->count + more, size = t->size != 0 ? t->size : TABLE_SIZE_MIN;
+
+    while (want > size / 8 * t->eighths)
+        size *= 2;
+    if (size == t->size)
+        return DI_OK;
+
+    void **slots = calloc(size, sizeof(*slots));
+
+    if (slots == NULL)
+        return DI_NOMEM;
+
+    struct hash_set old = *t;
+
+    t->slots = slots;
+    t->size = size;
+    for (size_t i = 0; i < old.size; i++) {
+        /* Hashing reads the item: a million cache misses would be a pause. */
+        if (i + AHEAD < old.size && old.slots[i + AHEAD] != NULL)
+            __builtin_prefetch(old.slots[i + AHEAD]);
+        if (old.slots[i] != NULL)
+            put(t, old.slots[i]);
+    }
+    free(old.slots);
+    return DI_OK;
+}
+
+void hash_set_add(struct hash_set *t, void *item)
+{
+    assert(t->count < t->size / 8 * t->eighths);
+    put(t, item);
+    t->count++;
+}
+
+void *hash_set_make(struct hash_set *t, size_t item_size, const void *key)
+{
+    unsigned char *item = hash_set_reserve(t, 1) == DI_OK ? calloc(1, item_size) : NULL;
+
+    if (item == NULL)
+        return NULL;
+    memcpy(item + t->key_at, key, t->key_len);
+    hash_set_add(t, item);
+    return item;
+}
+
+void hash_set_remove(struct hash_set *t, const void *item)
+{
+    size_t hole = home(t, item);
+
+    while (t->slots[hole] != item) {
+        assert(t->slots[hole] != NULL);
+        hole = after(t, hole);
+    }
+    /*
+     * Items behind the hole move into it, unless it lies before the slot that their key asks for.
+     */
+    for (size_t at = after(t, hole); t->slots[at] != NULL; at = after(t, at)) {
+        size_t distance = (at - home(t, t->slots[at])) & (t->size - 1);
+
+        if (distance >= ((at - hole) & (t->size - 1))) {
+            t->slots[hole] = t->slots[at];
+            hole = at;
+        }
+    }
+    t->slots[hole] = NULL;
+    t->count--;
+}
+
+void *hash_set_find(const struct hash_set *t, const void *key)
+{
+    if (t->size == 0)
+        return NULL;
+    for (size_t at = slot_of(t, key); t->slots[at] != NULL; at = after(t, at))
+        if (is_same(key_of(t, t->slots[at]), key, t->key_len))
+            return t->slots[at];
+    return NULL;
+}

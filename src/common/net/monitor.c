@@ -1,0 +1,83 @@
+/* The thread "surroundings", which passes on what the system tells of the machine. */
+#include "p2pdi/common/net/monitor.h"
+
+#include "connect.h"
+#include "sockaddr.h"
+#include "waker.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+struct net_monitor {
+    net_changed_fn *changed;
+    void *arg;
+    struct machine_watch watch;
+    struct net_waker *end;
+    struct thread thread;
+};
+
+static void run(void *arg)
+{
+    struct net_monitor *s = arg;
+    bool woke = false;
+
+    while (machine_watch_wait(&s->watch, net_waker_fd(s->end), &woke))
+        s->changed(s->arg, woke);
+}
+
+enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
+{
+    struct net_monitor *s = malloc(sizeof(*s));
+
+    if (s == NULL)
+        return DI_NOMEM;
+    *s = (struct net_monitor){.changed = changed, .arg = arg};
+
+    enum di_err err =
+        machine_watch_start(&s->watch) != 0 ? di_err_from_errno(errno) : net_waker_new(&s->end);
+
+    if (err == DI_OK)
+        err = thread_start(&s->thread, "surroundings", run, s);
+    if (err != DI_OK) {
+        net_monitor_free(s);
+        return err;
+    }
+    *out = s;
+    return DI_OK;
+}
+
+void net_monitor_free(struct net_monitor *s)
+{
+    if (s == NULL)
+        return;
+    if (s->end != NULL)
+        net_waker_wake(s->end);
+    thread_join(&s->thread);
+    net_waker_free(s->end);
+    close_if_open(s->watch.routes_fd);
+    close_if_open(s->watch.clock_fd);
+    free(s);
+}
+
+bool net_source(const struct addr *to, struct addr *out)
+{
+    struct sockaddr_storage sa;
+    socklen_t len = sockaddr_from_addr(to, &sa);
+    int fd = system_socket(sa.ss_family, SOCK_DGRAM);
+
+    if (fd < 0)
+        return false;
+
+    /* Connecting a datagram socket only looks up the route. */
+    bool found = connect(fd, (struct sockaddr *)&sa, len) == 0;
+
+    len = sizeof(sa);
+    found =
+        found && getsockname(fd, (struct sockaddr *)&sa, &len) == 0 && sockaddr_to_addr(&sa, out);
+    close(fd);
+    return found;
+}

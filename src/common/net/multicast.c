@@ -1,0 +1,406 @@
+/* A socket for IPv4 and one for IPv6, and the links that they use. */
+#include "p2pdi/common/net/multicast.h"
+
+#include "connect.h"
+#include "sockaddr.h"
+#include "waker.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/monitor.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/*
+ * 239.255.80.50 is of the smallest scope that needs no assignment (RFC 2365, section 6.1; those of
+ * 224.0.0.0/24 do, RFC 5771, section 4). A time to live of 1 keeps it on the link. ff12::fd32:5044
+ * has the scope of a link, and a number for private use (RFC 10028). Releases up to 0.3 know only
+ * ff12::d032:5044.
+ */
+static const struct addr group4 = {{[10] = 255, 255, 239, 255, 80, 50}, 0};
+static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x44}, 0},
+                                      {{0xff, 0x12, [12] = 0xd0, 0x32, 0x50, 0x44}, 0}};
+#define GROUPS6 (sizeof(groups6) / sizeof(groups6[0]))
+
+#define LINKS_MAX 256
+#define LINKS_EACH 16 /* Linux lets one socket join 20 times (igmp_max_memberships) */
+
+/* Sockets that only hold memberships. They are of use only if system_shares_groups. */
+struct members {
+    int fds[2 * LINKS_MAX / LINKS_EACH];
+    size_t count;
+};
+
+struct net_multicast {
+    struct addr own;
+    bool listens;
+    int fd4, fd6; /* -1: not of this kind */
+    struct lock lock;
+    struct members members; /* guarded by lock */
+};
+
+/* ---- links ----------------------------------------------------------------------------------- */
+
+static bool address_of(const struct ifaddrs *i, struct addr *out)
+{
+    struct sockaddr_storage sa = {0};
+
+    if (i->ifa_addr == NULL || (i->ifa_flags & IFF_UP) == 0 || (i->ifa_flags & IFF_LOOPBACK) != 0)
+        return false;
+    if (i->ifa_addr->sa_family == AF_INET)
+        memcpy(&sa, i->ifa_addr, sizeof(struct sockaddr_in));
+    else if (i->ifa_addr->sa_family == AF_INET6)
+        memcpy(&sa, i->ifa_addr, sizeof(struct sockaddr_in6));
+    if (!sockaddr_to_addr(&sa, out))
+        return false;
+    out->port = 0;
+    return true;
+}
+
+/*
+ * The numbers of the links on which the group can be reached, each once. A service may not be allowed
+ * to list them: then the only one is 0, for which the system takes that of the default route.
+ */
+static size_t find_links(const struct net_multicast *g, bool ipv4, unsigned out[LINKS_MAX])
+{
+    struct ifaddrs *all = NULL;
+    size_t count = 0;
+
+    if (getifaddrs(&all) != 0) {
+        out[0] = 0;
+        return 1;
+    }
+    for (const struct ifaddrs *i = all; i != NULL && count < LINKS_MAX; i = i->ifa_next) {
+        struct addr a;
+        size_t known = 0;
+
+        if (!address_of(i, &a) || addr_is_ipv4(&a) != ipv4 || (i->ifa_flags & IFF_MULTICAST) == 0 ||
+            (!addr_is_any(&g->own) && !addr_same_host(&a, &g->own)))
+            continue;
+        out[count] = if_nametoindex(i->ifa_name);
+        while (out[known] != out[count])
+            known++;
+        count += known == count && out[count] != 0;
+    }
+    freeifaddrs(all);
+    return count;
+}
+
+/* Has it a default route or a gateway, even if a VPN overrides them? Only Linux tells that. */
+static bool leads_outside(const char *adapter)
+{
+    FILE *routes = fopen("/proc/net/route", "re");
+    char name[32], gateway[9], mask[9];
+    bool does = false;
+
+    while (routes != NULL && !does &&
+           fscanf(routes, "%31s %*s %8s %*s %*s %*s %*s %8s%*[^\n]", name, gateway, mask) == 3)
+        does = strcmp(name, adapter) == 0 &&
+               (strcmp(mask, "00000000") == 0 || strcmp(gateway, "00000000") != 0);
+    if (routes != NULL)
+        (void)fclose(routes);
+    return does;
+}
+
+bool net_own_address(struct addr *out)
+{
+    const struct addr far = addr_ipv4(192, 0, 2, 1, 9); /* nothing is sent there */
+    struct ifaddrs *all = NULL;
+    struct addr a, source = {0};
+    int best = 0;
+
+    bool has_route = net_source(&far, &source);
+    if (getifaddrs(&all) != 0) {
+        *out = source;
+        out->port = 0;
+        return has_route;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        if (!address_of(i, &a) || addr_is_link_local(&a))
+            continue;
+        bool is_tunnel = (i->ifa_flags & IFF_POINTOPOINT) != 0;
+        int worth = is_tunnel ? 1
+                              : 2 + addr_is_ipv4(&a) + 2 * addr_same_host(&a, &source) +
+                                    2 * leads_outside(i->ifa_name);
+        if (worth > best) {
+            best = worth;
+            *out = a;
+        }
+    }
+    freeifaddrs(all);
+    return best > 0;
+}
+
+/* ---- sockets --------------------------------------------------------------------------------- */
+
+static bool set(int fd, int level, int option, int value)
+{
+    return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
+}
+
+/* -1: errno tells why. */
+static int open_socket(const struct net_multicast *g, int family, uint16_t port)
+{
+    struct addr any = {.port = port};
+    struct sockaddr_storage sa;
+    bool ipv4 = family == AF_INET;
+
+    if (ipv4)
+        any = addr_ipv4(0, 0, 0, 0, port);
+    socklen_t len = sockaddr_from_addr(&any, &sa);
+    int fd = system_socket(family, SOCK_DGRAM);
+    if (fd < 0)
+        return -1;
+    /* Several servers on one machine all get what comes to the group. */
+    bool good = !g->listens || set(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1);
+    if (ipv4)
+        good = good && set(fd, IPPROTO_IP, IP_PKTINFO, 1) && set(fd, IPPROTO_IP, IP_TTL, 1) &&
+               set(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
+    else
+        good = good && set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) &&
+               set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) &&
+               set(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, 1) &&
+               set(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
+    if (good && bind(fd, (struct sockaddr *)&sa, len) == 0)
+        return fd;
+    close_if_open(fd);
+    return -1;
+}
+
+enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net_multicast **out)
+{
+    struct net_multicast *g = malloc(sizeof(*g));
+
+    if (g == NULL)
+        return DI_NOMEM;
+    *g = (struct net_multicast){.own = *own, .listens = port != 0, .fd4 = -1, .fd6 = -1};
+    /* "::" stands for IPv4 as well. */
+    if (addr_is_ipv4(own) || addr_is_any(own))
+        g->fd4 = open_socket(g, AF_INET, port);
+    if (!addr_is_ipv4(own))
+        g->fd6 = open_socket(g, AF_INET6, port);
+    if (g->fd4 < 0 && g->fd6 < 0) {
+        enum di_err err = di_err_from_errno(errno);
+        free(g);
+        return err;
+    }
+    lock_init(&g->lock);
+    *out = g;
+    return DI_OK;
+}
+
+static void close_members(const struct members *m)
+{
+    for (size_t i = 0; i < m->count; i++)
+        close_if_open(m->fds[i]);
+}
+
+void net_multicast_close(struct net_multicast *g)
+{
+    if (g == NULL)
+        return;
+    close_if_open(g->fd4);
+    close_if_open(g->fd6);
+    close_members(&g->members);
+    lock_fini(&g->lock);
+    free(g);
+}
+
+static void join_link(int fd, bool ipv4, unsigned link)
+{
+    /* Here macOS reads only the addresses. It takes one in 0.0.0.0/8 for the number of a link. */
+    struct ip_mreqn at4 = {.imr_address.s_addr = htonl(link), .imr_ifindex = (int)link};
+    struct ipv6_mreq at6 = {.ipv6mr_interface = link};
+
+    memcpy(&at4.imr_multiaddr, group4.ip + 12, 4);
+    if (ipv4)
+        (void)setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &at4, sizeof(at4));
+    for (size_t i = 0; i < GROUPS6 && !ipv4; i++) {
+        memcpy(&at6.ipv6mr_multiaddr, groups6[i].ip, 16);
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &at6, sizeof(at6));
+    }
+}
+
+static void join_links(const struct net_multicast *g, bool ipv4, struct members *m)
+{
+    unsigned links[LINKS_MAX];
+    int fd = ipv4 ? g->fd4 : g->fd6;
+    const size_t count = fd < 0 ? 0 : find_links(g, ipv4, links);
+
+    for (size_t i = 0; i < count; i++) {
+        if (system_shares_groups && i % LINKS_EACH == 0)
+            fd = m->fds[m->count++] = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
+        join_link(fd, ipv4, links[i]);
+    }
+}
+
+/* Takes new sockets each time, because a socket keeps its memberships on links that are gone. */
+void net_multicast_join(struct net_multicast *g)
+{
+    lock_acquire(&g->lock);
+    const struct members old = g->members;
+    g->members.count = 0;
+    join_links(g, true, &g->members);
+    join_links(g, false, &g->members);
+    lock_release(&g->lock);
+    close_members(&old);
+}
+
+bool net_multicast_send(struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
+{
+    unsigned links[LINKS_MAX];
+    struct sockaddr_in to4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 to6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    bool sent = false;
+
+    memcpy(&to4.sin_addr, group4.ip + 12, 4);
+    for (size_t i = g->fd4 < 0 ? 0 : find_links(g, true, links); i-- > 0;) {
+        struct ip_mreqn at = {.imr_ifindex = (int)links[i]};
+        if (setsockopt(g->fd4, IPPROTO_IP, IP_MULTICAST_IF, &at, sizeof(at)) == 0)
+            sent |= sendto(g->fd4, bytes, len, 0, (struct sockaddr *)&to4, sizeof(to4)) >= 0;
+    }
+    for (size_t i = g->fd6 < 0 ? 0 : find_links(g, false, links); i-- > 0;) {
+        to6.sin6_scope_id = links[i];
+        for (size_t k = 0; k < GROUPS6; k++) {
+            memcpy(&to6.sin6_addr, groups6[k].ip, 16);
+            sent |= sendto(g->fd6, bytes, len, 0, (struct sockaddr *)&to6, sizeof(to6)) >= 0;
+        }
+    }
+    return sent;
+}
+
+/* ---- messages -------------------------------------------------------------------------------- */
+
+union control {
+    char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+    struct cmsghdr align;
+};
+
+/* Makes own the sender's address. */
+static void set_sender(struct msghdr *m, const struct addr *own)
+{
+    struct cmsghdr *c = CMSG_FIRSTHDR(m);
+
+    if (addr_is_ipv4(own)) {
+        struct in_pktinfo from = {0};
+        memcpy(&from.ipi_spec_dst, own->ip + 12, 4);
+        *c = (struct cmsghdr){
+            .cmsg_len = CMSG_LEN(sizeof(from)), .cmsg_level = IPPROTO_IP, .cmsg_type = IP_PKTINFO};
+        memcpy(CMSG_DATA(c), &from, sizeof(from));
+        m->msg_controllen = CMSG_SPACE(sizeof(from));
+    } else {
+        struct in6_pktinfo from = {.ipi6_ifindex = addr_zone(own)};
+        struct addr host = *own;
+        addr_set_zone(&host, 0);
+        memcpy(&from.ipi6_addr, host.ip, 16);
+        *c = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof(from)),
+                              .cmsg_level = IPPROTO_IPV6,
+                              .cmsg_type = IPV6_PKTINFO};
+        memcpy(CMSG_DATA(c), &from, sizeof(from));
+        m->msg_controllen = CMSG_SPACE(sizeof(from));
+    }
+}
+
+bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const void *bytes,
+                         size_t len)
+{
+    struct sockaddr_storage sa;
+    union control control = {0};
+    struct iovec part = {.iov_len = len};
+    struct msghdr m = {.msg_name = &sa,
+                       .msg_namelen = sockaddr_from_addr(to, &sa),
+                       .msg_iov = &part,
+                       .msg_iovlen = 1};
+
+    memcpy(&part.iov_base, &bytes, sizeof(bytes)); /* it is not written to */
+    if (!addr_is_any(&g->own)) {
+        m.msg_control = &control;
+        m.msg_controllen = sizeof(control);
+        set_sender(&m, &g->own);
+    }
+    return sendmsg(addr_is_ipv4(to) ? g->fd4 : g->fd6, &m, 0) == (ssize_t)len;
+}
+
+/* Is it on a link of this machine? Anybody there can write any sender into a message. */
+static bool is_on_link(const struct addr *a)
+{
+    struct sockaddr_storage sa;
+    socklen_t len = sockaddr_from_addr(a, &sa);
+
+    if (!addr_is_ipv4(a))
+        return addr_is_link_local(a);
+    int fd = system_socket(AF_INET, SOCK_DGRAM);
+    /* Connecting a datagram socket only looks up the route, here without routers. */
+    bool found = fd >= 0 && set(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
+                 connect(fd, (struct sockaddr *)&sa, len) == 0;
+    close_if_open(fd);
+    return found;
+}
+
+/* Was it sent to the group? A socket asks for one kind of control message only. */
+static bool is_for_group(struct msghdr *m)
+{
+    struct cmsghdr *c = CMSG_FIRSTHDR(m);
+    struct in_pktinfo to4;
+    struct in6_pktinfo to6;
+
+    if (c != NULL && c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO) {
+        memcpy(&to4, CMSG_DATA(c), sizeof(to4));
+        return memcmp(&to4.ipi_addr, group4.ip + 12, 4) == 0;
+    }
+    if (c != NULL && c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
+        memcpy(&to6, CMSG_DATA(c), sizeof(to6));
+        for (size_t i = 0; i < GROUPS6; i++)
+            if (memcmp(&to6.ipi6_addr, groups6[i].ip, 16) == 0)
+                return true;
+    }
+    return false;
+}
+
+/* false: nothing is there, or it is not for us. */
+static bool take(const struct net_multicast *g, int fd, struct iovec part, size_t *got,
+                 struct addr *from)
+{
+    struct sockaddr_storage sa = {0};
+    union control control;
+    struct msghdr m = {.msg_name = &sa,
+                       .msg_namelen = sizeof(sa),
+                       .msg_iov = &part,
+                       .msg_iovlen = 1,
+                       .msg_control = &control,
+                       .msg_controllen = sizeof(control)};
+    ssize_t n = recvmsg(fd, &m, 0);
+
+    if (n < 0 || !sockaddr_to_addr(&sa, from) || (g->listens && !is_for_group(&m)))
+        return false;
+    addr_set_zone(from, sockaddr_zone(&sa));
+    *got = (size_t)n;
+    return is_on_link(from);
+}
+
+enum di_err net_multicast_receive(struct net_multicast *g, struct net_waker *cancel,
+                                  int64_t deadline_us, void *bytes, size_t cap, size_t *got,
+                                  struct addr *from)
+{
+    struct pollfd fds[] = {{.fd = cancel == NULL ? -1 : net_waker_fd(cancel), .events = POLLIN},
+                           {.fd = g->fd4, .events = POLLIN},
+                           {.fd = g->fd6, .events = POLLIN}};
+
+    for (;;) {
+        enum di_err err = poll_until(fds, 3, deadline_us);
+
+        if (err != DI_OK)
+            return err;
+        if (fds[0].revents != 0)
+            return DI_CANCELLED;
+        for (size_t i = 1; i < 3; i++)
+            if (fds[i].revents != 0 && take(g, fds[i].fd, (struct iovec){bytes, cap}, got, from))
+                return DI_OK;
+    }
+}

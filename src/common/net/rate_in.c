@@ -1,0 +1,110 @@
+/*
+ * The limit of what streams receive. A stream receives first and counts the bytes afterwards; the
+ * next are received once the limit has caught up. So nobody waits with the lock, and the streams
+ * receive one after the other.
+ */
+#include "rate_in.h"
+
+#include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/thread.h"
+
+#include <stdlib.h>
+
+/*
+ * A busy machine may let a stream wait too long: so much lost time is made up for while there is
+ * something to receive.
+ */
+#define LATE_US (250 * CLOCK_US_PER_MS)
+#define OWED_MAX_US (5 * CLOCK_US_PER_S)
+
+struct net_limit {
+    _Atomic(uint64_t) portion; /* UINT64_MAX: no limit; written under lock */
+    struct lock lock;
+    /* Below: under lock. */
+    struct bucket bucket;
+    unsigned joined; /* streams that have something to receive */
+};
+
+void net_limit_set(struct net_limit *l, uint64_t rate)
+{
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&l->lock);
+    bucket_init(&l->bucket, rate, now_us);
+    if (l->joined > 0)
+        bucket_hold(&l->bucket, LATE_US, now_us);
+    l->portion = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
+    lock_release(&l->lock);
+}
+
+enum di_err net_limit_new(uint64_t rate, struct net_limit **out)
+{
+    *out = calloc(1, sizeof(**out));
+    if (*out == NULL)
+        return DI_NOMEM;
+    lock_init(&(*out)->lock);
+    net_limit_set(*out, rate);
+    return DI_OK;
+}
+
+void net_limit_free(struct net_limit *l)
+{
+    if (l == NULL)
+        return;
+    lock_fini(&l->lock);
+    free(l);
+}
+
+uint64_t net_limit_portion(const struct net_limit *l)
+{
+    return l->portion;
+}
+
+int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
+{
+    if (l->portion == UINT64_MAX)
+        return 0;
+
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&l->lock);
+    if (!*joined && l->joined++ == 0)
+        bucket_hold(&l->bucket, LATE_US, now_us);
+    *joined = true;
+    /* More than a portion came under an earlier limit. */
+    bucket_spend(&l->bucket, n < l->portion ? n : l->portion, now_us);
+    int64_t at_us = bucket_when(&l->bucket, 0);
+    lock_release(&l->lock);
+    return at_us;
+}
+
+void net_limit_leave(struct net_limit *l, bool *joined)
+{
+    if (!*joined)
+        return;
+
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&l->lock);
+    if (--l->joined == 0)
+        bucket_hold(&l->bucket, BUCKET_PAUSE_US, now_us);
+    lock_release(&l->lock);
+    *joined = false;
+}
+
+void net_limit_spend(struct net_limit *l, uint64_t n)
+{
+    if (l == NULL)
+        return;
+
+    int64_t now_us = clock_mono_us();
+
+    lock_acquire(&l->lock);
+    bucket_spend(&l->bucket, n, now_us);
+
+    int64_t too_much_us = bucket_when(&l->bucket, 0) - now_us - OWED_MAX_US;
+
+    if (too_much_us > 0)
+        bucket_return(&l->bucket, (uint64_t)too_much_us * l->bucket.rate / CLOCK_US_PER_S);
+    lock_release(&l->lock);
+}

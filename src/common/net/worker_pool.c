@@ -1,0 +1,185 @@
+/*
+ * The worker threads and their queue. Whoever adds jobs wakes one worker; a worker that leaves jobs
+ * behind wakes the next. No more are woken than there are processors: more would only take turns on
+ * them. But a worker may wait for the disk, so all are woken when jobs have waited for a
+ * millisecond.
+ */
+#include "server_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MAX_WAIT_US CLOCK_US_PER_MS
+
+static bool has_jobs(const struct net_pool *p)
+{
+    return p->jobs.first != NULL;
+}
+
+/* True: the caller is to signal, after the lock. */
+static bool wants_waking_locked(struct net_pool *p)
+{
+    if (!has_jobs(p) || p->idle == 0 || p->waking || p->count - p->idle >= p->at_once)
+        return false;
+    p->waking = true;
+    p->waking_us = clock_mono_us();
+    return true;
+}
+
+bool net_pool_push(struct net_pool *p, struct net_queue *jobs)
+{
+    struct net_conn *c;
+
+    if (jobs->first == NULL)
+        return false;
+    lock_acquire(&p->lock);
+    while ((c = net_queue_take(jobs)) != NULL)
+        net_queue_add(&p->jobs, c);
+
+    bool wake = wants_waking_locked(p);
+
+    lock_release(&p->lock);
+    if (wake)
+        cond_signal(&p->wake);
+    return wake;
+}
+
+bool net_pool_add(struct net_pool *p, struct net_conn *c)
+{
+    struct net_queue one;
+
+    net_queue_init(&one);
+    net_queue_add(&one, c);
+    return net_pool_push(p, &one);
+}
+
+struct net_conn *net_pool_drop(struct net_pool *p)
+{
+    lock_acquire(&p->lock);
+    struct net_conn *c = net_queue_take(&p->jobs);
+    lock_release(&p->lock);
+    return c;
+}
+
+/* Is there only one job, for which a worker has just been woken? */
+static bool is_handed_over_locked(const struct net_pool *p)
+{
+    return p->waking && p->jobs.first->next == NULL && clock_mono_us() < p->waking_us + MAX_WAIT_US;
+}
+
+bool net_pool_wait_drained(struct net_pool *p)
+{
+    bool in_time = true;
+
+    lock_acquire(&p->lock);
+    bool is_left = has_jobs(p) && is_handed_over_locked(p);
+
+    if (has_jobs(p) && !is_left) {
+        int64_t deadline_us = clock_mono_us() + MAX_WAIT_US;
+
+        while (has_jobs(p) && in_time) {
+            p->listener_waits = true;
+            in_time = cond_wait_until(&p->drained, &p->lock, deadline_us);
+        }
+        p->listener_waits = false;
+        /* This makes up for a wake-up that glibc lost, too (its bug 25847). */
+        if (has_jobs(p) && p->idle > 0)
+            cond_broadcast(&p->wake);
+    }
+    lock_release(&p->lock);
+    return is_left;
+}
+
+/* Until there is a job, or the pool stops. */
+static void idle_locked(struct net_pool *p)
+{
+    p->idle++;
+    if (p->listener_waits) {
+        p->listener_waits = false;
+        /* Not under the lock: the listener would wake up only to wait for it. */
+        lock_release(&p->lock);
+        cond_signal(&p->drained);
+        lock_acquire(&p->lock);
+    }
+    while (!p->stop && !has_jobs(p)) {
+        p->waking = false; /* no job is left for a worker that was woken */
+        cond_wait(&p->wake, &p->lock);
+    }
+    p->waking = false;
+    p->idle--;
+}
+
+/* NULL: the pool stops. */
+static struct net_conn *wait_for_job(struct net_pool *p)
+{
+    lock_acquire(&p->lock);
+    if (!p->stop && !has_jobs(p))
+        idle_locked(p);
+
+    struct net_conn *c = p->stop ? NULL : net_queue_take(&p->jobs);
+    bool wake_next = wants_waking_locked(p);
+    const unsigned busy = c != NULL ? p->count - p->idle : 0;
+
+    lock_release(&p->lock);
+    if (wake_next)
+        cond_signal(&p->wake);
+    if (c != NULL)
+        stats_window_raise(&c->server->stats->workers_busy, busy);
+    return c;
+}
+
+static void run_worker(void *arg)
+{
+    struct net_pool *p = arg;
+    struct net_conn *c;
+
+    while ((c = wait_for_job(p)) != NULL)
+        if (net_conn_work(c, false))
+            net_pool_add(p, c); /* at the end of the queue: the others first */
+}
+
+enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *name)
+{
+    enum di_err err = DI_OK;
+
+    *p = (struct net_pool){.at_once = system_processors()};
+    net_queue_init(&p->jobs);
+    lock_init(&p->lock);
+    cond_init(&p->wake);
+    cond_init(&p->drained);
+    p->workers = calloc(workers, sizeof(*p->workers));
+    if (p->workers == NULL)
+        err = DI_NOMEM;
+    while (err == DI_OK && p->count < workers) {
+        struct thread *t = &p->workers[p->count++];
+        char thread_name[16];
+
+        snprintf(thread_name, sizeof(thread_name), "%.8s-w%u", name, p->count % 1000);
+        err = thread_start(t, thread_name, run_worker, p);
+    }
+    if (err != DI_OK) {
+        net_pool_stop(p);
+        net_pool_free(p);
+    }
+    return err;
+}
+
+void net_pool_stop(struct net_pool *p)
+{
+    lock_acquire(&p->lock);
+    p->stop = true;
+    cond_broadcast(&p->wake);
+    lock_release(&p->lock);
+    for (unsigned i = 0; i < p->count; i++)
+        thread_join(&p->workers[i]);
+}
+
+void net_pool_free(struct net_pool *p)
+{
+    free(p->workers);
+    cond_fini(&p->drained);
+    cond_fini(&p->wake);
+    lock_fini(&p->lock);
+}

@@ -1,0 +1,101 @@
+/*
+ * Bodies that many requests are answered with. Any thread. A thread that asks for a coding waits
+ * while another one makes it. Of long texts only one is compressed at a time, so that this never
+ * keeps all workers busy.
+ */
+#include "p2pdi/common/service/shared_body.h"
+
+#include "p2pdi/common/base/thread.h"
+
+#include <stdlib.h>
+
+#define ENCODED_MIN 1280            /* a shorter text is one packet either way */
+#define LONG_TEXT ((size_t)4 << 20) /* takes longer to compress than a worker may wait */
+
+struct service_page {
+    _Atomic(unsigned) refs;
+    _Atomic(uint64_t) *alive;
+    struct buf text;
+    struct page_about about;
+
+    struct lock lock;
+    struct buf coded[CODING_GZIP + 1]; /* guarded by lock until it is ready, then constant */
+    _Atomic(bool) ready[CODING_GZIP + 1];
+};
+
+static _Atomic(bool) encoding_long;
+
+struct service_page *service_page_new(struct buf *text, _Atomic(uint64_t) *alive)
+{
+    struct service_page *p = calloc(1, sizeof(*p));
+    if (p == NULL)
+        return NULL;
+    p->refs = 1;
+    p->alive = alive;
+    p->text = *text;
+    buf_init(text, text->max);
+    for (size_t i = 0; i <= CODING_GZIP; i++)
+        buf_init(&p->coded[i], p->text.len);
+    lock_init(&p->lock);
+    if (alive != NULL)
+        atomic_fetch_add(alive, p->text.len);
+    return p;
+}
+
+struct service_page *service_page_ref(struct service_page *p)
+{
+    atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
+    return p;
+}
+
+void service_page_unref(void *page)
+{
+    struct service_page *p = page;
+    if (p == NULL || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
+        return;
+    if (p->alive != NULL)
+        atomic_fetch_sub(p->alive, p->text.len);
+    for (size_t i = 0; i <= CODING_GZIP; i++)
+        buf_fini(&p->coded[i]);
+    buf_fini(&p->text);
+    free(p->about.index);
+    lock_fini(&p->lock);
+    free(p);
+}
+
+const struct buf *service_page_text(const struct service_page *p)
+{
+    return &p->text;
+}
+
+struct page_about *service_page_about(struct service_page *p)
+{
+    return &p->about;
+}
+
+void service_page_describe(struct page_about *about, const struct buf *text, const char *policy)
+{
+    sha256_of(buf_bytes(text), text->len, &about->tag);
+    about->has_tag = true;
+    about->policy = policy;
+}
+
+const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level)
+{
+    struct buf *coded = &p->coded[*c];
+    bool is_long = p->text.len >= LONG_TEXT;
+    bool good = atomic_load(&p->ready[*c]);
+    if (!good && *c != CODING_IDENTITY && p->text.len >= ENCODED_MIN &&
+        !(is_long && atomic_exchange(&encoding_long, true))) {
+        lock_acquire(&p->lock);
+        good = coded->len > 0 ||
+               coding_encode(*c, level, buf_bytes(&p->text), p->text.len, coded) == DI_OK;
+        lock_release(&p->lock);
+        atomic_store(&p->ready[*c], good);
+        if (is_long)
+            atomic_store(&encoding_long, false);
+    }
+    if (!good)
+        *c = CODING_IDENTITY;
+    return good ? coded : &p->text;
+}

@@ -1,0 +1,50 @@
+/* See keeper.h. */
+#include "saved_settings.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/screen_file.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static void on_kept(void *ctx, const char *name, char value[TUI_KEPT_SIZE])
+{
+    const struct saved_settings *k = ctx;
+    struct slice rest = slice_of(k->text == NULL ? "" : k->text), key, set;
+
+    value[0] = '\0';
+    while (screen_file_next(&rest, &key, &set))
+        if (slice_equal(key, slice_of(name)))
+            snprintf(value, TUI_KEPT_SIZE, "%.*s", (int)set.n, set.p);
+}
+
+static void on_keep(void *ctx, const char *name, const char *value)
+{
+    struct saved_settings *k = ctx;
+    enum di_err err = k->root == NULL ? DI_OK : screen_file_set(k->root, name, value);
+
+    if (err == DI_OK)
+        return;
+    log_write(LOG_WARN, "how the dashboard looks cannot be kept in %s: %s", k->root,
+              di_err_text(err));
+    k->root = NULL; /* one complaint is enough */
+}
+
+void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg)
+{
+    *k = (struct saved_settings){.root = root};
+
+    enum di_err err = root == NULL ? DI_NOT_FOUND : screen_file_read(root, &k->text);
+
+    if (err != DI_OK && err != DI_NOT_FOUND)
+        log_write(LOG_WARN, "%s/screen is ignored, so the dashboard looks as at first: %s", root,
+                  di_err_text(err));
+    cfg->kept = on_kept;
+    cfg->keep = on_keep;
+    cfg->keeper = k;
+}
+
+void saved_settings_close(struct saved_settings *k)
+{
+    free(k->text);
+}

@@ -1,0 +1,321 @@
+/*
+ * See mirror.h. In this order a message has
+ *
+ *     each status     0, or 1 and its bytes
+ *     each table      the permanent number of its first row, how many there are, then runs of rows:
+ *                     where it begins, its length, its rows. The last run has none.
+ *
+ * The bytes of a row or status are followed by its texts, each with its length.
+ */
+#include "p2pdi/front/dashboard/snapshot_codec.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define TEXT_MAX 4096      /* bytes of a text */
+#define NO_TEXT UINT32_MAX /* in place of a length */
+
+/* As large as the largest status. */
+union any_row {
+#define X(member, type) char member[sizeof(((struct snap_content *)NULL)->member)];
+    SNAP_STATUS_MAP(X)
+#undef X
+};
+
+/*
+ * Members that lead a program astray if they are too large: enums, booleans and lengths of arrays.
+ * X(type of the rows, struct, member, greatest value)
+ */
+#define LIMIT_MAP(X)                                                                               \
+    X(snap_record_type, snap_record, active, 1)                                                    \
+    X(snap_record_type, snap_record, dead, 1)                                                      \
+    X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_NO)                                 \
+    X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
+    X(snap_peer_type, snap_peer, asked, 1)                                                         \
+    X(snap_peer_type, snap_peer, failed, 1)                                                        \
+    X(snap_peer_type, snap_peer, is_silent, 1)                                                     \
+    X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_NO)                                     \
+    X(snap_rfc_type, snap_rfc, state, SNAP_RFC_HELD)                                               \
+    X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
+    X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
+    X(snap_transfer_type, snap_transfer, is_behind, 1)                                             \
+    X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_LIBRARY)                                  \
+    X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
+    X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
+    X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
+    X(snap_peer_status_type, snap_peer_status, syncing, 1)                                         \
+    X(snap_peer_status_type, snap_peer_status, sending, 1)                                         \
+    X(snap_peer_status_type, snap_peer_status, grows, 1)                                           \
+    X(snap_peer_status_type, snap_peer_status, more_left, 1)                                       \
+    X(snap_peer_status_type, snap_peer_status, from_outside, 1)                                    \
+    X(snap_peer_status_type, snap_peer_status, reachable, SNAP_REACHABLE_NO)                       \
+    X(snap_peer_status_type, snap_peer_status, down.count, SNAP_SAMPLES)                           \
+    X(snap_peer_status_type, snap_peer_status, up.count, SNAP_SAMPLES)                             \
+    X(snap_rs_status_type, snap_rs_status, from_outside, 1)                                        \
+    X(snap_rs_status_type, snap_rs_status, error_rate.count, SNAP_SAMPLES)                         \
+    X(snap_rs_status_type, snap_rs_status, registrations.count, SNAP_SAMPLES)
+
+static const struct limit {
+    const struct rows_type *type;
+    size_t at, size;
+    uint64_t max;
+} limits[] = {
+#define X(type, row, member, max)                                                                  \
+    {&(type), offsetof(struct row, member), sizeof(((struct row *)NULL)->member), (max)},
+    LIMIT_MAP(X)
+#undef X
+#define X(kind, word)                                                                              \
+    {&snap_rs_status_type, offsetof(struct snap_rs_status, rate[SNAP_REQUEST_##kind].count),       \
+     sizeof(size_t), SNAP_SAMPLES},
+        SNAP_REQUEST_MAP(X)
+#undef X
+};
+#define LIMITS (sizeof(limits) / sizeof(limits[0]))
+
+/* FNV-1a, with whole numbers in place of bytes. */
+static void mix(uint32_t *hash, uint64_t n)
+{
+    *hash = (*hash ^ (uint32_t)n) * UINT32_C(16777619);
+}
+
+static void mix_type(uint32_t *hash, const struct rows_type *t)
+{
+    mix(hash, t->size);
+    for (size_t i = 0; i < t->text_count; i++)
+        mix(hash, t->text_at[i]);
+}
+
+uint32_t snapshot_codec_layout(void)
+{
+    uint32_t hash = UINT32_C(2166136261);
+
+#define X(member, type) mix_type(&hash, &(type));
+    SNAP_STATUS_MAP(X)
+    SNAP_TABLE_MAP(X)
+#undef X
+    for (size_t i = 0; i < LIMITS; i++) {
+        mix(&hash, limits[i].at);
+        mix(&hash, limits[i].max);
+    }
+    return hash;
+}
+
+/* ---- writing --------------------------------------------------------------------------------- */
+
+static void write_number(struct buf *out, uint64_t n)
+{
+    buf_append(out, &n, sizeof(n));
+}
+
+static void write_row(struct buf *out, const struct rows_type *t, const void *row)
+{
+    char *to = buf_reserve(out, t->size);
+
+    if (to == NULL)
+        return;
+    memcpy(to, row, t->size);
+    for (size_t i = 0; i < t->text_count; i++)
+        row_put_text(t, to, i, NULL); /* where it is here is nobody's business */
+    buf_commit(out, t->size);
+    for (size_t i = 0; i < t->text_count; i++) {
+        const struct shared_text *text = row_text(t, row, i);
+        uint32_t len = text == NULL ? NO_TEXT : text->len < TEXT_MAX ? text->len : TEXT_MAX;
+
+        buf_append(out, &len, sizeof(len));
+        if (text != NULL)
+            buf_append(out, text->str, len);
+    }
+}
+
+static void write_status(struct buf *out, const struct rows_type *t, const void *before,
+                         const void *now)
+{
+    bool changed = before == NULL || memcmp(before, now, t->size) != 0;
+
+    buf_append_char(out, (char)changed);
+    if (changed)
+        write_row(out, t, now);
+}
+
+/*
+ * How many rows of chunk i has the receiver? The writer clones a chunk before it changes a row that
+ * a snapshot has. So if both snapshots share a chunk, only rows behind the old ones are new.
+ */
+static size_t known_rows(const struct rows *before, const struct rows *now, size_t i)
+{
+    if (before == NULL || now->first < before->first ||
+        (now->first - before->first) % ROWS_PER_CHUNK != 0)
+        return 0;
+    uint64_t dropped = (now->first - before->first) / ROWS_PER_CHUNK, old = dropped + i;
+    if (old >= before->chunk_count || before->chunks[old] != now->chunks[i])
+        return 0;
+    size_t rows = before->count - (size_t)old * ROWS_PER_CHUNK;
+    return rows < ROWS_PER_CHUNK ? rows : ROWS_PER_CHUNK;
+}
+
+static void write_table(struct buf *out, const struct rows *before, const struct rows *now)
+{
+    write_number(out, now->first);
+    write_number(out, now->count);
+    for (size_t i = 0; i < now->chunk_count; i++) {
+        size_t begin = i * ROWS_PER_CHUNK, end = begin + ROWS_PER_CHUNK;
+
+        begin += known_rows(before, now, i);
+        end = end < now->count ? end : now->count;
+        if (begin >= end)
+            continue;
+        write_number(out, begin);
+        write_number(out, end - begin);
+        for (size_t row = begin; row < end; row++)
+            write_row(out, now->type, rows_at(now, row));
+    }
+    write_number(out, 0);
+    write_number(out, 0);
+}
+
+void snapshot_codec_write(struct buf *out, const struct snapshot *before, const struct snapshot *s)
+{
+    const struct snap_content *old = before == NULL ? NULL : &before->content;
+
+#define X(member, type)                                                                            \
+    write_status(out, &(type), old == NULL ? NULL : &old->member, &s->content.member);
+    SNAP_STATUS_MAP(X)
+#undef X
+#define X(member, type) write_table(out, old == NULL ? NULL : &old->member, &s->content.member);
+    SNAP_TABLE_MAP(X)
+#undef X
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+static bool take(struct slice *in, void *to, size_t n)
+{
+    if (in->n < n)
+        return false;
+    memcpy(to, in->p, n);
+    *in = (struct slice){in->p + n, in->n - n};
+    return true;
+}
+
+static bool is_within_limits(const struct rows_type *t, const char *row)
+{
+    for (size_t i = 0; i < LIMITS; i++) {
+        uint64_t value = 0; /* both programs have the same order of bytes, so this is right: */
+        const char *at = row + limits[i].at;
+
+        if (limits[i].type != t)
+            continue;
+        for (size_t k = 0; k < limits[i].size; k++) /* any byte that is set counts */
+            value |= (uint64_t)(unsigned char)at[k] << 8 * k;
+        if (value > limits[i].max)
+            return false;
+    }
+    return true;
+}
+
+/* NULL with DI_OK: the row has none. */
+static enum di_err read_text(struct slice *in, struct shared_text **out)
+{
+    char clean[TEXT_MAX + 1];
+    uint32_t len = 0;
+
+    *out = NULL;
+    if (!take(in, &len, sizeof(len)))
+        return DI_PROTOCOL;
+    if (len == NO_TEXT)
+        return DI_OK;
+    if (len > TEXT_MAX || len > in->n)
+        return DI_PROTOCOL;
+    size_t n = text_clean(clean, sizeof(clean), (struct slice){in->p, len});
+    *in = (struct slice){in->p + len, in->n - len};
+    *out = shared_text_new((struct slice){clean, n});
+    return *out == NULL ? DI_NOMEM : DI_OK;
+}
+
+/* Replaces a row, texts included. */
+static enum di_err read_row(struct slice *in, const struct rows_type *t, void *row)
+{
+    char raw[sizeof(union any_row)];
+    enum di_err err = DI_OK;
+
+    if (t->size > sizeof(raw) || !take(in, raw, t->size) || !is_within_limits(t, raw))
+        return DI_PROTOCOL;
+    for (size_t i = 0; i < t->text_count; i++) {
+        struct shared_text *text = NULL;
+
+        if (err == DI_OK)
+            err = read_text(in, &text);
+        row_put_text(t, raw, i, text);
+        shared_text_unref(row_text(t, row, i));
+    }
+    memcpy(row, raw, t->size);
+    return err;
+}
+
+static enum di_err read_status(struct slice *in, const struct rows_type *t, void *status)
+{
+    char changed = 0;
+
+    if (!take(in, &changed, 1))
+        return DI_PROTOCOL;
+    return changed == 0 ? DI_OK : read_row(in, t, status);
+}
+
+/* Drops rows at the front or at the end, so that at most count are left from number first on. */
+static bool cut_table(struct rows *r, uint64_t first, uint64_t count)
+{
+    uint64_t dropped = first - r->first;
+
+    if (first < r->first || dropped % ROWS_PER_CHUNK != 0 || dropped > r->count)
+        rows_clear(r);
+    else if (dropped > 0)
+        rows_drop_front(r, r->count - (size_t)dropped);
+    r->first = first;
+    while (r->count > count)
+        if (!rows_remove(r, r->count - 1))
+            return false;
+    return true;
+}
+
+static enum di_err read_table(struct slice *in, struct rows *r)
+{
+    uint64_t first = 0, count = 0, begin = 0, len = 0;
+
+    if (!take(in, &first, sizeof(first)) || !take(in, &count, sizeof(count)))
+        return DI_PROTOCOL;
+    if (!cut_table(r, first, count))
+        return DI_NOMEM;
+    for (;;) {
+        if (!take(in, &begin, sizeof(begin)) || !take(in, &len, sizeof(len)) || begin > r->count)
+            return DI_PROTOCOL;
+        if (len == 0)
+            return r->count == count ? DI_OK : DI_PROTOCOL;
+        for (uint64_t i = begin; len > 0; i++, len--) {
+            if (in->n < r->type->size)
+                return DI_PROTOCOL;
+            void *row = i < r->count ? rows_edit(r, (size_t)i) : rows_append(r);
+            enum di_err err = row == NULL ? DI_NOMEM : read_row(in, r->type, row);
+            if (err != DI_OK)
+                return err;
+        }
+    }
+}
+
+enum di_err snapshot_codec_read(struct snap_board *b, struct slice message)
+{
+    enum di_err err = DI_OK;
+
+#define X(member, type)                                                                            \
+    if (err == DI_OK)                                                                              \
+        err = read_status(&message, &(type), &b->content.member);
+    SNAP_STATUS_MAP(X)
+#undef X
+#define X(member, type)                                                                            \
+    if (err == DI_OK)                                                                              \
+        err = read_table(&message, &b->content.member);
+    SNAP_TABLE_MAP(X)
+#undef X
+    snap_board_touch(b);
+    return err == DI_OK && message.n > 0 ? DI_PROTOCOL : err;
+}

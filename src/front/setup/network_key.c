@@ -1,0 +1,127 @@
+/* From --key and --web to the keys of the process. Main thread. */
+#include "p2pdi/front/setup/network_key.h"
+
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/service/gate.h"
+#include "p2pdi/rfc/metadata/no_text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+/* Tells what a browser or a word processor has saved in place of keys. NULL: nothing of that kind. */
+static const char *why_no_text(const char *path)
+{
+    char bytes[2 * NO_TEXT_HEAD_BYTES];
+    struct no_text seen = {0};
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+    if (fd < 0)
+        return NULL;
+
+    const ssize_t len = pread(fd, bytes, sizeof(bytes), 0);
+
+    close(fd);
+    no_text_add(&seen, (struct slice){bytes, len > 0 ? (size_t)len : 0});
+    return seen.head_len > 0 ? no_text_why(&seen) : NULL;
+}
+
+/* A container's secret is on a read-only mount, or belongs to root. */
+static bool may_chmod(const char *path)
+{
+    struct statvfs disk;
+    struct stat st;
+
+    return statvfs(path, &disk) == 0 && !(disk.f_flag & ST_RDONLY) && stat(path, &st) == 0 &&
+           (geteuid() == 0 || geteuid() == st.st_uid);
+}
+
+enum cli_exit network_key_fail(struct events *e, const char *path, enum di_err err, const char *why)
+{
+    struct problem p;
+    const char q = quote_of(path);
+    const char *kind = err == DI_INVALID ? why_no_text(path) : NULL;
+
+    problem_set(&p, "", kind != NULL ? kind : why, "cannot use key file %.200s", path);
+    if (err == DI_IN_USE && !may_chmod(path))
+        problem_hint(&p,
+                     "mount it with mode 0400; or install -m 600 %c%.150s%c COPY, and --key COPY",
+                     q, path, q);
+    else if (err == DI_IN_USE)
+        problem_hint(&p, "chmod o-rw %c%.200s%c", q, path, q);
+    else if (err == DI_NOT_FOUND)
+        problem_hint(&p, "p2pdi key add --key %c%.200s%c", q, path, q);
+    else if (err == DI_INVALID)
+        problem_hint(&p, "correct or remove it; p2pdi key add writes a new one");
+    else
+        problem_hint(&p, "ls -l %c%.200s%c", q, path, q);
+    events_problem(e, &p);
+    return CLI_EXIT_USAGE;
+}
+
+/* Returns the file of the keys; NULL: the user has none, or wants none. */
+static const char *key_file(const struct options *o)
+{
+    const char *path = options_text(o, OPT_KEY);
+    struct stat st;
+
+    if (path == NULL || strcmp(path, OPTION_NO_KEY) == 0)
+        return NULL;
+    /* A link that leads nowhere is an error: the disk with the key may not be mounted yet. */
+    bool is_missing = lstat(path, &st) != 0 && (errno == ENOENT || errno == ENOTDIR);
+
+    return is_missing && o->set[OPT_KEY].source == SOURCE_DEFAULT ? NULL : path;
+}
+
+bool network_key_describe(char out[NETWORK_KEY_TEXT_SIZE])
+{
+    static const char *const pages[] = {
+        [GATE_WEB_ALL] = "anybody can read the pages and documents with a browser",
+        [GATE_WEB_LOCAL] = "pages open only on this machine",
+        [GATE_WEB_OFF] = "there are no pages",
+    };
+    char names[KEYS_MAX][KEY_NAME_SIZE];
+    size_t count = net_keys_names(names), n = 0;
+
+    for (size_t i = 0; i < count; i++)
+        n += (size_t)snprintf(out + n, NETWORK_KEY_TEXT_SIZE - n, "%s %s", i == 0 ? "key" : " or",
+                              names[i]);
+    snprintf(out + n, NETWORK_KEY_TEXT_SIZE - n, ": only members can join; %s", pages[gate_web()]);
+    return count > 0;
+}
+
+enum cli_exit network_key_begin(const struct needs *n, const struct options *o, struct events *e)
+{
+    char why[KEY_WHY_SIZE], text[NETWORK_KEY_TEXT_SIZE];
+
+    if (!option_applies(OPT_KEY, o->command))
+        return setenv("P2PDI_KEY", OPTION_NO_KEY, 1) == 0
+                   ? CLI_EXIT_OK
+                   : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
+                                 "cannot start");
+
+    const char *path = n->edits_key ? NULL : key_file(o);
+    enum gate_web web = path != NULL ? GATE_WEB_LOCAL : GATE_WEB_ALL;
+
+    if (options_text(o, OPT_WEB) != NULL)
+        web = (enum gate_web)options_choice(KIND_WEB, options_text(o, OPT_WEB));
+    gate_set_web(web);
+    if (path == NULL)
+        return CLI_EXIT_OK;
+    if (options_flag(o, OPT_CLASSIC))
+        return events_fail(e, CLI_EXIT_USAGE, "--classic --key none",
+                           "the original programs cannot use a key", "--classic");
+
+    enum di_err err = net_keys_open(path, why);
+
+    if (err != DI_OK)
+        return network_key_fail(e, path, err, why);
+    /* Others serve only for a moment, or not at all. */
+    if ((n->is_server || n->peer.is_own) && network_key_describe(text))
+        events_say(e, "%s", text);
+    return CLI_EXIT_OK;
+}

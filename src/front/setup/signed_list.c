@@ -1,0 +1,157 @@
+/* From --trust to the list of the process. Main thread. */
+#include "p2pdi/front/setup/signed_list.h"
+
+#include "p2pdi/front/setup/setup.h"
+
+#include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/signals.h"
+
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/survey.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define NAMED_MAX 3 /* of the files that are not signed */
+
+/* library: may be NULL, and a peer may yet make it. */
+static void look_for_list(const char *library)
+{
+    const int dir_fd =
+        trust_is_on() && library != NULL ? open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (dir_fd >= 0) {
+        trust_look(dir_fd);
+        (void)close(dir_fd);
+    }
+}
+
+void signed_list_look(const struct where *w)
+{
+    look_for_list(w->second);
+    look_for_list(w->library); /* `top` learns of its library later */
+}
+
+enum cli_exit signed_list_begin(const struct where *w, struct events *e)
+{
+    const struct options *o = w->options;
+    if (!option_applies(OPT_TRUST, o->command))
+        return setenv("P2PDI_TRUST", SSHSIG_NOBODY, 1) == 0
+                   ? CLI_EXIT_OK
+                   : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
+                                 "cannot start");
+
+    struct trust_config cfg = {.takes_unlisted = options_flag(o, OPT_UNLISTED),
+                               .state = options_text(o, OPT_STATE)};
+
+    if (options_text(o, OPT_TRUST) != NULL)
+        (void)sshsig_parse_signers(options_text(o, OPT_TRUST), &cfg.signers);
+    trust_begin(&cfg);
+    signed_list_look(w);
+    if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)
+        events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
+    return CLI_EXIT_OK;
+}
+
+enum cli_exit signed_list_open_library(const struct where *w, struct events *e, int *out_fd)
+{
+    struct problem p;
+
+    *out_fd = open(w->library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (*out_fd >= 0)
+        return CLI_EXIT_OK;
+    setup_library_failed(w, "open", di_err_from_errno(errno), &p);
+    events_problem(e, &p);
+    return CLI_EXIT_OPEN;
+}
+
+void signed_list_print_file(struct events *e, const char *state, uint32_t file, const char *why)
+{
+    char name[SUMS_NAME_SIZE];
+    struct buf out;
+
+    sums_format_name(file, name);
+    buf_init(&out, EVENTS_RESULT_MAX);
+    if (e->json) {
+        event_json_begin(&out, "file", events_since_start_us(e));
+        json_text(&out, "file", name);
+        json_text(&out, "state", state);
+        if (why != NULL)
+            json_text(&out, "why", why);
+        event_json_end(&out);
+    } else {
+        buf_printf(&out, "%-9s %s%s%s\n", state, name, why != NULL ? ": " : "",
+                   why != NULL ? why : "");
+    }
+    events_result(e, &out);
+    buf_fini(&out);
+}
+
+/* ---- what is not signed yet ------------------------------------------------------------------ */
+
+struct unsigned_files {
+    struct sums *list;
+    size_t count;
+    char names[NAMED_MAX * (SUMS_NAME_SIZE + 2)];
+};
+
+static bool note_if_unsigned(void *arg, const struct surveyed *f)
+{
+    struct unsigned_files *u = arg;
+    const struct sha256 *listed = sums_find(u->list, f->file);
+    const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
+    char name[SUMS_NAME_SIZE];
+
+    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256)) &&
+        u->count++ < NAMED_MAX) {
+        const size_t len = strlen(u->names);
+
+        sums_format_name(f->file, name);
+        snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
+    }
+    return signals_exit_code() == 0;
+}
+
+bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
+{
+    struct unsigned_files u = {0};
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (dir_fd < 0)
+        return false;
+
+    const bool has_some = sums_read(dir_fd, &u.list) == NULL &&
+                          library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0;
+
+    snprintf(what, SIGNED_LIST_WHAT_SIZE,
+             "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count,
+             u.count == 1 ? "file is" : "files are", u.count == 1 ? "it" : "them", u.names,
+             u.count > NAMED_MAX ? ", ..." : "");
+    sums_unref(u.list);
+    (void)close(dir_fd);
+    return has_some;
+}
+
+void signed_list_remind_to_sign(const struct where *w)
+{
+    char what[SIGNED_LIST_WHAT_SIZE];
+
+    if ((!trust_is_on() || options_flag(w->options, OPT_UNLISTED)) &&
+        signed_list_has_unsigned(w->library, what))
+        log_write(LOG_WARN, "%s; run " SIGNED_LIST_SIGN_HINT, what);
+}
+
+const char *signed_list(int dir_fd, struct sums **out, bool *is_trusted)
+{
+    *out = trust_is_on() ? trust_list() : NULL;
+
+    const char *why = *out == NULL ? sums_read(dir_fd, out) : NULL;
+
+    *is_trusted = why == NULL && trust_has_signer(&(*out)->signer);
+    return why;
+}

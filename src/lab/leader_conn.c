@@ -1,0 +1,243 @@
+/* A guest's connections. The main thread, and the thread "orders". */
+#include "leader_conn.h"
+
+#include "workplace.h"
+
+#include "p2pdi/common/system/system.h"
+#include "p2pdi/lab/lab.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PIECE ((size_t)16 << 10)
+#define ADDRESSES_MAX 8
+#define JOIN_TRIES 10 /* a second apart, while the leader says wait */
+
+static int64_t silence_ends_us(void)
+{
+    return clock_mono_us() + LAB_SILENCE_S * CLOCK_US_PER_S;
+}
+
+static enum di_err send_message(struct net_stream *s, const struct lab_message *m)
+{
+    struct buf line;
+
+    buf_init(&line, LAB_LINE_MAX);
+    lab_message_format(&line, m);
+
+    enum di_err err = buf_status(&line);
+
+    if (err == DI_OK)
+        err = net_stream_send(s, buf_bytes(&line), line.len, silence_ends_us());
+    buf_fini(&line);
+    return err;
+}
+
+/* Waits for the next line of s; in holds what has come of it. */
+static enum di_err receive_line(struct net_stream *s, struct buf *in, char **line)
+{
+    enum di_err err = DI_OK;
+
+    while (err == DI_OK && (*line = lab_take_line(in)) == NULL) {
+        char *room = buf_reserve(in, PIECE);
+        size_t got = 0;
+
+        if (room == NULL)
+            return buf_status(in);
+        err = net_stream_recv(s, room, PIECE, &got, silence_ends_us());
+        buf_commit(in, got);
+    }
+    return err;
+}
+
+/* ---- the thread "orders" --------------------------------------------------------------------- */
+
+static void poll_for_orders(void *arg)
+{
+    struct leader_conn *t = arg;
+    struct lab_message next = {LAB_NEXT, .n = {t->token}}, order = {.kind = LAB_OVER};
+    enum di_err err = DI_OK;
+    struct buf in;
+    char *line = NULL;
+
+    buf_init(&in, LAB_LINE_MAX);
+    while (err == DI_OK && order.kind != LAB_BYE) {
+        if (order.kind == LAB_OVER)
+            err = send_message(t->polls, &next);
+        if (err == DI_OK)
+            err = receive_line(t->polls, &in, &line);
+        if (err == DI_OK)
+            err = lab_message_parse(line, &order);
+        if (err == DI_OK && dprintf(t->pipe[1], "%s\n", line) < 0)
+            err = DI_CANCELLED;
+    }
+    buf_fini(&in);
+    t->end = err == DI_OK ? DI_CLOSED : err;
+    close(t->pipe[1]);
+}
+
+/* ---- the main thread ------------------------------------------------------------------------- */
+
+bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
+                          struct slice *code)
+{
+    *port = 0;
+    return addr_split(slice_split(slice_trim(slice_of(invitation)), '/', code), host, port) &&
+           host->n > 0 && *port != 0 && code->p != NULL && code->n > 0;
+}
+
+static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_t port)
+{
+    struct addr list[ADDRESSES_MAX];
+    size_t count = 0;
+    char name[256];
+
+    snprintf(name, sizeof(name), "%.*s", (int)host.n, host.p);
+
+    enum di_err err = net_resolve(name, port, list, ADDRESSES_MAX, &count);
+
+    if (err != DI_OK)
+        return err;
+    if (count > 1)
+        (void)net_prefer(list, count, silence_ends_us());
+    t->leader = list[0];
+    return net_stream_open(&t->leader, silence_ends_us(), t->cancel, &t->polls);
+}
+
+static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct lab_message *answer,
+                               char why[512])
+{
+    struct experiment_computer self;
+    char clean[32], text[512], *line = NULL;
+    enum di_err err = DI_OK;
+    struct buf in;
+
+    workplace_describe(&self);
+    text_clean(clean, sizeof(clean), code);
+    snprintf(text, sizeof(text), "%s\t%s\t%s", clean, self.name, self.machine);
+    buf_init(&in, LAB_LINE_MAX);
+    answer->kind = LAB_WAIT;
+    for (int i = 0; i < JOIN_TRIES && err == DI_OK && answer->kind == LAB_WAIT; i++) {
+        if (i > 0)
+            sleep(1);
+        err = send_message(t->polls, &(struct lab_message){LAB_JOIN, {LAB_VERSION}, text});
+        if (err == DI_OK)
+            err = receive_line(t->polls, &in, &line);
+        if (err == DI_OK)
+            err = lab_message_parse(line, answer);
+    }
+    if (err == DI_OK && answer->kind != LAB_WELCOME) {
+        text_clean(why, 512,
+                   answer->kind == LAB_WAIT ? SLICE("too many wrong codes were tried")
+                                            : slice_of(answer->text));
+        err = DI_ACCESS;
+    }
+    answer->text = NULL;
+    buf_fini(&in);
+    return err;
+}
+
+enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
+                             struct net_waker *cancel, struct lab_message *welcome, char why[512])
+{
+    struct slice host, code;
+    uint16_t port;
+
+    *t = (struct leader_conn){.cancel = cancel, .pipe = {-1, -1}};
+    buf_init(&t->orders, 2 * LAB_LINE_MAX);
+    if (!lab_split_invitation(invitation, &host, &port, &code))
+        return DI_INVALID;
+
+    enum di_err err = find_leader(t, host, port);
+
+    if (err == DI_OK)
+        err = ask_to_join(t, code, welcome, why);
+    if (err == DI_OK)
+        err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->requests);
+    if (err == DI_OK)
+        err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->stay);
+    if (err == DI_OK)
+        err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
+    if (err != DI_OK && why[0] == '\0')
+        snprintf(why, 512, "no leader answers there: %s", di_err_text(err));
+    if (err != DI_OK)
+        return err;
+    t->token = welcome->n[0];
+    if (system_pipe(t->pipe) != 0)
+        return di_err_from_errno(errno);
+    err = thread_start(&t->thread, "orders", poll_for_orders, t);
+    if (err != DI_OK)
+        close(t->pipe[1]);
+    return err;
+}
+
+void leader_conn_close(struct leader_conn *t, const char *why)
+{
+    if (why != NULL && t->requests != NULL) {
+        net_stream_cancel_by(t->requests, NULL);
+        /* If this fails, the leader notices the end of the connections. */
+        (void)!leader_conn_send(t, (struct lab_message){LAB_LEAVE, .text = why});
+    }
+    net_waker_wake(t->cancel);
+    close_if_open(t->pipe[0]);
+    thread_join(&t->thread);
+    net_stream_close(t->stay);
+    net_stream_close(t->requests);
+    net_stream_close(t->polls);
+    buf_fini(&t->orders);
+}
+
+enum di_err leader_conn_read_orders(struct leader_conn *t)
+{
+    char *room = buf_reserve(&t->orders, PIECE);
+
+    if (room == NULL)
+        return buf_status(&t->orders);
+
+    ssize_t n = read(t->pipe[0], room, PIECE);
+
+    if (n < 0)
+        return errno == EINTR ? DI_OK : di_err_from_errno(errno);
+    buf_commit(&t->orders, (size_t)n);
+    return n == 0 ? t->end : DI_OK;
+}
+
+enum di_err leader_conn_send(struct leader_conn *t, struct lab_message m)
+{
+    m.n[REPORT_TOKEN] = t->token;
+    return send_message(t->requests, &m);
+}
+
+enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes)
+{
+    static const char zeros[PIECE];
+    enum di_err err = DI_OK;
+
+    while (bytes > 0 && err == DI_OK) {
+        size_t n = bytes < PIECE ? (size_t)bytes : PIECE;
+
+        err = net_stream_send(t->requests, zeros, n, silence_ends_us());
+        bytes -= n;
+    }
+    return err;
+}
+
+enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct buf *out)
+{
+    enum di_err err = DI_OK;
+
+    while (bytes > 0 && err == DI_OK) {
+        char piece[PIECE];
+        size_t got = 0;
+
+        err = net_stream_recv(t->requests, piece, bytes < PIECE ? (size_t)bytes : PIECE, &got,
+                              silence_ends_us());
+        if (out != NULL)
+            buf_append(out, piece, got);
+        bytes -= got;
+    }
+    return err == DI_OK && out != NULL ? buf_status(out) : err;
+}

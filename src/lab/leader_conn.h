@@ -1,0 +1,45 @@
+/*
+ * A guest's tie to the leader: three connections. The thread "orders" waits for orders on one. The
+ * caller's thread sends requests and reports on the second. The third only stays open, so that the
+ * leader notices when this program is killed.
+ */
+#ifndef P2PDI_LAB_LEADER_CONN_H
+#define P2PDI_LAB_LEADER_CONN_H
+
+#include "message.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/stream.h"
+
+struct leader_conn {
+    struct addr leader;
+    struct net_waker *cancel;
+    struct net_stream *polls, *requests, *stay;
+    uint64_t token;
+    struct thread thread;
+    int pipe[2];              /* orders go through it; it is closed when the thread ends */
+    _Atomic(enum di_err) end; /* why the thread ended */
+    struct buf orders;        /* read from the pipe, as lines */
+};
+
+/*
+ * Joins the leader that the invitation names, and sets *welcome, but not its text. Waking cancel
+ * ends all waits; leader_conn_close wakes it, too. Call that in any case. DI_ACCESS: the leader refused.
+ */
+enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
+                             struct net_waker *cancel, struct lab_message *welcome, char why[512])
+    DI_MUST_CHECK;
+/* Tells the leader why this computer leaves, unless that is NULL. */
+void leader_conn_close(struct leader_conn *t, const char *why);
+
+/* Appends to t->orders, once t->pipe[0] is readable. Fails when no more will come. */
+enum di_err leader_conn_read_orders(struct leader_conn *t) DI_MUST_CHECK;
+/* Sends a message with this guest's token. */
+enum di_err leader_conn_send(struct leader_conn *t, struct lab_message m) DI_MUST_CHECK;
+/* Sends so many bytes that mean nothing. */
+enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes) DI_MUST_CHECK;
+/* Receives an answer of so many bytes, and appends it to out unless that is NULL. */
+enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct buf *out)
+    DI_MUST_CHECK;
+
+#endif

@@ -1,0 +1,453 @@
+/*
+ * See prepared.h. The file is a row of records: the dictionary, then documents as they were compressed.
+ * It is never synced. One rule covers all damage: the file ends before its first record that is wrong.
+ */
+#include "p2pdi/library/store/precompress.h"
+
+#include "p2pdi/common/base/bg_task.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/power_source.h"
+#include "p2pdi/common/base/text_file.h"
+
+#include "dictionary.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define FORMAT 1
+#define DISK_SHARE 4  /* the file takes at most a quarter of the size of the texts */
+#define MAX_WAIT_S 60 /* a download that is under way needs the processor more */
+#define POWER_EVERY_US (10 * CLOCK_US_PER_S) /* so often it looks at the battery */
+
+/* The head of a record; len bytes follow it. */
+struct record {
+    uint32_t rfc; /* 0: the dictionary */
+    uint32_t len;
+    struct sha256 of;    /* the document, or the recipe of the dictionary */
+    struct sha256 check; /* check_of */
+};
+
+/* Where a text is in the file. */
+struct place {
+    uint32_t rfc;
+    uint32_t len; /* 0: it is not there */
+    uint64_t at;
+    struct sha256 of;
+};
+
+struct precompress {
+    struct precompress_config cfg;
+    char path[STATE_PATH_SIZE + sizeof PRECOMPRESS_FILE];
+    struct compressed_cache *cache;
+    struct library *lib;
+    struct bg_task bg_task;
+    /* only for the thread */
+    uint64_t told_bytes; /* the size that was logged last */
+    int64_t power_us;    /* when to look at the battery again */
+    bool tries_again;
+    bool has_begun; /* the first pass is over */
+
+    struct lock lock; /* guards what follows; only the thread changes all but the last */
+    struct sha256 dictionary;
+    struct place *places; /* of all texts, by number */
+    size_t count;
+    uint64_t good_bytes; /* a record that begins there is damaged */
+};
+
+/* One look at the whole library. */
+struct pass {
+    const struct library_doc **docs;
+    size_t count;
+    uint64_t text_bytes;
+    int fd;
+    uint64_t end; /* of the last good record */
+    struct buf dictionary, frame;
+    enum di_err unread; /* why a text was left out */
+};
+
+/* ---- records --------------------------------------------------------------------------------- */
+
+/* dictionary: its name; all 0 for its own record. */
+static struct sha256 check_of(const struct sha256 *dictionary, const struct record *r,
+                              const char *bytes)
+{
+    struct sha256_stream s;
+    struct sha256 check;
+    sha256_start(&s);
+    sha256_add(&s, &(uint8_t){FORMAT}, 1);
+    sha256_add(&s, dictionary, sizeof *dictionary);
+    sha256_add(&s, r, offsetof(struct record, check));
+    sha256_add(&s, bytes, r->len);
+    sha256_finish(&s, &check);
+    return check;
+}
+
+static bool read_exactly(int fd, uint64_t at, void *out, size_t len)
+{
+    size_t got = 0;
+    return file_read(fd, at, out, len, &got) == DI_OK && got == len;
+}
+
+/* Appends its bytes to the empty out. DI_CORRUPT: it is damaged, or another one. DI_NOMEM. */
+static enum di_err read_record(int fd, uint64_t at, const struct sha256 *dictionary,
+                               const struct sha256 *of, struct buf *out)
+{
+    struct record r;
+    if (!read_exactly(fd, at, &r, sizeof r) || !sha256_equal(&r.of, of) || r.len == 0 ||
+        r.len > out->max)
+        return DI_CORRUPT;
+    char *bytes = buf_reserve(out, r.len);
+    if (bytes == NULL)
+        return DI_NOMEM;
+    if (!read_exactly(fd, at + sizeof r, bytes, r.len))
+        return DI_CORRUPT;
+    const struct sha256 check = check_of(dictionary, &r, bytes);
+    if (!sha256_equal(&check, &r.check))
+        return DI_CORRUPT;
+    buf_commit(out, r.len);
+    return DI_OK;
+}
+
+/* DI_LIMIT: the file may not grow so much. */
+static enum di_err append_record(struct pass *w, const struct sha256 *dictionary, struct record r,
+                                 const struct buf *bytes)
+{
+    if (w->end + sizeof r + bytes->len > w->text_bytes / DISK_SHARE)
+        return DI_LIMIT;
+    r.len = (uint32_t)bytes->len;
+    r.check = check_of(dictionary, &r, buf_bytes(bytes));
+    enum di_err err = file_write(w->fd, w->end, &r, sizeof r);
+    if (err == DI_OK)
+        err = file_write(w->fd, w->end + sizeof r, buf_bytes(bytes), r.len);
+    if (err == DI_OK)
+        w->end += sizeof r + r.len;
+    return err;
+}
+
+static int compare_places(const void *rfc, const void *place)
+{
+    const uint32_t a = *(const uint32_t *)rfc, b = ((const struct place *)place)->rfc;
+    return (a > b) - (a < b);
+}
+
+static struct place *find_place(struct place *all, size_t count, uint32_t rfc,
+                                const struct sha256 *of)
+{
+    struct place *found = count > 0 ? bsearch(&rfc, all, count, sizeof *all, compare_places) : NULL;
+    return found != NULL && sha256_equal(&found->of, of) ? found : NULL;
+}
+
+/* ---- the thread ------------------------------------------------------------------------------ */
+
+/* Takes places. An empty dictionary: there is none. */
+static void publish(struct precompress *p, const struct buf *dictionary, struct place *places,
+                    size_t count)
+{
+    const struct slice bytes = buf_slice(dictionary);
+    struct sha256 name;
+    sha256_of(bytes.p, bytes.n, &name);
+    compressed_set_dictionary(p->cache, DICTIONARY_OWN,
+                              bytes.n > 0 ? compressed_copy(&name, bytes) : NULL);
+    lock_acquire(&p->lock);
+    free(p->places);
+    p->dictionary = name;
+    p->places = places;
+    p->count = count;
+    p->good_bytes = UINT64_MAX;
+    lock_release(&p->lock);
+}
+
+/* Waits until the next step may take the processor. DI_CANCELLED: the pass ends instead. */
+static enum di_err await_turn(struct precompress *p)
+{
+    bg_task_yield(&p->bg_task);
+    for (bool is_told = false; !atomic_load(&p->bg_task.stop) && !bg_task_is_due(&p->bg_task);
+         is_told = true) {
+        if (clock_mono_us() < p->power_us)
+            return DI_OK;
+        if (!power_is_on_battery(text_file_of_system(POWER_SUPPLIES, (char[PATH_MAX]){0}))) {
+            p->power_us = clock_mono_us() + POWER_EVERY_US;
+            return DI_OK;
+        }
+        if (!is_told)
+            log_write(LOG_INFO, "compressing pauses while the machine runs on its battery");
+        bg_task_pause(&p->bg_task, POWER_EVERY_US);
+    }
+    return DI_CANCELLED;
+}
+
+/* Reads it from the file. If that has another one, the file begins anew. */
+static enum di_err load_dictionary(struct precompress *p, struct pass *w,
+                                   const struct recipe *recipe)
+{
+    const struct sha256 none = {0};
+    struct statvfs disk;
+    enum di_err err = read_record(w->fd, 0, &none, &recipe->name, &w->dictionary);
+    if (err != DI_CORRUPT) {
+        w->end = sizeof(struct record) + w->dictionary.len;
+        return err;
+    }
+    p->told_bytes = 0;
+    publish(p, &w->dictionary, NULL, 0); /* the old one may have pieces of texts that are gone */
+    if (ftruncate(w->fd, 0) != 0 || fstatvfs(w->fd, &disk) != 0)
+        return DI_IO;
+    if (p->cfg.only_uses)
+        return DI_CANCELLED;
+    if ((uint64_t)disk.f_bavail * disk.f_frsize < w->text_bytes)
+        return DI_NO_SPACE; /* downloads need it more */
+    err = dictionary_make(p->lib, recipe, &p->bg_task.stop, &w->dictionary);
+    return err != DI_OK
+               ? err
+               : append_record(w, &none, (struct record){.of = recipe->name}, &w->dictionary);
+}
+
+/* Reads only the heads. The bytes are checked whenever they are sent. */
+static enum di_err load_places(struct precompress *p, struct pass *w)
+{
+    struct place *places = calloc(w->count, sizeof *places);
+    struct record r;
+    if (places == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < w->count; i++)
+        places[i] = (struct place){.rfc = w->docs[i]->rfc, .of = w->docs[i]->sha256};
+    lock_acquire(&p->lock);
+    uint64_t limit = p->good_bytes;
+    lock_release(&p->lock);
+    if (limit != UINT64_MAX)
+        p->told_bytes = 0;
+    if (limit > w->text_bytes / DISK_SHARE)
+        limit = w->text_bytes / DISK_SHARE;
+    for (char last; read_exactly(w->fd, w->end, &r, sizeof r) && r.len > 0 &&
+                    w->end + sizeof r + r.len <= limit &&
+                    read_exactly(w->fd, w->end + sizeof r + r.len - 1, &last, 1);
+         w->end += sizeof r + r.len) {
+        struct place *place = find_place(places, w->count, r.rfc, &r.of);
+        if (place != NULL)
+            *place = (struct place){r.rfc, r.len, w->end, r.of};
+    }
+    publish(p, &w->dictionary, places, w->count);
+    struct stat st; /* a file that is right is not touched */
+    return fstat(w->fd, &st) == 0 &&
+                   ((uint64_t)st.st_size == w->end || ftruncate(w->fd, (off_t)w->end) == 0)
+               ? DI_OK
+               : DI_IO;
+}
+
+static enum di_err add_text(struct precompress *p, struct pass *w, struct encoder *encoder,
+                            size_t i)
+{
+    const struct library_doc *doc = w->docs[i];
+    const uint64_t at = w->end;
+    char *text = NULL;
+    if (await_turn(p) != DI_OK)
+        return DI_CANCELLED;
+    buf_clear(&w->frame);
+    enum di_err err = library_read(p->lib, doc, &text);
+    if (err == DI_OK)
+        err = encoder_encode(encoder, (struct slice){text, (size_t)doc->size_bytes},
+                             &p->bg_task.stop, &w->frame);
+    free(text);
+    if (err == DI_NOMEM || err == DI_CANCELLED)
+        return err;
+    if (err != DI_OK) { /* one that cannot be read does not hold up the rest */
+        w->unread = err;
+        return DI_OK;
+    }
+    err = append_record(w, &p->dictionary, (struct record){.rfc = doc->rfc, .of = doc->sha256},
+                        &w->frame);
+    lock_acquire(&p->lock);
+    if (err == DI_OK)
+        p->places[i] = (struct place){doc->rfc, (uint32_t)w->frame.len, at, doc->sha256};
+    lock_release(&p->lock);
+    return err;
+}
+
+static enum di_err add_missing(struct precompress *p, struct pass *w)
+{
+    const struct slice dictionary = buf_slice(&w->dictionary);
+    struct encoder *encoder = encoder_new(dictionary, ENCODER_BEST);
+    enum di_err err = encoder != NULL ? DI_OK : DI_NOMEM;
+    for (size_t i = 0; i < w->count && err == DI_OK; i++)
+        if (p->places[i].len == 0)
+            err = add_text(p, w, encoder, i);
+    encoder_free(encoder);
+    return err;
+}
+
+static bool lacks_texts(const struct precompress *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (p->places[i].len == 0)
+            return true;
+    return false;
+}
+
+/*
+ * The first pass begins at once and only provides the dictionary, which the first requests need.
+ * DI_BUSY: texts are left for the next pass, or another peer of the library works on the file.
+ */
+static enum di_err prepare(struct precompress *p, struct pass *w)
+{
+    struct recipe recipe;
+    if (!dictionary_plan(w->docs, w->count, &recipe)) {
+        publish(p, &w->dictionary, NULL, 0);
+        (void)unlink(p->path);
+        return DI_CANCELLED;
+    }
+    w->fd = open(p->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | (p->cfg.only_uses ? 0 : O_CREAT), 0600);
+    if (w->fd < 0)
+        return p->cfg.only_uses ? DI_CANCELLED : di_err_from_errno(errno);
+    const bool is_taken =
+        fcntl(w->fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 && errno == EAGAIN;
+    enum di_err err = is_taken ? DI_BUSY : load_dictionary(p, w, &recipe);
+    if (err == DI_OK)
+        err = load_places(p, w);
+    if (err == DI_OK && !p->cfg.only_uses && lacks_texts(p))
+        err = p->has_begun ? add_missing(p, w) : DI_BUSY;
+    (void)close(w->fd);
+    return err != DI_OK ? err : w->unread;
+}
+
+static bool work(void *arg)
+{
+    struct precompress *p = arg;
+    struct pass w = {0};
+    buf_init(&w.dictionary, COMPRESSED_DICTIONARY_MAX);
+    buf_init(&w.frame, (size_t)coding_bound(COMPRESSED_DOCUMENT_MAX));
+    enum di_err err = library_get_texts(p->lib, COMPRESSED_DOCUMENT_MAX, &w.docs, &w.count);
+    for (size_t i = 0; i < w.count; i++)
+        w.text_bytes += w.docs[i]->size_bytes;
+    if (err == DI_OK)
+        err = prepare(p, &w);
+    p->bg_task.max_wait_s = !p->has_begun && err == DI_BUSY ? MAX_WAIT_S : 0;
+    p->has_begun = true;
+    /* It tries a second time: files may only have been touched, or descriptors were short. */
+    const bool has_ended = err != DI_CANCELLED && err != DI_BUSY;
+    const bool has_failed = has_ended && err != DI_OK && err != DI_LIMIT;
+    p->tries_again = has_failed && !p->tries_again;
+    if (has_failed && !p->tries_again) {
+        log_write(LOG_INFO, "not all of the library can be compressed into %s: %s", p->path,
+                  di_err_text(err));
+    } else if (!has_failed && has_ended && w.end != p->told_bytes) {
+        log_write(LOG_INFO, "the library is compressed for slow links: %ju bytes",
+                  (uintmax_t)w.end);
+        p->told_bytes = w.end;
+    }
+    for (size_t i = 0; i < w.count; i++)
+        library_doc_unref(w.docs[i]);
+    free(w.docs);
+    buf_fini(&w.frame);
+    buf_fini(&w.dictionary);
+    return p->tries_again || err == DI_BUSY;
+}
+
+/* ---- callers --------------------------------------------------------------------------------- */
+
+/* Its len is 0 if the document is not prepared against that dictionary. */
+static struct place look_up(struct precompress *p, const struct library_doc *doc,
+                            const struct sha256 *dictionary)
+{
+    struct place place = {0};
+    if (p == NULL)
+        return place;
+    lock_acquire(&p->lock);
+    const struct place *found = find_place(p->places, p->count, doc->rfc, &doc->sha256);
+    if (found != NULL && found->at < p->good_bytes && sha256_equal(dictionary, &p->dictionary))
+        place = *found;
+    lock_release(&p->lock);
+    return place;
+}
+
+struct compressed *precompress_get(struct precompress *p, const struct library_doc *doc,
+                                   const struct sha256 *dictionary)
+{
+    const struct place place = look_up(p, doc, dictionary);
+    if (place.len == 0)
+        return NULL;
+
+    struct buf frame;
+    buf_init(&frame, place.len);
+    int fd = open(p->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    enum di_err err = fd >= 0 ? read_record(fd, place.at, dictionary, &doc->sha256, &frame)
+                      : errno == ENOENT ? DI_CORRUPT
+                                        : DI_IO;
+    if (fd >= 0)
+        (void)close(fd);
+    struct compressed *d = err == DI_OK ? compressed_copy(&doc->sha256, buf_slice(&frame)) : NULL;
+    buf_fini(&frame);
+    if (err == DI_CORRUPT) {
+        lock_acquire(&p->lock);
+        if (place.at < p->good_bytes)
+            p->good_bytes = place.at;
+        lock_release(&p->lock);
+        bg_task_on_change(&p->bg_task);
+    }
+    return d;
+}
+
+enum di_err precompress_new(const struct precompress_config *cfg, struct compressed_cache *cache,
+                            struct precompress **out)
+{
+    struct precompress *p = calloc(1, sizeof *p);
+    if (p == NULL)
+        return DI_NOMEM;
+    p->cfg = *cfg;
+    p->cache = cache;
+    p->good_bytes = UINT64_MAX;
+    bg_task_init(&p->bg_task, work, p);
+    lock_init(&p->lock);
+    *out = p;
+    return DI_OK;
+}
+
+void precompress_start(struct precompress *p, struct library *lib)
+{
+    char directory[STATE_PATH_SIZE];
+    if (p == NULL)
+        return;
+    const enum di_err err = state_library_directory(p->cfg.root, p->cfg.library, directory);
+    if (err != DI_OK) {
+        log_write(LOG_INFO, "the library cannot be compressed into %s: %s", p->cfg.root,
+                  di_err_text(err));
+        return;
+    }
+    (void)snprintf(p->path, sizeof p->path, "%s/" PRECOMPRESS_FILE, directory);
+    state_take_over(p->cfg.root, p->cfg.library, p->cfg.own, PRECOMPRESS_FILE, p->path);
+    p->lib = lib;
+    bg_task_hurry(&p->bg_task);
+    if (bg_task_start(&p->bg_task, "precompress") != DI_OK)
+        log_write(LOG_WARN, "the library is not compressed: no thread could be started");
+}
+
+void precompress_on_change(struct precompress *p)
+{
+    if (p != NULL)
+        bg_task_on_change(&p->bg_task);
+}
+
+void precompress_stop(struct precompress *p)
+{
+    if (p != NULL)
+        bg_task_stop(&p->bg_task);
+}
+
+bool precompress_stop_by(struct precompress *p, int64_t until_us)
+{
+    return p == NULL || bg_task_stop_by(&p->bg_task, until_us);
+}
+
+void precompress_free(struct precompress *p)
+{
+    if (p == NULL)
+        return;
+    bg_task_fini(&p->bg_task);
+    lock_fini(&p->lock);
+    free(p->places);
+    free(p);
+}

@@ -1,0 +1,461 @@
+/* Downloads companions (PROTOCOL.md, "Companions"). The thread "companions" starts when one is due. */
+#include "p2pdi/peer/companion_sync/companion_sync.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/library/store/library.h"
+
+#include <stdlib.h>
+
+#define OFFERS_MAX 16 /* of each companion; the newest are kept */
+/* A holder that has failed is asked again after so long, then after twice as long, and so on. */
+#define AGAIN_US (15 * CLOCK_US_PER_S)
+#define DOUBLINGS_MAX 10
+/* While a signed list comes, a second holder is asked after so long, a third after twice as long. */
+#define LIST_GAP_US (2 * CLOCK_US_PER_S)
+#define TOLD_MAX 64                        /* refusals that are logged while one list is in force */
+#define FAR_FUTURE_S INT64_C(250000000000) /* before the year 10000 */
+
+struct offer {
+    struct addr holder;
+    struct companion_edition edition; /* all 0: the place is free, or the holder has failed */
+    unsigned failures;
+    int64_t again_us;               /* what it says counts from then on */
+    enum di_err err;                /* of its last download, */
+    struct companion_edition tried; /* which was for this edition */
+};
+
+struct companion_sync {
+    struct peer_env *env;
+
+    struct lock lock;
+    /* guarded by lock */
+    struct cond changed;
+    struct thread thread;
+    struct offer offers[COMPANION_COUNT][OFFERS_MAX];
+    bool syncs;
+    size_t gets; /* calls of companion_sync_get that wait */
+    bool is_busy;
+    unsigned lists;       /* downloads of signed lists that are under way */
+    int64_t next_list_us; /* when one more may begin */
+    bool heard_of_future[COMPANION_COUNT];
+    struct sha256 told[TOLD_MAX];
+    size_t told_count;
+    uint64_t told_serial; /* of the list that was in force then */
+};
+
+enum di_err companion_sync_new(struct peer_env *env, struct companion_sync **out)
+{
+    struct companion_sync *t = calloc(1, sizeof *t);
+    if (t == NULL)
+        return DI_NOMEM;
+    t->env = env;
+    lock_init(&t->lock);
+    cond_init(&t->changed);
+    *out = t;
+    return DI_OK;
+}
+
+void companion_sync_wake(struct companion_sync *t)
+{
+    lock_acquire(&t->lock);
+    cond_broadcast(&t->changed);
+    lock_release(&t->lock);
+}
+
+void companion_sync_stop(struct companion_sync *t)
+{
+    companion_sync_wake(t); /* no thread is started after this */
+    thread_join(&t->thread);
+}
+
+void companion_sync_free(struct companion_sync *t)
+{
+    if (t == NULL)
+        return;
+    cond_fini(&t->changed);
+    lock_fini(&t->lock);
+    free(t);
+}
+
+/* Is that refusal new? Neighbours repeat their offers in each answer, and the log tells of one once. */
+static bool is_news(struct companion_sync *t, struct slice cause)
+{
+    struct sha256 id;
+    sha256_of(cause.p, cause.n, &id);
+    lock_acquire(&t->lock);
+    if (t->told_serial != trust_serial())
+        t->told_count = 0;
+    t->told_serial = trust_serial();
+    bool is_new = t->told_count < TOLD_MAX;
+    for (size_t i = 0; i < t->told_count && is_new; i++)
+        is_new = !sha256_equal(&id, &t->told[i]);
+    if (is_new)
+        t->told[t->told_count++] = id;
+    lock_release(&t->lock);
+    return is_new;
+}
+
+/* ---- one download ---------------------------------------------------------------------------- */
+
+/* port: as for client_companion. */
+static enum di_err download_once(struct peer_env *env, const struct addr *holder, const char *name,
+                                 uint16_t port, struct net_waker *waker, struct buf *out)
+{
+    const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
+    struct client *client = NULL;
+    enum di_err err = client_open(&env->sink, holder, CLIENT_BUFFER, waker, deadline_us, &client);
+    if (err != DI_OK)
+        return err;
+    client_limit(client, env->down);
+    err = client_companion(client, name, env->cfg.compress != PEER_COMPRESS_NEVER, port,
+                           deadline_us, INT64_MAX, out);
+    client_close(client);
+    return err;
+}
+
+/* out has the limit for that file. */
+static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
+                            struct net_waker *waker, struct buf *out)
+{
+    const uint16_t port = env_offered_port(env);
+    const enum di_err err = download_once(env, holder, name, port, waker, out);
+    if (err != DI_BUSY || port == 0)
+        return err;
+    /* If the previous peer fails late, the holder has dropped the body that it offered for relaying. */
+    buf_clear(out);
+    return download_once(env, holder, name, 0, waker, out);
+}
+
+static enum di_err bring(struct peer_env *env, const struct offer *o, enum companion c)
+{
+    const struct addr *holder = &o->holder;
+    struct companions *all = library_companions(env->library);
+    char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
+    struct companion_file f;
+    struct buf bytes;
+    const char *why = NULL;
+    addr_format(holder, from);
+    buf_init(&bytes, (size_t)companion_max_bytes(c));
+    enum di_err err = download(env, holder, companion_name(c), env->stop.waker, &bytes);
+    if (err == DI_OK)
+        err = companions_receive(all, c, buf_slice(&bytes), &why);
+    buf_fini(&bytes);
+    if (err == DI_OK && companions_newest(all, c, &f)) {
+        library_look_at_companions(env->library);
+        text_format_rfc3339(f.edition.date_s, date);
+        log_write(LOG_INFO, "%s of %.10s from %s", companion_name(c), date, from);
+    } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
+        log_write(err == DI_REFUSED && o->err == err ? LOG_DEBUG : LOG_WARN,
+                  "%s from %s is not taken: %s", companion_name(c), from,
+                  why != NULL ? why : di_err_text(err));
+    }
+    return err;
+}
+
+/* ---- the signed list ------------------------------------------------------------------------- */
+
+static enum di_err bring_list(struct companion_sync *t, const struct addr *holder, uint64_t serial,
+                              struct net_waker *waker)
+{
+    struct peer_env *env = t->env;
+    char from[ADDR_TEXT_SIZE];
+    struct buf body;
+    buf_init(&body, SUMS_MAX);
+    const enum di_err err = download(env, holder, SUMS_FILE, waker, &body);
+    const char *why = err == DI_OK ? trust_receive(buf_slice(&body)) : di_err_text(err);
+    buf_fini(&body);
+    library_look_at_companions(env->library);
+    if (trust_serial() >= serial)
+        return DI_OK;
+    addr_format(holder, from);
+    if (why == NULL)
+        why = "it is older than the peer had said";
+    if (err != DI_CANCELLED && is_news(t, slice_of(why)))
+        log_write(LOG_WARN, "the signed list from %s is refused: %s", from, why);
+    return err != DI_OK ? err : DI_PROTOCOL;
+}
+
+/* Many neighbours name a new list at the same time, and one of them is enough if it delivers. */
+static enum di_err get_list(struct companion_sync *t, const struct addr *holder, uint64_t serial,
+                            struct net_waker *waker)
+{
+    struct stop *stop = &t->env->stop;
+    enum di_err err = DI_OK;
+    lock_acquire(&t->lock);
+    while (t->lists > 0 && clock_mono_us() < t->next_list_us && serial > trust_serial() &&
+           !stop_is_requested(stop))
+        (void)cond_wait_until(&t->changed, &t->lock, t->next_list_us);
+    if (serial > trust_serial() && !stop_is_requested(stop)) {
+        t->next_list_us = clock_mono_us() +
+                          (LIST_GAP_US << (t->lists < DOUBLINGS_MAX ? t->lists : DOUBLINGS_MAX));
+        t->lists++;
+        lock_release(&t->lock);
+        err = bring_list(t, holder, serial, waker);
+        lock_acquire(&t->lock);
+        t->lists--;
+        cond_broadcast(&t->changed);
+    }
+    lock_release(&t->lock);
+    return err;
+}
+
+/* ---- offers that are refused unseen ---------------------------------------------------------- */
+
+static void tell_of_other_signer(struct companion_sync *t, const struct addr *holder,
+                                 struct slice value)
+{
+    char from[ADDR_TEXT_SIZE], what[TRUST_WHAT_SIZE];
+    struct sha256 signer;
+    if (!trust_is_other_newer(value, &signer, what) ||
+        !is_news(t, (struct slice){(const char *)signer.byte, sizeof signer.byte}))
+        return;
+    addr_format(holder, from);
+    log_write(LOG_WARN, "%s offers %s; " TRUST_OTHER_HINT, from, what);
+}
+
+/* believed: the editions of the value that are not dated in the future. */
+static void tell_of_future(struct companion_sync *t, const struct addr *holder, struct slice value,
+                           const struct companion_edition believed[COMPANION_COUNT])
+{
+    char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE], today[TEXT_RFC3339_SIZE];
+    struct companion_edition named[COMPANION_COUNT];
+    companion_parse_field(value, FAR_FUTURE_S, named);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (!companion_is_newer(named[c], believed[c]) || !trust_allows_edition(c, named[c]))
+            continue;
+        lock_acquire(&t->lock);
+        t->heard_of_future[c] = true;
+        lock_release(&t->lock);
+        if (!is_news(t, slice_of(companion_name(c))))
+            continue;
+        addr_format(holder, from);
+        text_format_rfc3339(named[c].date_s, date);
+        text_format_rfc3339(clock_wall_s(), today);
+        log_write(LOG_WARN,
+                  "%s from %s is not taken: it is dated %.10s, and this machine's clock says "
+                  "%.10s; set the clock if that is wrong",
+                  companion_name(c), from, date, today);
+    }
+}
+
+/* ---- which one ------------------------------------------------------------------------------- */
+
+/* The best offer that is newer than what is here, if one is wanted; *c: of which companion. */
+static struct offer *find_due_locked(struct companion_sync *t, enum companion *c)
+{
+    lock_assert_held(&t->lock);
+    if ((!t->syncs && t->gets == 0) || stop_is_requested(&t->env->stop) ||
+        library_is_away(t->env->library))
+        return NULL;
+    for (*c = 0; *c < COMPANION_COUNT; ++*c) {
+        struct companion_file here;
+        struct offer *best = t->offers[*c];
+        for (struct offer *o = best; o < t->offers[*c] + OFFERS_MAX; o++)
+            if (companion_is_newer(o->edition, best->edition))
+                best = o;
+        (void)companions_newest(library_companions(t->env->library), *c, &here);
+        if (companion_is_newer(best->edition, here.edition))
+            return best;
+    }
+    return NULL;
+}
+
+static void run(void *arg)
+{
+    struct companion_sync *t = arg;
+    enum companion c = COMPANION_INDEX;
+    lock_acquire(&t->lock);
+    while (!stop_is_requested(&t->env->stop)) {
+        struct offer *o = find_due_locked(t, &c);
+        if (o == NULL) {
+            cond_wait(&t->changed, &t->lock);
+            continue;
+        }
+        /* It counts as failed until the edition that it named is here. */
+        const struct offer taken = *o;
+        o->edition = (struct companion_edition){0};
+        o->again_us = INT64_MAX;
+        t->is_busy = true;
+        lock_release(&t->lock);
+        struct companion_file here;
+        const enum di_err err = bring(t->env, &taken, c);
+        (void)companions_newest(library_companions(t->env->library), c, &here);
+        lock_acquire(&t->lock);
+        const bool has_failed = companion_is_newer(taken.edition, here.edition);
+        o->again_us = has_failed ? clock_mono_us() + (AGAIN_US << taken.failures) : 0;
+        o->failures = has_failed ? taken.failures + (taken.failures < DOUBLINGS_MAX) : 0;
+        o->err = err;
+        o->tried = taken.edition;
+        t->is_busy = false;
+        cond_broadcast(&t->changed);
+    }
+    lock_release(&t->lock);
+}
+
+/* Wakes the thread, or starts it. Is it going to download something? */
+static bool stir_locked(struct companion_sync *t)
+{
+    enum companion c = COMPANION_INDEX;
+    if (find_due_locked(t, &c) == NULL)
+        return false;
+    cond_broadcast(&t->changed);
+    return t->thread.started || thread_start(&t->thread, "companions", run, t) == DI_OK;
+}
+
+static void note_offer(struct offer offers[OFFERS_MAX], const struct addr *holder,
+                       struct companion_edition edition)
+{
+    const int64_t now_us = clock_mono_us();
+    struct offer *worst = NULL;
+    for (struct offer *o = offers; o < offers + OFFERS_MAX; o++) {
+        if (addr_equal(&o->holder, holder)) {
+            if (now_us >= o->again_us)
+                o->edition = edition;
+            return;
+        }
+        if (now_us >= o->again_us &&
+            (worst == NULL || companion_is_newer(worst->edition, o->edition)))
+            worst = o;
+    }
+    if (worst != NULL && companion_is_newer(edition, worst->edition))
+        *worst = (struct offer){.holder = *holder, .edition = edition};
+}
+
+enum di_err companion_sync_on_heard(struct companion_sync *t, const struct addr *holder,
+                                    struct slice value, struct net_waker *waker)
+{
+    struct sha256 signer;
+    uint64_t serial = 0;
+    enum di_err err = DI_OK;
+    struct companion_edition editions[COMPANION_COUNT];
+    if (trust_is_on() && sums_find_item(value, &serial, &signer) && trust_has_signer(&signer))
+        err = get_list(t, holder, serial, waker);
+    companion_parse_field(value, clock_wall_s(), editions);
+    tell_of_other_signer(t, holder, value);
+    tell_of_future(t, holder, value, editions);
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        note_offer(t->offers[c], holder,
+                   trust_allows_edition(c, editions[c]) ? editions[c]
+                                                        : (struct companion_edition){0});
+    (void)stir_locked(t);
+    lock_release(&t->lock);
+    return err;
+}
+
+void companion_sync_follow(struct companion_sync *t, bool on)
+{
+    lock_acquire(&t->lock);
+    t->syncs = on;
+    (void)stir_locked(t);
+    lock_release(&t->lock);
+}
+
+/* Does the outcome of a download show that the holder has no such edition? */
+static bool is_flawed(enum di_err err)
+{
+    return err == DI_OK || err == DI_EXISTS || err == DI_INVALID || err == DI_MISMATCH ||
+           err == DI_PROTOCOL || err == DI_LIMIT || err == DI_NOT_FOUND;
+}
+
+/*
+ * A failed download counts until its holder is asked again. *is_unoffered: the file is lacking because
+ * the signed list names it and nobody offers it.
+ */
+static bool is_lacking_locked(struct companion_sync *t, enum companion c, int64_t since_us,
+                              bool *is_unoffered)
+{
+    struct companion_file here;
+    const bool has_one = companions_newest(library_companions(t->env->library), c, &here);
+    bool is_lacking = !has_one && t->heard_of_future[c];
+    *is_unoffered = false;
+    for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+        is_lacking |=
+            library_is_away(t->env->library) && companion_is_newer(o->edition, here.edition);
+        if (o->again_us <= since_us || !companion_is_newer(o->tried, here.edition))
+            continue;
+        if (o->err == DI_IN_USE) /* another process is storing it */
+            return false;
+        is_lacking = is_lacking || !has_one || !is_flawed(o->err);
+    }
+    *is_unoffered = !is_lacking && !has_one && trust_is_on() &&
+                    trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT;
+    return is_lacking || *is_unoffered;
+}
+
+unsigned companion_sync_lacking(struct companion_sync *t, bool *is_busy)
+{
+    enum companion due = COMPANION_INDEX;
+    bool is_unoffered = false;
+    unsigned lacking = 0;
+    lock_acquire(&t->lock);
+    *is_busy = t->is_busy || t->lists > 0 || find_due_locked(t, &due) != NULL;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_lacking_locked(t, c, 0, &is_unoffered))
+            lacking |= 1U << c;
+    lock_release(&t->lock);
+    return lacking;
+}
+
+unsigned companion_sync_unoffered(struct companion_sync *t, struct slice value)
+{
+    struct companion_edition editions[COMPANION_COUNT];
+    struct companion_file here;
+    unsigned bits = 0;
+    companion_parse_field(value, clock_wall_s(), editions);
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        (void)companions_newest(library_companions(t->env->library), c, &here);
+        bool is_newest = companion_is_newer(editions[c], here.edition);
+        for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++)
+            is_newest = is_newest && companion_is_newer(editions[c], o->edition);
+        bits |= is_newest ? 1U << c : 0;
+    }
+    lock_release(&t->lock);
+    return bits;
+}
+
+bool companion_sync_retry_lost(struct companion_sync *t)
+{
+    bool any = false;
+    lock_acquire(&t->lock);
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        for (struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
+            const bool is_broken =
+                o->err == DI_CLOSED || o->err == DI_TIMEOUT || o->err == DI_UNREACHABLE;
+            if (o->again_us != 0 && o->again_us != INT64_MAX &&
+                (o->err == DI_REFUSED || (is_broken && o->failures == 1))) {
+                o->edition = o->tried;
+                any = true;
+            }
+        }
+    }
+    lock_release(&t->lock);
+    return any;
+}
+
+unsigned companion_sync_get(struct companion_sync *t)
+{
+    const int64_t begun_us = clock_mono_us();
+    bool is_unoffered[COMPANION_COUNT];
+    unsigned lacking = 0;
+    lock_acquire(&t->lock);
+    t->gets++;
+    while (!stop_is_requested(&t->env->stop) &&
+           (t->is_busy || stir_locked(t))) /* the library may go away unannounced */
+        (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + CLOCK_US_PER_S);
+    t->gets--;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_lacking_locked(t, c, begun_us, &is_unoffered[c]))
+            lacking |= 1U << c;
+    lock_release(&t->lock);
+    if (stop_is_requested(&t->env->stop))
+        return lacking;
+    for (enum companion c = 0; c < COMPANION_COUNT; c++)
+        if (is_unoffered[c])
+            log_write(LOG_WARN, "no peer that answers offers the %s of the signed list",
+                      companion_name(c));
+    return lacking;
+}

@@ -1,0 +1,64 @@
+/* Compares the library of a mirror with its goal, and sets the gauge of /metrics. The caller's thread. */
+#include "p2pdi/peer/mirror_status.h"
+
+#include "parts.h"
+
+#include "p2pdi/library/companion/trust.h"
+
+/* Adds what is offered or listed, and not here. What failed counts also if its holder has gone. */
+static void find_lacking(struct peer *p, struct numbers *out)
+{
+    const struct rfc_range all = {1, downloads_sync_last(p->downloads)};
+    struct numbers missed = {0};
+    (void)select_known(p->catalog, all.first, all.last, NULL, out); /* out->err tells */
+    select_listed(p->catalog, &(struct peer_get){.ranges = &all, .count = 1}, out);
+    downloads_failed(p->downloads, &missed);
+    for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++)
+        numbers_add(&missed, p->env.too_large[i]);
+    for (size_t i = 0; i < missed.count; i++) {
+        const uint32_t rfc = missed.n[i];
+        if (rfc != 0 && rfc <= all.last && trust_allows(rfc, NULL) && !catalog_has(p->catalog, rfc))
+            numbers_add(out, rfc);
+    }
+    if (out->err == DI_OK)
+        out->err = missed.err;
+    numbers_fini(&missed);
+}
+
+void peer_mirror_status(struct peer *p, struct mirror_status *out)
+{
+    struct numbers lacking = {0}, sorted = {0};
+    struct peer_status status;
+    bool is_fetching = false;
+
+    /* What comes in between makes it look busy: a peer's rows are there before it counts as heard. */
+    const struct neighbours_survey others = neighbours_survey(p->neighbours, 1);
+    *out = (struct mirror_status){.is_trusting = trust_is_on(),
+                                  .serial = trust_is_on() ? trust_serial() : 0,
+                                  .has_unasked = others.any_unasked || others.any_first_index,
+                                  .silent = neighbours_silent(p->neighbours, NULL, NULL, 0)};
+    out->has_heard = neighbours_asked(p->neighbours, NULL, NULL, 0) > out->silent;
+    out->companions = companion_sync_lacking(p->companion_sync, &is_fetching);
+    peer_status(p, &status);
+    out->is_paused = status.load.paused != 0;
+    out->is_library_away = status.is_library_away;
+    out->held = status.held;
+    out->pending = status.pending;
+    out->is_busy =
+        !status.scanned || status.pending > 0 || is_fetching || p->list_serial < out->serial;
+    if (out->pending > 0)
+        STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->pending);
+    if (out->is_busy)
+        return;
+    struct peer_result r = {0};
+    firewalled_sort_silent(p, &(struct peer_get){.all = true}, &(struct numbers){0}, &r);
+    if (!out->is_trusting && r.firewalled.range_count == 0 && r.firewalled.companions == 0)
+        out->silent = r.silent_count - r.firewalled.count;
+    find_lacking(p, &lacking);
+    out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;
+    out->lacking = sorted.count;
+    STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->lacking);
+    out->range_count = numbers_ranges(&sorted, out->ranges, MIRROR_RANGES_MAX);
+    numbers_fini(&sorted);
+    numbers_fini(&lacking);
+}

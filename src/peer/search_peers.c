@@ -1,0 +1,46 @@
+/*
+ * Decides which peers may hear the words that this peer's user searches for. This is the only place for
+ * a running peer; front/setup/where.c decides it for commands. Any thread.
+ *
+ * In another network, the addresses of the neighbours belong to strangers. A key keeps these out.
+ * Without one, only a server can tell who is there, so it is asked anew for each search.
+ */
+#include "parts.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/keys.h"
+
+struct search_peers {
+    struct peer *peer;
+    int64_t since_us;
+    bool (*visit)(void *arg, const struct wire_peer_row *row);
+    void *arg;
+    bool has_left_out;
+};
+
+static bool pass_if_named(void *arg, const struct wire_peer_row *row)
+{
+    struct search_peers *h = arg;
+    const bool may_hear = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
+                          registrar_names(h->peer->registrar, &row->addr, h->since_us);
+    h->has_left_out |= !may_hear;
+    return !may_hear || h->visit(h->arg, row);
+}
+
+bool peer_walk_search_peers(struct peer *p,
+                            bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
+{
+    struct search_peers h = {p, clock_mono_us(), visit, arg, false};
+    const struct call_limits limits = {.deadline_us = h.since_us + timeout_for(NULL, STAKE_ANSWER),
+                                       .waker = p->env.stop.waker};
+    if (p->env.cfg.keeps_words)
+        return true;
+    if (net_keys_are_used()) {
+        neighbours_walk(p->neighbours, visit, arg);
+        return true;
+    }
+    registrar_want_whole_lists(p->registrar);
+    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL); /* else it names nobody */
+    neighbours_walk(p->neighbours, pass_if_named, &h);
+    return !h.has_left_out;
+}

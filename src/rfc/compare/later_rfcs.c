@@ -1,0 +1,117 @@
+/* Reads the later RFCs, and gathers what moves.c and updates.c find in them. Pure. */
+#include "p2pdi/rfc/compare/later_rfcs.h"
+
+#include "moves.h"
+#include "p2pdi/rfc/compare/updates.h"
+
+#include <stdlib.h>
+
+#define TEXT_MAX ((size_t)16 << 20)
+
+enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
+                              struct rfc_text **out)
+{
+    struct buf bytes;
+
+    *out = NULL;
+    buf_init(&bytes, TEXT_MAX);
+
+    enum di_err err = read(arg, rfc, &bytes);
+
+    if (err == DI_OK)
+        err = rfc_text_new_cancellable(rfc, buf_slice(&bytes), cancel, out);
+    buf_fini(&bytes);
+    return err == DI_CANCELLED || err == DI_NOMEM ? err : DI_OK;
+}
+
+static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text *t,
+                                  rfc_read_fn *read, void *arg)
+{
+    struct moves *m = moves_new(t->rfc);
+    enum di_err err = m == NULL ? DI_NOMEM : moves_add(m, t);
+    bool is_whole = true;
+
+    for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
+        struct rfc_text *later = NULL;
+
+        err = rfc_findings_read(notes->current.rfcs[i], read, arg, t->cancel, &later);
+        is_whole = is_whole && later != NULL;
+        if (later != NULL)
+            err = moves_add(m, later);
+        rfc_text_free(later);
+    }
+    if (err == DI_OK)
+        err = moves_find(m, is_whole, notes);
+    moves_free(m);
+    return err == DI_LIMIT ? DI_OK : err;
+}
+
+/* For each section of a text, the best place of a later one that names it. */
+struct named_sections {
+    const struct rfc_text *t;
+    struct rfc_mention *best;
+};
+
+static void take_mention(void *arg, const char *number, struct rfc_mention mention)
+{
+    const struct named_sections *named = arg;
+    const struct rfc_section *s = rfc_text_section(named->t, number);
+
+    if (s != NULL)
+        rfc_mention_keep_better(&named->best[s - named->t->sections], mention);
+}
+
+static enum di_err add_update(struct rfc_notes *notes, const struct rfc_text *t,
+                              const struct rfc_text *later)
+{
+    struct named_sections named = {t, calloc(t->section_count + 1, sizeof(*named.best))};
+    bool has_room = named.best != NULL;
+
+    if (has_room)
+        rfc_mentions_find(later, t->rfc, take_mention, &named);
+    for (size_t i = 0; i < t->section_count && has_room; i++)
+        if (named.best[i].weight != RFC_MENTION_NONE) {
+            const struct rfc_finding f =
+                rfc_finding_of(later, named.best[i].place, RFC_FINDING_UPDATE, i);
+
+            has_room = rfc_notes_add_finding(notes, &f);
+        }
+    free(named.best);
+    return has_room ? DI_OK : DI_NOMEM;
+}
+
+static int compare_findings(const void *x, const void *y)
+{
+    const struct rfc_finding *a = x, *b = y;
+
+    if (a->from != b->from)
+        return a->from < b->from ? -1 : 1;
+    if (a->kind != b->kind)
+        return a->kind < b->kind ? -1 : 1;
+    if (a->rank != b->rank)
+        return a->rank < b->rank ? -1 : 1;
+    return (a->rfc > b->rfc) - (a->rfc < b->rfc);
+}
+
+enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, unsigned kinds,
+                             rfc_read_fn *read, void *arg)
+{
+    const size_t updates = (kinds & RFC_FINDING_UPDATE) != 0 ? notes->updated_by.count : 0;
+    enum di_err err = DI_OK;
+
+    if (t->section_count == 0)
+        return DI_OK;
+    if ((kinds & RFC_FINDING_SUCCESSOR) != 0 && notes->current.count > 0)
+        err = add_successors(notes, t, read, arg);
+    for (size_t i = 0; i < updates && err == DI_OK; i++) {
+        struct rfc_text *later = NULL;
+
+        err = rfc_findings_read(notes->updated_by.rfcs[i], read, arg, t->cancel, &later);
+        if (later != NULL)
+            err = add_update(notes, t, later);
+        rfc_text_free(later);
+    }
+    if (notes->finding_count > 0)
+        qsort(notes->findings, notes->finding_count, sizeof(*notes->findings), compare_findings);
+    return err;
+}

@@ -1,0 +1,504 @@
+/* See notes.h. */
+#include "p2pdi/rfc/notes/annotations.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/json.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define WIDTH 76 /* of a line of a note; a longer one is wrapped */
+#define ERRATA_MAX 2000
+#define FINDINGS_MAX 5000
+
+void rfc_notes_fini(struct rfc_notes *n)
+{
+    for (size_t i = 0; i < n->errata_count; i++)
+        free(n->strings[i]);
+    free((void *)n->strings);
+    free(n->errata);
+    free(n->findings);
+    *n = (struct rfc_notes){0};
+}
+
+bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
+{
+    struct rfc_notes *n = notes;
+    struct rfc_erratum copy = *e;
+    const char **strings[] = {&copy.section, &copy.original,  &copy.corrected,
+                              &copy.notes,   &copy.submitted, &copy.submitter};
+    size_t count = sizeof(strings) / sizeof(strings[0]), size = 0;
+
+    if (e->state == RFC_ERRATUM_REJECTED || n->errata_count == ERRATA_MAX)
+        return true;
+    for (size_t i = 0; i < count; i++)
+        size += strlen(*strings[i]) + 1;
+
+    char *block = ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) &&
+                          ARRAY_ROOM(n->strings, n->errata_count, n->strings_cap)
+                      ? malloc(size)
+                      : NULL;
+
+    if (block == NULL)
+        return false;
+    n->strings[n->errata_count] = block;
+    for (size_t i = 0; i < count; i++, block += size) {
+        size = strlen(*strings[i]) + 1;
+        *strings[i] = memcpy(block, *strings[i], size);
+    }
+    n->errata[n->errata_count++] = copy;
+    return true;
+}
+
+size_t rfc_notes_unverified(const struct rfc_notes *n)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < n->errata_count; i++)
+        count += n->errata[i].state != RFC_ERRATUM_VERIFIED;
+    return count;
+}
+
+void rfc_notes_list(struct buf *out, const struct rfc_relatives *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        buf_printf(out, "%sRFC %u", i > 0 ? ", " : "", list->rfcs[i]);
+}
+
+/* The notes of a draft have no year: no index tells of it. */
+enum rfc_standing rfc_notes_standing(const struct rfc_notes *n)
+{
+    return rfc_standing_of(n->current.count > 0, n->updated_by.count > 0,
+                           n->has_index && n->year != 0);
+}
+
+void rfc_notes_standing_text(struct buf *out, uint32_t rfc, const struct rfc_notes *n)
+{
+    const bool is_obsolete = rfc_notes_standing(n) == RFC_STANDING_OBSOLETE;
+
+    if (rfc_notes_standing(n) < RFC_STANDING_UPDATED)
+        return;
+    buf_printf(out, "RFC %u is %s ", rfc,
+               is_obsolete ? "obsolete. In force in its place:" : "updated by");
+    rfc_notes_list(out, is_obsolete ? &n->current : &n->updated_by);
+    buf_append_char(out, '\n');
+}
+
+void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n)
+{
+    json_text(out, "standing", rfc_standing_word(rfc_notes_standing(n)));
+    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+}
+
+/* ---- findings -------------------------------------------------------------------------------- */
+
+struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
+                                  enum rfc_finding_kind kind, size_t from)
+{
+    struct rfc_finding f = {.from = from, .kind = kind, .rfc = later->rfc};
+
+    if (s != NULL) {
+        memcpy(f.section, s->number, sizeof(f.section));
+        memcpy(f.title, s->title, sizeof(f.title));
+    }
+    return f;
+}
+
+bool rfc_notes_add_finding(struct rfc_notes *n, const struct rfc_finding *f)
+{
+    if (n->finding_count == FINDINGS_MAX)
+        return true;
+    if (!ARRAY_ROOM(n->findings, n->finding_count, n->finding_cap))
+        return false;
+    n->findings[n->finding_count++] = *f;
+    return true;
+}
+
+const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t from, size_t *count)
+{
+    size_t first = 0;
+
+    while (first < n->finding_count && n->findings[first].from < from)
+        first++;
+    for (*count = 0; first + *count < n->finding_count && n->findings[first + *count].from == from;)
+        ++*count;
+    return *count > 0 ? &n->findings[first] : NULL;
+}
+
+const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t from)
+{
+    size_t count;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    return f != NULL && f->kind == RFC_FINDING_SUCCESSOR ? f : NULL;
+}
+
+size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, size_t from,
+                                 bool has_titles)
+{
+    size_t count, i = 0;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    for (; i < count && f[i].kind == RFC_FINDING_SUCCESSOR; i++) {
+        buf_printf(out, "%s%u#%s", i > 0 ? ", " : "", f[i].rfc, f[i].section);
+        if (has_titles && f[i].title[0] != '\0')
+            buf_printf(out, " %s", f[i].title);
+    }
+    return i;
+}
+
+void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f)
+{
+    json_object_begin(out, key);
+    rfc_name_json(out, f->rfc);
+    json_text(out, "section", f->section);
+    json_text(out, "title", f->title);
+    json_object_end(out);
+}
+
+void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_t from)
+{
+    size_t count;
+    const struct rfc_finding *f = rfc_notes_findings(n, from, &count);
+
+    if (rfc_notes_successor(n, from) == NULL)
+        return;
+    json_array_begin(out, "successors");
+    for (size_t i = 0; i < count && f[i].kind == RFC_FINDING_SUCCESSOR; i++)
+        rfc_finding_json(out, NULL, &f[i]);
+    json_array_end(out);
+    rfc_finding_json(out, "successor", f);
+}
+
+void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct rfc_text *t,
+                        const struct rfc_section *s)
+{
+    size_t count;
+    const struct rfc_finding *all = rfc_notes_findings(n, (size_t)(s - t->sections), &count);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct rfc_finding *f = &all[i];
+        const bool is_successor = f->kind == RFC_FINDING_SUCCESSOR;
+
+        if (is_successor)
+            buf_append_str(out, i == 0 ? "In force, " RFC_COMPARED ": " : "and a part of it in ");
+        else if (i == 0 || f[-1].kind != f->kind)
+            buf_append_str(
+                out, "Named by RFCs that update this one (found by p2pdi; there may be more): ");
+        buf_printf(out, "RFC %u%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section);
+        if (is_successor && f->title[0] != '\0')
+            buf_printf(out, " (%s)", f->title);
+        buf_append_str(out, is_successor || i + 1 == count ? "\n" : ", ");
+    }
+}
+
+/* ---- the lines of the notes ------------------------------------------------------------------ */
+
+/* The new lines, in the order of the text. A line's text is set when all bytes are there. */
+struct writer {
+    struct buf bytes, marks; /* of the same length */
+    struct added {
+        size_t before; /* that line of the RFC */
+        struct rfc_line line;
+    } * lines;
+    size_t count, cap;
+    size_t before;
+    enum rfc_note note;
+    bool failed;
+};
+
+static void add_line(struct writer *w, const char *margin, struct slice words)
+{
+    size_t start = w->bytes.len, margin_len = strlen(margin);
+
+    while (words.n == 0 && margin_len > 0 && margin[margin_len - 1] == ' ')
+        margin_len--;
+    buf_printf(&w->bytes, "%.*s%.*s%c", (int)margin_len, margin, (int)words.n, words.p, '\0');
+    buf_printf(&w->marks, "%*s", (int)(w->bytes.len - start), "");
+    w->failed |= buf_status(&w->bytes) != DI_OK || buf_status(&w->marks) != DI_OK ||
+                 !ARRAY_ROOM(w->lines, w->count, w->cap);
+    if (!w->failed)
+        w->lines[w->count++] = (struct added){
+            w->before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
+}
+
+/* Returns the bytes up to the last blank that has room, or up to the first one. "RFC 793" stays whole. */
+static size_t first_part(const char *s, size_t room)
+{
+    size_t n = strlen(s), cut = n;
+
+    for (size_t i = strspn(s, " ") + 1; i < n && n > room && (i <= room || cut == n); i++)
+        if (s[i] == ' ' && s[i - 1] != ' ' && (i < 3 || strncmp(s + i - 3, "RFC", 3) != 0))
+            cut = i;
+    return cut;
+}
+
+/* Adds a text from outside, clean and wrapped, without the empty lines at its ends. */
+static void add_text(struct writer *w, const char *margin, struct slice text)
+{
+    char line[RFC_LINE_SIZE];
+    bool page_ends, has_gap = false, has_begun = false;
+
+    while (text.n > 0) {
+        if (lines_next(&text, line, &page_ends) == 0) {
+            has_gap = has_begun;
+            continue;
+        }
+        if (has_gap)
+            add_line(w, margin, SLICE(""));
+        for (const char *s = line; *s != '\0'; s += strspn(s, " ")) {
+            size_t n = first_part(s, WIDTH - strlen(RFC_NOTE_MARK));
+
+            add_line(w, margin, (struct slice){s, n});
+            s += n;
+        }
+        has_gap = false;
+        has_begun = true;
+    }
+}
+
+/* Returns the byte at which the text begins. */
+static size_t add_quoted(struct writer *w, const char *title, const char *text)
+{
+    if (text[strspn(text, " \r\n")] != '\0')
+        add_line(w, RFC_NOTE_MARK, slice_of(title));
+
+    const size_t start = w->bytes.len;
+
+    add_text(w, RFC_NOTE_MARK " ", slice_of(text));
+    return start;
+}
+
+static void add_change(struct writer *w, const struct rfc_erratum *e)
+{
+    const size_t old = add_quoted(w, "The RFC says:", e->original), old_end = w->bytes.len;
+    const size_t corrected = add_quoted(w, "It should say:", e->corrected);
+
+    if (!w->failed)
+        rfc_changes_mark((struct slice){w->bytes.data + old, old_end - old},
+                         (struct slice){w->bytes.data + corrected, w->bytes.len - corrected},
+                         w->marks.data + old, w->marks.data + corrected);
+}
+
+static void add_built(struct writer *w, struct buf *text)
+{
+    add_text(w, RFC_NOTE_MARK, buf_slice(text));
+    w->failed |= buf_status(text) != DI_OK;
+    buf_fini(text);
+}
+
+static void add_list(struct writer *w, const char *title, const struct rfc_relatives *list)
+{
+    struct buf text;
+
+    if (list->count == 0)
+        return;
+    buf_init(&text, SIZE_MAX / 2);
+    buf_append_str(&text, title);
+    rfc_notes_list(&text, list);
+    add_built(w, &text);
+}
+
+static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
+{
+    const struct rfc_erratum *e = place->erratum;
+    struct buf text;
+
+    w->note = RFC_NOTE_UNVERIFIED;
+    if (e->state == RFC_ERRATUM_VERIFIED)
+        w->note = e->technical ? RFC_NOTE_VERIFIED : RFC_NOTE_EDITORIAL;
+    w->before = place->before;
+    if (w->before > 0)
+        add_line(w, "", SLICE(""));
+    buf_init(&text, SIZE_MAX / 2);
+    buf_printf(&text, "Erratum %u: %s, %s", e->id, rfc_erratum_state_text(e->state),
+               e->technical ? "technical" : "editorial");
+    if (place->how == RFC_PLACED_AT_TOP && *e->section != '\0')
+        buf_printf(&text, ". Section: %s", e->section);
+    add_built(w, &text);
+    add_change(w, e);
+    (void)add_quoted(w, "Notes:", e->notes);
+    if (w->before == 0)
+        add_line(w, "", SLICE(""));
+}
+
+/* Adds the findings of the sections from *next on, as far as they stand before that line. */
+static void add_findings(struct writer *w, const struct rfc_text *t, const struct rfc_notes *n,
+                         size_t *next, size_t line)
+{
+    for (; *next < t->section_count; ++*next) {
+        const struct rfc_section *s = &t->sections[*next];
+        const size_t before = s->line + s->heading_lines;
+        struct buf text;
+
+        if (before > line)
+            return;
+        w->note = RFC_NOTE_SUCCESSORS;
+        w->before = before;
+        buf_init(&text, SIZE_MAX / 2);
+        rfc_notes_describe(&text, n, t, s);
+        add_built(w, &text);
+    }
+}
+
+static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
+                               const struct rfc_notes *n, unsigned shown)
+{
+    struct rfc_erratum_place *places = calloc(n->errata_count + 1, sizeof(*places));
+    enum di_err err =
+        places == NULL ? DI_NOMEM : rfc_errata_place(t, n->errata, n->errata_count, places);
+    size_t section = (shown & RFC_NOTES_SUCCESSORS) != 0 ? 0 : t->section_count;
+
+    if ((shown & RFC_NOTES_SUCCESSORS) != 0) {
+        add_list(w, "Obsolete. In force in its place: ", &n->current);
+        add_list(w, "Updated by: ", &n->updated_by);
+        if (w->count > 0)
+            add_line(w, "", SLICE(""));
+    }
+    for (size_t i = 0; i < n->errata_count && err == DI_OK; i++) {
+        bool is_verified = places[i].erratum->state == RFC_ERRATUM_VERIFIED;
+
+        add_findings(w, t, n, &section, places[i].before);
+        if ((shown & (is_verified ? RFC_NOTES_VERIFIED : RFC_NOTES_UNVERIFIED)) != 0)
+            add_erratum(w, &places[i]);
+    }
+    add_findings(w, t, n, &section, t->count);
+    free(places);
+    return w->failed ? DI_NOMEM : err;
+}
+
+/* ---- between the lines of the RFC ------------------------------------------------------------ */
+
+/* Writes the links of a line of a note, unless out is NULL. Returns how many there are. */
+static size_t link_note(const struct rfc_text *t, const char *text, size_t line,
+                        struct rfc_link *out)
+{
+    size_t count = 0, n;
+    uint32_t rfc;
+
+    for (const char *s = text; (s = strstr(s, "RFC")) != NULL; s++) {
+        if ((n = scan_rfc(s, &rfc)) == 0 || rfc == t->rfc)
+            continue;
+
+        struct rfc_link link = {.line = line, .from = (uint16_t)(s - text), .rfc = rfc};
+
+        if (s[n] == '#') {
+            const size_t len = strcspn(s + n + 1, ", ");
+
+            (void)text_clean(link.section, sizeof(link.section), (struct slice){s + n + 1, len});
+            n += 1 + len;
+        }
+        link.to = (uint16_t)(link.from + n);
+        if (out != NULL)
+            out[count] = link;
+        count++;
+    }
+    return count;
+}
+
+/* Fills the new arrays. moved gets the new index of each old line, and of the end. */
+static void merge(struct rfc_text *t, const struct writer *w, struct rfc_line *lines,
+                  struct rfc_link *links, size_t *moved)
+{
+    size_t count = 0, link_count = 0, added = 0, old_link = 0;
+
+    for (size_t i = 0; i <= t->count; i++) {
+        for (; added < w->count && w->lines[added].before == i; added++, count++) {
+            lines[count] = w->lines[added].line;
+            lines[count].source = i > 0 ? t->lines[i - 1].source : 0;
+            link_count += link_note(t, lines[count].text, count, links + link_count);
+        }
+        moved[i] = count;
+        for (; old_link < t->link_count && t->links[old_link].line == i; link_count++) {
+            links[link_count] = t->links[old_link++];
+            links[link_count].line = count;
+        }
+        if (i < t->count)
+            lines[count++] = t->lines[i];
+    }
+    for (size_t i = 0; i < link_count; i++)
+        if (links[i].rfc == 0)
+            links[i].target_line = moved[links[i].target_line];
+    for (struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
+         s++) {
+        s->line = moved[s->line];
+        s->end = moved[s->end];
+    }
+    for (size_t i = 0; i < t->reference_count; i++) {
+        t->references[i].line = moved[t->references[i].line];
+        t->references[i].end = moved[t->references[i].end - 1] + 1;
+    }
+    free(t->lines);
+    free(t->links);
+    t->lines = lines;
+    t->count = count;
+    t->links = links;
+    t->link_count = link_count;
+}
+
+enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
+{
+    struct writer w = {.note = RFC_NOTE_SUCCESSORS};
+    size_t link_count = t->link_count, size;
+    char *at;
+
+    buf_init(&w.bytes, SIZE_MAX / 2);
+    buf_init(&w.marks, SIZE_MAX / 2);
+
+    enum di_err err = write_notes(&w, t, n, shown);
+    char *bytes = buf_detach(&w.bytes, &at, &size);
+
+    for (size_t i = 0; i < w.count && err == DI_OK; at += w.lines[i++].line.len + 1) {
+        w.lines[i].line.text = at;
+        link_count += link_note(t, at, 0, NULL);
+    }
+
+    struct rfc_line *lines = calloc(t->count + w.count + 1, sizeof(*lines));
+    struct rfc_link *links = calloc(link_count + 1, sizeof(*links));
+    size_t *moved = calloc(t->count + 1, sizeof(*moved));
+
+    if (err == DI_OK && lines != NULL && links != NULL && moved != NULL) {
+        merge(t, &w, lines, links, moved);
+        t->note_bytes = bytes;
+        t->note_marks = buf_detach(&w.marks, &at, &size);
+    } else {
+        err = err != DI_OK ? err : DI_NOMEM;
+        free(links);
+        free(lines);
+        free(bytes);
+    }
+    free(moved);
+    free(w.lines);
+    buf_fini(&w.marks);
+    return err;
+}
+
+const char *rfc_notes_marks(const struct rfc_text *t, size_t line)
+{
+    const struct rfc_line *l = &t->lines[line];
+
+    if (l->note != RFC_NOTE_VERIFIED && l->note != RFC_NOTE_EDITORIAL &&
+        l->note != RFC_NOTE_UNVERIFIED)
+        return NULL;
+    return t->note_marks + (l->text - t->note_bytes);
+}
+
+void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
+{
+    const struct rfc_line *l = &t->lines[line];
+    const char *marks = rfc_notes_marks(t, line), *sign = l->note == RFC_NOTE_EDITORIAL ? "~" : "^";
+    const char *last = marks == NULL ? NULL : text_find_last(marks, RFC_CHANGED, l->len);
+
+    if (last == NULL)
+        return;
+    buf_append_str(out, RFC_NOTE_MARK);
+    for (size_t i = strlen(RFC_NOTE_MARK); marks + i <= last; i++)
+        if (((uint8_t)l->text[i] & 0xC0) != 0x80) /* one for each character */
+            buf_append_str(out, marks[i] == RFC_CHANGED ? sign : " ");
+    buf_append_char(out, '\n');
+}

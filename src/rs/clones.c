@@ -1,0 +1,89 @@
+/*
+ * When a machine is copied, two processes have the same cookie. This finds out whether the other one
+ * is there. Worker threads, before a registration.
+ *
+ * Most peers hold a tether, which tells their process. Those of the first release do not. Then the RS
+ * asks for the index of the peer at the address that the record lists: each process puts a random
+ * number into the versions of its index. If nobody answers there, the peer may have moved, and the
+ * second one takes over the record. So copies that the RS does not reach, such as behind a NAT
+ * router, take turns in one record. Other peers do not reach them either.
+ */
+#include "internal.h"
+
+#include "p2pdi/common/net/alive.h"
+#include "p2pdi/common/net/stream.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The number of the peer's process; empty: it does not tell one. false: nobody listens there. */
+static bool ask_number(const struct addr *at, int64_t deadline_us,
+                       char number[CHANGES_VERSION_SIZE])
+{
+    static const char question[] =
+        "GET RFC-Index P2P-DI/1.0\r\nScope: own\r\nConnection: close\r\n\r\n";
+    char head[4096];
+    size_t len = 0;
+    struct wire_frame frame = {0};
+    struct wire_response answer = {0};
+    struct wire_fault fault;
+    struct slice rest;
+    struct net_stream *s = NULL;
+    enum wire_verdict is = WIRE_MORE;
+    number[0] = '\0';
+    if (net_stream_open(at, deadline_us, NULL, &s) != DI_OK)
+        return false;
+    enum di_err err = net_stream_send(s, question, sizeof(question) - 1, deadline_us);
+    while (err == DI_OK && is == WIRE_MORE && len < sizeof(head)) {
+        size_t got = 0;
+        err = net_stream_recv(s, head + len, sizeof(head) - len, &got, deadline_us);
+        len += got;
+        is = wire_response_frame(&frame, head, len);
+    }
+    net_stream_close(s);
+    if (is == WIRE_WHOLE && wire_response_parse(head, frame.head_len, &answer, &fault) == DI_OK)
+        changes_copy_version(number, slice_split(answer.index_version, '.', &rest));
+    return true;
+}
+
+/* A process has one port, but may have several addresses. */
+static bool is_other_process(const struct addr *listed, const struct addr *wanted)
+{
+    const int64_t deadline_us = clock_mono_us() + TIMEOUT_CONNECT_US;
+    char first[CHANGES_VERSION_SIZE], second[CHANGES_VERSION_SIZE];
+    if (!ask_number(listed, deadline_us, first) || first[0] == '\0')
+        return false;
+    return listed->port != wanted->port ||
+           (ask_number(wanted, deadline_us, second) && strcmp(first, second) != 0);
+}
+
+/* Cuts the tether if nobody holds it. */
+static bool holds_tether(struct registry *g, const struct peer_record *r, uint32_t run, int fd)
+{
+    bool is_alive = net_is_alive(fd, TIMEOUT_CONNECT_US);
+    lock_acquire(&g->lock);
+    if (!is_alive && tethers_find_other(&g->tethers, &r->cookie, run, &r->addr) >= 0)
+        tethers_cut(&g->tethers, &r->cookie);
+    lock_release(&g->lock);
+    return is_alive;
+}
+
+bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_t run)
+{
+    struct peer_record listed;
+    lock_acquire(&g->lock);
+    bool has_tether = tethers_has(&g->tethers, &r->cookie);
+    int fd = tethers_find_other(&g->tethers, &r->cookie, run, &r->addr);
+    if (fd >= 0)
+        fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    bool is_elsewhere =
+        peer_index_find(g->index, &r->cookie, clock_mono_us(), clock_wall_s(), &listed) == DI_OK &&
+        listed.active && !addr_equal(&listed.addr, &r->addr);
+    lock_release(&g->lock);
+    if (fd < 0)
+        return !has_tether && is_elsewhere && is_other_process(&listed.addr, &r->addr);
+    bool is_held = holds_tether(g, r, run, fd);
+    close(fd);
+    return is_held;
+}

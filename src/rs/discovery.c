@@ -1,0 +1,128 @@
+/* The thread "rs-find" answers. The group is joined again when the machine gets another network. */
+#include "p2pdi/rs/discovery.h"
+
+#include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/net/multicast.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/wire/find.h"
+
+#include <stdlib.h>
+
+/* Bytes a second: 200 answers, enough for a class that starts at once. */
+#define RATE 7600
+#define ANSWERED 64
+
+struct discovery {
+    struct net_multicast *group;
+    struct net_monitor *monitor; /* NULL: the system does not tell */
+    struct net_waker *end;
+    uint16_t port;
+    struct thread thread;
+    /* of the thread */
+    struct bucket bucket;
+    uint64_t answered[ANSWERED]; /* the last nonces, a ring; no nonce is 0 */
+    size_t next;
+};
+
+/*
+ * The same question comes by IPv4 and IPv6, and on each link that both machines are on. One answer is
+ * enough, so that the other side does not take one server for several.
+ */
+static bool was_answered(const struct discovery *f, uint64_t nonce)
+{
+    for (size_t i = 0; i < ANSWERED; i++)
+        if (f->answered[i] == nonce)
+            return true;
+    return false;
+}
+
+/* Does the question come from our network? A server must not lure the clients of another one. */
+static bool is_for_us(struct slice question)
+{
+    struct slice name = wire_find_key(question);
+
+    return net_keys_are_used() ? net_keys_have(name) : name.n == 0;
+}
+
+static void answer(struct discovery *f, struct slice message, const struct addr *from)
+{
+    char text[WIRE_FIND_SIZE];
+    uint64_t nonce = 0;
+
+    if (!wire_find_is_asked(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
+        return;
+    size_t len = wire_find_answer(nonce, f->port, text);
+    if (!bucket_take(&f->bucket, len, clock_mono_us()) ||
+        !net_multicast_reply(f->group, from, text, len))
+        return;
+    f->answered[f->next] = nonce;
+    f->next = (f->next + 1) % ANSWERED;
+}
+
+static void run(void *arg)
+{
+    struct discovery *f = arg;
+    char message[WIRE_FIND_SIZE];
+    enum di_err err = DI_OK;
+
+    while (err != DI_CANCELLED) {
+        struct addr from;
+        size_t got = 0;
+
+        err = net_multicast_receive(f->group, f->end, INT64_MAX, message, sizeof(message), &got,
+                                    &from);
+        if (err == DI_OK)
+            answer(f, (struct slice){message, got}, &from);
+        else if (err != DI_CANCELLED)
+            clock_nap();
+    }
+}
+
+static void on_changed(void *arg, bool woke)
+{
+    (void)woke;
+    net_multicast_join(((struct discovery *)arg)->group);
+}
+
+enum di_err discovery_start(const struct addr *listen, struct discovery **out)
+{
+    struct discovery *f = calloc(1, sizeof(*f));
+
+    if (f == NULL)
+        return DI_NOMEM;
+    f->port = listen->port;
+    bucket_init(&f->bucket, RATE, clock_mono_us());
+    bucket_hold(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
+    enum di_err err = net_waker_new(&f->end);
+    if (err == DI_OK)
+        err = net_multicast_open(listen, WIRE_FIND_PORT, &f->group);
+    if (err == DI_OK) {
+        if (net_monitor_watch(on_changed, f, &f->monitor) != DI_OK)
+            f->monitor = NULL;
+        net_multicast_join(f->group);
+        err = thread_start(&f->thread, "rs-find", run, f);
+    }
+    if (err != DI_OK) {
+        discovery_stop(f);
+        return err;
+    }
+    *out = f;
+    return DI_OK;
+}
+
+void discovery_stop(struct discovery *f)
+{
+    if (f == NULL)
+        return;
+    net_monitor_free(f->monitor);
+    if (f->end != NULL)
+        net_waker_wake(f->end);
+    thread_join(&f->thread);
+    net_multicast_close(f->group);
+    net_waker_free(f->end);
+    free(f);
+}

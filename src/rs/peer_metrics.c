@@ -1,0 +1,159 @@
+/*
+ * Asks the peers how many documents they hold, and to whom they show pages. Their /metrics tell both.
+ * The thread "census" asks only when a browser needs the answers; the request waits meanwhile.
+ */
+#include "internal.h"
+
+#include "p2pdi/common/client/ask.h"
+#include "p2pdi/common/client/at_once.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FRESH_US (2 * CLOCK_US_PER_S) /* so long the answers are used */
+#define ASK_US CLOCK_US_PER_S
+#define WAITING_MAX 64
+
+struct waiting {
+    struct net_token token;
+    size_t len;
+    char message[];
+};
+
+struct peer_metrics {
+    struct rs *rs;
+    struct asker *asker;
+
+    struct lock lock; /* guards what follows */
+    struct cond wake;
+    struct thread thread;
+    struct waiting *waiting[WAITING_MAX];
+    size_t waiting_count;
+    struct peer_metrics_answers answers;
+    int64_t fresh_until_us;
+    bool stop;
+};
+
+struct round {
+    struct peer_metrics_answers answers;
+    struct asker *asker;
+    int64_t deadline_us;
+};
+
+static bool add_peer(void *arg, const struct peer_record *r)
+{
+    struct peer_metrics_answers *a = arg;
+    if (r->reachable && !r->dead)
+        a->at[a->count++] = (struct peer_metrics_answer){.addr = r->addr,
+                                                         .on_all_interfaces = r->on_all_interfaces};
+    return a->count < PEER_METRICS_MAX;
+}
+
+static void ask(void *arg, size_t i)
+{
+    struct round *r = arg;
+    struct peer_metrics_answer *a = &r->answers.at[i];
+    struct asker_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
+                               {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
+    if (asker_metrics(r->asker, &a->addr, r->deadline_us, m, 2) != DI_OK)
+        return;
+    a->has_answered = m[0].is_told;
+    a->documents = m[0].value;
+    a->has_library = m[1].is_told;
+    a->web = m[1].value < GATE_WEB_OFF ? (enum gate_web)m[1].value : GATE_WEB_OFF;
+}
+
+static void ask_all(struct peer_metrics *c, struct round *r)
+{
+    struct registry *g = c->rs->registry;
+    *r = (struct round){.asker = c->asker, .deadline_us = clock_mono_us() + ASK_US};
+    lock_acquire(&g->lock);
+    struct registry_time t = registry_tick_locked(g);
+    peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);
+    lock_release(&g->lock);
+    at_once_run(&(struct at_once){.count = r->answers.count, .ask = ask, .arg = r});
+}
+
+static void run(void *arg)
+{
+    struct peer_metrics *c = arg;
+    struct round round;
+    lock_acquire(&c->lock);
+    while (!c->stop) {
+        if (c->waiting_count == 0) {
+            cond_wait(&c->wake, &c->lock);
+        } else if (clock_mono_us() < c->fresh_until_us) {
+            struct waiting *w = c->waiting[--c->waiting_count];
+            lock_release(&c->lock);
+            net_server_serve_again(c->rs->service.server, w->token,
+                                   (struct slice){w->message, w->len});
+            free(w);
+            lock_acquire(&c->lock);
+        } else {
+            lock_release(&c->lock);
+            ask_all(c, &round);
+            lock_acquire(&c->lock);
+            c->answers = round.answers;
+            c->fresh_until_us = clock_mono_us() + FRESH_US;
+        }
+    }
+    lock_release(&c->lock);
+}
+
+bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q)
+{
+    struct waiting *w = NULL;
+    lock_acquire(&c->lock);
+    if (clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX &&
+        (c->thread.started || thread_start(&c->thread, "census", run, c) == DI_OK))
+        w = malloc(sizeof(*w) + q->message.n);
+    if (w != NULL) {
+        w->len = q->message.n;
+        memcpy(w->message, q->message.p, w->len);
+        w->token = net_conn_park(q->conn);
+        c->waiting[c->waiting_count++] = w;
+        cond_signal(&c->wake);
+    }
+    lock_release(&c->lock);
+    return w != NULL;
+}
+
+void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
+{
+    lock_acquire(&c->lock);
+    *out = c->answers;
+    lock_release(&c->lock);
+}
+
+enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out)
+{
+    struct peer_metrics *c = calloc(1, sizeof(*c));
+    enum di_err err = c == NULL ? DI_NOMEM : asker_new(NULL, NULL, &c->asker);
+    if (err != DI_OK) {
+        free(c);
+        return err;
+    }
+    c->rs = rs;
+    lock_init(&c->lock);
+    cond_init(&c->wake);
+    *out = c;
+    return DI_OK;
+}
+
+void peer_metrics_free(struct peer_metrics *c)
+{
+    if (c == NULL)
+        return;
+    asker_cancel(c->asker);
+    lock_acquire(&c->lock);
+    c->stop = true;
+    cond_signal(&c->wake);
+    lock_release(&c->lock);
+    thread_join(&c->thread);
+    for (size_t i = 0; i < c->waiting_count; i++)
+        free(c->waiting[i]);
+    asker_free(c->asker);
+    cond_fini(&c->wake);
+    lock_fini(&c->lock);
+    free(c);
+}

@@ -1,0 +1,285 @@
+/* See captions.h. */
+#include "pane_titles.h"
+
+#include "curves.h"
+#include "p2pdi/ui/widget/fitted_line.h"
+#include "views.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define TABLE_TITLE_SIZE (sizeof(((struct order *)0)->filter) + CELL_SIZE)
+
+#define HOLDER_CELLS 40
+
+/* The address of the peer whose documents are shown. */
+static void format_holder(const struct rows *peers, uint64_t peer, char out[CELL_SIZE])
+{
+    snprintf(out, CELL_SIZE, "a peer that left");
+    for (size_t i = 0; i < peers->count; i++) {
+        const struct snap_peer *p = rows_at(peers, i);
+
+        if (p->peer == peer)
+            host_format(p->name, &p->addr, HOLDER_CELLS, out);
+    }
+}
+
+/* Filter and marks, which stand in front because the user has just set them. */
+static void table_state(const struct grid *t, const struct moment *m, char out[TABLE_TITLE_SIZE])
+{
+    char holder[CELL_SIZE];
+    size_t n = 0;
+
+    out[0] = '\0';
+    if (t->by.argument != 0 && t->type == &view_index) {
+        format_holder(&m->content->peers, t->by.argument, holder);
+        n = (size_t)snprintf(out, TABLE_TITLE_SIZE, "  held by %s", holder);
+    }
+    if (t->by.filter[0] != '\0')
+        n += (size_t)snprintf(out + n, TABLE_TITLE_SIZE - n, "  \\%s", t->by.filter);
+    if (n > 0)
+        n += (size_t)snprintf(out + n, TABLE_TITLE_SIZE - n, ": %zu", t->shown);
+    if (t->marks.count > 0)
+        snprintf(out + n, TABLE_TITLE_SIZE - n, "  %zu marked", t->marks.count);
+}
+
+/* From the longest to the shortest. */
+enum title_form { TITLE_WHOLE, TITLE_NO_ZEROS, TITLE_NO_NAME, TITLE_SHORT, TITLE_FORMS };
+
+static void title_index(const char *table, const struct snap_peer_status *s, enum title_form form,
+                        char out[TITLE_SIZE])
+{
+    snprintf(out, TITLE_SIZE, "2%s%s (%zu%s, %zu here)", form < TITLE_NO_NAME ? " RFC index" : ":",
+             table, s->known, form < TITLE_SHORT ? " known" : "", s->held);
+}
+
+static void title_transfers(const char *table, const struct snap_peer_status *s,
+                            enum title_form form, char out[TITLE_SIZE])
+{
+    const struct {
+        size_t n;
+        const char *word, *short_word;
+        bool always;
+    } counts[] = {{s->active, "active", "act", true},
+                  {s->done, "done", "done", true},
+                  {s->failed, "failed", "fail", true},
+                  {s->queued, "queued", "wait", false}};
+    const char *name = form < TITLE_NO_NAME ? s->syncing ? " Transfers, sync" : " Transfers"
+                       : s->syncing         ? " sync"
+                                            : ":";
+    int n = snprintf(out, TITLE_SIZE, "3%s%s", name, table);
+    const char *gap = "  ";
+
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+        if (counts[i].n == 0 && (form > TITLE_WHOLE || !counts[i].always))
+            continue;
+        n += snprintf(out + n, TITLE_SIZE - (size_t)n, "%s%zu %s", gap, counts[i].n,
+                      form == TITLE_SHORT ? counts[i].short_word : counts[i].word);
+        gap = " ";
+    }
+}
+
+static void title_plot(const struct moment *m, enum title_form form, char out[TITLE_SIZE])
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    const char *name = form < TITLE_NO_NAME ? "Cumulative time" : "Time";
+    char total[TEXT_HUMAN_SIZE], sum[TEXT_HUMAN_SIZE];
+
+    snprintf(out, TITLE_SIZE, "%s", name);
+    if (s->run_start_us == 0)
+        return;
+    text_human_duration_us(curves_total_us(m), total);
+    text_human_duration_us(s->sum_us, sum);
+    snprintf(out, TITLE_SIZE, "%s  total %s sum %s", name, total, sum);
+}
+
+static void title_log(const char *table, const struct snap_content *c, char out[TITLE_SIZE])
+{
+    size_t problems = 0, n = (size_t)snprintf(out, TITLE_SIZE, "4 Log%s", table);
+
+    for (size_t i = 0; i < c->log.count; i++)
+        if (((const struct snap_line *)rows_at(&c->log, i))->level <= SNAP_WARN)
+            problems++;
+    if (problems > 0)
+        n += (size_t)snprintf(out + n, TITLE_SIZE - n, "  %zu problem%s", problems,
+                              problems == 1 ? "" : "s");
+    if (c->peer.polls > 0)
+        snprintf(out + n, TITLE_SIZE - n, "  %llu polls left out",
+                 (unsigned long long)c->peer.polls);
+}
+
+void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
+                  int w, char out[TITLE_SIZE])
+{
+    size_t peers = kind == TUI_RS ? m->content->records.count : m->content->peers.count;
+    unsigned long long chosen = t != NULL ? t->by.argument : 0;
+    char table[TABLE_TITLE_SIZE] = "";
+    int cells = INT_MAX;
+
+    if (t != NULL)
+        table_state(t, m, table);
+    if (kind == TUI_LIBRARY)
+        view_library_title(table, m->content->rfcs.count, out, TITLE_SIZE);
+    else if (p == PANE_1)
+        snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)", table, peers);
+    else if (p == PANE_4)
+        title_log(table, m->content, out);
+    else if (kind == TUI_RS && p == PANE_2)
+        snprintf(out, TITLE_SIZE, "2 Requests a second");
+    else if (kind == TUI_RS && chosen != 0)
+        snprintf(out, TITLE_SIZE, "3 Peer %llu%s%s", chosen,
+                 m->content->rs.from_outside ? "" : ": last requests", table);
+    else if (kind == TUI_RS)
+        snprintf(out, TITLE_SIZE, "3 Last requests%s  %llu polls left out", table,
+                 (unsigned long long)m->content->rs.polls);
+    else
+        for (enum title_form form = TITLE_WHOLE; form < TITLE_FORMS && cells > w; form++) {
+            if (p == PANE_2)
+                title_index(table, &m->content->peer, form, out);
+            else if (p == PANE_3)
+                title_transfers(table, &m->content->peer, form, out);
+            else
+                title_plot(m, form, out);
+            cells = text_cells(out);
+        }
+}
+
+/* ---- the first line of a dashboard ----------------------------------------------------------- */
+
+/* Our own address: the port alone if we listen at every address. */
+static void format_own(char out[FORMAT_SIZE], const struct addr *a)
+{
+    if (addr_is_any(a))
+        snprintf(out, FORMAT_SIZE, "port %u", a->port);
+    else
+        addr_format(a, out);
+}
+
+static void add_key(struct fitted_line *p, const char name[KEY_NAME_SIZE])
+{
+    if (name[0] != '\0')
+        fitted_line_add(p, 72, STYLE_GOOD, "key %.*s", KEY_NAME_SIZE - 1, name);
+}
+
+void header_draw_peer(struct rect r, const struct moment *m)
+{
+    const struct snap_peer_status *s = &m->content->peer;
+    bool unreachable = s->reachable == SNAP_REACHABLE_NO;
+    struct fitted_line p = {0};
+    char text[FORMAT_SIZE];
+
+    fitted_line_add(&p, 90, STYLE_TITLE, "P2P-DI");
+    if (s->peer != 0)
+        fitted_line_add(&p, 80, STYLE_HEAD, "peer %u", s->peer);
+    else
+        fitted_line_add(&p, 80, STYLE_HEAD, "peer");
+    format_own(text, &s->addr);
+    fitted_line_add(&p, 50, STYLE_TEXT, "%s", text);
+    if (s->from_outside) {
+        fitted_line_add(&p, 85, STYLE_BUSY, "as others see it");
+        fitted_line_add(&p, PART_RIGHT + 75, STYLE_DIM, "? help  q quit");
+        fitted_line_draw(&p, r, 2);
+        return;
+    }
+    addr_format_host(&s->rs, text);
+    fitted_line_add(&p, s->registered ? 40 : 55, STYLE_TEXT, " RS %s", text);
+    if (s->registered) {
+        if (s->servers > 1)
+            fitted_line_add(&p, 85, s->registrations < s->servers ? STYLE_BUSY : STYLE_GOOD,
+                            "registered with %zu of %zu", s->registrations, s->servers);
+        else
+            fitted_line_add(&p, 85, STYLE_GOOD, "registered");
+        format_left(text, s->expires_us - m->now_us);
+        fitted_line_add(&p, 70, STYLE_TEXT, "TTL %s", text);
+        if (s->reachable != SNAP_REACHABLE_UNKNOWN)
+            fitted_line_add(&p, unreachable ? 60 : 45, unreachable ? STYLE_BAD : STYLE_TEXT,
+                            "reachable %s", reachable_words[s->reachable]);
+    } else if (s->only_downloads) {
+        fitted_line_add(&p, 85, STYLE_TEXT, "only downloads");
+    } else {
+        fitted_line_add(&p, 85, STYLE_BUSY, "not registered");
+    }
+    add_key(&p, s->key);
+    if (s->syncing)
+        fitted_line_add(&p, 65, STYLE_TEXT, "sync");
+    if (s->rs_silent)
+        fitted_line_add(&p, 87, STYLE_BAD, "RS does not answer");
+    fitted_line_add(&p, PART_RIGHT + 75, STYLE_DIM, "? help  q quit");
+    fitted_line_draw(&p, r, 2);
+}
+
+void header_draw_library(struct rect r, const char *title)
+{
+    struct fitted_line p = {0};
+
+    fitted_line_add(&p, 90, STYLE_TITLE, "P2P-DI");
+    fitted_line_add(&p, 80, STYLE_HEAD, "%s", title);
+    fitted_line_add(&p, PART_RIGHT + 75, STYLE_DIM, "? help  q quit");
+    fitted_line_draw(&p, r, 2);
+}
+
+void header_draw_rs(struct rect r, const struct moment *m)
+{
+    const struct snap_rs_status *s = &m->content->rs;
+    struct fitted_line p = {0};
+    char text[FORMAT_SIZE];
+
+    fitted_line_add(&p, 90, STYLE_TITLE, "P2P-DI");
+    format_own(text, &s->addr);
+    fitted_line_add(&p, 60, STYLE_HEAD, "RS %s", text);
+    fitted_line_add(&p, 80, STYLE_GOOD, "%zu active", s->active);
+    format_left(text, m->now_us - s->start_us);
+    if (s->from_outside) {
+        fitted_line_add(&p, 70, STYLE_BUSY, "as others see it");
+    } else {
+        fitted_line_add(&p, 70, STYLE_TEXT, "%zu known", s->known);
+        fitted_line_add(&p, 50, STYLE_TEXT, "up %s", text);
+    }
+    add_key(&p, s->key);
+    fitted_line_add(&p, PART_RIGHT + 30, STYLE_DIM, "? help  q quit");
+    fitted_line_draw(&p, r, 2);
+}
+
+/* ---- the second line ------------------------------------------------------------------------- */
+
+/* "164 kB/s", or in the unit of its limit "98/100 kB/s". */
+static void add_rate(struct fitted_line *p, const char *sign, uint64_t bps, uint64_t limit_bps,
+                     unsigned style)
+{
+    char text[TEXT_HUMAN_SIZE];
+    double rate = (double)bps;
+
+    text_human_bytes(limit_bps > 0 ? limit_bps : bps, text);
+    for (uint64_t limit = limit_bps; limit >= 1000; limit = (limit + 500) / 1000)
+        rate /= 1000;
+    if (bps == 0)
+        style = STYLE_TEXT;
+    if (limit_bps > 0)
+        fitted_line_add(p, 90, style, "%s %.*f/%s/s", sign, rate > 0 && rate < 10 ? 1 : 0, rate,
+                        text);
+    else
+        fitted_line_add(p, 90, style, "%s %s/s", sign, text);
+}
+
+void header_draw_load(struct rect r, const struct stats_load *load)
+{
+    const struct glyphs *g = cells_glyphs();
+    struct fitted_line p = {0};
+    int cells = -2;
+
+    fitted_line_add(&p, 60, STYLE_TEXT, "listener %" PRIu64 " open", load->connections);
+    fitted_line_add(&p, 70, STYLE_TEXT, "workers %" PRIu64 "/%" PRIu64, load->workers_busy,
+                    load->workers);
+    if (load->paused)
+        fitted_line_add(&p, 95, STYLE_BUSY | STYLE_REVERSE, "downloads paused");
+    else if (load->downloaders > 0)
+        fitted_line_add(&p, 80, STYLE_TEXT, "downloaders %" PRIu64 "/%" PRIu64,
+                        load->downloaders_busy, load->downloaders);
+    if (load->downloaders > 0)
+        add_rate(&p, g->down, load->down_bps, load->down_limit_bps, STYLE_CURVE_2);
+    add_rate(&p, g->up, load->up_bps, load->up_limit_bps, STYLE_CURVE_1);
+    for (size_t i = 0; i < p.count; i++)
+        cells += text_cells(p.part[i].text) + 2;
+    fitted_line_draw(&p, r, cells <= r.w ? 2 : 1);
+}

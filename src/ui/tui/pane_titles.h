@@ -1,0 +1,25 @@
+/*
+ * The first line of a dashboard, and the titles of its panes. Where it is narrow, titles drop words
+ * and keep numbers. In the thread of tui_run.
+ */
+#ifndef P2PDI_TUI_PANE_TITLES_H
+#define P2PDI_TUI_PANE_TITLES_H
+
+#include "layout.h"
+#include "p2pdi/ui/tui/tui.h"
+#include "p2pdi/ui/widget/grid.h"
+
+#define TITLE_SIZE 1024
+
+/* Writes the longest form that fits into w cells. t: the table of the pane, or NULL. */
+void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
+                  int w, char out[TITLE_SIZE]);
+
+/* Draws the first line. */
+void header_draw_peer(struct rect r, const struct moment *m);
+void header_draw_library(struct rect r, const char *title);
+void header_draw_rs(struct rect r, const struct moment *m);
+/* Draws the second line: connections, threads, rates and their limits. */
+void header_draw_load(struct rect r, const struct stats_load *load);
+
+#endif

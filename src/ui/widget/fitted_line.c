@@ -1,0 +1,76 @@
+/* See parts.h. */
+#include "p2pdi/ui/widget/fitted_line.h"
+
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdio.h>
+
+void fitted_line_add(struct fitted_line *p, int rank, unsigned style, const char *fmt, ...)
+{
+    va_list ap;
+
+    if (p->count == PARTS_MAX)
+        return;
+
+    struct part *part = &p->part[p->count++];
+
+    part->rank = rank;
+    part->style = style;
+    va_start(ap, fmt);
+    vsnprintf(part->text, sizeof(part->text), fmt, ap);
+    va_end(ap);
+}
+
+/* The part of the highest rank that was not looked at yet; NULL: none. */
+static struct part *next_part(struct fitted_line *p, uint32_t seen)
+{
+    struct part *best = NULL;
+
+    for (size_t i = 0; i < p->count; i++)
+        if ((seen >> i & 1) == 0 &&
+            (best == NULL || p->part[i].rank % PART_RIGHT > best->rank % PART_RIGHT))
+            best = &p->part[i];
+    return best;
+}
+
+/* Empties the parts that do not fit into w cells. */
+static void fit(struct fitted_line *p, int w, int gap)
+{
+    struct part *part;
+    uint32_t seen = 0;
+    int used = 0;
+
+    while ((part = next_part(p, seen)) != NULL) {
+        int cells = text_cells(part->text);
+
+        seen |= UINT32_C(1) << (part - p->part);
+        if (cells == 0)
+            continue;
+        if (used > 0 && used + gap + cells > w)
+            part->text[0] = '\0';
+        else
+            used += cells + (used > 0 ? gap : 0);
+    }
+}
+
+void fitted_line_draw(struct fitted_line *p, struct rect r, int gap)
+{
+    int x = r.x, end = r.x + r.w;
+
+    fit(p, r.w, gap);
+    for (size_t i = p->count; i-- > 0;) {
+        const struct part *part = &p->part[i];
+
+        if (part->rank <= PART_RIGHT || part->text[0] == '\0')
+            continue;
+        end -= text_cells(part->text);
+        draw_text(r.y, end < r.x ? r.x : end, r.w, part->style, part->text);
+        end -= gap;
+    }
+    for (size_t i = 0; i < p->count; i++) {
+        const struct part *part = &p->part[i];
+
+        if (part->rank <= PART_RIGHT && part->text[0] != '\0')
+            x += draw_text(r.y, x, r.x + r.w - x, part->style, part->text) + gap;
+    }
+}
