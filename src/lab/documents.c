@@ -134,22 +134,23 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
     path_of(to, t->d->dir, rfc);
     t->err = copy_file(from, to);
     if (t->err != DI_OK)
-        snprintf(t->why, 512, "cannot copy %.300s: %s", from, di_err_text(t->err));
+        snprintf(t->why, DI_LONG_WHY_SIZE, "cannot copy %.300s: %s", from, di_err_text(t->err));
 }
 
 /* The library decides which files are documents, so that the peers will offer all of them. */
 static enum di_err take_from_directory(struct documents *d, const struct lab_config *cfg,
-                                       char why[512])
+                                       char why[DI_LONG_WHY_SIZE])
 {
     struct taking t = {.d = d, .from = cfg->rfcs, .why = why};
     enum di_err err = library_texts(cfg->rfcs, list_text, NULL, &t);
 
     if (err != DI_OK)
-        snprintf(why, 512, "cannot read the directory %.300s: %s", cfg->rfcs, di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot read the directory %.300s: %s", cfg->rfcs,
+                 di_err_text(err));
     if (err != DI_OK || t.err != DI_OK)
         return err != DI_OK ? err : t.err;
     if (t.count < d->count) {
-        snprintf(why, 512,
+        snprintf(why, DI_LONG_WHY_SIZE,
                  "%.300s holds %zu documents that a peer would offer as text, %zu are needed; use "
                  "fewer --peers or --files, or leave out --rfcs to have documents generated",
                  cfg->rfcs, t.count, d->count);
@@ -162,7 +163,8 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
 
 /* ---- all documents --------------------------------------------------------------------------- */
 
-static enum di_err generate(struct documents *d, const struct lab_config *cfg, char why[512])
+static enum di_err generate(struct documents *d, const struct lab_config *cfg,
+                            char why[DI_LONG_WHY_SIZE])
 {
     struct buf b;
     enum di_err err = DI_OK;
@@ -181,7 +183,8 @@ static enum di_err generate(struct documents *d, const struct lab_config *cfg, c
     }
     buf_fini(&b);
     if (err != DI_OK)
-        snprintf(why, 512, "cannot write documents to %.300s: %s", d->dir, di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot write documents to %.300s: %s", d->dir,
+                 di_err_text(err));
     else
         choose(d, d->count, cfg->seed);
     return err;
@@ -196,7 +199,7 @@ enum di_err documents_init(struct documents *d, size_t peers, size_t files, cons
 }
 
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
-                           char why[512])
+                           char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
     char path[4200], human[TEXT_HUMAN_SIZE];
@@ -209,7 +212,7 @@ enum di_err documents_open(struct documents *d, const struct lab_config *cfg, co
         err = hash_document(path, &d->list[i]);
         d->bytes += d->list[i].bytes;
         if (err != DI_OK)
-            snprintf(why, 512, "cannot read %.300s: %s", path, di_err_text(err));
+            snprintf(why, DI_LONG_WHY_SIZE, "cannot read %.300s: %s", path, di_err_text(err));
     }
     if (err != DI_OK) {
         documents_close(d);
@@ -256,7 +259,7 @@ bool documents_has(const struct documents *d, size_t index)
 }
 
 enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
-                            char why[512])
+                            char why[DI_LONG_WHY_SIZE])
 {
     struct sha256 sha256;
     char path[4200];
@@ -269,12 +272,12 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
                           : DI_MISMATCH;
 
     if (err != DI_OK)
-        snprintf(why, 512, "cannot store %.300s: %s", path, di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot store %.300s: %s", path, di_err_text(err));
     return err;
 }
 
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
-                              const char *dir, char why[512])
+                              const char *dir, char why[DI_LONG_WHY_SIZE])
 {
     for (size_t i = first; i < first + count; i++) {
         char from[4200], to[4200];
@@ -286,14 +289,15 @@ enum di_err documents_lay_out(const struct documents *d, size_t first, size_t co
         if (link(from, to) != 0)
             err = copy_file(from, to);
         if (err != DI_OK) {
-            snprintf(why, 512, "cannot copy to %.300s: %s", to, di_err_text(err));
+            snprintf(why, DI_LONG_WHY_SIZE, "cannot copy to %.300s: %s", to, di_err_text(err));
             return err;
         }
     }
     return DI_OK;
 }
 
-enum di_err documents_check(const struct lab_document *doc, const char *dir, char why[512])
+enum di_err documents_check(const struct lab_document *doc, const char *dir,
+                            char why[DI_LONG_WHY_SIZE])
 {
     struct lab_document there = {.number = doc->number};
     char path[4200];
@@ -302,10 +306,11 @@ enum di_err documents_check(const struct lab_document *doc, const char *dir, cha
     path_of(path, dir, doc->number);
     err = hash_document(path, &there);
     if (err != DI_OK)
-        snprintf(why, 512, "%.300s was reported done, but: %s", path, di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "%.300s was reported done, but: %s", path,
+                 di_err_text(err));
     else if (there.bytes != doc->bytes || !sha256_equal(&there.sha256, &doc->sha256))
-        snprintf(why, 512, "%.300s is not what the source holds: %llu bytes of %llu", path,
-                 (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
+        snprintf(why, DI_LONG_WHY_SIZE, "%.300s is not what the source holds: %llu bytes of %llu",
+                 path, (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
     else
         return DI_OK;
     return DI_MISMATCH;

@@ -27,7 +27,7 @@ struct documents {
  * below tempdir. DI_NOT_FOUND: too few.
  */
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
-                           char why[512]) DI_MUST_CHECK;
+                           char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Only sets the counts, and makes the empty directory. The caller makes the list. */
 enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
     DI_MUST_CHECK;
@@ -38,14 +38,14 @@ enum di_err documents_read(const struct documents *d, size_t index, struct buf *
 bool documents_has(const struct documents *d, size_t index);
 /* DI_MISMATCH unless the text is what the list says. */
 enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
-                            char why[512]) DI_MUST_CHECK;
+                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* Puts count documents from first on into dir as rfcN.txt: links where possible, else copies. */
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
-                              const char *dir, char why[512]) DI_MUST_CHECK;
+                              const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* DI_MISMATCH unless dir holds doc under its name with exactly the source's bytes. */
-enum di_err documents_check(const struct lab_document *doc, const char *dir, char why[512])
-    DI_MUST_CHECK;
+enum di_err documents_check(const struct lab_document *doc, const char *dir,
+                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* The document of that number; NULL if it is none of them. */
 const struct lab_document *documents_find(const struct documents *d, uint32_t number);
 

@@ -71,8 +71,8 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
     const struct lab_document *doc = documents_find(&v->docs, ev.rfc);
 
     if (doc == NULL || doc->bytes != ev.bytes) {
-        snprintf(v->why, 512, "RFC %u is offered with another size than the leader announced",
-                 ev.rfc);
+        snprintf(v->why, DI_LONG_WHY_SIZE,
+                 "RFC %u is offered with another size than the leader announced", ev.rfc);
         return DI_MISMATCH;
     }
     if (ev.kind == LAB_EV_DONE) {
@@ -207,7 +207,7 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
         return DI_OK;
     case LAB_BYE:
         v->is_over = true;
-        return text_clean(v->why, 512, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
+        return text_clean(v->why, DI_LONG_WHY_SIZE, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
     case LAB_OVER:
         return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_ALIVE});
     default:
@@ -313,7 +313,8 @@ static const char *why_of(enum di_err err)
     }
 }
 
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char why[512])
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
+                     char why[DI_LONG_WHY_SIZE])
 {
     struct visit *v = calloc(1, sizeof(*v));
     struct lab_message welcome;
@@ -338,7 +339,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char 
     if (err == DI_CLOSED)
         err = hear_last_words(v);
     if (err != DI_OK && why[0] == '\0')
-        snprintf(why, 512, "%s", why_of(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "%s", why_of(err));
     *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
     leader_conn_close(&v->leader_conn, v->is_over || err == DI_TIMEOUT ? NULL : why);
     station_reset(&v->station);

@@ -35,7 +35,8 @@ void lab_config_init_demo(struct lab_config *cfg)
 }
 
 /* Fills in defaults, and refuses impossible settings. */
-static enum di_err settle(const struct lab_config *given, struct lab_config *cfg, char why[512])
+static enum di_err settle(const struct lab_config *given, struct lab_config *cfg,
+                          char why[DI_LONG_WHY_SIZE])
 {
     *cfg = *given;
     if (cfg->peers == 0)
@@ -129,7 +130,7 @@ static struct experiment_run *take_median(struct experiment_run **runs, size_t c
 
 /* Runs a task, and adds it to runs if it came to its end. */
 static enum di_err run_once(struct lab *lab, enum experiment_task t, struct experiment_run **runs,
-                            char why[512])
+                            char why[DI_LONG_WHY_SIZE])
 {
     struct experiment *e = lab->out;
     struct experiment_run *run = calloc(1, sizeof(*run));
@@ -153,7 +154,7 @@ static enum di_err run_once(struct lab *lab, enum experiment_task t, struct expe
 }
 
 /* The tasks take turns, so that a busy minute of the network does not hit one of them alone. */
-static enum di_err run_all(struct lab *lab, char why[512])
+static enum di_err run_all(struct lab *lab, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_run *runs[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
     enum di_err err = DI_OK;
@@ -192,7 +193,7 @@ static void seat_computers(struct lab *lab)
     e->computers = guests == 0 ? 0 : 1 + guests;
 }
 
-enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512])
+enum di_err lab_run(struct lab *lab, struct experiment *out, char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = DI_OK;
 
@@ -225,7 +226,7 @@ enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512])
     return err;
 }
 
-enum di_err lab_hand_over(struct lab *lab, char why[512])
+enum di_err lab_hand_over(struct lab *lab, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment alone = {0};
     struct experiment_run *run = calloc(1, sizeof(*run));
@@ -247,7 +248,7 @@ enum di_err lab_hand_over(struct lab *lab, char why[512])
     return err;
 }
 
-enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[512])
+enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI_LONG_WHY_SIZE])
 {
     struct lab *lab = calloc(1, sizeof(*lab));
 

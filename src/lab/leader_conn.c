@@ -108,7 +108,7 @@ static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_
 }
 
 static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct lab_message *answer,
-                               char why[512])
+                               char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_computer self;
     char clean[32], text[512], *line = NULL;
@@ -130,7 +130,7 @@ static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct 
             err = lab_message_parse(line, answer);
     }
     if (err == DI_OK && answer->kind != LAB_WELCOME) {
-        text_clean(why, 512,
+        text_clean(why, DI_LONG_WHY_SIZE,
                    answer->kind == LAB_WAIT ? SLICE("too many wrong codes were tried")
                                             : slice_of(answer->text));
         err = DI_ACCESS;
@@ -141,7 +141,8 @@ static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct 
 }
 
 enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
-                             struct net_waker *cancel, struct lab_message *welcome, char why[512])
+                             struct net_waker *cancel, struct lab_message *welcome,
+                             char why[DI_LONG_WHY_SIZE])
 {
     struct slice host, code;
     uint16_t port;
@@ -162,7 +163,7 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
-        snprintf(why, 512, "no leader answers there: %s", di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "no leader answers there: %s", di_err_text(err));
     if (err != DI_OK)
         return err;
     t->token = welcome->n[0];

@@ -27,8 +27,8 @@ struct leader_conn {
  * ends all waits; leader_conn_close wakes it, too. Call that in any case. DI_ACCESS: the leader refused.
  */
 enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
-                             struct net_waker *cancel, struct lab_message *welcome, char why[512])
-    DI_MUST_CHECK;
+                             struct net_waker *cancel, struct lab_message *welcome,
+                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Tells the leader why this computer leaves, unless that is NULL. */
 void leader_conn_close(struct leader_conn *t, const char *why);
 

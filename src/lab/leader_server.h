@@ -14,7 +14,8 @@ struct leader_server;
 
 /* Listens on a free port for cfg->machines - 1 guests. cfg and docs must outlive it. */
 enum di_err leader_server_open(const struct lab_config *cfg, const struct documents *docs,
-                               struct leader_server **out, char why[512]) DI_MUST_CHECK;
+                               struct leader_server **out, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 /* Dismisses all guests; trouble is "" if all went well. NULL is fine. */
 void leader_server_close(struct leader_server *r, const char *trouble);
 /* "192.0.2.7:40001/k7m2x9" */

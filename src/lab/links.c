@@ -90,7 +90,7 @@ static enum di_err measure(struct probe *p, enum direction d, uint64_t *bps)
     return err;
 }
 
-enum di_err links_measure(struct lab *lab, char why[512])
+enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment *e = lab->out;
     struct experiment_computer *leader = &e->computer[0];

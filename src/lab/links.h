@@ -8,6 +8,6 @@
  * Sets up_bps and down_bps of all computers of lab->out. It takes about a second for each. Fails as
  * run_task does.
  */
-enum di_err links_measure(struct lab *lab, char why[512]) DI_MUST_CHECK;
+enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

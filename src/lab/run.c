@@ -255,7 +255,7 @@ static void name_child(struct run *r, size_t i)
 }
 
 enum di_err run_task(struct lab *lab, enum experiment_task task, struct experiment_run *out,
-                     char why[512])
+                     char why[DI_LONG_WHY_SIZE])
 {
     struct run *r = calloc(1, sizeof(*r));
     enum di_err err = DI_OK;

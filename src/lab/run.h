@@ -8,6 +8,6 @@
 
 /* Fills *out, which is cleared; out->peer[].files may be set also after a failure. */
 enum di_err run_task(struct lab *lab, enum experiment_task task, struct experiment_run *out,
-                     char why[512]) DI_MUST_CHECK;
+                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -44,14 +44,14 @@ static enum di_err report(const struct station *s, enum lab_kind kind, size_t pe
 
 /* ---- starting -------------------------------------------------------------------------------- */
 
-static enum di_err make_dir(const char *path, char why[512])
+static enum di_err make_dir(const char *path, char why[DI_LONG_WHY_SIZE])
 {
     if (mkdir(path, 0700) == 0)
         return DI_OK;
 
     enum di_err err = di_err_from_errno(errno);
 
-    snprintf(why, 512, "cannot make the directory %.300s: %s", path, di_err_text(err));
+    snprintf(why, DI_LONG_WHY_SIZE, "cannot make the directory %.300s: %s", path, di_err_text(err));
     return err;
 }
 
@@ -60,7 +60,8 @@ static void library_of(const struct station *s, size_t peer, char path[PATH_SIZE
     snprintf(path, PATH_SIZE, "%s/p%zu", s->run_dir, peer);
 }
 
-static enum di_err begin_task(struct station *s, uint64_t task, uint64_t up_bps, char why[512])
+static enum di_err begin_task(struct station *s, uint64_t task, uint64_t up_bps,
+                              char why[DI_LONG_WHY_SIZE])
 {
     if (task >= EXPERIMENT_TASKS || s->run_dir[0] != '\0')
         return DI_PROTOCOL;
@@ -70,7 +71,8 @@ static enum di_err begin_task(struct station *s, uint64_t task, uint64_t up_bps,
     return make_dir(s->run_dir, why);
 }
 
-static enum di_err start_child(struct station *s, size_t i, const char *const argv[], char why[512])
+static enum di_err start_child(struct station *s, size_t i, const char *const argv[],
+                               char why[DI_LONG_WHY_SIZE])
 {
     char log[PATH_SIZE];
 
@@ -79,11 +81,12 @@ static enum di_err start_child(struct station *s, size_t i, const char *const ar
     enum di_err err = child_start(&s->child[i], s->program, argv, log);
 
     if (err != DI_OK)
-        snprintf(why, 512, "cannot start %s: %s", i == RS ? "the RS" : "a peer", di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot start %s: %s", i == RS ? "the RS" : "a peer",
+                 di_err_text(err));
     return err;
 }
 
-enum di_err station_start_rs(struct station *s, char why[512])
+enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE])
 {
     char state[PATH_SIZE];
     /* Programs that look for a server in this network must not find this one. */
@@ -102,7 +105,8 @@ void station_end_rs(const struct station *s)
 }
 
 /* Makes the peer's directory with the documents that it has from the start, and its process. */
-static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port, char why[512])
+static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port,
+                              char why[DI_LONG_WHY_SIZE])
 {
     struct plan_share share = plan_share(s->task, i, s->peers, s->docs->group_size);
     struct addr rs_addr = s->leader;
@@ -183,7 +187,7 @@ static enum di_err send_get(struct station *s, size_t i, size_t round, const cha
 }
 
 /* Compares what the peer had to download with the source. */
-static enum di_err check(const struct station *s, size_t i, char why[512])
+static enum di_err check(const struct station *s, size_t i, char why[DI_LONG_WHY_SIZE])
 {
     char library[PATH_SIZE];
     enum di_err err = DI_OK;
@@ -197,7 +201,7 @@ static enum di_err check(const struct station *s, size_t i, char why[512])
 }
 
 static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_message *order,
-                                 char why[512])
+                                 char why[DI_LONG_WHY_SIZE])
 {
     switch (order->kind) {
     case LAB_START:
@@ -226,7 +230,8 @@ static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_m
     }
 }
 
-enum di_err station_obey(struct station *s, const struct lab_message *order, char why[512])
+enum di_err station_obey(struct station *s, const struct lab_message *order,
+                         char why[DI_LONG_WHY_SIZE])
 {
     switch (order->kind) {
     case LAB_TASK:
@@ -304,7 +309,8 @@ static bool is_interrupted(void *arg)
     return station_listen(h->station, h->others) != DI_OK || h->others[0].revents != 0;
 }
 
-enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd, char why[512])
+enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd,
+                              char why[DI_LONG_WHY_SIZE])
 {
     char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE];
     /* clang-format off */
@@ -330,6 +336,6 @@ enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt
 
     if (code == 0 || code > 128) /* as after ^C */
         return DI_OK;
-    snprintf(why, 512, "your peer has ended with an error");
+    snprintf(why, DI_LONG_WHY_SIZE, "your peer has ended with an error");
     return DI_PROTOCOL;
 }

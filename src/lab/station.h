@@ -42,10 +42,10 @@ void station_reset(struct station *s);
  * Carries out an order. DI_PROTOCOL: it is none for a station, or not now. DI_MISMATCH, what the
  * report's callback returns, and errors of the system.
  */
-enum di_err station_obey(struct station *s, const struct lab_message *order, char why[512])
-    DI_MUST_CHECK;
+enum di_err station_obey(struct station *s, const struct lab_message *order,
+                         char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* The leader's alone, after LAB_TASK. The RS is reported like a peer. */
-enum di_err station_start_rs(struct station *s, char why[512]) DI_MUST_CHECK;
+enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 void station_end_rs(const struct station *s);
 
 /*
@@ -57,7 +57,7 @@ enum di_err station_listen(struct station *s, struct pollfd others[2]) DI_MUST_C
  * Runs a peer with an empty library on the terminal, until it ends or interrupt_fd is readable. The
  * children are not reported meanwhile, so the user may end one of them.
  */
-enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd, char why[512])
-    DI_MUST_CHECK;
+enum di_err station_host_user(struct station *s, uint16_t rs_port, int interrupt_fd,
+                              char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -31,17 +31,18 @@ enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
                : err;
 }
 
-enum di_err lab_fail(char why[512], enum di_err err, const char *fmt, ...)
+enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
 {
     va_list ap;
 
     va_start(ap, fmt);
-    vsnprintf(why, 512, fmt, ap);
+    vsnprintf(why, DI_LONG_WHY_SIZE, fmt, ap);
     va_end(ap);
     return err;
 }
 
-enum di_err lab_blame(struct lab *lab, size_t computer, const char *what, char why[512])
+enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
+                      char why[DI_LONG_WHY_SIZE])
 {
     lab->culprit = computer;
     return lab_fail(why, DI_REMOTE, "%s %.380s", lab->out->computer[computer].name, what);

@@ -33,7 +33,7 @@ void workplace_describe(struct experiment_computer *out)
     text_clean(out->machine, sizeof(out->machine), slice_of(whole));
 }
 
-enum di_err workplace_make(char path[512], char why[512])
+enum di_err workplace_make(char path[512], char why[DI_LONG_WHY_SIZE])
 {
     const char *base = getenv("TMPDIR");
     int n =
@@ -44,7 +44,8 @@ enum di_err workplace_make(char path[512], char why[512])
 
     enum di_err err = n < 512 ? di_err_from_errno(errno) : DI_INVALID;
 
-    snprintf(why, 512, "cannot make a temporary directory: %s; set TMPDIR", di_err_text(err));
+    snprintf(why, DI_LONG_WHY_SIZE, "cannot make a temporary directory: %s; set TMPDIR",
+             di_err_text(err));
     path[0] = '\0';
     return err;
 }

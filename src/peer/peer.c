@@ -343,7 +343,7 @@ static enum di_err make_parts(struct peer *p)
     return err == DI_OK ? copies_new(&p->env, &known, &p->copies) : err;
 }
 
-static enum di_err open_library(struct peer *p, char why[256])
+static enum di_err open_library(struct peer *p, char why[DI_WHY_SIZE])
 {
     struct library_config cfg = {
         .dir = p->env.cfg.library,
@@ -375,10 +375,10 @@ void peer_announce(struct peer *p)
     tell_library(p);
 }
 
-enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[256])
+enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[DI_WHY_SIZE])
 {
     struct peer *p = calloc(1, sizeof(*p));
-    snprintf(why, 256, "%s", di_err_text(DI_NOMEM));
+    snprintf(why, DI_WHY_SIZE, "%s", di_err_text(DI_NOMEM));
     if (p == NULL)
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
@@ -403,7 +403,7 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
         if (err == DI_OK)
             err = seeker_start(p->seeker);
         if (err != DI_OK)
-            snprintf(why, 256, "no thread could be started");
+            snprintf(why, DI_WHY_SIZE, "no thread could be started");
     }
     if (err != DI_OK) {
         peer_stop(p);

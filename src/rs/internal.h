@@ -125,7 +125,7 @@ struct registry_time {
  * gets a sentence on failure.
  */
 enum di_err registry_open(const char *dir, size_t records_max, struct stats_counters *stats,
-                          struct registry **out, char why[256]) DI_MUST_CHECK;
+                          struct registry **out, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 /* Commits what is queued, and closes. Frees after the last registry_on_probed. NULL is fine. */
 void registry_close(struct registry *g);
 /*

@@ -45,13 +45,13 @@ static enum di_err restore_record(void *arg, const struct stored_record *r)
 }
 
 static enum di_err open_store(struct registry *g, const char *dir, size_t records_max,
-                              char why[256])
+                              char why[DI_WHY_SIZE])
 {
     struct restoring restoring = {.g = g};
     char path[4096];
     int n = snprintf(path, sizeof(path), "%s/records.db", dir);
     if (n < 0 || (size_t)n >= sizeof(path)) {
-        snprintf(why, 256, "the name of the state directory is too long");
+        snprintf(why, DI_WHY_SIZE, "the name of the state directory is too long");
         return DI_INVALID;
     }
     enum di_err err = record_store_open(path, &g->store, why);
@@ -59,7 +59,7 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
         return err;
     err = record_store_load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
     if (err != DI_OK)
-        snprintf(why, 256, "the records could not be read: %s", di_err_text(err));
+        snprintf(why, DI_WHY_SIZE, "the records could not be read: %s", di_err_text(err));
     else if (restoring.left_out > 0)
         log_write(LOG_WARN, "rs: the registry is full: %zu stored records were left out",
                   restoring.left_out);
@@ -67,14 +67,14 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
 }
 
 enum di_err registry_open(const char *dir, size_t records_max, struct stats_counters *stats,
-                          struct registry **out, char why[256])
+                          struct registry **out, char why[DI_WHY_SIZE])
 {
     uint64_t run = 0;
     random_secret(&run, sizeof(run));
     if (records_max == 0)
         records_max = RECORDS_MAX_DEFAULT;
     struct registry *g = calloc(1, sizeof(*g));
-    snprintf(why, 256, "out of memory");
+    snprintf(why, DI_WHY_SIZE, "out of memory");
     if (g == NULL)
         return DI_NOMEM;
     g->stats = stats;

@@ -72,10 +72,10 @@ static const struct service_role role = {
     .list_level = CODING_LEVEL_FAST,
 };
 
-enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256])
+enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])
 {
     struct rs *rs = calloc(1, sizeof(*rs));
-    snprintf(why, 256, "out of memory");
+    snprintf(why, DI_WHY_SIZE, "out of memory");
     if (rs == NULL)
         return DI_NOMEM;
     lock_init(&rs->tracer.lock);

@@ -49,7 +49,8 @@ struct lab;
  * why says what went wrong and what to do about it. The caller ignores SIGPIPE, as a child may end
  * early. DI_INVALID: the configuration; DI_NOT_FOUND: too few documents; errors of the system.
  */
-enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[512]) DI_MUST_CHECK;
+enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 /* Removes all temporary files. The guests get trouble, which is "" if all went well. NULL is fine. */
 void lab_close(struct lab *lab, const char *trouble);
 /* Replaces these members of the configuration. */
@@ -63,14 +64,15 @@ void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress
  * DI_TIMEOUT; DI_PROTOCOL: a child failed or said something unexpected; DI_REMOTE: a guest is gone or
  * cannot be reached; errors of the system.
  */
-enum di_err lab_run(struct lab *lab, struct experiment *out, char why[512]) DI_MUST_CHECK;
+enum di_err lab_run(struct lab *lab, struct experiment *out, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 
 /*
  * Starts an RS and all peers but one, each with its share of the documents behind a slow link. Then
  * it runs the last peer on the terminal, with an empty library, until the user quits. No process is
  * left on any path. Errors as for lab_run. Only lab_close may follow.
  */
-enum di_err lab_hand_over(struct lab *lab, char why[512]) DI_MUST_CHECK;
+enum di_err lab_hand_over(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* With several machines: what the guests need, "HOST:PORT/CODE". */
 const char *lab_invitation(const struct lab *lab);
@@ -102,8 +104,8 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
  * of the network and the system. *was_dropped: the connection ended before the experiment began,
  * as when this computer sleeps. It may join again, with a new cfg->cancel.
  */
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, char why[512])
-    DI_MUST_CHECK;
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
+                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* ---- generated documents --------------------------------------------------------------------- */
 

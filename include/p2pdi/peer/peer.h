@@ -35,7 +35,7 @@ struct peer;
  * Listens (see peer_announce), starts the threads, and scans the library in the background. Copies
  * what cfg points to, except for state. why gets a sentence on failure.
  */
-enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[256])
+enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
 /*
  * Reports PEER_EV_LISTENING, after which scripts take the peer to be ready. peer_start does this,

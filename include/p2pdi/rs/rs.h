@@ -38,7 +38,8 @@ struct rs_config {
 };
 
 /* Opens the store, restores the records, listens. why gets a sentence on failure. */
-enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[256]) DI_MUST_CHECK;
+enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])
+    DI_MUST_CHECK;
 /* Answers the requests that are being served, commits, closes, frees. */
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);

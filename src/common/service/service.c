@@ -131,7 +131,7 @@ enum di_err service_init(struct service *s, const struct list_source *lists)
     return err == DI_OK ? waiters_new(&s->waiters) : err;
 }
 
-enum di_err service_start(struct service *s, struct net_server_config cfg, char why[256])
+enum di_err service_start(struct service *s, struct net_server_config cfg, char why[DI_WHY_SIZE])
 {
     static const struct net_service callbacks = {
         .frame = service_frame,

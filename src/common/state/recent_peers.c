@@ -54,7 +54,7 @@ static void remove_old(const char *directory)
 
 void recent_peers_save(const struct recent_peers *which, struct slice rows)
 {
-    char path[PATH_SIZE], fresh[PATH_SIZE], why[256], *text = NULL;
+    char path[PATH_SIZE], fresh[PATH_SIZE], why[DI_WHY_SIZE], *text = NULL;
     struct state_dir dir;
     if (which->root == NULL)
         return;

@@ -86,7 +86,7 @@ const char *state_why_unusable(const char *dir, enum di_err err)
     return errno == ENOENT || errno == EACCES ? di_err_text(err) : strerror(errno);
 }
 
-static enum di_err lock_directory(const char *path, int *out_fd, char why[256])
+static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY_SIZE])
 {
     char name[STATE_PATH_SIZE];
     enum di_err err = join(name, path, LOCK_NAME);
@@ -95,15 +95,16 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[256])
     int fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         err = di_err_from_errno(errno);
-        (void)snprintf(why, 256, "its lock cannot be opened: %s", strerror(errno));
+        (void)snprintf(why, DI_WHY_SIZE, "its lock cannot be opened: %s", strerror(errno));
         return err;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         err = errno == EWOULDBLOCK ? DI_IN_USE : di_err_from_errno(errno);
         if (err == DI_IN_USE)
-            (void)snprintf(why, 256, "another p2pdi is using it");
+            (void)snprintf(why, DI_WHY_SIZE, "another p2pdi is using it");
         else
-            (void)snprintf(why, 256, "it cannot be locked there (%s): it needs another disk",
+            (void)snprintf(why, DI_WHY_SIZE,
+                           "it cannot be locked there (%s): it needs another disk",
                            strerror(errno));
         (void)close(fd);
         return err;
@@ -112,7 +113,8 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[256])
     return DI_OK;
 }
 
-enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out, char why[256])
+enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out,
+                           char why[DI_WHY_SIZE])
 {
     out->lock_fd = -1;
     out->there = 0;
@@ -121,7 +123,7 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
     if (err == DI_OK)
         err = make_directories(out->path, &out->there);
     if (err != DI_OK) {
-        (void)snprintf(why, 256, "%s",
+        (void)snprintf(why, DI_WHY_SIZE, "%s",
                        err == DI_LIMIT ? "its name is too long" : state_why_unusable(root, err));
         return err;
     }

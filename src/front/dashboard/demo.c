@@ -179,7 +179,7 @@ static void on_signal(void *arg)
 }
 
 enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
-                      char why[512])
+                      char why[DI_LONG_WHY_SIZE])
 {
     struct demo_run *d = calloc(1, sizeof(*d));
     struct tui_config tui = {.kind = TUI_DEMO};
@@ -206,7 +206,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
         wake_fd_signal(d->interrupt); /* the user has quit */
         thread_join(&d->thread);
         if (err == DI_INVALID)
-            snprintf(why, 512, "%s", trouble);
+            snprintf(why, DI_LONG_WHY_SIZE, "%s", trouble);
         else
             err = d->err;
     }

@@ -275,7 +275,7 @@ static void take_lines(struct screen *s, const char *dir)
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root)
 {
     struct saved_settings saved_settings;
-    char why[256] = "";
+    char why[DI_WHY_SIZE] = "";
 
     cfg->in_fd = STDIN_FILENO;
     cfg->out_fd = STDOUT_FILENO;
@@ -438,7 +438,7 @@ void screen_serve_end(struct screen *s)
 /* Can the terminal show it? A failure has been reported. */
 static enum cli_exit check_terminal(const struct options *o, struct events *e)
 {
-    char why[256] = "";
+    char why[DI_WHY_SIZE] = "";
     struct problem p;
 
     if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))

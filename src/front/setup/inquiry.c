@@ -391,7 +391,7 @@ enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)
     const enum di_err err = doc->text_err;
     const bool is_trusting = doc->listing != CONSULT_NOT_TRUSTING;
     struct events *e = q->events;
-    char hint[64], why[256];
+    char hint[64], why[DI_WHY_SIZE];
 
     if (err == DI_CANCELLED)
         return signals_exit_or(CLI_EXIT_INCOMPLETE);

@@ -239,7 +239,7 @@ enum cli_exit setup_state(const struct where *w, const char *name, struct state_
     const struct options *o = w->options;
     const char *root = options_text(o, OPT_STATE);
     const char *command = command_info(o->command)->name;
-    char why[256] = "";
+    char why[DI_WHY_SIZE] = "";
 
     if (root == NULL) {
         problem_set(p, "", "neither XDG_STATE_HOME nor HOME is set", "no place to keep state");
@@ -342,7 +342,7 @@ static enum cli_exit open_library(const struct where *w, struct setup_peer *out,
 static enum di_err open_temporary(struct setup_peer *out)
 {
     const char *tmp = getenv("TMPDIR");
-    char root[STATE_PATH_SIZE], why[256];
+    char root[STATE_PATH_SIZE], why[DI_WHY_SIZE];
 
     snprintf(root, sizeof(root), "%s/p2pdi-XXXXXX", tmp != NULL && *tmp == '/' ? tmp : "/tmp");
     if (mkdtemp(root) == NULL)
@@ -363,7 +363,7 @@ static enum cli_exit open_peer_state(const struct where *w, const struct role *r
                                      struct setup_peer *own, struct problem *p)
 {
     const char *root = options_text(w->options, OPT_STATE);
-    char beside[64], why[256];
+    char beside[64], why[DI_WHY_SIZE];
     struct state_dir *out = &own->state;
 
     if (root == NULL || role->is_own)
@@ -388,7 +388,7 @@ static enum cli_exit open_peer_state(const struct where *w, const struct role *r
  * a peer had last time, and the one that the configuration names if the command ends by itself.
  */
 static enum di_err start_peer(const struct options *o, const struct role *role,
-                              struct peer_config *cfg, struct peer **out, char why[256])
+                              struct peer_config *cfg, struct peer **out, char why[DI_WHY_SIZE])
 {
     const bool lasts = role->lasts;
     const uint16_t last_port = lasts ? state_port_load(cfg->state) : 0;
@@ -469,7 +469,7 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
                              struct setup_peer *out, struct events *e)
 {
     struct peer_config cfg = config_of(w, role, is_alone);
-    char name[40] = "no-library", why[256] = "", site[BROWSER_SITE_SIZE];
+    char name[40] = "no-library", why[DI_WHY_SIZE] = "", site[BROWSER_SITE_SIZE];
     struct problem p;
     /* A look-up makes none. Its peer then takes its own state directory, which has no documents. */
     const bool has_library = w->needs->library != LIBRARY_READ || access(w->library, F_OK) == 0 ||

@@ -46,12 +46,12 @@ static void put_file(struct writer *w, const char *name)
             w->err = di_err_from_errno(errno);
     }
     if (w->err != DI_OK)
-        snprintf(w->why, 512, "cannot %s %.400s: %s",
+        snprintf(w->why, DI_LONG_WHY_SIZE, "cannot %s %.400s: %s",
                  w->b.len == 0 ? "remove the earlier" : "write", path, di_err_text(w->err));
     buf_clear(&w->b);
 }
 
-enum di_err report_prepare(const char *dir, bool *made, char why[512])
+enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE])
 {
     struct stat st;
 
@@ -61,18 +61,18 @@ enum di_err report_prepare(const char *dir, bool *made, char why[512])
         return DI_OK;
     bool exists = errno == EEXIST;
     if (exists && stat(dir, &st) == 0 && !S_ISDIR(st.st_mode)) {
-        snprintf(why, 512, "%.400s is no directory", dir);
+        snprintf(why, DI_LONG_WHY_SIZE, "%.400s is no directory", dir);
         return DI_NOT_FOUND;
     }
     if (exists && access(dir, W_OK | X_OK) == 0)
         return DI_OK;
     enum di_err err = di_err_from_errno(errno);
-    snprintf(why, 512, "cannot %s the directory %.400s: %s", exists ? "write into" : "make", dir,
-             di_err_text(err));
+    snprintf(why, DI_LONG_WHY_SIZE, "cannot %s the directory %.400s: %s",
+             exists ? "write into" : "make", dir, di_err_text(err));
     return err;
 }
 
-enum di_err report_write(const struct experiment *e, const char *dir, char why[512])
+enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
 {
     struct writer w = {.dir = dir, .why = why};
     bool made;

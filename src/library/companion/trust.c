@@ -127,7 +127,7 @@ static const char *adopt_locked(struct sums *list)
 void trust_begin(const struct trust_config *cfg)
 {
     struct state_dir memory;
-    char why[256];
+    char why[DI_WHY_SIZE];
     trust.cfg = *cfg;
     if (cfg->signers.count == 0 || cfg->state == NULL)
         return;

@@ -98,23 +98,26 @@ static void run(void *arg)
 
 /* ---- life ----------------------------------------------------------------------------------- */
 
-static enum di_err open_directory(const struct library_config *cfg, int *out_fd, char why[256])
+static enum di_err open_directory(const struct library_config *cfg, int *out_fd,
+                                  char why[DI_WHY_SIZE])
 {
     enum di_err err = state_make_directory(cfg->dir, 0777);
     if (err != DI_OK && err != DI_EXISTS && errno != EROFS) {
-        (void)snprintf(why, 256, "cannot make the directory %.120s: %s", cfg->dir, strerror(errno));
+        (void)snprintf(why, DI_WHY_SIZE, "cannot make the directory %.120s: %s", cfg->dir,
+                       strerror(errno));
         return err;
     }
     int fd = open(cfg->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         err = errno == ENOTDIR ? DI_INVALID : di_err_from_errno(errno);
-        (void)snprintf(why, 256, "cannot open the directory %.120s: %s", cfg->dir, strerror(errno));
+        (void)snprintf(why, DI_WHY_SIZE, "cannot open the directory %.120s: %s", cfg->dir,
+                       strerror(errno));
         return err;
     }
     /* Some sandboxes refuse the call itself, with EPERM: that says nothing about the directory. */
     if (cfg->write && faccessat(fd, ".", W_OK | X_OK, 0) != 0 && errno != EPERM) {
         err = di_err_from_errno(errno);
-        (void)snprintf(why, 256, "cannot write into the directory %.120s: %s", cfg->dir,
+        (void)snprintf(why, DI_WHY_SIZE, "cannot write into the directory %.120s: %s", cfg->dir,
                        di_err_text(err));
         (void)close(fd);
         return err;
@@ -142,7 +145,7 @@ static void destroy(struct library *lib)
 }
 
 enum di_err library_open(const struct library_config *cfg, const struct library_events *events,
-                         void *arg, struct library **out, char why[256])
+                         void *arg, struct library **out, char why[DI_WHY_SIZE])
 {
     int dir_fd = -1;
     enum di_err err = open_directory(cfg, &dir_fd, why);
@@ -151,7 +154,7 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
     struct library *lib = calloc(1, sizeof *lib);
     if (lib == NULL) {
         (void)close(dir_fd);
-        (void)snprintf(why, 256, "out of memory");
+        (void)snprintf(why, DI_WHY_SIZE, "out of memory");
         return DI_NOMEM;
     }
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
@@ -183,7 +186,8 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
         err = thread_start(&lib->thread, "library", run, lib);
     if (err != DI_OK) {
         publish_stop(lib);
-        (void)snprintf(why, 256, "cannot start the library's threads: %s", di_err_text(err));
+        (void)snprintf(why, DI_WHY_SIZE, "cannot start the library's threads: %s",
+                       di_err_text(err));
         destroy(lib);
         return err;
     }

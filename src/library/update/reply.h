@@ -41,7 +41,7 @@ struct reply_verdict {
         REPLY_REFUSED,   /* another try will not help */
         REPLY_UNSTORED,  /* the disk is the cause */
     } kind;
-    char why[256];
+    char why[DI_WHY_SIZE];
     const char *hint;
 };
 

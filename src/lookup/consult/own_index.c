@@ -65,7 +65,7 @@ enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
 {
     static const struct library_events events = {
         .added = on_added, .removed = note_number, .scanned = on_scanned};
-    char state[STATE_PATH_SIZE] = "", why[256];
+    char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
     const struct library_config cfg = {.dir = l->place.library, .state = state};
     struct library *lib = NULL;
     struct scan s = {0};

@@ -86,7 +86,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
     return DI_OK;
 }
 
-enum di_err serve_start(struct serve *s, char why[256])
+enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 {
     const struct net_server_config cfg = {
         .listen = s->env->cfg.listen,

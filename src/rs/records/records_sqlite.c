@@ -258,12 +258,12 @@ static void run(void *arg)
 /*
  * Says what is wrong, and gives the command that sets the file aside, with its log if there is one.
  */
-static void say_damaged(const char *path, char why[256])
+static void say_damaged(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
     int dir_len = slash == NULL ? 1 : (int)(slash - path);
-    (void)snprintf(why, 256,
+    (void)snprintf(why, DI_WHY_SIZE,
                    "%.30s is damaged or not ours. To set it aside and begin an empty registry: "
                    "cd '%.*s' && for f in %.30s*; do mv \"$f\" \"damaged-$f\"; done",
                    name, dir_len, slash == NULL ? "." : path, name);
@@ -341,7 +341,7 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
     if (err == DI_OK)
         (void)sqlite3_wal_checkpoint(s->db, NULL);
     if (err == DI_CORRUPT) {
-        char why[256];
+        char why[DI_WHY_SIZE];
         say_damaged(s->path, why);
         log_write(LOG_ERROR, "%s", why);
     }
@@ -400,11 +400,11 @@ static enum di_err open_db(struct record_store *s)
     return err;
 }
 
-enum di_err record_store_open(const char *path, struct record_store **out, char why[256])
+enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE])
 {
     struct record_store *s = calloc(1, sizeof *s);
     if (s == NULL) {
-        (void)snprintf(why, 256, "out of memory");
+        (void)snprintf(why, DI_WHY_SIZE, "out of memory");
         return DI_NOMEM;
     }
     lock_init(&s->lock);
@@ -420,7 +420,8 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
         if (err == DI_CORRUPT)
             say_damaged(path, why);
         else
-            (void)snprintf(why, 256, "cannot open the records %.160s: %s", path, di_err_text(err));
+            (void)snprintf(why, DI_WHY_SIZE, "cannot open the records %.160s: %s", path,
+                           di_err_text(err));
         store_free(s);
         return err;
     }

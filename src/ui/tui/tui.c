@@ -205,13 +205,13 @@ static enum di_err loop(struct app *a)
     return a->interrupted ? DI_CANCELLED : DI_OK;
 }
 
-enum di_err tui_run(const struct tui_config *cfg, char why[256])
+enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
 {
     struct app *a = calloc(1, sizeof(*a));
     struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, before[CAUGHT];
     enum di_err err = DI_NOMEM;
 
-    snprintf(why, 256, "out of memory");
+    snprintf(why, DI_WHY_SIZE, "out of memory");
     if (a == NULL || wake_fd_open(&signals) != 0) {
         free(a);
         return err;
@@ -237,7 +237,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[256])
         open_rfc(a, cfg->read_rfc, cfg->read_section);
     err = loop(a);
     kept_save(a);
-    snprintf(why, 256, "%s", di_err_text(err));
+    snprintf(why, DI_WHY_SIZE, "%s", di_err_text(err));
     screen_end();
     prompt_fini(&a->prompt);
     reader_close(&a->reader);

@@ -170,21 +170,22 @@ static void release_crashes(void)
         sigaltstack(&self.stack_before, NULL);
 }
 
-bool screen_is_usable(int in_fd, int out_fd, char why[256])
+bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
     const char *term = getenv("TERM");
     int err;
 
     if (!isatty(in_fd) || !isatty(out_fd)) {
-        snprintf(why, 256, "this is not a terminal");
+        snprintf(why, DI_WHY_SIZE, "this is not a terminal");
         return false;
     }
     if (term == NULL || term[0] == '\0') {
-        snprintf(why, 256, "TERM is not set; try TERM=xterm");
+        snprintf(why, DI_WHY_SIZE, "TERM is not set; try TERM=xterm");
         return false;
     }
     if (setupterm(term, out_fd, &err) != OK) {
-        snprintf(why, 256, "the terminal '%.60s' (TERM) is not known here; try TERM=xterm", term);
+        snprintf(why, DI_WHY_SIZE, "the terminal '%.60s' (TERM) is not known here; try TERM=xterm",
+                 term);
         return false;
     }
 
@@ -192,8 +193,8 @@ bool screen_is_usable(int in_fd, int out_fd, char why[256])
 
     del_curterm(cur_term);
     if (!can)
-        snprintf(why, 256, "the terminal '%.60s' (TERM) cannot move its cursor; try TERM=xterm",
-                 term);
+        snprintf(why, DI_WHY_SIZE,
+                 "the terminal '%.60s' (TERM) cannot move its cursor; try TERM=xterm", term);
     return can;
 }
 
@@ -225,7 +226,7 @@ static void start_cells(void)
     cells_start(colours, utf8, !console);
 }
 
-enum di_err screen_start(int in_fd, int out_fd, char why[256])
+enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
     struct sigaction kept[CURSES_SIGNALS];
 
@@ -283,7 +284,7 @@ fail_files:
         fclose(self.out);
     if (self.null_fd >= 0)
         close(self.null_fd);
-    snprintf(why, 256, "the terminal could not be set up");
+    snprintf(why, DI_WHY_SIZE, "the terminal could not be set up");
     return DI_INVALID;
 }
 

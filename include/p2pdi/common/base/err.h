@@ -5,6 +5,10 @@
 #define DI_MUST_CHECK __attribute__((warn_unused_result))
 #define DI_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 
+/* Buffers for the reason of a failure, in words. A long reason may hold a path or another reason. */
+#define DI_WHY_SIZE 256
+#define DI_LONG_WHY_SIZE 512
+
 #define DI_ERR_MAP(X)                                                                              \
     X(OK, "no error")                                                                              \
     X(NOMEM, "out of memory")                                                                      \

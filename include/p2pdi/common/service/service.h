@@ -69,7 +69,7 @@ struct service {
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
 /* Listens. cfg: what the role does not say. why gets a sentence on failure. */
-enum di_err service_start(struct service *s, struct net_server_config cfg, char why[256])
+enum di_err service_start(struct service *s, struct net_server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
 /* Accepts no more connections. Answers that are being sent have so long to end. */
 void service_stop(struct service *s, int64_t grace_us);

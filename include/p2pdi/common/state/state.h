@@ -31,8 +31,8 @@ const char *state_why_unusable(const char *dir, enum di_err err);
 enum di_err state_default_root(char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
 /* Makes root/name (and root), locks it. DI_IN_USE: another process has it; DI_ACCESS … with a
  * sentence in why. */
-enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out, char why[256])
-    DI_MUST_CHECK;
+enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out,
+                           char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void state_dir_close(struct state_dir *d);
 /* Subdirectory name for a peer: a digest of the RS list and the library's real path. */
 enum di_err state_peer_name(const char *rs, const char *library, char out[40]) DI_MUST_CHECK;

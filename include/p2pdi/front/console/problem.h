@@ -33,7 +33,7 @@ enum cli_exit {
 /* What failed, the likely cause, and a command to try next. why and hint may be empty. */
 struct problem {
     char what[256];
-    char why[512];
+    char why[DI_LONG_WHY_SIZE];
     char hint[256];
 };
 

@@ -16,6 +16,6 @@ enum demo_kind {
  * cannot show it. goes_on (may be NULL) is set if the user leaves by Enter. Main thread.
  */
 enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
-                      char why[512]) DI_MUST_CHECK;
+                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -46,13 +46,14 @@ void report_svg_totals(struct buf *out, const struct experiment *e);
  * Can report_write write into dir? It is made if it is missing, and *made says so: for rmdir, if
  * there will be no report. Asked before an experiment, which takes its time. why on failure.
  */
-enum di_err report_prepare(const char *dir, bool *made, char why[512]) DI_MUST_CHECK;
+enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /*
  * Writes report.txt, report.html, report.json, files.csv, matrix.csv, runs.csv, TASK.svg for each
  * task and totals.svg into dir, which is made if it is missing. Replaces an earlier report, and
  * removes its plots of other tasks. why names the file on failure.
  */
-enum di_err report_write(const struct experiment *e, const char *dir, char why[512]) DI_MUST_CHECK;
+enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 
 /* ---- while it runs --------------------------------------------------------------------------- */
 

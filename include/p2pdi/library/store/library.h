@@ -72,7 +72,7 @@ struct library_events {
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:
  * DI_ACCESS, DI_NOT_FOUND, DI_IO … */
 enum di_err library_open(const struct library_config *cfg, const struct library_events *events,
-                         void *arg, struct library **out, char why[256]) DI_MUST_CHECK;
+                         void *arg, struct library **out, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 /*
  * Finishes publishing, saves the hash cache, stops the threads. Documents and files stay valid
  * until their last reference is gone. NULL is fine.

@@ -47,7 +47,7 @@ struct update_result {
     size_t offered;    /* files that the source has */
     size_t uncompared; /* of them: texts that are here, and that a web site was not asked for */
     /* What failed, for people. hint "": the directory of the library is the cause, or nothing helps. */
-    char what[256], why[256], hint[256];
+    char what[256], why[DI_WHY_SIZE], hint[256];
 };
 
 /*

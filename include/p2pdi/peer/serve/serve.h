@@ -32,7 +32,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
                       struct compressed_cache *compressed, struct precompress *precompress,
                       const struct serve_events *events, struct serve **out) DI_MUST_CHECK;
 /* Binds the port, sets env->addr, and answers from then on. why gets a sentence on failure. */
-enum di_err serve_start(struct serve *s, char why[256]) DI_MUST_CHECK;
+enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 /* Accepts no more connections. Answers that are being sent have so long to end. */
 void serve_stop(struct serve *s, int64_t grace_us);
 void serve_free(struct serve *s);

@@ -21,7 +21,7 @@ struct record_store;
  * Opens or makes a SQLite file at path. A damaged file is refused, never emptied: why then has the
  * command that sets it aside.
  */
-enum di_err record_store_open(const char *path, struct record_store **out, char why[256])
+enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
 
 /*

@@ -138,6 +138,6 @@ struct tui_config {
  * the terminal is gone. DI_INVALID: this terminal cannot be used; why says the reason, and nothing
  * was written to it. The caller has blocked SIGWINCH, SIGCONT and SIGTSTP in every thread.
  */
-enum di_err tui_run(const struct tui_config *cfg, char why[256]) DI_MUST_CHECK;
+enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -15,10 +15,10 @@
 void screen_restore(void);
 
 /* Can tui_run use this terminal? If not, why gets a sentence. */
-bool screen_is_usable(int in_fd, int out_fd, char why[256]);
+bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
 
 /* Takes the terminal, if screen_is_usable. DI_INVALID: it is not; why says the reason. */
-enum di_err screen_start(int in_fd, int out_fd, char why[256]) DI_MUST_CHECK;
+enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void screen_end(void);
 /* Gives the terminal to a shell or a pager, and takes it back. */
 void screen_leave(void);

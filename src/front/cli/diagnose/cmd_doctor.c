@@ -61,7 +61,7 @@ static void check_listen(struct doctor *d)
                               .trace = options_flag(d->options, OPT_TRACE) ? events_trace : NULL,
                               .arg = d->events};
     struct problem p;
-    char why[256] = "", name[ADDR_TEXT_SIZE];
+    char why[DI_WHY_SIZE] = "", name[ADDR_TEXT_SIZE];
 
     if (d->state.lock_fd < 0) {
         doctor_report(d, NOTE, "listen", "", "not tried: that needs a state directory");
@@ -349,7 +349,7 @@ static void check_as_peer(struct doctor *d)
 
 static void check_terminal(struct doctor *d)
 {
-    char why[256] = "";
+    char why[DI_WHY_SIZE] = "";
 
     if (!screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why)) {
         doctor_report(d, NOTE, "terminal", "", "no dashboard here: %s", why);

@@ -284,7 +284,7 @@ static const struct inquiry_screen waits = {screen_tell_wait, screen_ends_wait};
 
 bool cmd_read_has_terminal(const struct events *e)
 {
-    char why[256];
+    char why[DI_WHY_SIZE];
 
     return !e->json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 &&
            screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
@@ -359,7 +359,7 @@ static enum cli_exit show(struct events *e, struct reading *r)
 static enum cli_exit fail_empty(const struct where *w, struct events *e)
 {
     const bool has_team = w->source == SERVERS_NAMED;
-    char why[512];
+    char why[DI_LONG_WHY_SIZE];
 
     unusable_tell(e, w->library);
     snprintf(why, sizeof(why), "%.200s has no RFCs%s%.200s", w->library,

@@ -64,7 +64,7 @@ static enum cli_exit serve(const struct where *w, struct events *e, struct scree
 {
     struct problem p;
     struct rs *rs = NULL;
-    char why[256] = "", site[BROWSER_SITE_SIZE];
+    char why[DI_WHY_SIZE] = "", site[BROWSER_SITE_SIZE];
     enum cli_exit code = CLI_EXIT_OK;
 
     if (e->level == EVENTS_NORMAL)

@@ -75,7 +75,7 @@ static enum cli_exit fail_none(const struct options *o, struct events *e, const 
 
 static bool has_terminal(struct events *e)
 {
-    char why[256] = "";
+    char why[DI_WHY_SIZE] = "";
 
     if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return true;

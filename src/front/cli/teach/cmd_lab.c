@@ -25,7 +25,7 @@ struct session {
     const struct options *o;
     struct events *e;
     struct lab *lab;
-    char why[512];
+    char why[DI_LONG_WHY_SIZE];
     char step[REPORT_STEP_SIZE]; /* that was printed last */
     bool has_joined;
     bool goes_on; /* from the demo to a peer of the user's own */
@@ -140,7 +140,7 @@ static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
 /* Is there a terminal that can show the race? Otherwise it is printed as text. */
 static bool is_shown(const struct events *e)
 {
-    char why[256];
+    char why[DI_WHY_SIZE];
 
     return !e->json && e->level != EVENTS_QUIET &&
            screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
@@ -213,7 +213,7 @@ static enum cli_exit fail_report(struct events *e, const char *why)
 static enum cli_exit write_report(struct session *s, const struct experiment *x, unsigned attempt)
 {
     const char *out = options_text(s->o, OPT_OUT);
-    char dir[PATH_MAX], why[512];
+    char dir[PATH_MAX], why[DI_LONG_WHY_SIZE];
 
     if (out == NULL)
         return CLI_EXIT_OK;
