@@ -1,5 +1,5 @@
 /*
- * A guest's tie to the leader: three connections. The thread "orders" waits for orders on one. The
+ * A guest's three connections to the leader. The thread "orders" waits for orders on one. The
  * caller's thread sends requests and reports on the second. The third only stays open, so that the
  * leader notices when this program is killed.
  */

@@ -23,7 +23,7 @@ struct station {
     const char *dir; /* temporary */
     const struct documents *docs;
     size_t peers;            /* of all computers */
-    struct addr own, leader; /* this computer and the one with the RS; without ports */
+    struct addr own, leader; /* this computer and the one with the RS, as a guest reaches it */
     bool is_spread;          /* other computers take part */
     lab_report_fn *report;
     void *arg;
@@ -44,7 +44,7 @@ void station_reset(struct station *s);
  */
 enum di_err station_obey(struct station *s, const struct lab_message *order,
                          char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* The leader's alone, after LAB_TASK. The RS is reported like a peer. */
+/* For a leader without guests, after LAB_TASK. The RS is reported like a peer. */
 enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 void station_end_rs(const struct station *s);
 

@@ -13,7 +13,7 @@
  *   pause TEXT  needs no line end: TEXT, and "later" in a recv() of its own
  *   tie TEXT    TEXT, then keeps the connection as a tether
  *
- * A line that begins with '!' is bad. Refusals are "bad", "timeout" and "busy".
+ * A line that begins with '!' is bad. Refusals are "bad", "timeout", "busy" and "limit".
  */
 #ifndef TESTS_LINE_SERVICE_H
 #define TESTS_LINE_SERVICE_H

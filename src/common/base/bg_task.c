@@ -1,4 +1,4 @@
-/* See chore.h. */
+/* See bg_task.h. */
 #include "p2pdi/common/base/bg_task.h"
 
 #include "p2pdi/common/base/clock.h"

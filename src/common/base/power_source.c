@@ -1,4 +1,4 @@
-/* See power.h. The files are those of Linux's sysfs-class-power. */
+/* See power_source.h. The files are those of Linux's sysfs-class-power. */
 #include "p2pdi/common/base/power_source.h"
 
 #include <dirent.h>

@@ -1,4 +1,4 @@
-/* Connections that outlast their server's interest. Any thread. */
+/* Keeps a connection open as a tether after its request has been answered. Any thread. */
 #include "p2pdi/common/net/tether.h"
 
 #include "server_impl.h"

@@ -1,4 +1,4 @@
-/* Ends waits early: a bell for threads that poll, and a flag for those that only look. */
+/* Ends waits early: a wake_fd for threads that poll, and a flag for those that only look. */
 #include "waker.h"
 
 #include "p2pdi/common/system/system.h"

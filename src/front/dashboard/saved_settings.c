@@ -1,4 +1,4 @@
-/* See keeper.h. */
+/* See saved_settings.h. */
 #include "saved_settings.h"
 
 #include "p2pdi/common/base/log.h"

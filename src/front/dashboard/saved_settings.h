@@ -10,7 +10,7 @@ struct saved_settings {
 };
 
 /*
- * Reads the file for a dashboard that begins. root: what --state names; outlives the keeper. A
+ * Reads the file for a dashboard that begins. root: what --state names; outlives the result. A
  * damaged file is ignored, and logged. Sets the members of cfg.
  */
 void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg);

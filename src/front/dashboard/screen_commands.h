@@ -1,7 +1,7 @@
 /*
  * Runs the lines that the user types at a peer's dashboard. The thread "command" asks the server and
  * the peers, in the order of the lines. A line that steers downloads, or may take long, gets a
- * thread "wish" of its own. So a wish waits only in the scheduler, where it can be seen and cancelled.
+ * thread "wish" of its own. So a `get` waits only in the scheduler, where it can be seen and cancelled.
  */
 #ifndef P2PDI_DASHBOARD_SCREEN_COMMANDS_H
 #define P2PDI_DASHBOARD_SCREEN_COMMANDS_H
@@ -17,7 +17,7 @@ struct screen_commands;
 enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on_quit)(void *arg),
                                   void *arg, struct screen_commands **out) DI_MUST_CHECK;
 /*
- * Copies a line and has it run. The scheduler knows of a wish when this returns. typed: the user
+ * Copies a line and has it run. The scheduler knows of a `get` when this returns. typed: the user
  * typed it, and sees the answer without the log.
  */
 void screen_commands_put(struct screen_commands *all, const char *text, bool typed);

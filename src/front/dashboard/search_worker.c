@@ -1,6 +1,6 @@
 /*
- * See librarian.h. The screen leaves its wishes under the lock, and takes the results from there. The
- * thread "librarian" starts with the first wish.
+ * See search_worker.h. The screen leaves its requests under the lock, and takes the results from there. The
+ * thread "librarian" starts with the first request.
  */
 #include "p2pdi/front/dashboard/search_worker.h"
 

@@ -322,7 +322,7 @@ static void start_call(struct mcp_session *s, json_t *request, struct mcp_call *
     s->progress = 0;
     mcp_call_read(mcp_tool_find(text_of(param(request, "name"))), param(request, "arguments"), out,
                   &why, &s->notes);
-    /* An assistant sees the errors of a tool and can mend its call. Those of JSON-RPC it may not see. */
+    /* An assistant sees the errors of a tool and can fix its call. Those of JSON-RPC it may not see. */
     if (why.len > 0 || buf_status(&why) != DI_OK)
         mcp_session_finish(s, &why, true);
     buf_fini(&why);

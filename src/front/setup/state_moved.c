@@ -36,8 +36,8 @@ struct note {
     const char *lines[PLACE_COUNT + 1]; /* "": that place was not moved */
 };
 
-static bool
-    is_given[PLACE_COUNT]; /* by the caller of the program; constant after state_moved_begin */
+/* By the caller of the program. It is constant after state_moved_begin. */
+static bool is_given[PLACE_COUNT];
 
 /*
  * sudo and su may leave the HOME of the caller. Its files are not for this user to read, nor should

@@ -1,5 +1,5 @@
 /*
- * See prepared.h. The file is a row of records: the dictionary, then documents as they were compressed.
+ * See precompress.h. The file is a row of records: the dictionary, then documents as they were compressed.
  * It is never synced. One rule covers all damage: the file ends before its first record that is wrong.
  */
 #include "p2pdi/library/store/precompress.h"

@@ -1,6 +1,6 @@
 /*
  * The inside of struct consult. consult.c opens the sources, consult_library.c chooses among the
- * libraries, and gaps.c says what an answer lacks. The other files consult_*.c have the questions.
+ * libraries, and answer_gaps.c says what an answer lacks. The other files consult_*.c have the questions.
  */
 #ifndef P2PDI_CONSULT_CONSULT_IMPL_H
 #define P2PDI_CONSULT_CONSULT_IMPL_H
@@ -73,7 +73,7 @@ struct others *consult_search_peers(struct consult *c, enum consult_need need);
 /* Runs a round with all peers, as others_run_round does. DI_CANCELLED: the caller has given up. */
 enum di_err consult_run_round(struct consult *c, struct consult_round *r) DI_MUST_CHECK;
 
-/* ---- gaps.c ---------------------------------------------------------------------------------- */
+/* ---- answer_gaps.c --------------------------------------------------------------------------- */
 
 /* Begins an answer. gaps: zeros, or what its earlier parts lack. */
 void consult_begin(struct consult *c, struct consult_gaps *gaps);
@@ -148,7 +148,7 @@ bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE
 enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out,
                                 struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/* ---- consult_changes.c ----------------------------------------------------------------------- */
+/* ---- change_sections.c ----------------------------------------------------------------------- */
 
 /* Adds to the info of `old` the section in which `later` lists its changes from that, if any. */
 enum di_err consult_find_changes(struct consult *c, uint32_t old, uint32_t later,

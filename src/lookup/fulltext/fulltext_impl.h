@@ -108,7 +108,7 @@ void mentions_prepare(struct fulltext *f);
 void mentions_mine(struct new_text *n);
 void mentions_add(struct fulltext *f, const struct new_text *n);
 
-/* These are in match.c. A set of forms has a bool for each; NULL is all. */
+/* These are in fts_expression.c. A set of forms has a bool for each; NULL is all. */
 
 /* Appends an expression for the texts that have any of these forms. Its phrases are in their order. */
 void match_any(struct buf *out, const struct search_query *q, const bool *forms);

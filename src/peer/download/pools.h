@@ -2,23 +2,23 @@
  * The state of all downloads, and the pools. Each file of this module calls only those above it in
  * this list:
  *
- *     missing     remembers which documents failed, and which the user does not want
- *     waits       callers that wait for documents
- *     transfers   what is under way, what is finished, and ranges that outlive a failed transfer
- *     pools       the schedulers, and what they are told about offers and holders
- *     queue       what is wanted, for those who report it
- *     needs       tells whether news of other peers would give a thread work
- *     outcome     publishes a document, or gives it up
- *     session     tells the scheduler how one connection to a holder goes
- *     dictionary  gets the dictionary that a holder offers
- *     body        stores the body of an answer
- *     dispute     gets the verdict if the holders of a complete document differ
- *     verify      checks a complete document
- *     requests    asks the holder for documents
- *     answers     receives them
- *     fetch       uses one connection as long as its holder has something
- *     workers     the threads
- *     plan        what is wanted
+ *     missing        remembers which documents failed, and which the user does not want
+ *     waits          callers that wait for documents
+ *     transfers      what is under way, what is finished, and ranges that outlive a failed transfer
+ *     pools          the schedulers, and what they are told about offers and holders
+ *     queue          what is wanted, for those who report it
+ *     needs          tells whether news of other peers would give a thread work
+ *     outcome        publishes a document, or gives it up
+ *     session        tells the scheduler how one connection to a holder goes
+ *     dictionary     gets the dictionary that a holder offers
+ *     body           stores the body of an answer
+ *     dispute        gets the verdict if the holders of a complete document differ
+ *     verify         checks a complete document
+ *     requests       asks the holder for documents
+ *     answers        receives them
+ *     fetch_session  uses one connection as long as its holder has something
+ *     workers        the threads
+ *     plan           what is wanted
  */
 #ifndef P2PDI_DOWNLOAD_POOLS_H
 #define P2PDI_DOWNLOAD_POOLS_H

@@ -75,7 +75,7 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
     if (terms->only.port != 0)
         plan_limit(s, d);
     plan_settle(s, d);
-    plan_park(s, d, false); /* a new wish gets a new search */
+    plan_park(s, d, false); /* a new request gets a new search */
     return DI_OK;
 }
 

@@ -1,17 +1,17 @@
 /*
  * The inside of the peer's port, shared by its files only. Each file calls only those below it:
  *
- *   serve.c     builds the rest, and names the handler of each message
- *   http.c      browsers and scripts
- *   index.c     GET RFC-Index and its long polls
- *   document.c  GET RFC
- *   companion.c GET Companion
- *   relay.c     bodies that peers pass on to each other
- *   postponed.c requests that wait for a document or for relayed bytes
- *   clients.c   counts what each client takes, while a screen shows it
- *   coded.c     decides what is sent compressed
- *   index_text.c     the catalog as text
- *   folder.c    the page /rfc/
+ *   serve.c       builds the rest, and names the handler of each message
+ *   http.c        browsers and scripts
+ *   index.c       GET RFC-Index and its long polls
+ *   document.c    GET RFC
+ *   companion.c   GET Companion
+ *   relay.c       bodies that peers pass on to each other
+ *   postponed.c   requests that wait for a document or for relayed bytes
+ *   clients.c     counts what each client takes, while a screen shows it
+ *   coded.c       decides what is sent compressed
+ *   index_text.c  the catalog as text
+ *   folder.c      the page /rfc/
  */
 #ifndef P2PDI_SERVE_INTERNAL_H
 #define P2PDI_SERVE_INTERNAL_H
@@ -85,7 +85,7 @@ static inline struct serve *serve_of(const struct service_request *q)
     return q->service->owner;
 }
 
-/* ---- index_text.c --------------------------------------------------------------------------------- */
+/* ---- index_text.c ---------------------------------------------------------------------------- */
 
 enum peer_list_kind {
     PEER_LIST_ROWS,

@@ -1,4 +1,4 @@
-/* See kept.h. */
+/* See page_cache.h. */
 #include "page_cache.h"
 
 void page_cache_init(struct page_cache *k)

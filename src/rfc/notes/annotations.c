@@ -1,4 +1,4 @@
-/* See notes.h. */
+/* See annotations.h. */
 #include "p2pdi/rfc/notes/annotations.h"
 
 #include "p2pdi/common/base/array.h"

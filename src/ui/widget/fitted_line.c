@@ -1,4 +1,4 @@
-/* See parts.h. */
+/* See fitted_line.h. */
 #include "p2pdi/ui/widget/fitted_line.h"
 
 #include <stdarg.h>

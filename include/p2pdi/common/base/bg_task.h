@@ -54,7 +54,7 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us);
  * work goes on slowly under any load.
  */
 void bg_task_yield(struct bg_task *c);
-/* The process serves somebody: all its chores yield. */
+/* The process serves somebody: all its background tasks yield. */
 void bg_task_on_serving(void);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * What an index row says about a document, whoever holds it (PROTOCOL.md, "Index rows"). The
  * library, the index and rows embed these facts and copy them as a whole. So a new fact is a member
- * here, a column and a JSON field in rfc_facts.c, and a value that doc_new in
+ * here, a column and a JSON field in rfc_facts_format.c, and a value that doc_new in
  * src/library/store/doc.c sets. Pure.
  *
  * Number, title, holder and TTL are not among them: rows and the index keep these differently.

@@ -2,7 +2,7 @@
  * Shows a peer or RS that has no terminal to `p2pdi top` (top_daemon.c), which runs in other
  * processes of the same user or of root. They connect to a socket in the state directory:
  *
- *     service   a line: "p2pdi-top", version, layout (dashboard/mirror.h), kind, address, directory
+ *     service   a line: "p2pdi-top", version, layout (dashboard/snapshot_codec.h), kind, address, directory
  *     both      messages: struct viewer_message and its bytes
  *
  * At rest this costs no thread and no wake-up. The thread "viewers" begins when somebody connects. A

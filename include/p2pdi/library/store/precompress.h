@@ -1,7 +1,7 @@
 /*
  * A library that is compressed beforehand, for slow links. A library hardly changes, and its holder is
  * idle most of the time. So the thread "precompress" makes a dictionary, compresses each text once against
- * it, as well as it can, and keeps the results in one file (docs/FILES.md). It is a chore (chore.h). It
+ * it, as well as it can, and keeps the results in one file (docs/FILES.md). It is a bg_task. It
  * leaves a small library alone, and the file takes at most a quarter of the texts' size. It pauses while
  * the machine runs on its battery. All peers of a library share the file; one at a time works on it.
  *

@@ -36,7 +36,7 @@ enum consult_need {
 
 typedef bool consult_peer_fn(void *arg, const struct wire_peer_row *row);
 
-/* A wish for the list of peers. The callee calls visit for each one, until that returns false. */
+/* A request for the list of peers. The callee calls visit for each one, until that returns false. */
 struct consult_walk {
     enum consult_need need;
     bool has_texts; /* a library here has some */

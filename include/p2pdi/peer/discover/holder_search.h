@@ -11,7 +11,7 @@
  * Finds out which documents a get of ranges or of all means. Single numbers need no search: the seeker
  * looks for their holders. While answers come, it calls on_news in the caller's thread; grows: nobody
  * knows yet how many the documents are. An error of on_news ends the search and is returned.
- * hurries_firewalled: see struct patience.
+ * hurries_firewalled: see struct call_limits.
  */
 enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
                                   bool hurries_firewalled,

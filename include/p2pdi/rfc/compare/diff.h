@@ -67,7 +67,7 @@ enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct
     DI_MUST_CHECK;
 void rfc_diff_fini(struct rfc_diff *d);
 
-/* ---- as text (diff_text.c) --------------------------------------------------------------------- */
+/* ---- as text (diff_text.c) ------------------------------------------------------------------- */
 
 /* Appends a piece of a line, which may get a colour. */
 typedef void rfc_diff_put_fn(struct buf *out, enum rfc_diff_mark mark, struct slice text);

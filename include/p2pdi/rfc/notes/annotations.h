@@ -17,7 +17,7 @@ enum rfc_finding_kind {
     RFC_FINDING_UPDATE = 2,    /* an RFC that updates this one names the section there */
 };
 
-/* What p2pdi has found out about a section (findings.h). It leads to a place in a later RFC. */
+/* What p2pdi has found out about a section (later_rfcs.h). It leads to a place in a later RFC. */
 struct rfc_finding {
     size_t from; /* the section's index in its text */
     enum rfc_finding_kind kind;

@@ -72,7 +72,7 @@ static enum di_err append_input(struct buf *text)
     return ev == INPUT_END ? DI_OK : ev == INPUT_SIGNAL ? DI_CANCELLED : DI_LIMIT;
 }
 
-/* Is the word that was refused a directory, a file of numbers, or a wish for help? */
+/* Is the word that was refused a directory, a file of numbers, or a request for help? */
 static void hint_at_argument(const struct options *o, struct problem *p)
 {
     for (int i = 0; i < o->arg_count; i++) {
