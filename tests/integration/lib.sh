@@ -165,11 +165,12 @@ expect() {
     ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want"
 }
 
-# has FILE TEXT...: each of them is in it.
+# has FILE TEXT...: each of them is in it. A running program gets time, since a thread of its own writes its log.
 has() {
     local file=$1 text
     shift
     for text; do
+        [[ $file != *.err || -z ${pid[${file%.err}]-} ]] || says "$file" "$text"
         grep -qF -e "$text" "$file" || fail "$file does not say '$text'"
     done
 }
@@ -182,6 +183,14 @@ eventually() {
         sleep 0.01
     done
 }
+
+# freeze PID...: sends SIGSTOP, and waits for all threads. On a busy machine they go on answering for a moment.
+freeze() {
+    local id
+    kill -STOP "$@"
+    for id; do eventually is_frozen "$id"; done
+}
+is_frozen() { ! grep -qs '^State:.[RSD]' "/proc/$1"/task/*/status; }
 
 # is_apart PID: has that process left our network?
 is_apart() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/ns/net)" ]]; }

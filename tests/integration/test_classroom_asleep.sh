@@ -7,7 +7,7 @@ lead --machines 4 --task 1 --up 10k
 come 3 4
 says guest3.err 'Waiting for the start'
 says guest4.err 'Waiting for the start'
-kill -STOP "${pid[guest3]}" "${pid[guest4]}"
+freeze "${pid[guest3]}" "${pid[guest4]}"
 says leader.err 'pc3 (10.9.0.3) has left'
 says leader.err 'pc4 (10.9.0.4) has left'
 

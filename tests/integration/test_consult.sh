@@ -58,7 +58,7 @@ done
 expect 0 asked search --json owls --share copy --rs "$rs"
 has_not asked.err indexing missing
 diff <(sed -E 's/"t":[0-9.]+,//' alone.log) <(sed -E 's/"t":[0-9.]+,//' asked.log) || fail 'the answers differ'
-kill -STOP "${pid[holder]}" # a late holder still answers sooner than a new index would
+freeze "${pid[holder]}" # a late holder still answers sooner than a new index would
 (sleep 1.2 && kill -CONT "${pid[holder]}") &
 expect 0 cited info --json 7 --share copy --rs "$rs"
 has cited.log '"cited_by":[100,200,300,400]'

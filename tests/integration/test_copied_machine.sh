@@ -11,7 +11,7 @@ source "$(dirname "$0")/lib.sh"
 
 program=$P2PDI
 ip link set lo up
-ip link add lan type bridge 2>/dev/null || { echo "no bridges here"; exit 77; }
+ip link add lan address 02:00:00:00:00:01 type bridge 2>/dev/null || { echo "no bridges here"; exit 77; }
 ip addr add 10.9.0.1/24 dev lan
 ip link set lan up
 

@@ -10,7 +10,7 @@ head -c 1500 whole.rfcs/rfc8609.txt >cut.rfcs/rfc8609.txt
 touch -d 2020-01-01 cut.rfcs/rfc8609.txt # without leases a new, cut file waits
 start_peer cut
 offer cut 1
-kill -STOP "${pid[whole]}"
+freeze "${pid[whole]}"
 
 expect 0 silent get 8609 "${asked[@]}" --share b.rfcs
 has silent.err 'RFC 8609 here looks cut' "$late"

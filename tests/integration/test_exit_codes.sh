@@ -164,9 +164,7 @@ ended c 130
 start_peer e
 say e register hold
 event e registered
-kill -STOP "${pid[rs]}" # its threads stop a moment later
-is_stopped() { ! grep -qsE '^State:\s+[RSD]' "/proc/${pid[rs]}"/task/*/status; }
-eventually is_stopped
+freeze "${pid[rs]}"
 kill -INT "${pid[e]}"
 kill -TERM "${pid[e]}"
 ended e 143

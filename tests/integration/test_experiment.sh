@@ -123,7 +123,7 @@ downloading() {
         ((SECONDS < deadline)) || fail 'it does not begin'
         sleep 0.02
     done
-    kill -STOP "${pid[$1]}"
+    freeze "${pid[$1]}"
 }
 downloading interrupted
 kill -INT "${pid[interrupted]}"

@@ -89,7 +89,7 @@ expect 1 lacking "${get[@]}" 20 --with-references --share four
 expect 2 wrong "${get[@]}" 20 --with-references=some --share four
 
 # A silent peer is not waited for, unless the others lack the text.
-kill -STOP "${pid[a]}"
+freeze "${pid[a]}"
 start slow read 10 --json --trace "${far[@]}"
 says slow.err ' 404 '
 expect 0 silent read 30 "${far[@]}"

@@ -18,7 +18,7 @@ event a index
 
 # It still accepts connections but does not answer, until it is gone: whatever it was asked for breaks off.
 # shellcheck disable=SC2154 # b is set by eval above
-kill -STOP "${pid[b]}"
+freeze "${pid[b]}"
 say a 'get all'
 while event a start; do
     [[ $(field from) == "$b" ]] && break

@@ -19,7 +19,7 @@ offer a 1
 shows "http://$at/search?q=document" read/20
 
 cable=$(ip -o address show to 10.9.0.1 | awk '{ print $2 }')
-kill -STOP "${pid[b]}"
+freeze "${pid[b]}"
 ip address del 10.9.0.1/24 dev "$cable"
 ip address add 10.9.0.77/24 dev "$cable"
 answers 200 "http://$at/search?q=document+alpha"

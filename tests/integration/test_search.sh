@@ -147,7 +147,7 @@ for asked in 404:info/99.json 400:search.json '400:search.json?q=a&limit=0' "414
 done
 
 # A silent peer is not waited for.
-kill -STOP "${pid[b]}"
+freeze "${pid[b]}"
 for ((tries = 0; tries < 20; tries++)); do # a busy machine may make the others late, too
     expect 0 silent search lofts --share a.rfcs --rs "$rs"
     grep -q '1 peer did not' silent.err && break

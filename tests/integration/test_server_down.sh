@@ -36,7 +36,7 @@ done
 expect 0 first get 8801 --rs "$other" --share first.rfcs
 
 # A server that says nothing is given up after a moment. Without remembered peers, get would wait for half a minute.
-kill -STOP "${pid[open.rs]}"
+freeze "${pid[open.rs]}"
 expect 0 read read 8602 --rs "$open"
 has read.log 'Document Number 8602'
 has read.err "$REMEMBERED"
@@ -88,14 +88,14 @@ for state in old damaged; do
 done
 
 # If the remembered peers are silent too, the status is that of a server that cannot be reached.
-kill -STOP "${pid[open]}"
+freeze "${pid[open]}"
 expect 3 read read 8601 --rs "$open"
 has read.err "$open"
 stop open
 expect 3 get get 8602 --rs "$open" --share new.rfcs
 
 # A newer list replaces the older one, also if it is empty. Old lists are removed.
-kill -STOP "${pid[other]}" # or it would register again
+freeze "${pid[other]}" # or it would register again
 start_rs back --listen "$other"
 expect 4 read read 8801 --rs "$other"
 team last 8901

@@ -48,7 +48,7 @@ event c registered
 event c registered
 document b.rfcs 8604
 event c 'done'
-kill -STOP "${pid[first]}"
+freeze "${pid[first]}"
 SECONDS=0
 document f.rfcs 8603
 start f peer --json --rs "$second" --listen 127.0.0.1:0 --share f.rfcs --state "$work/f.state"

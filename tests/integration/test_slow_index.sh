@@ -27,7 +27,7 @@ for try in {1..5}; do
     expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share "traced$try" --state "$work/traced.state"
     grep -q 'Content-Range: bytes 0-0/' traced.err || break
 done
-grep -q '^ *8630 The Test Document' traced.err || fail "the short index did not come"
+grep -q '^ *8630\\tThe Test Document' traced.err || fail "the short index did not come"
 has traced.err 'P2P-DI/1.0 416 '
 has_not traced.err 'Content-Range: bytes 0-0/'
 
@@ -38,11 +38,11 @@ expect 0 twice peer -c 'get 8601-8616; get 101-102' --rs "$rs" --listen 127.0.0.
 cmp slow.rfcs/rfc102.txt twice.rfcs/rfc102.txt
 
 # Once all documents of a range are here, a get does not ask the server again because another holder is silent.
-# It asks twice at its start: before its peer starts, and with that peer.
-kill -STOP "${pid[slow]}"
+# It asks twice at its start: before its peer starts, and with that peer. A server that seems far is asked once.
+freeze "${pid[slow]}"
 for try in {1..5}; do
     expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share "few$try" --state "$work/few.state"
     (($(grep -c ' PQUERY ' few.err) > 2)) || break
 done
 kill -CONT "${pid[slow]}"
-(($(grep -c ' PQUERY ' few.err) == 2)) || fail "it looked for other peers although it had everything"
+(($(grep -c ' PQUERY ' few.err) <= 2)) || fail "it looked for other peers although it had everything"

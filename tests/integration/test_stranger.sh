@@ -21,7 +21,7 @@ shows "http://$at/search?q=document" read/20
 shows "http://$at/search?q=document" read/30
 
 echo "the peers of a silent server hear nothing, though another server answers"
-kill -STOP "${pid[first]}"
+freeze "${pid[first]}"
 answers 200 "http://$at/search?q=document+alpha"
 has c.err alpha
 has_not b.err alpha

@@ -32,7 +32,7 @@ cmp b.rfcs/rfc8602.txt team/.p2pdi/replaced/rfc8602.txt.1
 
 # ---- a file gets its name by link and unlink, as from an SFTP server
 document upload 8605
-kill -STOP "${pid[b]}"
+freeze "${pid[b]}"
 ln upload/rfc8605.txt b.rfcs && rm upload/rfc8605.txt
 kill -CONT "${pid[b]}"
 offer b 4

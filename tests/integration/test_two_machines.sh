@@ -54,7 +54,7 @@ say a quit
 ended a 0
 
 start_there d peer --json --trace --rs "$rs" --share d.rfcs --state "$work/d.state"
-kill -STOP "${pid[rs]}"
+freeze "${pid[rs]}"
 says d.err 'REGISTER'
 move 10.9.0.77 10.9.0.78
 kill -CONT "${pid[rs]}"

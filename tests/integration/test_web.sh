@@ -141,7 +141,7 @@ shows "$far/info/40.json" '"title":"Seeds"'
 shows "$far/cards.json" '[1,'
 
 # A silent holder delays no text that is here, and no end.
-kill -STOP "${pid[b]}"
+freeze "${pid[b]}"
 curl -s --noproxy '*' -o waited "$a/read/40" &
 answers 200 "$a/read/20"
 wait $!

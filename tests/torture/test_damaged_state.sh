@@ -126,10 +126,15 @@ for ((i = 0; i < 40; i++)); do document b.rfcs $((91000 + i)) $((50 + RANDOM % 4
 sed -E 's/ +rfc([0-9]+)\.txt/ \1 The Test Document Number \1/' sums | sort >listed
 rm -rf rs.state
 start_rs rs
-start_peer b
-offer b 40
-say b quit
-ended b 0
+# On a busy machine a peer may end before it has closed its database. Then the log would repair the damage.
+leaves_no_log() {
+    start_peer b
+    offer b 40
+    say b quit
+    ended b 0
+    [[ -z $(find b.state -name hashes.db-wal ! -empty) ]]
+}
+eventually leaves_no_log
 cp -r b.state b.master
 cookie=$(cd b.master && echo peer-*/cookie)
 hashes=${cookie%/*}/hashes.db

@@ -115,7 +115,7 @@ for ((round = 0; round < $(full 1 20); round++)); do
         read -r -t "$patience" -u "$fd" line
         held+=("$fd")
     done
-    kill -STOP "${pid[rs]}"
+    freeze "${pid[rs]}"
     stop a 143
     kill -CONT "${pid[rs]}"
     for fd in "${held[@]}"; do exec {fd}>&-; done

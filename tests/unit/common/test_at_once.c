@@ -81,11 +81,12 @@ TEST(each_one_is_asked_once)
 
 TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
 {
+    struct rtt far = {.rtt_us = NEVER_US};
     assert_false(run((struct at_once){.count = 8,
                                       .ask = answer_when_all_are_asked,
                                       .cancel = cancel,
                                       .stake = STAKE_VERDICT,
-                                      .rtt = &(struct rtt){.rtt_us = NEVER_US}}));
+                                      .rtt = &far}));
 }
 
 TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
