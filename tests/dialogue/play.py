@@ -196,6 +196,11 @@ class Play:
                 lines = self.take_lines(lambda line: (line.side, line.connection) == side)
                 data = "".join(self.write(line.text) + line.end for line in lines).encode("latin-1")
                 client.send(data, self.step or len(data))
+            elif first.side == "<" and first.body:  # a ring, or bytes in a tunnel
+                client.take(lambda held: b"\n" in held, "a line")
+                line, client.held = client.held.split(b"\n", 1)
+                if not self.matches(self.lines.pop(0).text, line.decode("latin-1")):
+                    raise Wrong(f"{first.number}: another line came: {line!r}")
             elif first.side == "<":
                 head = self.take_lines(lambda line: line.side == "<" and line.text)
                 self.lines.pop(0)  # the empty line
