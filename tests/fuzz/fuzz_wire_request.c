@@ -37,6 +37,7 @@ static void must_say_the_same(const struct wire_request *a, const struct wire_re
     must(a->if_none_match_any == b->if_none_match_any && a->if_match_any == b->if_match_any);
     must(slice_equal(a->if_none_match, b->if_none_match) && slice_equal(a->if_match, b->if_match));
     must(same_bytes(a->nonce, b->nonce));
+    must(a->tunnel == b->tunnel && a->peer == b->peer);
 }
 
 /* Inside the bytes parsed, or one of the parser's own constants. */

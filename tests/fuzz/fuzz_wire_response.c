@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(!r.has_content_range || (r.range_first <= r.range_last && r.range_last < r.range_total));
     if (v == WIRE_WHOLE) {
         must(r.content_length == whole.body_len && whole.body_len <= INT64_MAX);
-        must((r.status != 204 && r.status != 304) || !r.has_content_length);
+        must((r.status != 204 && r.status != 304) || r.content_length == 0);
     }
     return 0;
 }

@@ -59,19 +59,34 @@ void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
     put_time(out + 17, &t);
 }
 
+/* Is it what may follow the seconds of a time in UTC: an optional fraction, and the zone? */
+static bool is_utc_suffix(struct slice s)
+{
+    if (s.n > 1 && s.p[0] == '.' && text_is_digit(s.p[1])) {
+        s = slice_after(s, 1);
+        while (s.n > 0 && text_is_digit(s.p[0]))
+            s = slice_after(s, 1);
+    }
+    return slice_equal_nocase(s, SLICE("Z")) || slice_equal(s, SLICE("+00:00")) ||
+           slice_equal(s, SLICE("-00:00"));
+}
+
 bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s)
 {
     static const struct {
         size_t at, width;
     } numbers[] = {{0, 4}, {5, 2}, {8, 2}, {11, 2}, {14, 2}, {17, 2}};
+    enum { T_AT = 10, SECONDS_AT = 17, SUFFIX_AT = 19 };
     uint64_t n[6];
     char again[TEXT_RFC3339_SIZE];
 
-    if (s.n != TEXT_RFC3339_SIZE - 1)
+    if (s.n <= SUFFIX_AT || !is_utc_suffix(slice_after(s, SUFFIX_AT)))
         return false;
     for (size_t i = 0; i < 6; i++)
         if (!text_parse_u64((struct slice){s.p + numbers[i].at, numbers[i].width}, 9999, &n[i]))
             return false;
+    if (n[3] == 23 && n[4] == 59 && n[5] == 60) /* a leap second */
+        n[5] = 59;
 
     struct tm t = {.tm_year = (int)n[0] - 1900,
                    .tm_mon = (int)n[1] - 1,
@@ -83,7 +98,9 @@ bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s)
 
     /* timegm() accepts 31 February as 3 March, so check that formatting gives the same text. */
     text_format_rfc3339(wall_s, again);
-    if (memcmp(again, s.p, s.n) != 0)
+    if (s.p[T_AT] == 't' || s.p[T_AT] == ' ') /* RFC 3339, section 5.6 */
+        again[T_AT] = s.p[T_AT];
+    if (memcmp(again, s.p, SECONDS_AT) != 0)
         return false;
     *out_wall_s = wall_s;
     return true;

@@ -142,6 +142,17 @@ void wire_version(struct slice agent, char out[WIRE_VERSION_SIZE])
     (void)text_clean(out, WIRE_VERSION_SIZE, slice_split(agent, ' ', &rest));
 }
 
+uint64_t wire_tunnel_tag(struct slice nonce)
+{
+    struct sha256 digest;
+    uint64_t tag = 0;
+
+    sha256_of(nonce.p, nonce.n, &digest);
+    for (size_t i = 0; i < sizeof(tag); i++)
+        tag = tag << 8 | digest.byte[i];
+    return tag != 0 ? tag : 1;
+}
+
 void wire_request_format(struct buf *out, const struct wire_request *r)
 {
     assert(r->form == WIRE_FRAMED && r->method != WIRE_HTTP_GET && r->method != WIRE_HTTP_HEAD);
@@ -163,6 +174,8 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         append_field(out, HEAD_OS, r->os);
     if (r->agent.n > 0)
         append_field(out, HEAD_USER_AGENT, r->agent);
+    if (r->peer != 0)
+        wire_head_field_u64(out, head_field_name(HEAD_PEER), r->peer);
     if (r->has_port)
         wire_head_field_u64(out, head_field_name(HEAD_PORT), r->port);
     if (r->has_cookie)
@@ -181,6 +194,8 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         append_field(out, HEAD_REDIRECT, slice_of(r->allows_redirect ? "yes" : "no"));
     append_accept(out, r);
     append_conditions(out, r);
+    if (r->tunnel)
+        append_field(out, HEAD_TUNNEL, SLICE("yes"));
     if (r->holds.n > 0)
         append_field(out, HEAD_HOLDS, r->holds);
     if (r->nonce.n > 0)

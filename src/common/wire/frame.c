@@ -170,8 +170,9 @@ static bool measure_response(struct wire_frame *f, const char *data)
             return false;
         }
     }
-    if (f->fault.status == 0 && walk.seen != 0 && (status == 204 || status == 304))
-        wire_fault_set(&f->fault, 400, "an answer %d has a Content-Length", status);
+    if (f->fault.status == 0 && f->body_len > 0 && (status == 204 || status == 304))
+        wire_fault_set(&f->fault, 400, "an answer %d has no body, but Content-Length is not 0",
+                       status);
     return f->fault.status == 0;
 }
 

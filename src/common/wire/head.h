@@ -47,6 +47,7 @@
     X(SINCE, "Since")                                                                              \
     X(TRANSFER_ENCODING, "Transfer-Encoding")                                                      \
     X(TTL, "TTL")                                                                                  \
+    X(TUNNEL, "Tunnel")                                                                            \
     X(USER_AGENT, "User-Agent")                                                                    \
     X(WAIT, "Wait")
 

@@ -13,7 +13,7 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
     HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_REDIRECT) | HEAD_BIT(HEAD_SCOPE) |
     HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) |
-    HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS);
+    HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS) | HEAD_BIT(HEAD_TUNNEL);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -48,7 +48,7 @@ static int parse_document(struct slice document, struct wire_request *r, struct 
 static int parse_framed_first(struct slice words, struct wire_request *r, struct wire_fault *fault)
 {
     static const enum wire_method plain[] = {WIRE_REGISTER, WIRE_LEAVE, WIRE_KEEP_ALIVE,
-                                             WIRE_PQUERY, WIRE_PROBE};
+                                             WIRE_PQUERY,   WIRE_PROBE, WIRE_TUNNEL};
     struct slice document;
     struct slice method = slice_split(words, ' ', &document);
 
@@ -268,6 +268,10 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
     case HEAD_OS:
         r->os = line.value;
         break;
+    case HEAD_PEER:
+        status = parse_number(line, 1, UINT32_MAX, &n, fault);
+        r->peer = (uint32_t)n;
+        break;
     case HEAD_PORT:
         status = parse_number(line, 1, UINT16_MAX, &n, fault);
         r->port = (uint16_t)n;
@@ -292,6 +296,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         break;
     case HEAD_SINCE:
         r->since = line.value;
+        break;
+    case HEAD_TUNNEL:
+        r->tunnel = slice_equal_nocase(line.value, SLICE("yes"));
         break;
     case HEAD_USER_AGENT:
         r->agent = line.value;
@@ -319,6 +326,8 @@ static int check_fields(const struct wire_request *r, uint64_t seen, struct wire
         return wire_fault_set(fault, 400, "REGISTER needs a Port");
     if (r->method == WIRE_PROBE && r->nonce.p == NULL)
         return wire_fault_set(fault, 400, "PROBE needs a Nonce");
+    if (r->method == WIRE_TUNNEL && (r->has_cookie ? r->peer != 0 : r->peer == 0 || !r->has_port))
+        return wire_fault_set(fault, 400, "TUNNEL needs either Peer and Port, or a Cookie");
     if (r->limit != 0 && (seen & (HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_WAIT))))
         return wire_fault_set(fault, 400, "Limit goes with neither Since nor Wait");
     return 0;
@@ -345,8 +354,8 @@ int wire_request_parse(const char *head, size_t len, struct wire_request *out,
     /* The connection stays open after an unknown method, so look for its Connection: close. */
     if (status != 0 && status != 405 && status != 501)
         return status;
-    while (head_walk_next(&walk, out->form == WIRE_FRAMED ? framed_fields : http_fields, &line,
-                          &wrong)) {
+    const uint64_t fields = framed_fields | (out->method == WIRE_TUNNEL ? HEAD_BIT(HEAD_PEER) : 0);
+    while (head_walk_next(&walk, out->form == WIRE_FRAMED ? fields : http_fields, &line, &wrong)) {
         if (parse_field(line, out, &wrong) != 0)
             break;
     }

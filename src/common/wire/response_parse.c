@@ -8,7 +8,7 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
     HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
     HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL);
+    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -91,6 +91,8 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     case HEAD_NONCE:
         r->nonce = line.value;
         return true;
+    case HEAD_TUNNEL:
+        return text_parse_u64(line.value, UINT64_MAX, &r->tunnel_tag);
     case HEAD_PEER:
         r->has_peer = text_parse_u32(line.value, UINT32_MAX, &r->peer);
         return r->has_peer;
@@ -121,6 +123,24 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     }
 }
 
+/* Says what parse_field takes as the value of a field. */
+static const char *expected_value(enum head_field id)
+{
+    static const char *const values[HEAD_FIELD_COUNT] = {
+        [HEAD_CONTENT_ENCODING] = "zstd",
+        [HEAD_CONTENT_RANGE] = "bytes first-last/total, with last below total",
+        [HEAD_COOKIE] = "a decimal number of at most 63 bits",
+        [HEAD_DELTA] = "yes or numbers",
+        [HEAD_PEER] = "a decimal number of at most 32 bits",
+        [HEAD_REACHABLE] = "yes, no or unknown",
+        [HEAD_RELAY] = "a SHA-256 and a length",
+        [HEAD_SHA256] = "64 hexadecimal digits",
+        [HEAD_SHARED_DICTIONARY] = "64 hexadecimal digits",
+        [HEAD_TTL] = "a number up to 7200",
+    };
+    return values[id] != NULL ? values[id] : "a number";
+}
+
 enum di_err wire_response_parse(const char *head, size_t len, struct wire_response *out,
                                 struct wire_fault *fault)
 {
@@ -133,7 +153,8 @@ enum di_err wire_response_parse(const char *head, size_t len, struct wire_respon
         return DI_PROTOCOL;
     while (head_walk_next(&walk, known_fields, &line, fault)) {
         if (!parse_field(line, out)) {
-            wire_fault_set(fault, 400, "the answer's %s is wrong", head_field_name(line.id));
+            wire_fault_set(fault, 400, "the field %s is not %s", head_field_name(line.id),
+                           expected_value(line.id));
             return DI_PROTOCOL;
         }
     }

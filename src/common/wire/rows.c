@@ -8,8 +8,9 @@
 
 /* These came later: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
-#define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds"
+#define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds\tTunnel"
 #define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_FACTS_HEADER
+#define RTT_MAX_US 1000000
 #define PEER_COLUMNS 8
 #define INDEX_COLUMNS 5 /* before the facts */
 
@@ -69,12 +70,15 @@ void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row)
     buf_append_str(out, wire_reachable_word(row->reachable));
     buf_append_char(out, '\t');
     buf_append_str(out, row->version[0] != '\0' ? row->version : unknown_version);
-    if (row->name[0] != '\0' || row->dead || row->holds != NULL) {
+    const bool has_more = row->holds != NULL || row->tunnel.tag != 0;
+    if (row->name[0] != '\0' || row->dead || has_more) {
         buf_append_char(out, '\t');
         buf_append_str(out, row->name);
     }
-    if (row->holds != NULL && !row->dead)
-        buf_printf(out, "\t\t%s", row->holds);
+    if (has_more && !row->dead)
+        buf_printf(out, "\t\t%s", row->holds != NULL ? row->holds : "");
+    if (row->tunnel.tag != 0 && !row->dead)
+        buf_printf(out, "\t%ju %u", (uintmax_t)row->tunnel.tag, row->tunnel.rtt_us);
     buf_append_str(out, row->dead ? "\t1\n" : "\n");
 }
 
@@ -124,7 +128,7 @@ static bool take_line(struct wire_rows *c, struct slice body, struct slice *line
     lf = memchr(start, '\n', body.n - c->offset);
     c->line++;
     if (lf == NULL)
-        return fail(c, "it is cut off");
+        return fail(c, "it does not end in LF, or Content-Length is too small");
     *line = (struct slice){start, (size_t)(lf - start)};
     c->offset += line->n + 1;
     return true;
@@ -138,29 +142,45 @@ static bool take_columns(struct wire_rows *c, struct slice line, struct slice *c
 
     for (size_t i = 0; i < count; i++) {
         if (rest.p == NULL)
-            return fail(c, "columns are missing");
+            return fail(c, line.n == 0 ? "it is empty"
+                                       : "columns are missing, or not separated by tabs");
         columns[i] = slice_split(rest, '\t', &rest);
     }
     *more = rest;
     return true;
 }
 
+/* Does the line begin with these names of columns? */
+static bool check_header(struct wire_rows *c, struct slice line, struct slice names)
+{
+    const bool has_cr = line.n > 0 && line.p[line.n - 1] == '\r';
+
+    for (unsigned column = 1; names.p != NULL; column++) {
+        const struct slice name = slice_split(names, '\t', &names);
+        char what[96];
+
+        if (line.p != NULL && slice_equal(slice_split(line, '\t', &line), name))
+            continue;
+        (void)snprintf(what, sizeof(what),
+                       "column %u of the header row is not %.*s; tabs separate columns", column,
+                       (int)name.n, name.p);
+        return fail(c, has_cr ? "it ends in CRLF, not in LF alone" : what);
+    }
+    return true;
+}
+
 static bool take_row(struct wire_rows *c, struct slice body, const char *header,
                      struct slice *columns, size_t count, struct slice *more)
 {
-    size_t header_len = strlen(header);
     struct slice line;
 
     if (c->line == 0) {
         if (body.n == 0) {
             c->line = 1;
-            return fail(c, "there is no header row");
+            return fail(c, "there is no header row, or no Content-Length");
         }
-        if (!take_line(c, body, &line))
+        if (!take_line(c, body, &line) || !check_header(c, line, slice_of(header)))
             return false;
-        if (line.n < header_len || memcmp(line.p, header, header_len) != 0 ||
-            (line.n > header_len && line.p[header_len] != '\t'))
-            return fail(c, "it is not the header row");
     }
     return take_line(c, body, &line) && take_columns(c, line, columns, count, more);
 }
@@ -189,6 +209,19 @@ static bool parse_reachable(struct slice s, enum wire_reachable *out)
     return false;
 }
 
+/* Another server may have a column of its own here, so anything else counts as empty. */
+static void parse_tunnel(struct slice s, struct wire_peer_row *row)
+{
+    uint64_t tag = 0;
+    uint32_t us = 0;
+
+    if (!text_parse_u64(slice_split(s, ' ', &s), UINT64_MAX, &tag) || tag == 0 || s.p == NULL ||
+        !text_parse_u32(s, UINT32_MAX, &us))
+        return;
+    row->tunnel.tag = tag;
+    row->tunnel.rtt_us = us < RTT_MAX_US ? us : RTT_MAX_US;
+}
+
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row)
 {
     struct slice col[PEER_COLUMNS], more, others = {0}, last = {0};
@@ -198,9 +231,9 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         return false;
     *row = (struct wire_peer_row){0};
     if (!parse_holder(col[0], col[4], &row->addr))
-        return fail(c, "Hostname and Port are no peer's address");
+        return fail(c, "Hostname is not a peer's numeric address, or Port is not 1 to 65535");
     if (!text_parse_u32(col[1], UINT32_MAX, &row->peer))
-        return fail(c, "Peer is not a peer id");
+        return fail(c, "Peer is not a decimal number of at most 32 bits");
     if (!text_parse_u32(col[2], 1, &active))
         return fail(c, "Active is neither 1 nor 0");
     row->active = active == 1;
@@ -209,7 +242,7 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
     if (!text_parse_u32(col[5], UINT32_MAX, &row->registrations))
         return fail(c, "Registrations is not a number");
     if (!text_parse_rfc3339(col[6], &row->last_registered_s))
-        return fail(c, "Last-Registered is not a time");
+        return fail(c, "Last-Registered is not a time in UTC, such as 2026-01-02T03:04:05Z");
     if (!parse_reachable(col[7], &row->reachable))
         return fail(c, "Reachable is not yes, no or unknown");
     if (more.p != NULL)
@@ -217,7 +250,9 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
     if (others.p != NULL)
         (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &last));
     row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &last), SLICE("1"));
-    c->holds = last.p != NULL ? slice_split(last, '\t', &more) : last;
+    c->holds = last.p != NULL ? slice_split(last, '\t', &last) : last;
+    if (last.p != NULL)
+        parse_tunnel(slice_split(last, '\t', &last), row);
     row->is_firewalled =
         c->holds.n > 0 && c->holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
     if (strcmp(row->version, unknown_version) == 0)
@@ -233,9 +268,9 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
     if (!take_row(c, body, INDEX_HEADER, col, INDEX_COLUMNS, &facts))
         return false;
     if (!text_parse_u32(col[0], WIRE_RFC_MAX, &row->rfc) || row->rfc == 0)
-        return fail(c, "RFC is not a number of one");
+        return fail(c, "RFC is not the number of an RFC, in digits alone");
     if (!parse_holder(col[2], col[3], &row->holder))
-        return fail(c, "Hostname and Port are no peer's address");
+        return fail(c, "Hostname is not a peer's numeric address, or Port is not 1 to 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
         return fail(c, "TTL is not a number up to 7200");
     wrong = rfc_facts_parse(facts, &row->facts);

@@ -446,6 +446,11 @@ TEST(formatted_requests_parse_to_the_same)
         r.port = (uint16_t)random_number(&p, 65535);
         r.has_cookie = coin(&p);
         r.cookie = random_number(&p, INT64_MAX);
+        r.tunnel = coin(&p);
+        if (r.method == WIRE_TUNNEL && !r.has_cookie) {
+            r.has_port = true;
+            r.peer = (uint32_t)random_number(&p, UINT32_MAX);
+        }
         if (coin(&p))
             r.since = random_text(&p, room[2], 60);
         r.wait_s = (unsigned)prng_below(&p, WIRE_WAIT_MAX_S + 1);
@@ -481,6 +486,7 @@ TEST(formatted_requests_parse_to_the_same)
         assert_int_equal(buf_status(&out), DI_OK);
         if (wire_request_parse(buf_bytes(&out), out.len, &back, &fault) != 0)
             fail_msg("round %d: %s: %.*s", round, fault.text, (int)out.len, buf_bytes(&out));
+        assert_true(back.tunnel == r.tunnel && back.peer == r.peer);
         describe(&want, &r);
         describe(&got, &back);
         assert_string_equal(buf_bytes(&got), buf_bytes(&want));

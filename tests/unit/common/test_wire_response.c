@@ -256,7 +256,7 @@ TEST(the_first_wrong_field_of_an_answer_is_named)
     struct wire_fault fault;
 
     assert_int_equal(wire_response_parse(head, sizeof(head) - 1, &r, &fault), DI_PROTOCOL);
-    assert_string_equal(fault.text, "the answer's TTL is wrong");
+    assert_string_equal(fault.text, "the field TTL is not a number up to 7200");
 }
 
 TEST(long_faults_are_cut_to_their_room)

@@ -61,7 +61,7 @@ TEST(rows_have_the_documented_form)
     assert_string_equal(
         buf_bytes(&out),
         "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
-        "\tVersion\tName\tDead\tHolds\n192.0.2.1\t1\t1\t7200\t40001\t3\t" T
+        "\tVersion\tName\tDead\tHolds\tTunnel\n192.0.2.1\t1\t1\t7200\t40001\t3\t" T
         "\tyes\t0.2.0+1a2b3c4\tthinkpad\n" IH I);
     buf_fini(&out);
 }

@@ -41,6 +41,7 @@ enum wire_form { WIRE_FRAMED, WIRE_HTTP, WIRE_LINE };
     X(GET_RFC, "GET RFC")                                                                          \
     X(GET_COMPANION, "GET Companion")                                                              \
     X(PROBE, "PROBE")                                                                              \
+    X(TUNNEL, "TUNNEL")                                                                            \
     X(HTTP_GET, "GET")                                                                             \
     X(HTTP_HEAD, "HEAD")
 
@@ -174,6 +175,8 @@ struct wire_request {
     struct slice if_range, if_modified_since, if_unmodified_since;
     struct slice nonce;
     struct slice holds; /* printable ASCII; empty: not sent */
+    bool tunnel;        /* Tunnel: yes */
+    uint32_t peer;      /* to which TUNNEL is to lead; 0: not sent */
 };
 
 /*
@@ -193,6 +196,9 @@ bool wire_decode_percent(struct slice sent, bool is_query, char *room, size_t si
 /* Appends a framed request, never WIRE_HTTP. Callers pass clean values. */
 void wire_request_format(struct buf *out, const struct wire_request *r);
 
+/* Returns the public number of the process that sends this secret Nonce; never 0. */
+uint64_t wire_tunnel_tag(struct slice nonce);
+
 /* ---- responses ----------------------------------------------------------------------------- */
 
 struct wire_response {
@@ -207,6 +213,7 @@ struct wire_response {
     bool has_ttl;
     uint32_t ttl_s;         /* at most WIRE_TTL_MAX_S: more is a protocol violation */
     struct slice reachable; /* "yes", "no", "unknown" */
+    uint64_t tunnel_tag;    /* see wire_tunnel_tag; 0: not sent */
     bool has_active_peers;
     uint64_t active_peers;
     struct slice index_version;

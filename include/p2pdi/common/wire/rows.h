@@ -24,6 +24,11 @@ struct wire_peer_row {
     bool dead;          /* active, but it has ended without leaving */
     bool is_firewalled; /* the server cannot reach it, and repeats what it holds */
     char *holds;        /* that column, or NULL; a parser leaves it in its cursor instead */
+    struct {
+        uint64_t tag;    /* see wire_tunnel_tag; 0: the peer does not give through this server */
+        uint32_t rtt_us; /* between the two; 0: unknown */
+        bool is_used;    /* not from the wire: this process reaches it that way */
+    } tunnel;
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
