@@ -312,7 +312,8 @@ static void make_code(char code[CODE_LENGTH + 1])
 enum di_err leader_server_open(const struct lab_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
 {
-    static const struct net_service service = {frame, serve, refuse, dropped, tick};
+    static const struct net_service service = {
+        .frame = frame, .serve = serve, .refuse = refuse, .dropped = dropped, .tick = tick};
     struct net_server_config server = {.workers = 2, .message_max = LAB_LINE_MAX, .name = "lab"};
     struct leader_server *r = calloc(1, sizeof(*r));
     struct addr own;

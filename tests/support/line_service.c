@@ -202,6 +202,7 @@ static void refuse(void *ctx, enum net_refusal why, const char *data, size_t len
         [NET_REFUSE_BAD] = "bad\n",
         [NET_REFUSE_TIMEOUT] = "timeout\n",
         [NET_REFUSE_BUSY] = "busy\n",
+        [NET_REFUSE_LIMIT] = "limit\n",
     };
 
     (void)ctx;

@@ -31,22 +31,31 @@ void rtt_begin(struct rtt *d)
     d->connecting++;
 }
 
-int64_t rtt_end(struct rtt *d, int64_t took_us, enum di_err outcome)
+static int64_t capped(int64_t rtt_us)
+{
+    return rtt_us < RTT_MAX_US ? rtt_us : RTT_MAX_US;
+}
+
+void rtt_note(struct rtt *d, int64_t rtt_us)
 {
     const int64_t now_us = clock_mono_us();
-    const int64_t rtt_us = took_us < RTT_MAX_US ? took_us : RTT_MAX_US;
-    const bool has_answered = outcome == DI_OK || outcome == DI_REFUSED;
     int64_t known_us = d->rtt_us;
 
-    while (has_answered && (rtt_us > known_us || now_us - d->measured_us > RTT_VALID_US))
-        if (atomic_compare_exchange_strong(&d->rtt_us, &known_us, rtt_us)) {
+    while (capped(rtt_us) > known_us || now_us - d->measured_us > RTT_VALID_US)
+        if (atomic_compare_exchange_strong(&d->rtt_us, &known_us, capped(rtt_us))) {
             d->measured_us = now_us;
             break;
         }
+}
+
+int64_t rtt_end(struct rtt *d, int64_t took_us, enum di_err outcome)
+{
+    if (outcome == DI_OK || outcome == DI_REFUSED)
+        rtt_note(d, took_us);
     if (outcome != DI_CANCELLED)
         d->has_accepted = outcome == DI_OK;
     d->connecting--;
-    return REQUEST_TRIPS * rtt_us;
+    return REQUEST_TRIPS * capped(took_us);
 }
 
 int64_t timeout_extra_us(const struct rtt *d)

@@ -29,6 +29,11 @@ static int open_spare(void)
     return open("/dev/null", O_RDONLY | O_CLOEXEC);
 }
 
+void net_limit_unsent(int fd)
+{
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_MAX}, sizeof(int));
+}
+
 /* Returns the descriptor, or -1 with errno. */
 static int bind_and_listen(const struct addr *a)
 {

@@ -39,6 +39,9 @@ enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen,
                               char why[NET_WHY_SIZE]) DI_MUST_CHECK;
 void net_acceptor_close(struct net_acceptor *a);
 
+/* Bounds what the system keeps for a slow reader, as on the sockets that are accepted. */
+void net_limit_unsent(int fd);
+
 enum net_accepted net_acceptor_take(struct net_acceptor *a, int *fd, struct addr *remote);
 void net_acceptor_restore(struct net_acceptor *a);
 

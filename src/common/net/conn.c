@@ -80,7 +80,8 @@ void net_conn_close(struct net_conn *c)
     buf_fini(&c->later);
     net_output_fini(&c->out);
     net_throttle_return(&s->throttle, c);
-    poller_forget(s->poller, c->link.fd);
+    if (c->link.fd >= 0)
+        poller_forget(s->poller, c->link.fd);
     if (c->is_tether)
         net_link_let_go(&c->link);
     else

@@ -190,7 +190,9 @@ static enum step linger(struct net_conn *c, struct work *w)
  */
 static enum step finish(struct net_conn *c)
 {
-    if (c->ending == ENDING_CLOSE && c->skip_left == 0 && c->in.len == 0 && discard(c) != STEP_ON)
+    /* What comes on a tether is for its new owner. */
+    if (c->ending == ENDING_CLOSE && c->skip_left == 0 && c->in.len == 0 &&
+        (c->is_tether || discard(c) != STEP_ON))
         return STEP_CLOSE;
     net_link_end(&c->link);
     buf_fini(&c->in);
@@ -206,6 +208,8 @@ void net_conn_refuse(struct net_conn *c, enum net_refusal why)
 
     buf_init(&answer, REFUSAL_MAX);
     s->service.refuse(s->ctx, why, buf_bytes(&c->in), c->in.len, &answer);
+    if (s->service.refused != NULL)
+        s->service.refused(s->ctx, c, &c->in, &answer);
     net_output_take(&c->out, &answer);
     buf_fini(&c->in);
     c->frame = (struct net_frame){0};

@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 static struct addr own_address; /* see net_connect_from; "any": the system chooses */
+/* The link on which a link-local address was reached last. Others are probably there, too. */
+static _Atomic(uint16_t) last_link;
 
 enum di_err socket_error(int errnum)
 {
@@ -51,6 +53,13 @@ static void notice_silence(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every_s, sizeof(every_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
+}
+
+void connect_keep_mapped(int fd)
+{
+    const int idle_s = 15;
+
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 }
 
 /* If the address is gone, the system chooses another one. */
@@ -92,8 +101,7 @@ static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is
     return err;
 }
 
-/* The result of a connection that was under way. */
-static enum di_err outcome(int fd)
+enum di_err connect_outcome(int fd)
 {
     int errnum = 0;
     socklen_t len = sizeof(errnum);
@@ -102,17 +110,6 @@ static enum di_err outcome(int fd)
         errnum = errno;
     return errnum == 0 ? DI_OK : socket_error(errnum);
 }
-
-/* Attempts 2 * i and 2 * i + 1 go to address i. The second begins only if the first is silent. */
-struct race {
-    struct pollfd fds[2 * CONNECT_MAX + 1]; /* one for each attempt, then the waker's */
-    int64_t began_us[2 * CONNECT_MAX];
-    size_t count, begun, open;
-    size_t won;      /* the attempt that was accepted; count: none yet */
-    int64_t took_us; /* the attempt that has ended last */
-    int64_t next_us; /* when the next one begins */
-    enum di_err err; /* DI_REFUSED if any address refused, for somebody is there; else the last */
-};
 
 /* An address that has failed is given up with both of its attempts. */
 static void end_attempt(struct race *r, size_t i, enum di_err err)
@@ -132,11 +129,11 @@ static void end_attempt(struct race *r, size_t i, enum di_err err)
     r->next_us = 0;
 }
 
-static void begin_attempt(struct race *r, const struct addr *all)
+static void begin_attempt(struct race *r)
 {
     const size_t i = r->begun++;
-    const struct addr *to = &all[i / 2];
-    const bool from_own = i / 2 + 1 < r->count / 2 && addr_equal(to, to + 1); /* see connect_one */
+    const struct addr *to = &r->to[i / 2];
+    const bool from_own = i / 2 + 1 < r->count / 2 && addr_equal(to, to + 1); /* see race_begin */
     const bool is_second = i % 2 == 1;
     bool is_open = false;
 
@@ -151,21 +148,23 @@ static void begin_attempt(struct race *r, const struct addr *all)
         end_attempt(r, i, err);
 }
 
-/* Begins the next attempt if it is time, else waits for the others. */
-static enum di_err step(struct race *r, const struct addr *to, int64_t deadline_us)
+enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
 {
     const bool is_more = r->begun < r->count, is_short = is_more && r->next_us < deadline_us;
+    const size_t own = r->count + 1;
 
     if (is_more && r->open == 0) {
-        begin_attempt(r, to);
+        begin_attempt(r);
         return DI_OK;
     }
+    for (size_t i = 0; i < count; i++)
+        r->fds[own + i] = beside[i];
     /* On a busy machine the time may be over although the answer is here. */
-    enum di_err err = poll_until(r->fds, r->count + 1, is_short ? r->next_us : deadline_us);
+    enum di_err err = poll_until(r->fds, own + count, is_short ? r->next_us : deadline_us);
     if (err == DI_TIMEOUT && is_short) {
         err = DI_OK;
-        if (system_poll(r->fds, r->count + 1, 0) <= 0) {
-            begin_attempt(r, to);
+        if (system_poll(r->fds, own + count, 0) <= 0) {
+            begin_attempt(r);
             return DI_OK;
         }
     }
@@ -173,52 +172,76 @@ static enum di_err step(struct race *r, const struct addr *to, int64_t deadline_
         return err;
     if (r->fds[r->count].revents != 0)
         return DI_CANCELLED;
-    for (size_t i = 0; i < r->begun && r->won == r->count; i++)
+    for (size_t i = 0; i < count; i++)
+        beside[i] = r->fds[own + i];
+    for (size_t i = 0; i < r->begun && !race_is_won(r); i++)
         if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
-            end_attempt(r, i, outcome(r->fds[i].fd));
+            end_attempt(r, i, connect_outcome(r->fds[i].fd));
     return DI_OK;
 }
 
 /*
- * Connects to the first of the addresses that accepts (RFC 8305): begins with the first one, and
- * with each other one 200 ms later, or as soon as all before it have failed. *won is the place of
- * the one that did.
+ * The first of the addresses that accepts wins (RFC 8305). The race begins with the first one, and with
+ * each other one 200 ms later, or as soon as all before it have failed.
  */
-static enum di_err connect_first(const struct addr *to, size_t count, int64_t deadline_us,
-                                 const struct net_waker *cancel, int *fd, size_t *won,
-                                 int64_t *took_us)
+static void race_init(struct race *r, const struct addr *to, size_t count,
+                      const struct net_waker *cancel)
 {
-    struct race r = {.count = 2 * (count < CONNECT_MAX ? count : CONNECT_MAX),
-                     .err = DI_UNREACHABLE};
+    *r = (struct race){.count = 2 * (count < CONNECT_MAX ? count : CONNECT_MAX),
+                       .err = DI_UNREACHABLE};
+    for (size_t i = 0; i < r->count; i++) {
+        r->to[i / 2] = to[i / 2];
+        r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
+    }
+    r->fds[r->count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
+    r->fds[r->count].events = POLLIN;
+    r->won = r->count;
+}
+
+bool race_is_won(const struct race *r)
+{
+    return r->won < r->count;
+}
+
+bool race_is_over(const struct race *r)
+{
+    return race_is_won(r) || (r->begun == r->count && r->open == 0);
+}
+
+enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
+{
+    for (size_t i = 0; i < r->begun; i++)
+        if (i != r->won)
+            close_if_open(r->fds[i].fd);
+    *fd = race_is_won(r) ? r->fds[r->won].fd : -1;
+    *took_us = r->took_us;
+    if (*fd < 0)
+        return err != DI_OK ? err : r->err;
+    if (addr_is_link_local(&r->to[r->won / 2]))
+        atomic_store(&last_link, addr_zone(&r->to[r->won / 2]));
+    return DI_OK;
+}
+
+static enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us)
+{
     enum di_err err = DI_OK;
 
-    for (size_t i = 0; i < r.count; i++)
-        r.fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
-    r.fds[r.count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
-    r.fds[r.count].events = POLLIN;
-    r.won = r.count;
-    while (err == DI_OK && r.won == r.count && (r.begun < r.count || r.open > 0))
-        err = step(&r, to, deadline_us);
-    for (size_t i = 0; i < r.begun; i++)
-        if (i != r.won)
-            close_if_open(r.fds[i].fd);
-    *fd = r.won < r.count ? r.fds[r.won].fd : -1;
-    *won = r.won / 2;
-    *took_us = r.took_us;
-    if (*fd >= 0)
-        return DI_OK;
-    return err != DI_OK ? err : r.err;
+    while (err == DI_OK && !race_is_over(r))
+        err = race_step(r, deadline_us, NULL, 0);
+    return race_end(r, err, fd, took_us);
 }
 
 bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
 {
+    struct race r;
     int fd = -1;
-    size_t won = 0;
 
-    if (connect_first(list, count, deadline_us, NULL, &fd, &won, &(int64_t){0}) != DI_OK)
+    race_init(&r, list, count, NULL);
+    if (race_run(&r, deadline_us, &fd, &(int64_t){0}) != DI_OK)
         return false;
     close(fd);
 
+    size_t won = r.won / 2;
     struct addr first = list[won];
 
     for (; won > 0; won--)
@@ -228,9 +251,6 @@ bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
 }
 
 /* ---- one address ----------------------------------------------------------------------------- */
-
-/* The link on which a link-local address was reached last. Others are probably there, too. */
-static _Atomic(uint16_t) last_link;
 
 size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX])
 {
@@ -263,19 +283,35 @@ void net_connect_from(const struct addr *own)
     own_address.port = 0;
 }
 
+static bool has_own_for(const struct addr *to)
+{
+    return !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to);
+}
+
+void race_begin(struct race *r, const struct addr *to, const struct net_waker *cancel)
+{
+    struct addr all[CONNECT_MAX];
+    size_t count = on_each_link(to, all);
+
+    /* First from the own address, then from any: the other side may have no route back to it. */
+    if (count == 1 && has_own_for(to))
+        all[count++] = all[0];
+    race_init(r, all, count, cancel);
+}
+
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
                         int *fd, int64_t *took_us)
 {
+    struct race r;
+
+    race_begin(&r, to, cancel);
+    return race_run(&r, deadline_us, fd, took_us);
+}
+
+enum di_err connect_begin(const struct addr *to, bool from_own, int *fd)
+{
     struct addr all[CONNECT_MAX];
-    size_t won = 0, count = on_each_link(to, all);
 
-    /* First from the own address, then from any: the other side may have no route back to it. */
-    if (count == 1 && !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to))
-        all[count++] = all[0];
-
-    enum di_err err = connect_first(all, count, deadline_us, cancel, fd, &won, took_us);
-
-    if (err == DI_OK && addr_is_link_local(to))
-        atomic_store(&last_link, addr_zone(&all[won]));
-    return err;
+    (void)on_each_link(to, all);
+    return begin(all, from_own && has_own_for(to), fd, &(bool){false});
 }

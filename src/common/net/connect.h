@@ -17,6 +17,36 @@
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
                         int *fd, int64_t *took_us) DI_MUST_CHECK;
 
+#define RACE_BESIDE_MAX 4
+
+/* Attempts 2 * i and 2 * i + 1 go to address i. The second begins only if the first is silent. */
+struct race {
+    struct addr to[CONNECT_MAX];
+    struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_BESIDE_MAX]; /* attempts, waker, the caller's */
+    int64_t began_us[2 * CONNECT_MAX];
+    size_t count, begun, open;
+    size_t won;      /* the attempt that was accepted; count: none yet */
+    int64_t took_us; /* the attempt that has ended last */
+    int64_t next_us; /* when the next one begins */
+    enum di_err err; /* DI_REFUSED if any address refused, for somebody is there; else the last */
+};
+
+/* These are connect_one in steps, for a caller that waits for other sockets, too. */
+void race_begin(struct race *r, const struct addr *to, const struct net_waker *cancel);
+/* Begins the next attempt if it is time, else waits for the others and for those beside them. */
+enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
+    DI_MUST_CHECK;
+bool race_is_won(const struct race *r);
+bool race_is_over(const struct race *r);
+/* err: what has ended it early, or DI_OK. */
+enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us) DI_MUST_CHECK;
+
+/* Begins a single attempt; from_own: see net_connect_from. It has an outcome once fd has room. */
+enum di_err connect_begin(const struct addr *to, bool from_own, int *fd) DI_MUST_CHECK;
+enum di_err connect_outcome(int fd);
+/* Has the system send something often enough for routers that soon forget an idle connection. */
+void connect_keep_mapped(int fd);
+
 /*
  * Lists a link-local address without a zone with the zone of each link, the likeliest first; any
  * other address alone. Returns how many there are.

@@ -192,6 +192,11 @@ enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t
     return l->tls == NULL ? wire_receive(l, bytes, cap, got) : secure_receive(l, bytes, cap, got);
 }
 
+enum net_io net_link_peek(const struct net_link *l, void *bytes, size_t cap, size_t *got)
+{
+    return receive_with(l->fd, MSG_PEEK, bytes, cap, got);
+}
+
 enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
                           size_t *taken)
 {
@@ -246,6 +251,12 @@ int net_link_duplicate(const struct net_link *l)
         return fd;
     close_if_open(fd);
     return -1;
+}
+
+void net_link_drop_tls(struct net_link *l)
+{
+    tls_free(l->tls);
+    *l = (struct net_link){.fd = l->fd};
 }
 
 void net_link_let_go(struct net_link *l)

@@ -51,6 +51,9 @@ enum net_io net_link_shake(struct net_link *l);
 /* Receives at most cap bytes; at least one if the result is NET_IO_DONE, else none. */
 enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t *got);
 
+/* The same on a PLAIN link, but the bytes stay in the socket. */
+enum net_io net_link_peek(const struct net_link *l, void *bytes, size_t cap, size_t *got);
+
 /* The system's vector has no const, though what it points at is only read. */
 struct iovec net_link_vector(const void *bytes, size_t len);
 /*
@@ -78,6 +81,8 @@ void net_link_close(struct net_link *l);
  * for a PLAIN link on which nothing is said.
  */
 int net_link_duplicate(const struct net_link *l);
+/* Makes it PLAIN, and tells the other side nothing. The socket still ends when its key is dropped. */
+void net_link_drop_tls(struct net_link *l);
 /* Closes this descriptor, and tells the other side nothing. */
 void net_link_let_go(struct net_link *l);
 

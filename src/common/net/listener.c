@@ -6,6 +6,7 @@
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/tunnel.h"
 
 #include <errno.h>
 #include <string.h>
@@ -110,7 +111,47 @@ static void accept_round(struct loop *l)
         work_on(l, c);
 }
 
+void net_conn_exempt(struct net_conn *c)
+{
+    quota_return(&c->server->arrivals, arrival_rate, &c->remote);
+}
+
+static void adopt(struct loop *l, struct net_adopted *a)
+{
+    struct net_server *s = l->s;
+
+    if (a->is_tunnel && !s->allows_tunnels) {
+        net_link_close(&(struct net_link){.fd = a->fd});
+        return;
+    }
+    const bool is_allowed = quota_take(&s->arrivals, arrival_rate, &a->remote, l->now_us);
+    struct net_conn *c = is_allowed ? net_conn_open(s, a->fd, &a->remote) : NULL;
+    if (c == NULL) {
+        STATS_ADD(s->stats, connections_limited_total, !is_allowed);
+        STATS_ADD(s->stats, connections_refused_total, is_allowed);
+        turn_away(s, a->fd, is_allowed ? NET_REFUSE_BUSY : NET_REFUSE_LIMIT);
+        buf_fini(&a->in);
+        return;
+    }
+    c->is_tunnel = a->is_tunnel;
+    c->in = a->in;
+    work_on(l, c);
+}
+
 /* ---- events ---- */
+
+static void on_woken(struct loop *l)
+{
+    struct net_server *s = l->s;
+
+    net_waker_reset(s->waker);
+    if (atomic_exchange(&s->cuts_tunnels, false))
+        for (struct net_conn *c = s->conns; c < s->conns + s->used; c++)
+            if (c->is_tunnel && net_conn_claim(c, c->generation, POLLER_GONE, NULL))
+                work_on(l, c);
+    for (struct net_adopted a; net_server_take_adopted(s, &a);)
+        adopt(l, &a);
+}
 
 static void on_event(struct loop *l, const struct poller_event *ev)
 {
@@ -235,7 +276,7 @@ static void round_of_events(struct loop *l)
         if (events[i].id == EVENT_LISTEN)
             accepting = true;
         else if (events[i].id == EVENT_WAKER)
-            net_waker_reset(s->waker);
+            on_woken(l);
         else
             on_event(l, &events[i]);
     }

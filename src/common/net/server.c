@@ -114,6 +114,8 @@ static enum di_err start_threads(struct net_server *s)
 /* All but the pool. */
 static void free_server(struct net_server *s)
 {
+    for (struct net_adopted a; net_server_take_adopted(s, &a); buf_fini(&a.in))
+        net_link_close(&(struct net_link){.fd = a.fd});
     poller_free(s->poller);
     net_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
@@ -173,6 +175,8 @@ void net_server_stop(struct net_server *s, int64_t grace_us)
     s->stop_us = clock_mono_us() + grace_us;
     atomic_store_explicit(&s->stopping, true, memory_order_release);
     net_waker_wake(s->waker);
+    net_pickups_free(s->pickups);
+    s->pickups = NULL;
     thread_join(&s->listener);
 }
 

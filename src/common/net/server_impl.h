@@ -3,11 +3,12 @@
  *
  *     server.c      starts and stops it; answers to parked requests enter here
  *     listener.c    the thread that accepts, waits for events and watches the deadlines
- *     pool.c        the worker threads, which serve and send
- *     work.c        what a thread does with a connection until it would have to wait
+ *     tunnel_pickup.c, handover.c    connections that do not come from accepting
+ *     worker_pool.c the worker threads, which serve and send
+ *     conn_io.c     what a thread does with a connection until it would have to wait
  *     answer.c      what the service may do with a connection while it serves
  *     conn.c        one connection: who owns it, what it waits for, its end
- *     throttle.c    who may send next under a limit
+ *     rate_out.c    who may send next under a limit
  *     queue.c       connections in a line
  *     accept.c, output.c, link.c, keys.c, tls.c, waker.c, sockaddr.c
  */
@@ -135,6 +136,7 @@ struct net_conn {
     bool lingering;   /* everything is sent; see ENDING_LINGER */
     bool refused;     /* the output is a refusal, which is short: the listener may send it */
     bool is_tether;   /* another descriptor keeps the connection open */
+    bool is_tunnel;   /* only the listener writes it */
 };
 
 /* Listener. An open connection, owned by the caller; takes fd. NULL: there are too many. */
@@ -164,7 +166,7 @@ enum net_phase net_conn_phase(const struct net_conn *c);
 /* Owner. Names it for the poller and for net_server_answer. */
 struct net_token net_conn_token(const struct net_conn *c);
 
-/* ---- throttle.c ---- */
+/* ---- rate_out.c ---- */
 
 /*
  * The limit of what a server sends. A connection gets a portion of it at a time; if there is none
@@ -204,7 +206,7 @@ int64_t net_throttle_when(struct net_throttle *t);
 /* Listener, which owns it then. The first that waits, without a portion; NULL: nobody. */
 struct net_conn *net_throttle_drop(struct net_throttle *t);
 
-/* ---- work.c ---- */
+/* ---- conn_io.c ---- */
 
 /*
  * Owner. Sends, serves and reads until the connection would have to wait, and gives it up. true:
@@ -221,7 +223,7 @@ bool net_conn_continue(struct net_conn *c, int64_t now_us);
 /* Owner. The next that is sent is the answer that says why this connection ends. */
 void net_conn_refuse(struct net_conn *c, enum net_refusal why);
 
-/* ---- pool.c ---- */
+/* ---- worker_pool.c ---- */
 
 struct net_pool {
     struct thread *workers;
@@ -258,6 +260,31 @@ struct net_conn *net_pool_drop(struct net_pool *p);
  */
 bool net_pool_wait_drained(struct net_pool *p);
 
+/* ---- handover.c ---- */
+
+/* A connection that the listener is to serve as if it had accepted it. */
+struct net_adopted {
+    struct net_adopted *next;
+    int fd;
+    struct addr remote;
+    struct buf in;
+    bool is_tunnel;
+};
+
+/* Owner. Returns the socket without its TLS. The server forgets the connection. */
+int net_conn_detach(struct net_conn *c);
+/* Any thread. Takes fd. received: what has been read from it; NULL: it is a tunnel. */
+void net_server_adopt(struct net_server *s, int fd, const struct addr *remote,
+                      const struct buf *received);
+/* false: there is none. */
+bool net_server_take_adopted(struct net_server *s, struct net_adopted *out);
+
+/* ---- tunnel_pickup.c ---- */
+
+struct net_pickups;
+/* Once the server is stopping. NULL is fine. */
+void net_pickups_free(struct net_pickups *p);
+
 /* ---- the server ---- */
 
 struct net_server {
@@ -278,6 +305,8 @@ struct net_server {
     _Atomic(int64_t) look_until_us;
     _Atomic(bool) stopping; /* set after stop_us */
     int64_t stop_us;        /* when to give up waiting for answers under way */
+    _Atomic(bool) allows_tunnels;
+    _Atomic(bool) cuts_tunnels; /* the listener is to close them */
 
     struct net_conn *conns; /* slots */
     uint32_t used;          /* listener: those below were used at least once */
@@ -285,6 +314,8 @@ struct net_server {
     struct lock lock;
     /* Below: under lock. */
     struct net_queue free; /* slots that were used */
+    struct net_adopted *adopted;
+    struct net_pickups *pickups; /* NULL before the first ring */
 };
 
 /* The listener thread. */

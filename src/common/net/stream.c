@@ -6,13 +6,19 @@
 #include "key_use.h"
 #include "link.h"
 #include "rate_in.h"
+#include "route_impl.h"
 #include "tls.h"
 #include "waker.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/tunnel.h"
 
 #include <errno.h>
 #include <stdlib.h>
+
+/* With the longest poll that makes less than two minutes. */
+#define TUNNEL_LIFE_US (50 * CLOCK_US_PER_S)
+#define PROBE_EVERY_US (60 * CLOCK_US_PER_S)
 
 struct net_stream {
     struct net_link link;
@@ -22,7 +28,9 @@ struct net_stream {
     int64_t extra_us;        /* see net_stream_extend */
     int64_t accept_by_us;    /* see net_stream_open_measured */
     int64_t rtt_us;
-    bool joined; /* in the limit */
+    int64_t tunnel_until_us; /* see net_stream_is_stale; 0: it is no tunnel */
+    int64_t probe_us;        /* see net_stream_finds_direct_way */
+    bool joined;             /* in the limit */
 };
 
 /* Until fd (-1: none) shows one of events, or an error that the next call will name. */
@@ -77,16 +85,21 @@ static enum di_err connect_measured(struct net_stream *s, const struct addr *to,
                                     int64_t deadline_us)
 {
     const int64_t by_us = s->accept_by_us < deadline_us ? s->accept_by_us : deadline_us;
-    int64_t took_us = 0;
+    const int64_t began_us = clock_mono_us();
+    struct connected c;
 
     rtt_begin(d);
-    const enum di_err err =
-        connect_one(to, net_stream_extend(s, by_us), s->cancel, &s->link.fd, &took_us);
+    const enum di_err err = route_connect(to, net_stream_extend(s, by_us), s->cancel, d, &c);
+    s->link.fd = c.fd;
     s->accept_by_us = INT64_MAX;
-    /* The kernel's figure stays true on a busy machine. */
-    s->rtt_us = err == DI_OK && took_us >= RTT_FAR_US ? system_tcp_facts(s->link.fd).rtt_us : 0;
-    s->rtt_us = s->rtt_us != 0 ? s->rtt_us : took_us + 1;
-    s->extra_us += rtt_end(d, took_us, err); /* each key that is tried takes its time */
+    s->tunnel_until_us = c.is_tunnel ? clock_mono_us() + TUNNEL_LIFE_US : 0;
+    s->probe_us = began_us + PROBE_EVERY_US;
+    /* The kernel's figure stays true on a busy machine, but ends at the server of a tunnel. */
+    const bool asks_kernel = err == DI_OK && c.took_us >= RTT_FAR_US && !c.is_tunnel;
+    s->rtt_us = asks_kernel ? system_tcp_facts(c.fd).rtt_us : 0;
+    s->rtt_us = s->rtt_us != 0 ? s->rtt_us : c.took_us + 1;
+    s->extra_us += rtt_end(d, c.took_us, err); /* each key that is tried takes its time */
+    s->extra_us += c.is_tunnel ? clock_mono_us() - began_us : 0;
     return err;
 }
 
@@ -257,5 +270,44 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
 bool net_stream_is_idle_alive(struct net_stream *s)
 {
     net_limit_leave(s->limit, &s->joined);
-    return net_link_is_quiet(&s->link);
+    return !net_stream_is_stale(s) && net_link_is_quiet(&s->link);
+}
+
+/* ---- tunnels --------------------------------------------------------------------------------- */
+
+bool net_stream_is_tunnel(const struct net_stream *s)
+{
+    return s->tunnel_until_us != 0;
+}
+
+bool net_stream_is_stale(const struct net_stream *s)
+{
+    return net_stream_is_tunnel(s) && clock_mono_us() >= s->tunnel_until_us;
+}
+
+bool net_stream_finds_direct_way(struct net_stream *s, const struct addr *to)
+{
+    const int64_t now_us = clock_mono_us();
+
+    if (now_us < s->probe_us)
+        return false;
+    s->probe_us = now_us + PROBE_EVERY_US;
+    return net_probe_port(to, now_us + s->rtt_us + TIMEOUT_FALLBACK_US, s->cancel) == DI_OK;
+}
+
+/* The server has dropped its TLS with the answer that made this a tether. */
+void net_stream_expect_rings(struct net_stream *s, bool is_vital)
+{
+    net_link_drop_tls(&s->link);
+    if (is_vital)
+        connect_keep_mapped(s->link.fd);
+    net_tunnel_say(s->link.fd, SLICE("\n"));
+}
+
+enum di_err net_stream_await_ring(struct net_stream *s, int64_t deadline_us)
+{
+    char byte = 0;
+    const enum di_err err = net_stream_recv(s, &byte, 1, &(size_t){0}, deadline_us);
+
+    return err == DI_OK && byte != '\n' ? DI_PROTOCOL : err;
 }

@@ -2,6 +2,7 @@
 #include "p2pdi/common/service/gate.h"
 
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/tunnel.h"
 
 static enum gate_web who_browses;
 
@@ -26,7 +27,7 @@ bool gate_is_local(const struct net_conn *c, const struct wire_request *r)
     struct addr numeric;
     uint16_t port = 0;
 
-    if (!addr_is_loopback(net_conn_remote(c)))
+    if (net_conn_is_tunnel(c) || !addr_is_loopback(net_conn_remote(c)))
         return false;
     return field.n == 0 ||
            (addr_split(field, &host, &port) &&
@@ -39,7 +40,9 @@ const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
 
     if (has_keys && net_conn_has_key(c))
         return NULL;
-    if (r->form != WIRE_HTTP)
+    if (net_conn_is_tunnel(c) && r->form == WIRE_LINE)
+        return "a tunnel does not take this form";
+    if (r->form != WIRE_HTTP || (has_keys && net_conn_is_tunnel(c)))
         return has_keys ? "this network needs a key" : NULL;
     if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && gate_is_local(c, r)))
         return NULL;

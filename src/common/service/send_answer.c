@@ -54,6 +54,20 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
     buf_fini(&shown);
 }
 
+void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes)
+{
+    const size_t len = bytes.n < WIRE_HEAD_MAX ? bytes.n : WIRE_HEAD_MAX;
+    struct slice rest = {bytes.p, len};
+    for (bool has_begun = false; rest.n > 0;) {
+        const bool is_empty = slice_split(rest, '\n', &rest).n <= 1; /* but for its CR */
+        if (is_empty && has_begun)
+            break;
+        has_begun = !is_empty;
+    }
+    if (len > 0)
+        service_trace(t, true, remote, bytes.p, len - rest.n, NULL, 0);
+}
+
 void service_tell(struct service_tracer *t, struct service_exchange x)
 {
     void (*watch)(void *, const struct service_exchange *) = t->watch;

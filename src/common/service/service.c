@@ -45,6 +45,14 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
     service_error_format(out, &request, &frame.fault);
 }
 
+static void on_refused(void *ctx, struct net_conn *c, const struct buf *data,
+                       const struct buf *answer)
+{
+    const struct service *s = ctx;
+    service_trace_broken(s->tracer, net_conn_remote(c), buf_slice(data));
+    service_trace(s->tracer, false, net_conn_remote(c), buf_bytes(answer), answer->len, NULL, 0);
+}
+
 static void tell_screens(const struct service_request *q, bool understood)
 {
     const struct service *s = q->service;
@@ -137,6 +145,7 @@ enum di_err service_start(struct service *s, struct net_server_config cfg, char 
         .frame = service_frame,
         .serve = on_message,
         .refuse = service_refuse,
+        .refused = on_refused,
         .dropped = on_dropped,
         .tick = on_tick,
     };

@@ -50,6 +50,9 @@ struct stats_load stats_load(const struct stats_counters *s)
                                .paused = (uint64_t)STATS_GET(s, downloads_paused),
                                .down_bps = value_in(&s->downloaded, last_s),
                                .up_bps = value_in(&s->sent, last_s),
+                               .tunnels = (uint64_t)STATS_GET(s, tunnels_open),
+                               .tunnels_possible = (uint64_t)STATS_GET(s, tunnels_possible),
+                               .tunnel_bps = value_in(&s->tunnelled, last_s),
                                .down_limit_bps = (uint64_t)STATS_GET(s, down_limit_bytes),
                                .up_limit_bps = (uint64_t)STATS_GET(s, up_limit_bytes)};
 }

@@ -93,6 +93,11 @@ void poller_forget(struct poller *p, int fd)
     (void)p, (void)fd; /* closing does it */
 }
 
+void poller_remove(struct poller *p, int fd)
+{
+    (void)epoll_ctl(p->fd, EPOLL_CTL_DEL, fd, &(struct epoll_event){0});
+}
+
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
 {
     struct epoll_event events[POLLER_EVENTS];

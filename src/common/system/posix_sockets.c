@@ -141,7 +141,12 @@ void poller_forget(struct poller *p, int fd)
     (void)set_entry(p, (size_t)fd, (struct poller_entry){0});
 }
 
-/* Fills fds, the bell first. Returns how many they are; 0: no memory. */
+void poller_remove(struct poller *p, int fd)
+{
+    poller_forget(p, fd);
+}
+
+/* Fills fds, the wake_fd first. Returns how many they are; 0: no memory. */
 static nfds_t gather_locked(struct poller *p)
 {
     struct pollfd *fds = realloc(p->fds, (p->count + 1) * sizeof(*fds));

@@ -36,6 +36,7 @@
     X(KEY_NEEDED, "it needs a key")                                                                \
     X(KEY_NONE, "it has no key")                                                                   \
     X(KEY_UNKNOWN, "it does not know your key")                                                    \
+    X(NO_TUNNEL, "the server has no tunnel left")                                                  \
     X(LONG_INDEX,                                                                                  \
       "its index is over the limit (100,000 RFCs or 32 MiB of its own, 64 MiB in all, "            \
       "4 MiB from an original peer)")
@@ -48,6 +49,9 @@ enum di_err {
 
 /* A constant sentence fragment for err, such as "timed out". Any thread. */
 const char *di_err_text(enum di_err err);
+
+/* What helps if a peer accepts no connection. */
+#define DI_TUNNEL_HINT "a peer behind NAT or a firewall needs --tunnel (see p2pdi doctor)"
 
 /* The error that fits errno best; DI_IO if none does. Any thread. */
 enum di_err di_err_from_errno(int errnum);

@@ -26,5 +26,9 @@ struct quota {
 
 /* Counts one more for that address. false: it is beyond the limit, and nothing is counted. */
 bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from, int64_t now_us);
+/* Undoes that. */
+void quota_return(struct quota *q, struct quota_rate rate, const struct addr *from);
+/* Do the two count as one address? */
+bool quota_is_shared(const struct addr *a, const struct addr *b);
 
 #endif

@@ -41,6 +41,8 @@ struct rtt {
     _Atomic(bool) has_accepted;   /* the last one that ended */
 };
 
+/* Notes a round trip that is known beforehand. */
+void rtt_note(struct rtt *d, int64_t rtt_us);
 /* Notes that an attempt to connect begins. */
 void rtt_begin(struct rtt *d);
 /* Notes how it has ended. Returns what a request on that connection adds to its deadline. */

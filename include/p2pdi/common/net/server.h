@@ -83,6 +83,9 @@ struct net_service {
     void (*serve)(void *ctx, struct net_conn *c, const char *message, size_t len);
     /* Listener or worker. Appends the answer to give before closing; data is what came so far. */
     void (*refuse)(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out);
+    /* Listener or worker. Sees that data and answer, if the connection was admitted. May be NULL. */
+    void (*refused)(void *ctx, struct net_conn *c, const struct buf *data,
+                    const struct buf *answer);
     /* Listener. A parked connection has closed. May be NULL. */
     void (*dropped)(void *ctx, struct net_token token);
     /* Listener, once a second while connections are open and after net_server_wake. May be NULL. */
@@ -155,6 +158,8 @@ void net_conn_send_later(struct net_conn *c, struct buf *b);
 void net_conn_count(struct net_conn *c, _Atomic(uint64_t) *sent);
 /* The connection closes once everything is sent, the answer to a parked request included. */
 void net_conn_close_after(struct net_conn *c);
+/* In place of an answer: that server goes on with this plain connection, from this message on. */
+void net_conn_pass(struct net_conn *c, struct net_server *to);
 /* Parks the request: later messages on this connection wait until net_server_answer. */
 struct net_token net_conn_park(struct net_conn *c);
 

@@ -97,7 +97,12 @@ enum di_err net_stream_send(struct net_stream *s, const void *bytes, size_t len,
 /* Receives what is there, at least one byte. End of stream: DI_CLOSED. */
 enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_t *got,
                             int64_t deadline_us) DI_MUST_CHECK;
-/* Can a spare connection be used: is it open, with nothing to read? Does not wait. */
+bool net_stream_is_tunnel(const struct net_stream *s);
+/* Is it a tunnel that should get no more requests, so that the direct way is tried again? */
+bool net_stream_is_stale(const struct net_stream *s);
+/* For a tunnel that is in use. Once a minute it tries the direct way, which takes a moment. */
+bool net_stream_finds_direct_way(struct net_stream *s, const struct addr *to);
+/* Can a spare connection be used: is it open and not stale, with nothing to read? Does not wait. */
 bool net_stream_is_idle_alive(struct net_stream *s);
 
 #endif

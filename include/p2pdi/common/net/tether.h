@@ -1,6 +1,6 @@
 /*
- * A tether is a TCP connection on which nothing is sent (PROTOCOL.md calls it a standing
- * connection). It stays open so that each end notices when the other program ends. It costs a
+ * A tether is a TCP connection on which nothing is sent, but for the calls to pick up a tunnel.
+ * It stays open so that each end notices when the other program ends. It costs a
  * descriptor and some kilobytes of the system's memory, but no thread, and nobody wakes up for it.
  */
 #ifndef P2PDI_NET_TETHER_H

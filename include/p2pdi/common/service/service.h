@@ -104,6 +104,8 @@ struct service_tracer {
 };
 /* Any thread. Tells the watcher of the exchange. Only counts a poll. */
 void service_tell(struct service_tracer *t, struct service_exchange x);
+/* Traces a received head that cannot be framed, up to its empty line. t may be NULL. */
+void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes);
 /* Any thread. A message: its head and its body (may be NULL). t may be NULL, too. */
 void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
                    const char *head, size_t head_len, const char *body, size_t body_len);

@@ -40,6 +40,11 @@
     X(peers_known, gauge, "Peer records kept")                                                     \
     X(tethers_held, gauge, "Connections that peers hold to notice the end of this server")         \
     X(tethers_possible, gauge, "How many of them the limit of descriptors allows")                 \
+    X(tunnels_open, gauge, "Tunnels that pass through this server, or wait for their peer")        \
+    X(tunnels_possible, gauge, "How many of them it allows")                                       \
+    X(tunnels_total, counter, "Tunnels made")                                                      \
+    X(tunnels_refused_total, counter, "Tunnels refused at a limit")                                \
+    X(tunnel_bytes_total, counter, "Bytes passed on through tunnels")                              \
     X(registered, gauge, "1 if this peer is registered with a server that answers")                \
     X(mirror_lacking, gauge, "RFCs that this mirror knows of and does not have")                   \
     X(index_age_seconds, gauge,                                                                    \
@@ -69,7 +74,7 @@ struct stats_counters {
 #define X(name, kind, help) _Atomic(int64_t) name;
     STATS_MAP(X)
 #undef X
-    struct stats_window workers_busy, sent, downloaded;
+    struct stats_window workers_busy, sent, downloaded, tunnelled;
 };
 
 /* How busy a peer or RS is. Rates are bytes on the wire in the last whole second. */
@@ -78,7 +83,8 @@ struct stats_load {
     uint64_t workers_busy; /* the most at one time, since the last whole second began */
     uint64_t downloaders, downloaders_busy, paused;
     uint64_t down_bps, up_bps;
-    uint64_t down_limit_bps, up_limit_bps; /* 0: none */
+    uint64_t tunnels, tunnels_possible, tunnel_bps; /* of an RS, whose up_limit_bps is for them */
+    uint64_t down_limit_bps, up_limit_bps;          /* 0: none */
 };
 struct stats_load stats_load(const struct stats_counters *s);
 

@@ -56,6 +56,8 @@ void poller_free(struct poller *p);
 int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo);
 /* Call it before closing fd. */
 void poller_forget(struct poller *p, int fd);
+/* The same for one that stays open. */
+void poller_remove(struct poller *p, int fd);
 /* Returns the number of events, which may be 0 before the time is over. */
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms);
 

@@ -1,0 +1,155 @@
+/* Opens one end of a tunnel: see tunnel_dial.h. One thread at a time. */
+#include "tunnel_dial.h"
+
+#include "connect.h"
+#include "key_use.h"
+#include "tls.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/wire/message.h"
+
+#include <string.h>
+
+static void end(struct dial *d, enum di_err err)
+{
+    d->state = DIAL_OVER;
+    d->again_us = INT64_MAX;
+    d->err = err == DI_BUSY ? DI_NO_TUNNEL : err;
+    if (err != DI_OK)
+        net_link_let_go(&d->link);
+}
+
+/* TCP would repeat a lost first packet only after a second, so there is a second attempt. */
+static void connect_anew(struct dial *d, bool is_second)
+{
+    net_link_let_go(&d->link);
+    d->state = DIAL_CONNECTS;
+    d->events = POLLOUT;
+    d->began_us = clock_mono_us();
+    d->again_us = is_second ? INT64_MAX : d->began_us + TIMEOUT_RETRY_US + 2 * d->to.rtt_us;
+    const enum di_err err = connect_begin(&d->to.server, !is_second, &d->link.fd);
+    if (err != DI_OK)
+        end(d, err);
+}
+
+/* A new socket has room for the request. The answer comes without TLS. */
+static void send_request(struct dial *d)
+{
+    const struct wire_request request = {.method = WIRE_TUNNEL,
+                                         .peer = d->to.peer,
+                                         .has_port = d->to.peer != 0,
+                                         .port = d->to.port,
+                                         .has_cookie = d->to.peer == 0,
+                                         .cookie = d->to.cookie};
+    struct buf text;
+
+    buf_init(&text, WIRE_HEAD_MAX);
+    wire_request_format(&text, &request);
+    struct iovec v = net_link_vector(buf_bytes(&text), text.len);
+    d->state = DIAL_READS;
+    d->events = POLLIN;
+    if (buf_status(&text) != DI_OK ||
+        net_link_send(&d->link, &v, 1, false, &(size_t){0}) != NET_IO_DONE)
+        end(d, DI_CLOSED);
+    net_link_drop_tls(&d->link);
+    buf_fini(&text);
+}
+
+static void shake(struct dial *d)
+{
+    const enum net_io result = net_link_shake(&d->link);
+
+    d->state = DIAL_SHAKES;
+    if (result == NET_IO_DONE) {
+        send_request(d);
+    } else if (result == NET_IO_WANTS_READ || result == NET_IO_WANTS_WRITE) {
+        d->events = result == NET_IO_WANTS_READ ? POLLIN : POLLOUT;
+    } else if (tls_refusal(d->link.tls) == DI_KEY_UNKNOWN) {
+        d->key++;
+        connect_anew(d, false);
+    } else {
+        end(d, tls_refusal(d->link.tls));
+    }
+}
+
+static void on_connected(struct dial *d)
+{
+    struct key_list keys;
+
+    d->connect_us = clock_mono_us() - d->began_us + 1;
+    d->again_us = INT64_MAX;
+    connect_keep_mapped(d->link.fd);
+    if (!net_keys_are_used()) {
+        send_request(d);
+        return;
+    }
+    net_keys_to_try(&keys);
+    if (d->key < keys.count && net_link_offer(&d->link, &keys.key[d->key]))
+        shake(d);
+    else
+        end(d, DI_KEY_UNKNOWN);
+}
+
+static enum di_err parse_answer(struct dial *d)
+{
+    struct wire_response head;
+
+    if (wire_response_parse(d->answer, d->len, &head, &(struct wire_fault){0}) != DI_OK)
+        return DI_PROTOCOL;
+    if (head.status != 200)
+        return head.status == 503 || head.status == 429 ? DI_BUSY : DI_NOT_FOUND;
+    return head.location.p != NULL && addr_parse(head.location, &d->other) ? DI_OK : DI_PROTOCOL;
+}
+
+/* What follows the head is from the other end, and stays in the socket. */
+static void read_answer(struct dial *d)
+{
+    char *room = d->answer + d->len;
+    size_t got = 0;
+    const enum net_io result = net_link_peek(&d->link, room, sizeof(d->answer) - d->len, &got);
+    const char *last = memmem(d->answer, d->len + got, "\r\n\r\n", 4);
+
+    if (result == NET_IO_WANTS_READ)
+        return;
+    got = last != NULL ? (size_t)(last + 4 - room) : got;
+    d->len += got;
+    if (result != NET_IO_DONE || net_link_receive(&d->link, room, got, &got) != NET_IO_DONE)
+        end(d, DI_CLOSED);
+    else if (last != NULL)
+        end(d, parse_answer(d));
+    else if (d->len == sizeof(d->answer))
+        end(d, DI_PROTOCOL);
+}
+
+void dial_begin(struct dial *d, const struct dial_request *to)
+{
+    *d = (struct dial){.to = *to, .link.fd = -1};
+    connect_anew(d, false);
+}
+
+struct pollfd dial_pollfd(const struct dial *d)
+{
+    return (struct pollfd){.fd = d->state == DIAL_OVER ? -1 : d->link.fd, .events = d->events};
+}
+
+void dial_step(struct dial *d, bool is_ready)
+{
+    if (!is_ready) {
+        if (d->state == DIAL_CONNECTS && clock_mono_us() >= d->again_us)
+            connect_anew(d, true);
+    } else if (d->state == DIAL_SHAKES) {
+        shake(d);
+    } else if (d->state == DIAL_READS) {
+        read_answer(d);
+    } else if (connect_outcome(d->link.fd) == DI_OK) {
+        on_connected(d);
+    } else {
+        end(d, DI_UNREACHABLE);
+    }
+}
+
+void dial_cancel(struct dial *d)
+{
+    if (d->state != DIAL_OVER)
+        end(d, DI_CANCELLED);
+}

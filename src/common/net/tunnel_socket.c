@@ -1,0 +1,77 @@
+/* What the registration server does with the sockets of tunnels. Any thread; no call waits. */
+#include "p2pdi/common/net/tunnel.h"
+
+#include "server_impl.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/resource.h>
+
+#define TUNNELS_MAX 4096
+#define COPY_BYTES 65536
+/* Without these bounds, a reader that pauses would cost megabytes. Linux doubles the buffers. */
+#define ANSWERS_BUFFER (128 << 10)
+#define REQUESTS_BUFFER (16 << 10)
+#define UNSENT_BYTES (32 << 10)
+
+/* They take the quarter of the descriptors that a peer would use for its documents. */
+size_t net_tunnels_max(void)
+{
+    struct rlimit limit = {0};
+
+    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    return limit.rlim_cur / 8 < TUNNELS_MAX ? (size_t)limit.rlim_cur / 8 : TUNNELS_MAX;
+}
+
+int net_tunnel_take(struct net_conn *c, bool is_asker)
+{
+    const int fd = net_conn_detach(c), large = ANSWERS_BUFFER, small = REQUESTS_BUFFER;
+
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, is_asker ? &small : &large, sizeof(int));
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, is_asker ? &large : &small, sizeof(int));
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
+    return fd;
+}
+
+void net_tunnel_say(int fd, struct slice bytes)
+{
+    struct iovec v = net_link_vector(bytes.p, bytes.n);
+
+    (void)net_link_send(&(struct net_link){.fd = fd}, &v, 1, false, &(size_t){0});
+}
+
+bool net_tunnel_is_ready(int fd)
+{
+    struct net_link link = {.fd = fd};
+    char byte = 0;
+
+    return net_link_peek(&link, &byte, 1, &(size_t){0}) == NET_IO_DONE && byte == '\n' &&
+           net_link_receive(&link, &byte, 1, &(size_t){0}) == NET_IO_DONE;
+}
+
+void net_tunnel_close(int fd)
+{
+    net_link_close(&(struct net_link){.fd = fd});
+}
+
+/* It takes from one socket only what the other has taken. So a tunnel needs no buffer of its own. */
+enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved)
+{
+    struct net_link in = {.fd = from}, out = {.fd = to};
+    char bytes[COPY_BYTES];
+    size_t got = 0, taken = 0;
+    enum net_io result = net_link_peek(&in, bytes, max < COPY_BYTES ? max : COPY_BYTES, &got);
+    struct iovec v = net_link_vector(bytes, got);
+
+    if (result == NET_IO_DONE)
+        result = net_link_send(&out, &v, 1, false, &taken);
+    if (taken > 0 && (net_link_receive(&in, bytes, taken, &got) != NET_IO_DONE || got != taken))
+        result = NET_IO_BROKEN;
+    *moved += taken;
+    if (result == NET_IO_DONE)
+        return NET_COPY_MORE;
+    if (result == NET_IO_WANTS_READ || result == NET_IO_WANTS_WRITE)
+        return result == NET_IO_WANTS_READ ? NET_COPY_WANTS_INPUT : NET_COPY_WANTS_ROOM;
+    net_link_end(&out);
+    return NET_COPY_OVER;
+}
