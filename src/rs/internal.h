@@ -1,20 +1,23 @@
 /*
  * The registration server's inside, shared by its files only. Each file calls only those below it:
  *
- *   rs.c        builds the rest, and names the handler of each message
- *   pquery.c    PQUERY and its long polls
- *   members.c   REGISTER, LEAVE, KEEP-ALIVE
- *   snapshot.c  what a screen shows
- *   peer_list_text.c     the registered peers, as text
- *   page.c      the page for browsers, and the link to the library
- *   census.c    asks the peers what that page shows of them
- *   probes.c    finds out whether others can connect to a peer
- *   liveness.c  finds out whether a peer has ended without leaving
- *   copies.c    finds out whether two peers have the same cookie
- *   registry.c  the records, in memory and on disk
- *   tethers.c   the connections by which peers notice that the RS has ended
+ *   rs.c               builds the rest, and names the handler of each message
+ *   pquery.c           PQUERY and its long polls
+ *   members.c          REGISTER, LEAVE, KEEP-ALIVE
+ *   port_conflict.c    two peers with one address and port
+ *   tunnel_requests.c  TUNNEL, and who gives through tunnels
+ *   tunnels.c          joins two connections, and copies their bytes
+ *   snapshot.c         what a screen shows
+ *   peer_list_text.c   the registered peers, as text
+ *   page.c             the page for browsers, and the link to the library
+ *   peer_metrics.c     asks the peers what that page shows of them
+ *   probes.c           finds out whether others can connect to a peer
+ *   liveness.c         finds out whether a peer has ended without leaving
+ *   clones.c           finds out whether two peers have the same cookie
+ *   registry.c         the records, in memory and on disk
+ *   tethers.c          the connections by which peers notice that the RS has ended
  *
- * Lock order: registry.lock, then those inside store, net and the screen. The cache of lists holds
+ * Lock order: registry.lock, that of the tunnels, then those inside store, net and the screen. The cache of lists holds
  * no lock when it calls peer_list_text.c.
  */
 #ifndef P2PDI_RS_INTERNAL_H
@@ -47,6 +50,9 @@ void probes_free(struct probes *p);
  */
 void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg);
+/* The same, but only the peer with that tunnel tag counts as reachable. */
+void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
+                     void (*done)(void *arg, enum wire_reachable r), void *arg);
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
 
@@ -61,7 +67,7 @@ void tethers_free(struct tethers *t);
 /* Sets the gauges of /metrics. */
 void tethers_count(const struct tethers *t, struct stats_counters *stats);
 /*
- * Called by serve(). Ties the peer of that cookie, which is listed at that address, to the connection.
+ * Called by serve(). Makes c the tether of the peer with that cookie, which is listed at that address.
  * run: a number that stands for its process. False: there are too many.
  */
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
@@ -70,13 +76,19 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
 void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                   const struct addr *at);
 /*
- * The tether of that cookie if another process than the one at that address holds it; else -1. It
- * stays the tethers'.
+ * The tether of that cookie if another process than the one at that address holds it; else -1. The
+ * caller must not close it.
  */
 int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                        const struct addr *at);
 /* Has the peer of that cookie asked for a tether since it registered? */
 bool tethers_has(struct tethers *t, const struct sha256 *cookie);
+/* Has its tether closed, and no new one been announced? */
+bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie);
+/* That peer gives through tunnels. It is rung so often as soon as a new tether is ready. */
+void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings);
+/* Tells that peer to pick up a tunnel. */
+void tethers_ring(struct tethers *t, const struct sha256 *cookie);
 /* The peer notices it, if it is there. */
 void tethers_cut(struct tethers *t, const struct sha256 *cookie);
 /* The same for all that are listed at that address, or would be. */
@@ -101,6 +113,7 @@ typedef void registry_changed_fn(void *arg, const struct peer_record *r);
 struct registry {
     struct record_store *store;
     struct stats_counters *stats;
+    bool makes_tunnels; /* then a peer that gives through them is never shadowed */
 
     struct lock lock;
     /* guarded by lock; under it nothing waits: calls of the store queue and return */
@@ -163,7 +176,7 @@ enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, 
  * TTL 7200 for the owner of the request's cookie; *r is its record. DI_NOT_FOUND: no such cookie,
  * or none sent. DI_CLOSED: the record (filled in) is inactive, or lists another port than the
  * request says, and stays so. The same if it lists another address than from; NULL: any. A record
- * that is covered, as below, is fine for its owner.
+ * that is shadowed, as below, is fine for its owner.
  */
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r) DI_MUST_CHECK;
@@ -176,14 +189,8 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
  */
 bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r,
                                  const struct addr *from);
-/*
- * Called by serve(). Leaves the connection open until the RS ends or the record does, so that its
- * peer notices. False: there is no descriptor left for it.
- */
-bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t run,
-                     struct net_conn *c);
 
-/* ---- copies.c -------------------------------------------------------------------------------- */
+/* ---- clones.c -------------------------------------------------------------------------------- */
 
 /*
  * r is to be registered by process run. Does another process with its cookie run? Then one of the two
@@ -203,7 +210,37 @@ void liveness_start(struct liveness *l);
 /* Call it after the server has stopped. NULL is fine. */
 void liveness_free(struct liveness *l);
 
-/* ---- census.c -------------------------------------------------------------------------------- */
+/* ---- tunnels.c ------------------------------------------------------------------------------- */
+
+struct tunnels;
+/* rate: bytes a second for all together; 0: no limit. */
+enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels **out)
+    DI_MUST_CHECK;
+/* Call it after the server has stopped. NULL is fine. */
+void tunnels_free(struct tunnels *all);
+/* Lets an asker wait for that peer. Returns 0 and takes fd, or returns 503 with fault. */
+int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *asker,
+                struct wire_fault *fault);
+/* Joins that peer's socket with its oldest asker. false: there is none, and fd stays the caller's. */
+bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd);
+size_t tunnels_waiting(struct tunnels *all, uint32_t peer);
+/* Closes all tunnels to that peer. */
+void tunnels_cut(struct tunnels *all, uint32_t peer);
+/* Answers on a socket of net_tunnel_take, and closes it. */
+void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wire_fault *fault);
+
+/* ---- tunnel_requests.c, port_conflict.c ------------------------------------------------------ */
+
+/* Returns the sender's tunnel tag if both it and this server agree to tunnels; else 0. */
+uint64_t rs_tunnel_tag(const struct service_request *q);
+/* Replaces the tag that r has had. Under the registry's lock. */
+void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
+                            uint64_t tag);
+/* If another peer is listed there, parks this REGISTER, and later refuses it or serves it again. */
+bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at);
+#define RS_PROVEN_PLACES 64
+
+/* ---- peer_metrics.c -------------------------------------------------------------------------- */
 
 #define PEER_METRICS_MAX 256 /* further peers are not asked */
 
@@ -244,7 +281,7 @@ bool rs_is_forwarded(const struct wire_request *r);
 /* Answers such a request. */
 void rs_lead_to_library(struct service_request *q);
 
-/* ---- peer_list_text.c --------------------------------------------------------------------------------- */
+/* ---- peer_list_text.c ------------------------------------------------------------------------ */
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
 
@@ -279,6 +316,8 @@ struct rs {
     struct registry *registry;
     struct quota registrations; /* for each address */
     struct probes *probes;
+    struct tunnels *tunnels;                    /* NULL: it makes none */
+    _Atomic(uint64_t) proven[RS_PROVEN_PLACES]; /* tags of peers that have just won a conflict */
     struct peer_metrics *peer_metrics;
     struct liveness *liveness;
     struct stats_counters stats;
@@ -303,6 +342,7 @@ void rs_view_note(const struct service_request *q, bool understood);
 void rs_on_register(struct service_request *q);
 void rs_on_leave(struct service_request *q);
 void rs_on_keep_alive(struct service_request *q);
+void rs_on_tunnel(struct service_request *q);
 void rs_on_pquery(struct service_request *q);
 /* Appends the answer to a request of the one-line form (docs/ORIGINAL.md). */
 void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie);

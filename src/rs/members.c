@@ -39,7 +39,7 @@ struct pending_answer {
     enum wire_form form;
     struct buf answer; /* without its end if the RS tries to connect */
     struct probe probe;
-    _Atomic(int) waits; /* for so many of the two */
+    _Atomic(int) waits; /* how many of the write and the probe are unfinished */
     enum di_err stored;
     enum wire_reachable reachable;
     bool close;
@@ -113,6 +113,8 @@ static void format_answer(struct buf *answer, const struct service_request *q, u
         wire_head_field_u64(answer, "Cookie", cookie);
         wire_head_field_u64(answer, "Peer", r->peer);
         wire_head_field_u64(answer, "TTL", r->ttl_s);
+        if (rs_tunnel_tag(q) != 0)
+            wire_head_field_u64(answer, "Tunnel", rs_tunnel_tag(q));
         buf_printf(answer, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
         return; /* settle writes the rest */
     }
@@ -148,6 +150,10 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
                           ? registry_register_locked(g, r, must_exist, run_of(q))
                           : registry_leave_locked(g, r);
     if (err == DI_OK) {
+        if (q->wire->method == WIRE_REGISTER)
+            rs_note_consent_locked(q, r, rs_tunnel_tag(q));
+        else if (!r->active && rs_of(q)->tunnels != NULL)
+            tunnels_cut(rs_of(q)->tunnels, r->peer);
         format_answer(&o->answer, q, cookie, r);
         if (q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE)
             o->probe = (struct probe){g, r->cookie, r->addr};
@@ -208,6 +214,8 @@ void rs_on_register(struct service_request *q)
         return;
     }
     r.addr.port = w->port;
+    if (rs_conflict_makes_wait(q, &r.addr))
+        return;
     (void)text_clean(r.name, sizeof(r.name), w->host);
     (void)text_clean(r.os, sizeof(r.os), w->os);
     wire_version(w->agent, r.version);
@@ -242,11 +250,24 @@ void rs_on_leave(struct service_request *q)
     }
 }
 
-static void add_nonce(struct buf *answer, struct slice nonce)
+/* Keeps the connection as a tether, if the peer asks for that and a descriptor is left. */
+static void offer_tether(struct service_request *q, const struct peer_record *r, struct buf *answer)
 {
-    char text[NONCE_SIZE];
-    (void)text_clean(text, sizeof(text), nonce);
-    wire_head_field(answer, "Nonce", text);
+    struct registry *g = rs_of(q)->registry;
+    char nonce[NONCE_SIZE];
+    lock_acquire(&g->lock);
+    const bool is_kept = q->wire->nonce.n > 0 && !q->wire->close &&
+                         tethers_add(&g->tethers, &r->cookie, run_of(q), &r->addr, q->conn);
+    const uint64_t tag = is_kept ? rs_tunnel_tag(q) : 0;
+    rs_note_consent_locked(q, r, tag);
+    lock_release(&g->lock);
+    if (!is_kept)
+        return;
+    (void)text_clean(nonce, sizeof(nonce), q->wire->nonce);
+    wire_head_field(answer, "Nonce", nonce);
+    if (tag != 0)
+        wire_head_field_u64(answer, "Tunnel", tag);
+    liveness_start(rs_of(q)->liveness);
 }
 
 static void on_looked(void *arg, enum wire_reachable reachable)
@@ -282,11 +303,7 @@ void rs_on_keep_alive(struct service_request *q)
             wire_head_field_u64(&answer, "TTL", r.ttl_s);
             if (r.reachable) /* its router may forward the port since it registered */
                 wire_head_field(&answer, "Reachable", wire_reachable_word(WIRE_REACHABLE_YES));
-            if (q->wire->nonce.n > 0 && !q->wire->close &&
-                registry_tether(rs_of(q)->registry, &r, run_of(q), q->conn)) {
-                add_nonce(&answer, q->wire->nonce);
-                liveness_start(rs_of(q)->liveness);
-            }
+            offer_tether(q, &r, &answer);
             answer_end(&answer, q->wire->close);
         }
         STATS_ADD(q->service->stats, keepalive_total, 1);

@@ -66,6 +66,7 @@ static void write_row(struct buf *b, const struct peer_record *r)
         .active = r->active,
         .dead = r->dead,
         .holds = r->holds,
+        .tunnel = {.tag = r->tunnel_tag, .rtt_us = r->rtt_us},
         .ttl_s = r->ttl_s,
         .registrations = r->registrations,
         .last_registered_s = r->last_registered_s,

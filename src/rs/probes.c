@@ -4,7 +4,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/sink.h"
 
 #include <stdlib.h>
 
@@ -16,6 +17,7 @@
 
 struct question {
     struct addr at;
+    uint64_t tag; /* of the peer that has to answer; 0: any program may accept */
     int64_t wait_us;
     void (*done)(void *arg, enum wire_reachable r);
     void *arg;
@@ -33,9 +35,26 @@ struct probes {
     bool stop;
 };
 
+static enum di_err identify(const struct probes *p, const struct question *q)
+{
+    const struct wire_request request = {.method = WIRE_PROBE, .nonce = SLICE("0"), .tunnel = true};
+    const int64_t deadline_us = clock_mono_us() + q->wait_us;
+    struct wire_response head = {0};
+    struct sink sink = {0};
+    struct client *c = NULL;
+    enum di_err err = client_open(&sink, &q->at, CALL_BUFFER, p->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_request(c, request, deadline_us);
+    if (err == DI_OK)
+        err = client_head(c, &head, client_extend(c, deadline_us + TIMEOUT_PROMPT_US));
+    client_close(c);
+    return err == DI_OK && head.tunnel_tag != q->tag ? DI_REFUSED : err;
+}
+
 static enum wire_reachable ask(const struct probes *p, const struct question *q)
 {
-    enum di_err err = net_probe_port(&q->at, clock_mono_us() + q->wait_us, p->waker);
+    enum di_err err = q->tag != 0 ? identify(p, q)
+                                  : net_probe_port(&q->at, clock_mono_us() + q->wait_us, p->waker);
     if (err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT)
         return WIRE_REACHABLE_NO;
     return err == DI_OK ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
@@ -99,6 +118,12 @@ void probes_free(struct probes *p)
 void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
+    probes_identify(p, at, 0, rtt_us, done, arg);
+}
+
+void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
+                     void (*done)(void *arg, enum wire_reachable r), void *arg)
+{
     const bool is_urgent = rtt_us >= 0;
     int64_t wait_us = rtt_us > 0 ? TIMEOUT_SILENCE_US + TRIPS * rtt_us : PROBE_US;
     wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
@@ -109,7 +134,7 @@ void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
     bool has_room = p->started > 0 && p->count < (is_urgent ? WAITING_MAX : p->idle + 1);
     if (has_room) {
         p->waiting[(p->first + p->count++) % WAITING_MAX] =
-            (struct question){*at, wait_us, done, arg};
+            (struct question){*at, tag, wait_us, done, arg};
         cond_signal(&p->changed);
     }
     lock_release(&p->lock);

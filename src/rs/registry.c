@@ -140,7 +140,7 @@ static void follow_clock_locked(struct registry *g, const struct registry_time *
     peer_index_walk(g->index, PEER_WALK_ALL, t->mono_us, t->wall_s, store_expiry, &to);
 }
 
-/* Nobody is listed there now. A peer that was covered notices it, and registers again. */
+/* That address is free. Cuts the tethers of the peers shadowed there, so that they register again. */
 static void unshadow_locked(struct registry *g, const struct addr *at)
 {
     lock_assert_held(&g->lock);
@@ -165,7 +165,7 @@ struct sweep {
 
 /*
  * The store keeps the newest record, or the next start would give its id to another peer. An inactive
- * record with a tether is covered by another one, and its peer is not away.
+ * record with a tether is shadowed by another one, and its peer is not away.
  */
 static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest)
 {
@@ -256,6 +256,8 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
     }
     if (rival == NULL)
         return;
+    if (rival->tunnel_tag != 0) /* it comes back under another port */
+        tethers_cut(&g->tethers, &rival->cookie);
     rival->active = false;
     rival->ttl_s = 0;
     rival->expires_us = 0;
@@ -424,7 +426,8 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (err == DI_OK &&
         ((w->has_port && w->port != r->addr.port) || (from != NULL && has_moved(from, &r->addr))))
         err = DI_CLOSED;
-    else if (err == DI_OK && from != NULL && registry_is_shadowed_locked(g, r, from))
+    else if (err == DI_OK && from != NULL && !(w->tunnel && g->makes_tunnels) &&
+             registry_is_shadowed_locked(g, r, from))
         r->ttl_s = PEER_TTL_S;
     else if (err == DI_OK)
         err = peer_index_renew(g->index, &cookie, t.mono_us, t.wall_s, r);
@@ -443,13 +446,4 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (!written)
         log_write(LOG_WARN, "rs: the store is behind: a renewal was not written");
     return err;
-}
-
-bool registry_tether(struct registry *g, const struct peer_record *r, uint32_t run,
-                     struct net_conn *c)
-{
-    lock_acquire(&g->lock);
-    bool has_tether = tethers_add(&g->tethers, &r->cookie, run, &r->addr, c);
-    lock_release(&g->lock);
-    return has_tether;
 }

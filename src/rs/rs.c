@@ -1,6 +1,8 @@
 /* Starts and stops the registration server, and names the handler of each message. */
 #include "internal.h"
 
+#include "p2pdi/common/net/tunnel.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -62,6 +64,7 @@ static const struct service_role role = {
                 [WIRE_LEAVE] = rs_on_leave,
                 [WIRE_KEEP_ALIVE] = rs_on_keep_alive,
                 [WIRE_PQUERY] = rs_on_pquery,
+                [WIRE_TUNNEL] = rs_on_tunnel,
                 [WIRE_HTTP_GET] = on_http,
                 [WIRE_HTTP_HEAD] = on_http},
     .elsewhere = "a registration server does not answer this: ask a peer",
@@ -86,6 +89,10 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
     enum di_err err = registry_open(cfg->state, cfg->records_max, &rs->stats, &rs->registry, why);
     if (err == DI_OK)
         err = probes_new(&rs->probes);
+    if (err == DI_OK && !cfg->refuses_tunnels) {
+        rs->registry->makes_tunnels = true;
+        err = tunnels_new(rs, net_tunnels_max(), cfg->tunnel_rate, &rs->tunnels);
+    }
     if (err == DI_OK)
         err = peer_metrics_new(rs, &rs->peer_metrics);
     if (err == DI_OK)
@@ -116,6 +123,7 @@ void rs_stop(struct rs *rs)
         return;
     /* The store owes answers until it is closed. The stopped server ignores them. */
     service_stop(&rs->service, STOP_GRACE_US);
+    tunnels_free(rs->tunnels);
     liveness_free(rs->liveness);
     peer_metrics_free(rs->peer_metrics);
     probes_free(rs->probes); /* they write their answers into the registry */
@@ -129,4 +137,10 @@ void rs_stop(struct rs *rs)
 const struct addr *rs_addr(const struct rs *rs)
 {
     return net_server_addr(rs->service.server);
+}
+
+void rs_adopt(struct rs *rs, struct net_conn *c)
+{
+    net_conn_exempt(c); /* it counts here */
+    net_conn_pass(c, rs->service.server);
 }

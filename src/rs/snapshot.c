@@ -74,7 +74,8 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
     row->addr = r->addr;
     row->active = r->active;
     row->dead = r->dead;
-    row->reachable = r->reachable ? SNAP_REACHABLE_YES : SNAP_REACHABLE_UNKNOWN;
+    row->reachable = r->tunnel_tag != 0 ? SNAP_REACHABLE_TUNNEL : SNAP_REACHABLE_UNKNOWN;
+    row->reachable = r->reachable ? SNAP_REACHABLE_YES : row->reachable;
     row->expires_us = r->expires_us;
     row->last_registered_s = r->last_registered_s;
     set_text(&row->name, r->name);
@@ -113,6 +114,7 @@ static const enum snap_request_kind kind_of[WIRE_METHOD_COUNT] = {
     [WIRE_HTTP_GET] = SNAP_REQUEST_HTTP,        [WIRE_HTTP_HEAD] = SNAP_REQUEST_HTTP,
     [WIRE_GET_INDEX] = SNAP_REQUEST_OTHER,      [WIRE_GET_RFC] = SNAP_REQUEST_OTHER,
     [WIRE_PROBE] = SNAP_REQUEST_OTHER,          [WIRE_GET_COMPANION] = SNAP_REQUEST_OTHER,
+    [WIRE_TUNNEL] = SNAP_REQUEST_OTHER,
 };
 
 void rs_view_note(const struct service_request *q, bool understood)
@@ -120,6 +122,8 @@ void rs_view_note(const struct service_request *q, bool understood)
     struct rs_view *v = rs_of(q)->view;
     if (v == NULL || !atomic_load_explicit(&v->watched, memory_order_relaxed))
         return;
+    if (understood && q->wire->method == WIRE_TUNNEL && q->status == 200)
+        return; /* the header counts them, and they would crowd out the rest */
     lock_acquire(&v->lock);
     struct snap_request *row = rows_append(&v->board.content.requests);
     if (row != NULL) {

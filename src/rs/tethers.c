@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/net/tether.h"
+#include "p2pdi/common/net/tunnel.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +17,11 @@ struct tether {
     uint32_t run;           /* 0: see tethers_restore */
     struct addr at, before; /* where that process is listed, and where it was before */
     int fd;                 /* -1: the connection has closed */
+    uint32_t watched;       /* see poller_watch */
     int64_t check_us;       /* 0: it is not in to_check */
+    /* A ring must not overtake the answer to KEEP-ALIVE, so the peer says when it is ready. */
+    enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } rings;
+    size_t rings_due;
     struct tether *prev, *next;
     UT_hash_handle hh;
 };
@@ -52,6 +57,7 @@ static void plan_check(struct tethers *t, struct tether *e, int64_t check_us)
 static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
 {
     plan_check(t, e, check_us);
+    e->rings = RINGS_NEVER;
     if (e->fd < 0)
         return;
     poller_forget(t->poller, e->fd);
@@ -142,19 +148,56 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
     move(e, run, at);
 
     uint64_t id = 0;
-    uint32_t memo = 0;
+    e->watched = 0;
     memcpy(&id, cookie, sizeof(id));
     /* If this fails, the peer is never found dead. */
-    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &memo);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &e->watched);
     return true;
+}
+
+static void ring_if_ready(struct tether *e)
+{
+    for (; e->rings == RINGS_READY && e->rings_due > 0; e->rings_due--)
+        net_tunnel_say(e->fd, SLICE("\n"));
+}
+
+void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings)
+{
+    struct tether *e = find(t, cookie);
+    if (e == NULL || e->rings == RINGS_READY)
+        return;
+    e->rings = RINGS_SOON;
+    e->rings_due = rings;
+}
+
+void tethers_ring(struct tethers *t, const struct sha256 *cookie)
+{
+    struct tether *e = find(t, cookie);
+    if (e == NULL)
+        return;
+    e->rings_due++;
+    ring_if_ready(e);
+}
+
+bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie)
+{
+    const struct tether *e = find(t, cookie);
+    return e != NULL && e->run != 0 && e->fd < 0 && e->rings == RINGS_NEVER;
 }
 
 /* The event may be of an earlier connection of that peer. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
     struct tether *e = find(t, &id);
-    if (e != NULL && e->fd >= 0 && !net_tether_holds(e->fd))
+    if (e == NULL || e->fd < 0 || net_tether_holds(e->fd))
+        return;
+    if (e->rings != RINGS_SOON || !net_tunnel_is_ready(e->fd) || !net_tether_holds(e->fd)) {
         disconnect(t, e, check_us);
+        return;
+    }
+    e->rings = RINGS_READY;
+    ring_if_ready(e);
+    (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &e->watched);
 }
 
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct net_conn;
 struct rs;
 struct snapshot;
 
@@ -25,8 +26,10 @@ struct rs_config {
     const char *state;     /* directory, exists and is locked by the caller */
     unsigned workers;      /* 0: default */
     size_t records_max;    /* 0: default 1,000,000 */
-    int64_t dead_after_us; /* from the end of a standing connection; 0: default 40 s */
-    rs_trace_fn *trace;    /* NULL: none */
+    int64_t dead_after_us; /* from the end of a tether; 0: default 40 s */
+    bool refuses_tunnels;
+    uint64_t tunnel_rate; /* bytes a second through all tunnels together; 0: no limit */
+    rs_trace_fn *trace;   /* NULL: none */
     void *trace_arg;
     /*
      * Called when a snapshot would show something new, at most once between two snapshots. Any
@@ -43,6 +46,8 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
 /* Answers the requests that are being served, commits, closes, frees. */
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);
+/* Takes over a connection that another server of this process is serving: see net_conn_pass. */
+void rs_adopt(struct rs *rs, struct net_conn *c);
 /* What a screen shows (stats/snapshot.h), one reference; NULL: no memory. Call it once a second at
  * least. One thread at a time. */
 struct snapshot *rs_snapshot(struct rs *rs);

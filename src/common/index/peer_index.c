@@ -44,10 +44,19 @@ static void record_free(struct record *r)
     free(r);
 }
 
+static void drop_giver(struct peer_index *ix, struct giver *g)
+{
+    if (g != NULL)
+        HASH_DELETE(hh, ix->givers, g);
+    free(g);
+}
+
 void peer_index_free(struct peer_index *ix)
 {
     if (ix == NULL)
         return;
+    for (size_t i = 0; i < ix->active_count; i++)
+        drop_giver(ix, peer_index_giver(ix, ix->active[i]->peer));
     for (size_t i = 0; i < ix->all_count; i++)
         record_free(ix->all[i]);
     free(ix->all);
@@ -88,6 +97,26 @@ void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, st
         set_holds(ix, r, holds);
 }
 
+void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, uint64_t tag,
+                           uint32_t rtt_us)
+{
+    struct record *r = hash_set_find(&ix->by_cookie, cookie);
+
+    if (r == NULL || r->active_at == INACTIVE)
+        return;
+    struct giver *g = peer_index_giver(ix, r->peer);
+    if (tag != (g != NULL ? g->tag : 0))
+        changes_touch(&ix->changes, &r->change);
+    drop_giver(ix, g);
+    g = tag != 0 ? malloc(sizeof(*g)) : NULL;
+    if (g == NULL)
+        return;
+    *g = (struct giver){.peer = r->peer, .rtt_us = rtt_us, .tag = tag, .record = r};
+    HASH_ADD(hh, ix->givers, peer, sizeof(g->peer), g);
+    if (!hash_was_added(g))
+        free(g);
+}
+
 /* ---- becoming active and inactive ------------------------------------------------------------ */
 
 static void idle_append(struct peer_index *ix, struct record *r, int64_t since_s)
@@ -123,6 +152,7 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
 {
     struct record *last = ix->active[--ix->active_count];
 
+    drop_giver(ix, peer_index_giver(ix, r->peer));
     set_holds(ix, r, SLICE(""));
     ix->active[r->active_at] = last;
     last->active_at = r->active_at;

@@ -17,6 +17,14 @@ char *peer_record_holds(const struct record *r)
     return os + strlen(os) + 1;
 }
 
+struct giver *peer_index_giver(const struct peer_index *ix, uint32_t peer)
+{
+    struct giver *g = NULL;
+
+    HASH_FIND(hh, ix->givers, &peer, sizeof(peer), g);
+    return g;
+}
+
 enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
                              int64_t wall_s, struct peer_record *out)
 {
@@ -24,6 +32,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         return DI_NOT_FOUND;
 
     bool active = peer_record_is_active(r, now_us);
+    const struct giver *giver = peer_index_giver(ix, r->peer);
     size_t name_size = strlen(r->names) + 1;
 
     *out = (struct peer_record){
@@ -35,6 +44,8 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
         .holds = r->has_holds ? peer_record_holds(r) : NULL,
+        .tunnel_tag = giver != NULL ? giver->tag : 0,
+        .rtt_us = giver != NULL ? giver->rtt_us : 0,
         .on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
         .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
         .expires_us = active ? r->expiry.at_s * CLOCK_US_PER_S : 0,
@@ -45,6 +56,14 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
     memcpy(out->version, ix->versions[r->version], sizeof(out->version));
     memcpy(out->os, r->names + name_size, strlen(r->names + name_size) + 1);
     return DI_OK;
+}
+
+enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t now_us,
+                                   int64_t wall_s, struct peer_record *out)
+{
+    const struct giver *g = peer_index_giver(ix, peer);
+
+    return peer_record_copy(ix, g != NULL ? g->record : NULL, now_us, wall_s, out);
 }
 
 enum di_err peer_index_find(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,

@@ -5,6 +5,7 @@
 #ifndef P2PDI_INDEX_PEER_RECORD_H
 #define P2PDI_INDEX_PEER_RECORD_H
 
+#include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/index/peer_index.h"
 
 #include "day_counts.h"
@@ -41,7 +42,16 @@ struct record {
 };
 _Static_assert(sizeof(struct record) <= 136, "a record has grown");
 
+/* An active peer that gives through tunnels. */
+struct giver {
+    uint32_t peer, rtt_us;
+    uint64_t tag;
+    struct record *record;
+    UT_hash_handle hh;
+};
+
 struct peer_index {
+    struct giver *givers; /* by peer */
     struct hash_set by_cookie;
     struct hash_set by_addr; /* active ones only */
     struct record **active;
@@ -62,6 +72,8 @@ struct peer_index {
     struct sha256 dropped;
 };
 
+/* NULL: that peer is none. */
+struct giver *peer_index_giver(const struct peer_index *ix, uint32_t peer);
 /* Returns where its Holds is, or would be. */
 char *peer_record_holds(const struct record *r);
 /* Is its registration still valid? */

@@ -1,5 +1,5 @@
 /*
- * See mirror.h. In this order a message has
+ * See snapshot_codec.h. In this order a message has
  *
  *     each status     0, or 1 and its bytes
  *     each table      the permanent number of its first row, how many there are, then runs of rows:
@@ -29,12 +29,12 @@ union any_row {
 #define LIMIT_MAP(X)                                                                               \
     X(snap_record_type, snap_record, active, 1)                                                    \
     X(snap_record_type, snap_record, dead, 1)                                                      \
-    X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_NO)                                 \
+    X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_TUNNEL)                             \
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
     X(snap_peer_type, snap_peer, asked, 1)                                                         \
     X(snap_peer_type, snap_peer, failed, 1)                                                        \
     X(snap_peer_type, snap_peer, is_silent, 1)                                                     \
-    X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_NO)                                     \
+    X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_TUNNEL)                                 \
     X(snap_rfc_type, snap_rfc, state, SNAP_RFC_HELD)                                               \
     X(snap_transfer_type, snap_transfer, state, SNAP_TRANSFER_DONE)                                \
     X(snap_transfer_type, snap_transfer, cancelled, 1)                                             \
@@ -44,12 +44,14 @@ union any_row {
     X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
     X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
+    X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
+    X(snap_peer_status_type, snap_peer_status, gives, 1)                                           \
     X(snap_peer_status_type, snap_peer_status, syncing, 1)                                         \
     X(snap_peer_status_type, snap_peer_status, sending, 1)                                         \
     X(snap_peer_status_type, snap_peer_status, grows, 1)                                           \
     X(snap_peer_status_type, snap_peer_status, more_left, 1)                                       \
     X(snap_peer_status_type, snap_peer_status, from_outside, 1)                                    \
-    X(snap_peer_status_type, snap_peer_status, reachable, SNAP_REACHABLE_NO)                       \
+    X(snap_peer_status_type, snap_peer_status, reachable, SNAP_REACHABLE_TUNNEL)                   \
     X(snap_peer_status_type, snap_peer_status, down.count, SNAP_SAMPLES)                           \
     X(snap_peer_status_type, snap_peer_status, up.count, SNAP_SAMPLES)                             \
     X(snap_rs_status_type, snap_rs_status, from_outside, 1)                                        \

@@ -51,7 +51,9 @@ struct peer_record {
     char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
     char os[PEER_NAME_SIZE];
     char version[PEER_VERSION_SIZE]; /* of its program; empty: unknown. Not stored */
-    char *holds; /* see peer_index_set_holds; valid until the index changes; NULL: none */
+    char *holds;         /* see peer_index_set_holds; valid until the index changes; NULL: none */
+    uint64_t tunnel_tag; /* these two: see peer_index_set_tunnel. Not stored */
+    uint32_t rtt_us;
 };
 
 /*
@@ -104,6 +106,15 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
  * All of them together have a limit; beyond it they are not kept.
  */
 void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds);
+/*
+ * Notes that an active peer gives through tunnels, and how far away it is. With tag 0 it does not. A new
+ * tag is a change.
+ */
+void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, uint64_t tag,
+                           uint32_t rtt_us);
+/* The record with that id, if it has such a tag. DI_NOT_FOUND. */
+enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t now_us,
+                                   int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
 /* Marks that peer as dead, until it registers or renews. Both count as a change. */
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
 /* The cookie of the last record that was dropped to make room, told once. false: none since. */

@@ -21,7 +21,12 @@
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-enum snap_reachable { SNAP_REACHABLE_UNKNOWN, SNAP_REACHABLE_YES, SNAP_REACHABLE_NO };
+enum snap_reachable {
+    SNAP_REACHABLE_UNKNOWN,
+    SNAP_REACHABLE_YES,
+    SNAP_REACHABLE_NO,
+    SNAP_REACHABLE_TUNNEL
+};
 
 /* RS: a record. */
 struct snap_record {
@@ -186,9 +191,10 @@ struct snap_peer_status {
     char key[KEY_NAME_SIZE];       /* the name of the newest key; empty: none */
     size_t servers, registrations; /* that the user named; that have this peer */
     bool registered;
-    bool only_downloads; /* it offers nothing, and so it never registers */
-    bool rs_silent;      /* the RS did not answer when it was asked last */
-    bool syncing;        /* whatever appears is downloaded */
+    bool only_downloads;        /* it offers nothing, and so it never registers */
+    bool rs_silent;             /* the RS did not answer when it was asked last */
+    bool allows_tunnels, gives; /* its owner has agreed; a server has, too */
+    bool syncing;               /* whatever appears is downloaded */
     enum snap_reachable reachable;
     int64_t expires_us;                     /* of our own registration */
     size_t known, held;                     /* documents */
@@ -232,6 +238,7 @@ struct snap_demo_peer {
     size_t done;               /* documents */
     uint64_t down_bps, up_bps; /* now */
     int64_t end_us;            /* when it had all, since the run's start; 0: not yet */
+    bool is_carried;           /* by the leader, through tunnels */
     char computer[24];         /* that runs it; "": all run on this one */
 };
 
@@ -257,7 +264,7 @@ struct snap_demo {
 
 /*
  * What a snapshot shows; a board holds the writer's copy. The peer's, the RS's or the demo's part
- * is used. `p2pdi top` gets a copy in another process, byte by byte (dashboard/mirror.h). So the only
+ * is used. `p2pdi top` gets a copy in another process, byte by byte (dashboard/snapshot_codec.h). So the only
  * pointers are shared texts that the types of rows and statuses name.
  */
 struct snap_content {

@@ -1,0 +1,74 @@
+/*
+ * Behind one router, two peers may register with the same address and port. If the second one gives
+ * through tunnels, any other port will do as its name, unless it is the one that answers there. Workers,
+ * and the threads of probes.c.
+ */
+#include "internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A REGISTER that waits until it is known who answers. */
+struct conflict {
+    struct rs *rs;
+    struct net_token token;
+    struct addr remote;
+    uint64_t tag;
+    size_t len;
+    char request[];
+};
+
+static bool is_taken(const struct service_request *q, const struct addr *at)
+{
+    struct registry *g = rs_of(q)->registry;
+    struct peer_record other;
+    struct sha256 own = {0};
+
+    (void)!registry_cookie(q->wire, &own);
+    lock_acquire(&g->lock);
+    const bool is =
+        peer_index_find_addr(g->index, at, q->now_us, clock_wall_s(), &other) == DI_OK &&
+        !sha256_equal(&own, &other.cookie) && other.tunnel_tag != rs_tunnel_tag(q) && !other.dead &&
+        !tethers_has_closed(&g->tethers, &other.cookie);
+    lock_release(&g->lock);
+    return is;
+}
+
+static void on_probed(void *arg, enum wire_reachable reachable)
+{
+    static const struct wire_fault taken = {409, "another peer has this address and Port"};
+    struct conflict *c = arg;
+    struct buf answer;
+
+    if (reachable == WIRE_REACHABLE_YES) {
+        c->rs->proven[c->tag % RS_PROVEN_PLACES] = c->tag;
+        net_server_serve_again(c->rs->service.server, c->token, (struct slice){c->request, c->len});
+    } else {
+        buf_init(&answer, WIRE_HEAD_MAX);
+        wire_error_format(&answer, WIRE_FRAMED, &taken);
+        service_answer(&c->rs->service, c->token, &c->remote, &answer, NULL);
+    }
+    free(c);
+}
+
+bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at)
+{
+    struct rs *rs = rs_of(q);
+    const uint64_t tag = rs_tunnel_tag(q);
+
+    if (tag == 0 || atomic_exchange(&rs->proven[tag % RS_PROVEN_PLACES], 0) == tag ||
+        !is_taken(q, at))
+        return false;
+    struct conflict *c = malloc(sizeof(*c) + q->message.n);
+    if (c == NULL) {
+        service_send_failure(q, DI_NOMEM);
+        return true;
+    }
+    service_close_if_asked(q->conn, q->wire);
+    *c =
+        (struct conflict){rs, net_conn_park(q->conn), *net_conn_remote(q->conn), tag, q->message.n};
+    memcpy(c->request, q->message.p, c->len);
+    q->status = 409;
+    probes_identify(rs->probes, at, tag, net_conn_rtt_us(q->conn), on_probed, c);
+    return true;
+}

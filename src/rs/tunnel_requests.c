@@ -1,0 +1,81 @@
+/* TUNNEL, and the field Tunnel by which a peer agrees to it (PROTOCOL.md, "Tunnels"). Workers. */
+#include "internal.h"
+
+#include "p2pdi/common/net/tunnel.h"
+
+uint64_t rs_tunnel_tag(const struct service_request *q)
+{
+    const struct wire_request *w = q->wire;
+
+    return w->tunnel && w->nonce.n > 0 && rs_of(q)->tunnels != NULL ? wire_tunnel_tag(w->nonce) : 0;
+}
+
+void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
+                            uint64_t tag)
+{
+    struct rs *rs = rs_of(q);
+    const int64_t rtt_us = tag != 0 ? net_conn_rtt_us(q->conn) : 0;
+
+    peer_index_set_tunnel(rs->registry->index, &r->cookie, tag, (uint32_t)rtt_us);
+    if (tag == 0 && r->tunnel_tag != 0)
+        tunnels_cut(rs->tunnels, r->peer);
+    if (tag != 0) /* rings may have been lost with the last tether */
+        tethers_expect(&rs->registry->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
+}
+
+/* These two return 0 if they have kept the socket. */
+static int ask(const struct service_request *q, int fd, struct wire_fault *fault)
+{
+    struct registry *g = rs_of(q)->registry;
+    struct peer_record r;
+
+    lock_acquire(&g->lock);
+    const bool gives =
+        peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK &&
+        r.active && !r.dead && r.addr.port == q->wire->port &&
+        !tethers_has_closed(&g->tethers, &r.cookie);
+    lock_release(&g->lock);
+    if (!gives)
+        return wire_fault_set(fault, 404, "no peer with this id and Port gives through tunnels");
+    if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, net_conn_remote(q->conn), fault) != 0)
+        return fault->status;
+    lock_acquire(&g->lock);
+    tethers_ring(&g->tethers, &r.cookie);
+    lock_release(&g->lock);
+    return 0;
+}
+
+static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
+{
+    struct registry *g = rs_of(q)->registry;
+    struct peer_record r;
+    struct sha256 cookie;
+
+    lock_acquire(&g->lock);
+    const bool is_known =
+        registry_cookie(q->wire, &cookie) == DI_OK &&
+        peer_index_find(g->index, &cookie, q->now_us, clock_wall_s(), &r) == DI_OK;
+    lock_release(&g->lock);
+    if (!is_known)
+        return wire_fault_set(fault, 401, "Cookie is not known here");
+    q->peer = r.peer;
+    if (r.tunnel_tag == 0 || !tunnels_join(rs_of(q)->tunnels, &r, fd))
+        return wire_fault_set(fault, 404, "nobody waits for this peer");
+    return 0;
+}
+
+void rs_on_tunnel(struct service_request *q)
+{
+    const int fd = net_tunnel_take(q->conn, !q->wire->has_cookie);
+    struct wire_fault fault;
+    const int status = q->wire->has_cookie ? pick_up(q, fd, &fault) : ask(q, fd, &fault);
+
+    /* Tunnels have limits of their own. A class behind one router must still be able to register. */
+    if (status == 0 || status == 503 || q->peer != 0)
+        net_conn_exempt(q->conn);
+    if (status != 0) {
+        q->status = status;
+        STATS_ADD(q->service->stats, request_errors_total, 1);
+        tunnel_refuse(rs_of(q), fd, net_conn_remote(q->conn), &fault);
+    }
+}
