@@ -47,6 +47,12 @@ void backoff_connection(struct sched *s, struct holder *h, enum sched_why why, u
 {
     if (now_us < h->not_before_us)
         return;
+    if (why == SCHED_NO_TUNNEL) { /* each such attempt has lasted seconds */
+        h->refusals++;
+        delay_links(h, now_us + backoff_us(s, 1));
+        give_up_at(s, h, &h->refusals, REFUSALS_MAX, why);
+        return;
+    }
     h->failures += weight;
     if (h->failures >= FAILURES_MAX && backoff_is_outage(h, why, now_us))
         h->failures = FAILURES_MAX - 1;

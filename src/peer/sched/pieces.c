@@ -112,7 +112,8 @@ static bool is_front(const struct sched *s, const struct link *l)
 
 static bool can_help(const struct offer *o, const struct link *front)
 {
-    return o->is_live && o->edition == front->requests->edition && o->holder != front->holder;
+    return o->is_live && o->edition == front->requests->edition && o->holder != front->holder &&
+           !plan_is_held_back(o);
 }
 
 /* ---- who helps ------------------------------------------------------------------------------- */

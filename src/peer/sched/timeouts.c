@@ -7,7 +7,7 @@ static bool is_forgivable(enum sched_why why)
 {
     return why == SCHED_REFUSED || why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT ||
            why == SCHED_CLOSED || why == SCHED_BUSY || why == SCHED_ELSEWHERE ||
-           why == SCHED_LEFT || why == SCHED_LOCAL;
+           why == SCHED_LEFT || why == SCHED_LOCAL || why == SCHED_NO_TUNNEL;
 }
 
 void sched_forgive(struct sched *s, const struct addr *holder)

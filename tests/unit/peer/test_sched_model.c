@@ -194,7 +194,8 @@ static void populate(struct swarm *w)
         only = addr_of(d->only);
         assert_int_equal(sched_want_on(w->sched, rfc,
                                        &(struct sched_terms){
-                                           .only = d->only != 0 ? only : (struct addr){.port = 0}}),
+                                           .only = d->only != 0 ? only : (struct addr){.port = 0},
+                                           .only_id = 0}),
                          DI_OK);
         for (unsigned h = 1; h <= HOLDERS; h++)
             if (chance(w, 60)) {

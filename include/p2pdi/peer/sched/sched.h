@@ -51,6 +51,7 @@ struct sched;
     X(LOCAL, "not stored", "could not be stored here")                                             \
     X(LONG_INDEX, "long index", "its index is too long")                                           \
     X(SHUNNED, "shunned", "not asked: delivered wrong content before")                             \
+    X(NO_TUNNEL, "no tunnel", "not asked: the server has no tunnel left")                          \
     X(LOCKED, "locked", "not asked: the file is locked here")
 
 enum sched_why {
@@ -60,12 +61,21 @@ enum sched_why {
 };
 const char *sched_why_text(enum sched_why why);
 const char *sched_why_word(enum sched_why why); /* at most 10 columns */
+/* Could NAT or a firewall be the cause? */
+static inline bool sched_why_is_unreached(enum sched_why why)
+{
+    return why == SCHED_REFUSED || why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT;
+}
+
+/* Only the first spares the server's link. */
+enum sched_way { SCHED_WAY_DIRECT, SCHED_WAY_AT_SERVER, SCHED_WAY_TUNNEL };
 
 struct sched_config {
     unsigned window_max; /* requests in flight on one link, if it takes so many; 0 counts as 1 */
     unsigned links_per_holder_max; /* to a fast holder; 0 counts as 1 */
     bool serial; /* one document at a time, in the order asked for; window_max is ignored */
     bool help;   /* idle links bring ranges of large documents: sched_help */
+    enum sched_way (*way_to)(const struct addr *holder); /* NULL: all are direct */
 };
 
 enum di_err sched_new(const struct sched_config *cfg, uint64_t seed, struct sched **out)
