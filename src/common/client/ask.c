@@ -5,6 +5,7 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
@@ -100,6 +101,9 @@ static enum di_err ask(struct asker *a, const struct addr *to, struct wire_reque
     err = status == 302                                      ? DI_BUSY
           : status == 404 && request->method == WIRE_GET_RFC ? DI_NOT_FOUND
                                                              : reply_fault(reply);
+    /* By a 405 to PQUERY, callers tell a peer from a server. */
+    if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
+        err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
     reply_fini(reply);
     return err;
 }
@@ -148,12 +152,13 @@ enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct ask
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
         if (row.dead)
             continue;
+        net_route_note(&row, rs, reply.rtt_us);
         asker_note_peer(a, &row);
         if (!visit(arg, &row))
             break;
     }
     reply_fini(&reply);
-    return cursor.fault[0] != '\0' ? DI_PROTOCOL : DI_OK;
+    return cursor.fault[0] != '\0' ? explain_answer(rs, "table, %s", cursor.fault) : DI_OK;
 }
 
 enum di_err asker_peers(struct asker *a, const struct addr *rs, int64_t deadline_us,
@@ -182,7 +187,7 @@ enum di_err asker_index_again(struct asker *a, const struct addr *peer, struct a
             break;
     }
     reply_fini(&reply);
-    return cursor.fault[0] != '\0' ? DI_PROTOCOL : DI_OK;
+    return cursor.fault[0] != '\0' ? explain_answer(peer, "table, %s", cursor.fault) : DI_OK;
 }
 
 enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadline_us,
@@ -245,6 +250,8 @@ enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rf
     sha256_of(buf_bytes(&reply.body), *len, &sha256);
     if (err == DI_OK && (!reply.head.has_sha256 || !sha256_equal(&sha256, &reply.head.sha256)))
         err = DI_MISMATCH;
+    if (err == DI_MISMATCH)
+        explain_sha256(peer, rfc, reply.head.has_sha256);
     if (err == DI_OK)
         memcpy(*bytes, buf_bytes(&reply.body), *len);
     else
@@ -303,6 +310,8 @@ enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice pa
     if (err != DI_CLOSED)
         return err;
     sink_trace(&a->sink, true, peer, buf_bytes(out), out->len, NULL, 0);
+    if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
+        return DI_NOT_FOUND; /* a peer need not speak HTTP */
     uint32_t status = take_http_head(out);
     return status == 200   ? DI_OK
            : status == 404 ? DI_NOT_FOUND

@@ -38,6 +38,7 @@ struct client {
     struct addr remote;
     size_t cap, start, end;
     size_t head_len; /* of the last head, which stays in front until the next call */
+    bool has_answered;
     char data[];
 };
 
@@ -65,8 +66,13 @@ static enum di_err open_measured(struct sink *sink, struct rtt *d, const struct 
         *out = c;
         return DI_OK;
     }
-    enum di_err err =
-        net_stream_open_measured(to, accept_by_us(sink, to), deadline_us, waker, d, &c->stream);
+    enum di_err err;
+    do { /* net pauses between the attempts */
+        err =
+            net_stream_open_measured(to, accept_by_us(sink, to), deadline_us, waker, d, &c->stream);
+        if (err == DI_NO_TUNNEL && sink->close_idle_tunnels != NULL)
+            sink->close_idle_tunnels(sink->owner);
+    } while (err == DI_NO_TUNNEL && clock_mono_us() + TIMEOUT_RETRY_US < deadline_us);
     if (err != DI_OK) {
         free(c);
         return err;
@@ -89,6 +95,16 @@ int64_t client_extend(const struct client *c, int64_t deadline_us)
 int64_t client_rtt_us(const struct client *c)
 {
     return c->stream != NULL ? net_stream_rtt_us(c->stream) : 1;
+}
+
+struct net_stream *client_stream(const struct client *c)
+{
+    return c->stream;
+}
+
+bool client_is_tunnel(const struct client *c)
+{
+    return c != NULL && c->stream != NULL && net_stream_is_tunnel(c->stream);
 }
 
 void client_limit(struct client *c, struct net_limit *limit)
@@ -169,6 +185,31 @@ static void drop_head(struct client *c)
     c->head_len = 0;
 }
 
+/* Traces and explains the unread bytes, which are no head. frame: NULL if their end did not come. */
+static enum di_err refuse_head(struct client *c, const struct wire_frame *frame)
+{
+    const struct slice bytes = {c->data + c->start, c->end - c->start};
+    size_t line = 1;
+    service_trace_broken(&c->sink->tracer, &c->remote, bytes);
+    if (frame == NULL)
+        return explain_answer(&c->remote, "the head does not end in an empty line (CRLF CRLF)");
+    if (frame->head_len > 0) /* the text names a field */
+        return explain_answer(&c->remote, "%s", frame->fault.text);
+    for (size_t i = 0; i + 1 < frame->scanned; i++)
+        if (bytes.p[i] == '\n')
+            line++;
+    return explain_answer(&c->remote, "line %zu: %s%s", line, frame->fault.text,
+                          line == 1 && c->has_answered
+                              ? "; or the body before was longer than its Content-Length"
+                              : "");
+}
+
+void client_give_up_head(struct client *c)
+{
+    if (c->end > c->start)
+        (void)refuse_head(c, NULL);
+}
+
 enum di_err client_head(struct client *c, struct wire_response *out, int64_t deadline_us)
 {
     struct wire_frame frame = {0};
@@ -181,16 +222,21 @@ enum di_err client_head(struct client *c, struct wire_response *out, int64_t dea
             if (c->stream != NULL)
                 sink_trace(c->sink, true, &c->remote, c->data + c->start, frame.head_len, NULL, 0);
             enum di_err err = wire_response_parse(c->data + c->start, frame.head_len, out, &fault);
-            return err == DI_OK && out->status == 403 ? DI_KEY_NEEDED : err;
+            if (err != DI_OK)
+                return explain_answer(&c->remote, "%s", fault.text);
+            c->has_answered = true;
+            return out->status == 403 ? DI_KEY_NEEDED : DI_OK;
         }
         case WIRE_BAD:
-            return DI_PROTOCOL;
+            return refuse_head(c, &frame);
         case WIRE_MORE:
             break;
         }
         if (c->end - c->start >= WIRE_HEAD_MAX)
             return DI_PROTOCOL;
         enum di_err err = fill(c, deadline_us);
+        if (err == DI_CLOSED && !c->has_answered)
+            client_give_up_head(c);
         if (err != DI_OK)
             return err;
     }
@@ -268,7 +314,7 @@ enum di_err client_read_relayed(struct client *c, const struct wire_response *he
                            .limit = c->link.limit,
                            .end_us = end_us};
     if (c->sink->get_relayed == NULL || head->content_length > 0 || body.len > out->max)
-        return DI_PROTOCOL;
+        return explain_answer(&c->remote, "Relay is not asked for, is too long, or has a body");
     if (head->location.p != NULL && !addr_parse(head->location, &body.previous))
         body.previous.port = 0;
     return c->sink->get_relayed(c->sink->relay, &body, out);
@@ -298,6 +344,8 @@ static enum di_err receive_body(struct reply *r, int64_t deadline_us)
         if (room == NULL)
             break;
         enum di_err err = receive(c, room, want, &got, pace.deadline_us);
+        if (err == DI_CLOSED || err == DI_TIMEOUT)
+            explain_short_body(&c->remote, body->len, len);
         if (err != DI_OK)
             return err;
         buf_commit(body, got);
@@ -319,7 +367,7 @@ static enum di_err read_body(struct reply *r, int64_t deadline_us)
     struct sink *s = r->client->sink;
     uint64_t len = r->head.content_length;
     if (len > PEER_BODY_MAX)
-        return DI_PROTOCOL;
+        return explain_answer(&r->client->remote, "Content-Length is over %zu", PEER_BODY_MAX);
     atomic_fetch_add(&s->list_bytes, len);
     enum di_err err = receive_body(r, deadline_us);
     atomic_fetch_sub(&s->list_bytes, len);
@@ -366,10 +414,13 @@ static enum di_err exchange(struct client *c, const struct buf *message,
                             const struct call_limits *limits, struct reply *out)
 {
     int64_t first_us = client_extend(c, first_by_us(limits));
+    out->rtt_us = client_rtt_us(c);
     enum di_err err = client_send(c, message, first_us);
     if (err != DI_OK)
         return err;
     err = client_head(c, &out->head, first_us);
+    if (err == DI_TIMEOUT)
+        client_give_up_head(c);
     if (err != DI_CANCELLED || limits->linger_us == 0)
         return err;
     c->link.waker = NULL;
@@ -422,7 +473,7 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
         err = request->method == WIRE_GET_INDEX && request->has_port &&
                       out->head.relayed_len <= WIRE_RELAYED_INDEX_MAX
                   ? client_read_relayed(out->client, &out->head, INT64_MAX, &out->body)
-                  : DI_PROTOCOL;
+                  : explain_answer(to, "Relay is not asked for, or is too long");
     else if (err == DI_OK && out->head.has_content_length)
         err = read_body(out, deadline_us);
     buf_fini(&message);
@@ -441,6 +492,14 @@ enum di_err reply_fault(const struct reply *r)
     if (status == 429 || status == 503)
         return DI_BUSY;
     return status >= 500 ? DI_REMOTE : DI_PROTOCOL;
+}
+
+enum di_err reply_unexpected(const struct reply *r, const struct addr *from, const char *request)
+{
+    const enum di_err err = reply_fault(r);
+    if (err == DI_PROTOCOL)
+        explain_answer(from, "%s got the status %d, not 200", request, r->head.status);
+    return err;
 }
 
 struct client *reply_release(struct reply *r)

@@ -32,7 +32,9 @@ enum di_err client_companion(struct client *c, const char *name, bool compressed
         return err;
     if (head.content_length > out->max ||
         (head.status == 200 && (!head.has_sha256 || head.content_length + head.relayed_len == 0)))
-        return DI_PROTOCOL;
+        return explain_answer(client_remote(c),
+                              "%s needs SHA-256, and a Content-Length from 1 to %zu", name,
+                              out->max);
     if (head.relayed_len > 0)
         err = client_read_relayed(c, &head, end_us, out);
     while (err == DI_OK && out->len < head.content_length) {

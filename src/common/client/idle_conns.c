@@ -19,6 +19,14 @@ struct client *idle_conns_take(struct idle_conns *s, const struct addr *holder)
     return NULL;
 }
 
+struct client *idle_conns_take_tunnel(struct idle_conns *s)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (client_is_tunnel(s->a[i].client))
+            return take_at(s, i);
+    return NULL;
+}
+
 struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us)
 {
     if (c == NULL)

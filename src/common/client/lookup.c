@@ -47,6 +47,8 @@ static enum di_err hear(struct client *c, const struct lookup *l, uint32_t rfc, 
     struct wire_response head;
     char text[LOOKUP_HEAD_MAX];
     enum di_err err = client_head(c, &head, pace->deadline_us);
+    if (err == DI_TIMEOUT)
+        client_give_up_head(c);
     if (err != DI_OK)
         return err;
     if (head.content_length > sizeof(text))

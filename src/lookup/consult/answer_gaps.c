@@ -65,7 +65,8 @@ static void say_rfcs(struct consult_gaps *g, const char *before, const struct co
 static void say_peers(const struct consult *c, struct consult_gaps *g)
 {
     const struct others *o = c->others;
-    size_t silent = 0, busy = 0, indexing = 0;
+    size_t silent = 0, busy = 0, unasked = 0, indexing = 0;
+    bool is_unreached = false;
     struct buf names;
     buf_init(&names, CONSULT_SENTENCE_SIZE);
     for (const struct other *p = o->at; p < o->at + o->count; p++) {
@@ -73,16 +74,22 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
         addr_format(&p->addr, name);
         if (p->state == OTHER_SILENT && ++silent <= SILENT_NAMED_MAX)
             buf_printf(&names, "%s%s", silent > 1 ? ", " : "", name);
+        is_unreached |= p->state == OTHER_SILENT && !addr_is_loopback(&p->addr) &&
+                        o->peers[p - o->at].tunnel.tag == 0;
         busy += p->state == OTHER_BUSY || p->was_busy;
+        unasked += p->state == OTHER_NO_TUNNEL;
         indexing += p->holdings.is_indexing || p->was_indexing;
         g->has_unable |= p->state == OTHER_UNABLE;
     }
     g->is_early |= indexing + g->lacks.starting > 0;
     if (silent > 0)
-        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s", silent,
+        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s%s", silent,
                     silent == 1 ? "" : "s", (int)names.len, buf_bytes(&names),
-                    silent > SILENT_NAMED_MAX ? " and more" : "");
+                    silent > SILENT_NAMED_MAX ? " and more" : "",
+                    is_unreached ? "; " DI_TUNNEL_HINT : "");
     buf_fini(&names);
+    say_count(g, unasked, "peer was not asked: the server has no tunnel left",
+              "peers were not asked: the server has no tunnel left");
     say_count(g, busy, "peer has too many questions", "peers have too many questions");
     say_count(g, indexing, "peer is still indexing", "peers are still indexing");
     say_count(g, g->lacks.starting, "peer is still reading its library",

@@ -265,7 +265,8 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
 /* The years and statuses of first pages stay out: a list would gain columns, which scripts count. */
 void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to)
 {
-    struct briefs_request b = {.question = &(struct briefs_question){.rfcs = rfcs}};
+    const struct briefs_question question = {.rfcs = rfcs};
+    struct briefs_request b = {.question = &question};
     c->cfg.skips_listing = false;
     for (size_t i = 0; i <= CONSULT_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
         c->at = &c->libraries[i];

@@ -56,6 +56,14 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
             l->rows[i * l->consult->peer_count + o->peer] = *row;
 }
 
+static bool on_row(void *arg, const struct wire_index_row *row)
+{
+    struct wire_index_row copy = *row;
+    if (row->ttl_s > 0)
+        on_found(arg, &copy, SLICE(""));
+    return true;
+}
+
 static void ask_for_offer(void *arg, size_t i)
 {
     struct text_request *l = arg;
@@ -70,6 +78,8 @@ static void ask_for_offer(void *arg, size_t i)
     do
         l->errs[i] = asker_look_up(l->round.asker, peer, &lookup, clock_mono_us() + LOOK_US);
     while (tries_again(l, l->errs[i]));
+    if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
+        l->errs[i] = asker_index(l->round.asker, peer, clock_mono_us() + LOOK_US, on_row, &o);
     /* A "no" is no reason to hurry: the holder may still be reading its library. */
     if (l->rows[i].rfc != 0 && consult_allows_after_asking(l->round.asker, &l->rows[i]))
         at_once_enough(&l->round.asking);

@@ -116,6 +116,8 @@ static enum other_state state_after(enum di_err err)
 {
     if (err == DI_OK)
         return OTHER_ANSWERED;
+    if (err == DI_NO_TUNNEL)
+        return OTHER_NO_TUNNEL;
     return err == DI_BUSY ? OTHER_BUSY : OTHER_SILENT;
 }
 
@@ -220,8 +222,8 @@ static void write_questions(struct others *o, struct slice path)
         buf_clear(&p->question);
         p->was_busy |= p->state == OTHER_BUSY;
         p->was_indexing |= p->holdings.is_indexing;
-        if (p->state == OTHER_SILENT || p->state == OTHER_UNABLE) /* in an earlier round */
-            continue;
+        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->state == OTHER_UNABLE)
+            continue; /* since an earlier round */
         p->state = OTHER_WAITED_FOR;
         buf_append(&p->question, path.p, path.n);
     }

@@ -24,6 +24,7 @@ struct other {
         OTHER_ANSWERED,
         OTHER_SILENT,
         OTHER_BUSY,
+        OTHER_NO_TUNNEL,
         OTHER_UNABLE
     } state;
     bool was_busy, was_indexing; /* in an earlier round */

@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/pace.h"
+#include "p2pdi/common/client/wrong_answers.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/message.h"
 
@@ -28,7 +29,7 @@ struct call_limits {
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
     bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
-    bool hurries_firewalled; /* a walled peer (wire/rows.h) gets only a moment to accept */
+    bool hurries_firewalled; /* a firewalled peer (wire/rows.h) gets only a moment to accept */
     struct rtt *rtt;         /* learns the round trip; NULL: that of the sink */
     enum stake stake; /* of a list of peers: if another server has answered, and this one not */
 };
@@ -44,6 +45,10 @@ enum di_err client_open(struct sink *sink, const struct addr *to, size_t cap,
 void client_limit(struct client *c, struct net_limit *limit);
 void client_close(struct client *c);
 const struct addr *client_remote(const struct client *c);
+/* NULL for a program of the original. */
+struct net_stream *client_stream(const struct client *c);
+/* c may be NULL. */
+bool client_is_tunnel(const struct client *c);
 /* Returns the round trip of connecting; 1 for a program of the original. */
 int64_t client_rtt_us(const struct client *c);
 /* Returns the deadline, put off by the round trips of one request. */
@@ -59,6 +64,8 @@ enum di_err client_request(struct client *c, struct wire_request request, int64_
 /* Waits for the next answer's head. out's slices are valid until the next call. */
 enum di_err client_head(struct client *c, struct wire_response *out, int64_t deadline_us)
     DI_MUST_CHECK;
+/* Traces and explains the part of a head that has come, if any. Call it if client_head has waited in vain. */
+void client_give_up_head(struct client *c);
 /* Waits for the next bytes, at least one and at most max. They are valid until the next call. */
 enum di_err client_bytes(struct client *c, uint64_t max, const char **bytes, size_t *len,
                          int64_t deadline_us) DI_MUST_CHECK;
@@ -83,6 +90,7 @@ struct reply {
     struct wire_response head;
     struct buf body;   /* as it was sent */
     size_t long_bytes; /* what it adds to the long bodies of all threads */
+    int64_t rtt_us;    /* see client_rtt_us */
 };
 /*
  * Connects, sends the request and receives the answer; reply_fini closes the connection. After a failure there is
@@ -107,5 +115,7 @@ struct client *reply_release(struct reply *r);
 struct client *reply_detach(struct reply *r);
 /* What an unexpected status means: DI_BUSY (429, 503), DI_REMOTE (other 5xx), else DI_PROTOCOL. */
 enum di_err reply_fault(const struct reply *r);
+/* Returns the same, and explains DI_PROTOCOL to the user. request: its name, such as "PQUERY". */
+enum di_err reply_unexpected(const struct reply *r, const struct addr *from, const char *request);
 
 #endif

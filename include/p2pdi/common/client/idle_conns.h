@@ -21,6 +21,8 @@ struct idle_conns {
 
 /* Takes out the one to that peer; NULL: there is none. The peer may have closed it. */
 struct client *idle_conns_take(struct idle_conns *s, const struct addr *holder);
+/* The same for any tunnel. */
+struct client *idle_conns_take_tunnel(struct idle_conns *s);
 /* Takes c (may be NULL). Returns the oldest one if there is no room for it any longer, else NULL. */
 struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us) DI_MUST_CHECK;
 /* Takes out one that was kept long enough; NULL: there is none. */

@@ -36,6 +36,9 @@ struct sink {
     /* Appends such a body to the empty out. NULL: no request of this program asks for one. */
     enum di_err (*get_relayed)(void *relay, const struct relayed *body, struct buf *out);
     void *relay;
+    /* Is called when a server has no tunnel left. May be NULL. */
+    void (*close_idle_tunnels)(void *owner);
+    void *owner;
     /* Is told every few seconds of a list that comes slowly. May be NULL. */
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
     void *arg;

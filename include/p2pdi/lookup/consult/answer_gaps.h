@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #define CONSULT_GAPS_MAX 24
-#define CONSULT_SENTENCE_SIZE 160
+#define CONSULT_SENTENCE_SIZE 320
 #define CONSULT_NAMED_MAX 5 /* RFCs in a sentence */
 
 struct consult_named {

@@ -1,0 +1,17 @@
+/* Tells the user what is wrong with another program's answer. Any thread. */
+#ifndef P2PDI_CLIENT_WRONG_ANSWERS_H
+#define P2PDI_CLIENT_WRONG_ANSWERS_H
+
+#include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
+
+#include <stdint.h>
+
+/* Logs the reason as a warning, unless that address has had one. Returns DI_PROTOCOL. */
+enum di_err explain_answer(const struct addr *from, const char *fmt, ...) DI_PRINTF(2, 3);
+/* Does that for a body that ends early. */
+void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t content_length);
+/* Does that for a document whose field SHA-256 is missing, or is not that of the body. */
+void explain_sha256(const struct addr *from, uint32_t rfc, bool has_field);
+
+#endif
